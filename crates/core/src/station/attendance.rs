@@ -1,7 +1,7 @@
 //! The attendance record: listeners that have joined, have left, or are missing.
 //!
-//! Every node calls the roll, so the next leader misses the last one. Only the leader keeps the list of those that are missing, and tells it
-//! to the others. A name stays on it until a listener of that name comes, or somebody dismisses it.
+//! Every node calls the roll, so that a new leader can report its predecessor as missing. Only the leader maintains the list of missing
+//! listeners, and it sends the list to the others. A name stays on the list until a listener of that name joins or a user dismisses it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,55 +10,55 @@ use lanradio_wire::presence::{Absence, MAX_ABSENCES, Missing};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, StationId};
 
-/// Roll calls in a row that a listener has to be out of the roster, or without sound. They are counted, not timed: a computer that has
-/// slept misses nobody for that.
-const PATIENCE: u32 = 3;
-/// The list is told with every so many calls, and with so many in a row after a change.
+/// A listener is missing after this many consecutive roll calls in which it is out of the roster or has no sound. Counting calls instead of
+/// time means that a computer does not report everybody as missing when it wakes from sleep.
+const MISSING_AFTER_CALLS: u32 = 3;
+/// The list is sent once in this many roll calls, and in this many consecutive ones after a change.
 const REPEATS: u32 = 5;
-/// A copy of it that was not renewed in so many calls is out of date.
-const COPY_LASTS: u32 = 30;
-/// Names on the list; more are told of, and not kept.
+/// A follower drops its copy of the list after this many roll calls without an update.
+const COPY_EXPIRY_CALLS: u32 = 30;
+/// The maximum length of the list. Further absences are reported, but not stored.
 const MAX_MISSING: usize = 256;
 
 /// A listener that answers a roll call.
 #[derive(Clone, Copy, Debug)]
 pub struct Listener<'a> {
-    /// Which.
+    /// Its node id.
     pub node: NodeId,
     /// Its name.
     pub name: &'a str,
-    /// When it was heard last.
+    /// When it was last heard.
     pub heard_at: Instant,
-    /// Whether it has no sound; none if it has not reported to this node.
+    /// Whether it has no sound; `None` if it has not reported to this node.
     pub is_silent: Option<bool>,
 }
 
-/// What a roll call has shown.
+/// A change in attendance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// A listener has come.
+    /// A listener has joined.
     Joined(NodeId, String),
-    /// It has said goodbye.
+    /// A listener has left with a Goodbye message.
     Quit(NodeId, String),
-    /// It is gone without a word.
+    /// A listener has vanished without a Goodbye message.
     Lost(NodeId, String),
-    /// It is on the list now.
+    /// A listener has been added to the missing list.
     Missing(Absence),
-    /// It has returned, and is off the list.
+    /// A listener has returned, and has been removed from the missing list.
     Back(Absence),
 }
 
-/// Who listens to one station. See the module.
+/// The present and missing listeners of one station.
 #[derive(Debug, Default)]
 pub struct Attendance {
     present: BTreeMap<NodeId, Present>,
-    /// With when `for_s` was true: an absence may be older than this computer's clock.
+    /// Each absence with the time at which its `for_s` was correct. Its start cannot be stored, as it may predate this computer's clock.
     missing: BTreeMap<NodeId, (Absence, Instant)>,
-    /// Calls since the list was changed here, or told by the leader; none if neither ever happened.
-    unchanged: Option<u32>,
-    /// The list is of a programme that is over, and the leader of the next one may not know it.
+    /// The number of roll calls since the list was changed here or received from the leader; `None` if neither has happened.
+    calls_since_change: Option<u32>,
+    /// The list comes from a station that has ended, so the next station's leader may not have it.
     is_inherited: bool,
-    /// Those that this leader has been told of by followers: each once, or a dismissal would be undone.
+    /// The absences that followers have passed on to this leader. Each is accepted only once, since a repeat would undo a dismissal.
     inherited: BTreeSet<NodeId>,
 }
 
@@ -67,13 +67,15 @@ struct Present {
     name: String,
     joined_at: Instant,
     heard_at: Instant,
+    /// Consecutive roll calls in which it was not in the roster.
     unanswered: u32,
+    /// Consecutive roll calls in which it had no sound.
     silent: u32,
     has_quit: bool,
 }
 
 impl Attendance {
-    /// Calls the roll; once a second, and not while this node hears nobody. If it `leads`, it keeps the list.
+    /// Calls the roll. Use this once a second, except while this node hears no other. The missing list is updated only if the node `leads`.
     pub fn call<'a>(
         &mut self,
         listeners: impl Iterator<Item = Listener<'a>>,
@@ -81,23 +83,25 @@ impl Attendance {
         now: Instant,
     ) -> Vec<Change> {
         let mut changes = Vec::new();
-        self.unchanged = self.unchanged.map(|calls| calls.saturating_add(1));
-        if !leads && self.unchanged > Some(COPY_LASTS) {
+        self.calls_since_change = self.calls_since_change.map(|calls| calls.saturating_add(1));
+        if !leads && self.calls_since_change > Some(COPY_EXPIRY_CALLS) {
             self.missing.clear();
         }
-        self.present
-            .values_mut()
-            .for_each(|present| present.unanswered += 1);
+        for present in self.present.values_mut() {
+            present.unanswered += 1;
+        }
         for listener in listeners {
             self.answer(listener, now, &mut changes);
         }
         let (gone, present) = std::mem::take(&mut self.present)
             .into_iter()
-            .partition(|(_, one)| one.unanswered >= PATIENCE);
+            .partition(|(_, one)| one.unanswered >= MISSING_AFTER_CALLS);
         self.present = present;
         for (node, gone) in gone.into_iter().filter(|(_, gone)| !gone.has_quit) {
             changes.push(Change::Lost(node, gone.name.clone()));
-            let is_restarted = (self.present.values())
+            let is_restarted = self
+                .present
+                .values()
                 .any(|new| new.name == gone.name && new.joined_at > gone.heard_at);
             if !is_restarted {
                 let for_s = seconds(now.since(gone.heard_at));
@@ -112,17 +116,17 @@ impl Attendance {
             }
         }
         changes.retain(|change| match change {
-            Change::Missing(absence) => leads && self.enter(absence, now),
-            Change::Back(absence) => leads && self.strike(absence.node),
+            Change::Missing(absence) => leads && self.add_missing(absence, now),
+            Change::Back(absence) => leads && self.remove_missing(absence.node),
             _ => true,
         });
         changes
     }
 
-    /// A node has said goodbye. It is not missed, nor does it join again while the roster still has it.
+    /// Handles a node's Goodbye message. The node is not reported as missing, nor as joining again while it is still in the roster.
     pub fn handle_goodbye(&mut self, node: NodeId, is_in_roster: bool) -> Option<Change> {
         let Some(present) = self.present.get_mut(&node) else {
-            // It left before its first roll call, but the roster would still present it to the next one.
+            // It left before its first roll call. Record that, or the next call would find it in the roster and report it as joining.
             if is_in_roster {
                 let quit = Present {
                     has_quit: true,
@@ -134,21 +138,21 @@ impl Attendance {
         };
         let is_news = !std::mem::replace(&mut present.has_quit, true);
         let quit = is_news.then(|| Change::Quit(node, present.name.clone()));
-        self.strike(node);
+        self.remove_missing(node);
         quit
     }
 
-    /// The station has ended. Who was missing still is.
+    /// Handles the end of the station. The missing list is kept for the next one.
     pub fn handle_off_air(&mut self) {
         self.present.clear();
         self.inherited.clear();
         self.is_inherited = !self.missing.is_empty();
-        self.unchanged = self.is_inherited.then_some(0);
+        self.calls_since_change = self.is_inherited.then_some(0);
     }
 
-    /// A follower tells this leader who was missing during the programme before.
-    pub fn handle_inherited(&mut self, told: &Missing, now: Instant) {
-        for absence in &told.absences {
+    /// Merges a follower's missing list from the previous station into this leader's list.
+    pub fn handle_inherited(&mut self, part: &Missing, now: Instant) {
+        for absence in &part.absences {
             if self
                 .present
                 .values()
@@ -156,50 +160,50 @@ impl Attendance {
                 && self.inherited.len() < MAX_MISSING
                 && self.inherited.insert(absence.node)
             {
-                self.enter(absence, now);
+                self.add_missing(absence, now);
             }
         }
     }
 
-    /// The leader has told a part of its list.
-    pub fn handle_missing(&mut self, told: &Missing, now: Instant) {
-        self.missing.retain(|node, _| *node < told.from);
+    /// Stores one part of the leader's missing list.
+    pub fn handle_missing(&mut self, part: &Missing, now: Instant) {
+        self.missing.retain(|node, _| *node < part.from);
         self.is_inherited = false;
-        self.unchanged = Some(0);
-        for absence in &told.absences {
-            self.enter(absence, now);
+        self.calls_since_change = Some(0);
+        for absence in &part.absences {
+            self.add_missing(absence, now);
         }
     }
 
-    /// Takes those off the list that are called so, or all. Returns their names.
+    /// Removes the listeners with this name from the missing list, or all of them if `name` is `None`. Returns their names.
     pub fn dismiss(&mut self, name: Option<&str>) -> Vec<String> {
-        let is_meant = |absence: &Absence| {
+        let is_named = |absence: &Absence| {
             name.is_none_or(|name| name.to_lowercase() == absence.name.to_lowercase())
         };
-        let meant: Vec<Absence> = self
+        let named: Vec<Absence> = self
             .missing
             .values()
             .map(|(absence, _)| absence.clone())
-            .filter(is_meant)
+            .filter(is_named)
             .collect();
-        meant
+        named
             .into_iter()
-            .filter(|absence| self.strike(absence.node))
+            .filter(|absence| self.remove_missing(absence.node))
             .map(|absence| absence.name)
             .collect()
     }
 
-    /// The list, by node.
+    /// The missing listeners, ordered by node id.
     pub fn missing(&self, now: Instant) -> impl Iterator<Item = Absence> {
         self.missing.values().map(move |entry| aged(entry, now))
     }
 
-    /// What is told to the others after a call; mostly nothing.
+    /// The parts of the missing list to send after a roll call. Usually none is due.
     pub fn to_tell(&self, station: StationId, leads: bool, now: Instant) -> Vec<Missing> {
         let is_due = |calls: u32| {
             calls < REPEATS || calls.is_multiple_of(REPEATS) && !self.missing.is_empty()
         };
-        if !(self.unchanged.is_some_and(is_due) && (leads || self.is_inherited)) {
+        if !(self.calls_since_change.is_some_and(is_due) && (leads || self.is_inherited)) {
             return Vec::new();
         }
         let mut parts = vec![Missing {
@@ -232,28 +236,30 @@ impl Attendance {
         } = listener;
         if !self.present.contains_key(&node) {
             changes.push(Change::Joined(node, name.to_owned()));
-            // One that is silent and still here is another computer of that name; or this one, which has yet to show that it has sound.
+            // A listener that joins clears the absences under its name, except those of silent listeners that are still present. Such a
+            // listener is either another computer with the same name, or this one, which has yet to show that it has sound.
             let is_here = |other| other == node || self.present.contains_key(&other);
-            let namesakes = self.missing.values().filter(|(absence, _)| {
+            let same_name = self.missing.values().filter(|(absence, _)| {
                 absence.name == name && !(absence.is_silent && is_here(absence.node))
             });
-            changes.extend(namesakes.map(|entry| Change::Back(aged(entry, now))));
+            changes.extend(same_name.map(|entry| Change::Back(aged(entry, now))));
         }
         let present = self.present.entry(node).or_insert_with(|| Present {
             name: name.to_owned(),
             joined_at: now,
             ..Present::default()
         });
-        (present.heard_at, present.unanswered) = (heard_at, 0);
+        present.heard_at = heard_at;
+        present.unanswered = 0;
         match is_silent.filter(|_| !present.has_quit) {
             Some(true) => {
                 present.silent = present.silent.saturating_add(1);
-                if present.silent == PATIENCE && !self.missing.contains_key(&node) {
+                if present.silent == MISSING_AFTER_CALLS && !self.missing.contains_key(&node) {
                     changes.push(Change::Missing(Absence {
                         node,
                         name: name.to_owned(),
                         is_silent: true,
-                        for_s: PATIENCE,
+                        for_s: MISSING_AFTER_CALLS,
                     }));
                 }
             }
@@ -269,27 +275,28 @@ impl Attendance {
         }
     }
 
-    /// Puts somebody on the list; `false` if it says that already.
-    fn enter(&mut self, absence: &Absence, now: Instant) -> bool {
+    /// Adds an absence to the list. Returns false if the list already has it.
+    fn add_missing(&mut self, absence: &Absence, now: Instant) -> bool {
         let known = self.missing.get(&absence.node);
         let is_news = known.is_none_or(|(known, _)| known.is_silent != absence.is_silent);
         if is_news && self.missing.len() < MAX_MISSING {
             self.missing.insert(absence.node, (absence.clone(), now));
-            self.unchanged = Some(0);
+            self.calls_since_change = Some(0);
         }
         is_news
     }
 
-    /// Takes somebody off the list; `false` if it was not there.
-    fn strike(&mut self, node: NodeId) -> bool {
+    /// Removes a node from the list. Returns false if it was not listed.
+    fn remove_missing(&mut self, node: NodeId) -> bool {
         let was_there = self.missing.remove(&node).is_some();
         if was_there {
-            self.unchanged = Some(0);
+            self.calls_since_change = Some(0);
         }
         was_there
     }
 }
 
+/// A stored absence, with its duration brought up to `now`.
 fn aged((absence, at): &(Absence, Instant), now: Instant) -> Absence {
     let for_s = absence.for_s.saturating_add(seconds(now.since(*at)));
     Absence {
@@ -341,7 +348,7 @@ mod tests {
     fn a_listener_that_dies_is_missing_until_its_name_returns() {
         let mut leader = Leader::default();
         assert_eq!(leader.calls(5, &[(1, "bar", false)]), "bar joined");
-        assert_eq!(leader.calls(PATIENCE - 1, &[]), "");
+        assert_eq!(leader.calls(MISSING_AFTER_CALLS - 1, &[]), "");
         assert_eq!(leader.calls(997, &[]), "bar left, bar missing for 3");
         assert_eq!(
             leader.calls(9, &[(2, "bar", false)]),
@@ -413,7 +420,7 @@ mod tests {
             .map(|n| (u64::MAX - n, name.as_str(), false))
             .collect();
         leader.calls(1, &all);
-        leader.calls(PATIENCE + 100 * REPEATS, &[]);
+        leader.calls(MISSING_AFTER_CALLS + 100 * REPEATS, &[]);
         for count in [MAX_MISSING, 0] {
             for part in leader.attendance.to_tell(StationId(1), true, leader.now) {
                 follower.handle_missing(&part, Instant::default());

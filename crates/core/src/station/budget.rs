@@ -27,10 +27,10 @@ impl Budget {
         while self.spent_at.front().is_some_and(|&at| at <= second_ago) {
             self.spent_at.pop_front();
         }
-        let may = self.spent_at.len() < self.per_second;
-        if may {
+        let is_allowed = self.spent_at.len() < self.per_second;
+        if is_allowed {
             self.spent_at.push_back(now);
         }
-        may
+        is_allowed
     }
 }

@@ -1,7 +1,7 @@
 //! The stations on air, and the group that each name belongs to.
 //!
-//! A name has several groups. It is where it is listed; if it is not, it will be on the first one that no other station has. Senders and
-//! listeners apply the same rule, so they meet without anybody handing out addresses.
+//! Each name maps to several candidate groups. A station that is on air uses the group in its listing, and a new one takes the first
+//! candidate that no other station uses. Senders and listeners apply the same rule, so they meet without a server that assigns addresses.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -11,23 +11,23 @@ use lanradio_wire::StationId;
 use lanradio_wire::directory::{Listing, groups_of, is_same_name};
 use lanradio_wire::time::Instant;
 
-/// How often a leader lists its station unasked.
+/// The interval between a leader's unsolicited listings.
 pub const LIST_EVERY: Duration = Duration::from_secs(5);
-/// A station is gone when three of its listings have not come.
-const FORGOTTEN: Duration = Duration::from_secs(16);
-/// Stations that are known; beyond that, the one goes that was not heard for longest.
+/// A station is forgotten after this time, in which three of its listings were due.
+const LISTING_TIMEOUT: Duration = Duration::from_secs(16);
+/// The maximum number of known stations. Beyond that, the least recently heard one is evicted.
 const MAX_STATIONS: usize = 256;
 
-/// The stations that were listed lately.
+/// The stations that have been listed recently.
 #[derive(Debug)]
 pub struct Directory {
-    /// The group of the station without a name.
+    /// The group of the unnamed station.
     home: SocketAddr,
     listed: BTreeMap<(SocketAddr, StationId), (Listing, Instant)>,
 }
 
 impl Directory {
-    /// An empty one, for somebody whose group without a name is `home`.
+    /// An empty directory. `home` is the group of the unnamed station.
     pub fn new(home: SocketAddr) -> Directory {
         Directory {
             home,
@@ -35,10 +35,10 @@ impl Directory {
         }
     }
 
-    /// A leader has listed its station, or taken it off.
+    /// Records a leader's listing, or removes the station if the listing says that it has ended.
     pub fn handle_listing(&mut self, mut listing: Listing, now: Instant) {
         let key = (listing.group, listing.station);
-        // An heir that came by `--group` may not know the name.
+        // An heir that joined with `--group` may not know the station's name, so keep the previous one.
         if let Some((before, _)) = self.listed.remove(&key).filter(|_| listing.name.is_empty()) {
             listing.name = before.name;
         }
@@ -51,48 +51,50 @@ impl Directory {
         }
     }
 
-    /// Forgets stations that have vanished without a word.
+    /// Forgets the stations whose listings have expired.
     pub fn handle_timeout(&mut self, now: Instant) {
-        self.listed.retain(|_, (_, at)| now.since(*at) < FORGOTTEN);
+        self.listed
+            .retain(|_, (_, at)| now.since(*at) < LISTING_TIMEOUT);
     }
 
-    /// All of them, by group.
+    /// The listings of all known stations, ordered by group.
     pub fn on_air(&self) -> impl Iterator<Item = &Listing> {
         self.listed.values().map(|(listing, _)| listing)
     }
 
-    /// What this station is listed as.
+    /// The name under which this station is listed.
     pub fn name_of(&self, group: SocketAddr, station: StationId) -> Option<&str> {
         self.listed
             .get(&(group, station))
             .map(|(listing, _)| listing.name.as_str())
     }
 
-    /// Where the station called `name` is on air.
+    /// The group on which the station called `name` is on air.
     pub fn find(&self, name: &str) -> Option<SocketAddr> {
         groups_of(name, self.home).find(|group| {
-            self.on(*group)
+            self.on_group(*group)
                 .any(|listing| is_same_name(&listing.name, name))
         })
     }
 
-    /// Where it is, or will be.
+    /// The group on which the station called `name` is on air, or else the one that it would take.
     pub fn group_for(&self, name: &str) -> SocketAddr {
-        let least_used = || groups_of(name, self.home).min_by_key(|group| self.on(*group).count());
+        let least_used =
+            || groups_of(name, self.home).min_by_key(|group| self.on_group(*group).count());
         self.find(name).or_else(least_used).unwrap_or(self.home)
     }
 
-    /// The listing of the station with this name; an empty one means the unnamed station.
+    /// The listing of the station with this name. An empty name means the unnamed station.
     pub fn listing_of(&self, name: &str) -> Option<&Listing> {
         match name {
-            "" => self.on(self.home).next(),
+            "" => self.on_group(self.home).next(),
             name => self
-                .on(self.find(name)?)
+                .on_group(self.find(name)?)
                 .find(|listing| is_same_name(&listing.name, name)),
         }
     }
 
-    /// The names from which somebody who has chosen none could choose; none if the station without a name is on air.
+    /// The station names to offer a user who has not chosen one. It is empty if the unnamed station is on air.
     pub fn choices(&self) -> Vec<&str> {
         match self.listing_of("") {
             Some(_) => Vec::new(),
@@ -100,7 +102,7 @@ impl Directory {
         }
     }
 
-    /// The names of the stations that are on air at their own groups.
+    /// The names of the stations that can be found by name, because they are on one of that name's candidate groups.
     pub fn names(&self) -> Vec<&str> {
         let is_found = |listing: &&Listing| {
             groups_of(&listing.name, self.home).any(|group| group == listing.group)
@@ -115,11 +117,11 @@ impl Directory {
         names
     }
 
-    fn on(&self, group: SocketAddr) -> impl Iterator<Item = &Listing> {
-        let there = self
+    fn on_group(&self, group: SocketAddr) -> impl Iterator<Item = &Listing> {
+        let listings = self
             .listed
             .range((group, StationId(0))..=(group, StationId(u32::MAX)));
-        there.map(|(_, (listing, _))| listing)
+        listings.map(|(_, (listing, _))| listing)
     }
 }
 

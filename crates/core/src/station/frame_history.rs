@@ -1,21 +1,23 @@
 //! History of the frames that were recently on air, from any sender.
 //!
-//! A ring by index: it answers for the last frames only, which is all that a cover or a resumed leader asks about. And it counts them
-//! all: what the station has sent since its founding goes on with each leader, as its SSRC does (RFC 3550 section 6.4.1).
+//! A ring buffer remembers the most recent frames, which are all that a covering standby or a resumed leader needs. The history also counts
+//! all packets and bytes since the station was founded. These totals carry over from leader to leader, as the SSRC does (RFC 3550 section
+//! 6.4.1).
 
 use lanradio_wire::FrameIndex;
 
-/// Frames remembered: 20 s, four times the longest buffer.
+/// The number of frames that are remembered: 20 s, four times the longest buffer.
 const CAPACITY: usize = 1_024;
 
 /// The frames that were seen.
 #[derive(Clone, Debug)]
 pub struct FrameHistory {
-    /// By index modulo [`CAPACITY`], one more than the index that was seen there.
+    /// Element `index % CAPACITY` holds `index + 1` if that frame was seen, so that 0 can mean none.
     ring: Vec<u64>,
     top: Option<FrameIndex>,
-    /// The last frame that is counted, and the bytes up to it, modulo 2³².
+    /// The last frame that is included in the totals.
     counted: Option<FrameIndex>,
+    /// The bytes sent up to and including that frame, modulo 2³².
     octets: u32,
 }
 
@@ -31,14 +33,15 @@ impl Default for FrameHistory {
 }
 
 impl FrameHistory {
-    /// Frame `index` was on air.
+    /// Records that frame `index` was on air.
     pub fn insert(&mut self, index: FrameIndex) {
         let place = &mut self.ring[(index.0 % CAPACITY as u64) as usize];
         *place = (*place).max(index.0 + 1);
         self.top = self.top.max(Some(index));
     }
 
-    /// The same, and it had so many bytes. Frames before it that were not heard count as much.
+    /// Records that frame `index` was on air, and adds its `octets` to the total. Missed frames before it are assumed to have the same
+    /// size.
     pub fn count(&mut self, index: FrameIndex, octets: usize) {
         self.insert(index);
         let next = self.counted.map_or(0, |counted| counted.0 + 1);
@@ -48,8 +51,8 @@ impl FrameHistory {
         self.counted = self.counted.max(Some(index));
     }
 
-    /// A leader says how much has been sent, which is as good as having heard all of it. One that counts anew since it leads is behind,
-    /// and not believed.
+    /// Adopts the totals that a leader reports, unless they are behind this node's. That happens if the leader restarted its count when it
+    /// took over.
     pub fn learn(&mut self, packets: u32, octets: u32) {
         let counted = self.counted.map_or(0, |counted| counted.0 + 1);
         let ahead = packets.wrapping_sub(counted as u32);
@@ -59,7 +62,7 @@ impl FrameHistory {
         }
     }
 
-    /// Packets and bytes since the founding, modulo 2³².
+    /// The packets and bytes sent since the station was founded, modulo 2³².
     pub fn sent(&self) -> (u32, u32) {
         let packets = self.counted.map_or(0, |counted| counted.0 + 1);
         (packets as u32, self.octets)
@@ -69,7 +72,9 @@ impl FrameHistory {
     pub fn forget_after(&mut self, last: FrameIndex) {
         if self.top > Some(last) {
             let later = self.ring.iter_mut().filter(|place| **place > last.0 + 1);
-            later.for_each(|place| *place = 0);
+            for place in later {
+                *place = 0;
+            }
             self.top = Some(last);
         }
     }

@@ -9,21 +9,22 @@ use serde::{Deserialize, Serialize};
 
 use lanradio_wire::{FrameIndex, NodeId, TrackId};
 
-/// Voices that wait or speak at a time.
+/// The maximum number of voices that are waiting or playing.
 pub const MAX_VOICES: usize = 16;
 /// The longest voice in frames: ten minutes.
 pub const MAX_VOICE_FRAMES: u64 = 30_000;
-/// Frames in which the music goes down before a voice: 0.5 s.
+/// The number of frames over which the music is ducked before a voice: 0.5 s.
 pub const ATTACK: u64 = 25;
-/// Frames for which it stays down after it: 0.5 s. No less than the cover horizon, so that a voice can be ended where it is.
+/// The number of frames for which the music stays ducked after a voice: 0.5 s. It is at least the cover horizon, so that a voice can be
+/// ended at its current position.
 pub const HOLD: u64 = 25;
-/// Frames in which it comes up again: 1.5 s.
+/// The number of frames over which the music returns to full level: 1.5 s.
 pub const RELEASE: u64 = 75;
-/// Frames in which what is interrupted fades out, and in again: 0.2 s.
+/// The number of frames over which interrupted music fades out, and later in again: 0.2 s.
 pub const FADE: u64 = 10;
 /// The level of the music under a voice.
 const DUCKED_DB: f32 = -15.0;
-/// Fades that are remembered, and voices with those that are over.
+/// The maximum number of stored fades, and likewise of stored voices, including those that are over.
 const MAX_KEPT: usize = 4 * MAX_VOICES;
 
 /// An announcement.
@@ -33,9 +34,9 @@ pub struct Voice {
     pub id: TrackId,
     /// The node that encodes it.
     pub owner: NodeId,
-    /// Its length; none while somebody speaks into a microphone.
+    /// Its length; `None` while it is still being spoken into a microphone.
     pub frames: Option<u64>,
-    /// Where it begins; none while it waits.
+    /// The index of its first frame; `None` until it is scheduled.
     pub first: Option<FrameIndex>,
 }
 
@@ -58,7 +59,7 @@ impl Voice {
             .filter(|_| !self.is_over(index))
     }
 
-    /// How far down the music is when frame `index` begins, 0 to 1.
+    /// The ducking depth at the start of frame `index`, from 0 (full level) to 1 (fully ducked).
     fn depth(&self, index: FrameIndex) -> f32 {
         let Some(first) = self.first else { return 0.0 };
         let before = first.since(index) as f32 / ATTACK as f32;
@@ -73,10 +74,10 @@ struct Fade {
     rises: bool,
 }
 
-/// All that lies over the entries of a plan.
+/// The voices and fades that are mixed over the spans of a timeline.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Overlay {
-    /// In the order in which they speak.
+    /// The voices, in play order.
     pub voices: Vec<Voice>,
     fades: Vec<Fade>,
 }
@@ -101,7 +102,7 @@ impl Overlay {
             .find_map(|voice| Some((voice.id, voice.frame_at(index)?)))
     }
 
-    /// The factor for the music at the beginning of a frame, and at its end.
+    /// The music's linear gain at the start and at the end of a frame.
     pub fn gain(&self, index: FrameIndex) -> [f32; 2] {
         if self.voices.is_empty() && self.fades.is_empty() {
             return [1.0; 2];
@@ -129,12 +130,12 @@ impl Overlay {
         self.bound();
     }
 
-    /// The entries from `index` on are gone, and their fades with them.
+    /// Removes the fades that start at `index` or later, because the timeline has been cut there.
     pub(super) fn cut(&mut self, index: FrameIndex) {
         self.fades.retain(|fade| fade.frames.start < index);
     }
 
-    /// Forgets what is not heard from `index` on. `true` if there was something.
+    /// Drops the voices and fades that have no effect from `index` on. Returns true if it dropped any.
     pub(super) fn prune(&mut self, index: FrameIndex) -> bool {
         let before = self.voices.len() + self.fades.len();
         self.voices
@@ -143,7 +144,7 @@ impl Overlay {
         self.voices.len() + self.fades.len() < before
     }
 
-    /// Cuts what was received to what can be.
+    /// Enforces [`MAX_KEPT`], which an overlay from the network may exceed.
     pub(super) fn bound(&mut self) {
         self.fades
             .drain(..self.fades.len().saturating_sub(MAX_KEPT));

@@ -3,8 +3,8 @@
 //! It repeats the stream and the heartbeats, and answers repair requests and clock probes itself. The two networks therefore
 //! need no route between them, and the real leader sees only one more listener.
 //!
-//! All that it repeats is marked, and nothing that is marked crosses again: no wiring makes a loop. It is silent where the station, or
-//! another one, is heard without it, and where a bridge with a lower address speaks.
+//! Everything that it repeats is marked, and marked packets never cross a bridge, so no wiring can create a loop. An outlet stays silent
+//! while it hears any station directly on its network, or another bridge with a lower address.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -27,31 +27,31 @@ use lanradio_wire::repair::Repair;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
 
-/// Another bridge is gone after this silence: two heartbeats and a half.
-const BRIDGE_GONE: Duration = Duration::from_millis(250);
-/// The same of a station: longer than a takeover.
-const STATION_GONE: Duration = Duration::from_secs(1);
-/// Probes and candidates that are answered in a second.
+/// Another bridge counts as gone after this much silence: two and a half heartbeat intervals.
+const BRIDGE_TIMEOUT: Duration = Duration::from_millis(250);
+/// A station counts as gone after this much silence, which is longer than a takeover.
+const STATION_TIMEOUT: Duration = Duration::from_secs(1);
+/// The rate limit for replies to clock probes and vote requests.
 const MAX_REPLIES_PER_SECOND: usize = 500;
-/// How well a bridge knows the rate of the station clock, in parts per billion.
+/// The uncertainty of a bridge's estimate of the station clock's rate, in parts per billion.
 const RATE_SIGMA_PPB: u32 = 5_000;
 
-/// What comes from the other network.
+/// A packet or message from the other network.
 #[derive(Debug)]
 pub enum Crossing {
     /// A packet of the stream.
     Media(StreamPacket),
-    /// One that the bridge had missed.
+    /// A packet that the bridge had missed. It is stored for repairs, but not repeated.
     Repair(StreamPacket),
-    /// A heartbeat of the leader, and its clock, once that is known.
+    /// A heartbeat of the leader, with the station clock once that is known.
     Heartbeat(Box<Heartbeat>, Option<StationClock>),
-    /// Frames are not to be heard.
+    /// An order not to play certain frames.
     Hush(Hush),
-    /// A sender report, or a goodbye.
+    /// An RTCP sender report or BYE.
     Rtcp(Vec<u8>),
 }
 
-/// One side of a bridge. See the module.
+/// The sending side of a bridge on one network.
 #[derive(Debug)]
 pub struct Outlet {
     /// The last heartbeat, and when it crossed.
@@ -60,14 +60,16 @@ pub struct Outlet {
     packets: BTreeMap<FrameIndex, StreamPacket>,
     roster: Roster,
     repairs: Retransmitter,
+    /// Limits the heartbeats sent in answer to hellos.
     answers: Budget,
+    /// Limits the replies to clock probes and vote requests.
     replies: Budget,
     silent_until: Instant,
     outputs: VecDeque<Output>,
 }
 
 impl Outlet {
-    /// It listens before it speaks.
+    /// A new outlet. It stays silent at first, to find out whether the network already has the station.
     pub fn new(now: Instant) -> Outlet {
         Outlet {
             beat: None,
@@ -77,25 +79,28 @@ impl Outlet {
             repairs: Retransmitter::default(),
             answers: Budget::of(MAX_ANSWERS_PER_SECOND),
             replies: Budget::of(MAX_REPLIES_PER_SECOND),
-            silent_until: now + BRIDGE_GONE,
+            silent_until: now + BRIDGE_TIMEOUT,
             outputs: VecDeque::new(),
         }
     }
 
-    /// Whether it speaks; none if no station is on the other network.
+    /// Whether it is repeating the station; `None` if there is no station on the other network.
     pub fn carries(&self, now: Instant) -> Option<bool> {
         self.beat
             .as_ref()
-            .filter(|(_, at)| now.since(*at) < STATION_GONE)
+            .filter(|(_, at)| now.since(*at) < STATION_TIMEOUT)
             .map(|_| now >= self.silent_until)
     }
 
-    /// Something has come from the other network.
+    /// Handles a packet or message from the other network.
     pub fn handle_crossing(&mut self, crossing: Crossing, now: Instant) {
         let to_all = |message| Output::Control { to: None, message };
         let output = match crossing {
             Crossing::Media(packet) => Output::Media(self.keep(&packet)),
-            Crossing::Repair(packet) => return drop(self.keep(&packet)),
+            Crossing::Repair(packet) => {
+                self.keep(&packet);
+                return;
+            }
             Crossing::Hush(hush) => to_all(Message::Hush(hush)),
             Crossing::Rtcp(bytes) => Output::Rtcp(bytes),
             Crossing::Heartbeat(mut beat, clock) => {
@@ -104,9 +109,11 @@ impl Outlet {
                     .as_ref()
                     .is_some_and(|(before, _)| before.station != beat.station)
                 {
-                    (self.packets, self.repairs) = Default::default();
+                    self.packets.clear();
+                    self.repairs = Retransmitter::default();
                 }
-                (beat.succession, beat.young) = (beat.succession.bridged(), false);
+                beat.succession = beat.succession.bridged();
+                beat.young = false;
                 self.repairs.handle_on_air(
                     beat.next,
                     PREROLL + u64::from(beat.buffer_ms) / FRAME.as_millis() as u64,
@@ -115,7 +122,8 @@ impl Outlet {
                 );
                 self.packets
                     .retain(|index, _| index.0.abs_diff(beat.next.0) < KEPT_FRAMES);
-                (self.beat, self.clock) = (Some((beat.clone(), now)), clock);
+                self.beat = Some((beat.clone(), now));
+                self.clock = clock;
                 to_all(Message::Heartbeat(beat))
             }
         };
@@ -124,7 +132,7 @@ impl Outlet {
         }
     }
 
-    /// A message has come on this network, where the bridge has the address `own`.
+    /// Handles a control message from this network, on which the bridge has the address `own`.
     pub fn handle_control(
         &mut self,
         (from, own): (SocketAddr, SocketAddr),
@@ -134,13 +142,13 @@ impl Outlet {
     ) {
         match message {
             Message::Heartbeat(beat) if !beat.succession.is_bridged() => {
-                self.silent_until = now + STATION_GONE
+                self.silent_until = now + STATION_TIMEOUT
             }
             Message::Heartbeat(_) if from < own => {
-                self.silent_until = self.silent_until.max(now + BRIDGE_GONE)
+                self.silent_until = self.silent_until.max(now + BRIDGE_TIMEOUT)
             }
             Message::Hello(hello) if hello.station.is_some() => {
-                _ = self.roster.handle_hello(hello, from, now)
+                self.roster.handle_hello(hello, from, now);
             }
             _ if self.carries(now) == Some(true) => {
                 let answer = self.answer(from, message, arrived, now);
@@ -164,7 +172,7 @@ impl Outlet {
         let station = beat.station;
         Some(match message {
             Message::Hello(_) if self.answers.spend(now) => {
-                // Who tunes in sets its clock by this.
+                // A new listener sets its clock by this heartbeat, so bring it up to date.
                 let mut beat = beat.clone();
                 beat.sent_at_us += now.since(*crossed).as_micros() as u64;
                 beat.next = self
@@ -184,7 +192,7 @@ impl Outlet {
                     doubted: false,
                 })
             }
-            // A node of the first release knows of no bridges.
+            // A node of the first release does not know about bridges and may stand for election, so refuse it in the leader's name.
             Message::Ask(ask) if ask.station == station && self.replies.spend(now) => {
                 Message::Reply(VoteResponse {
                     station,
@@ -228,7 +236,7 @@ impl Outlet {
             .answers(|index| self.packets.contains_key(&index), now)
         {
             let repair = self.packets.get(&answer.index).map(|packet| {
-                // Listeners take no repair in the name of a leader that has been replaced.
+                // Use the current term, because listeners reject repairs from a leader that has been replaced.
                 let mut packet = packet.packet();
                 packet.element.term = term.unwrap_or(packet.element.term);
                 Message::Repair(Repair {
@@ -242,7 +250,7 @@ impl Outlet {
         }
     }
 
-    /// When that is.
+    /// When the next repair is due.
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.repairs.poll_timeout()
     }
@@ -256,7 +264,7 @@ impl Outlet {
         self.beat.as_ref().map(|(beat, _)| beat.term.short())
     }
 
-    /// Marks a packet, and keeps it for repairs unless its leader has been replaced.
+    /// Marks a packet as bridged, and stores it for repairs unless its leader has been replaced.
     fn keep(&mut self, packet: &StreamPacket) -> StreamPacket {
         let mut packet = packet.packet();
         packet.element.flags = packet.element.flags.with(Flags::BRIDGED);

@@ -12,7 +12,7 @@ use lanradio_wire::control::RunInfo;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, Slot};
 
-/// The pace of one run.
+/// Paces the frames of one run.
 #[derive(Clone, Debug)]
 pub struct Pacer {
     clock: StationClock,
@@ -23,7 +23,7 @@ pub struct Pacer {
 }
 
 impl Pacer {
-    /// The pace of `run`, for a station with this buffer.
+    /// A pacer for `run`, in a station with this buffer length.
     pub fn new(clock: StationClock, run: RunInfo, buffer: Duration) -> Pacer {
         let burst = (buffer.as_micros() / FRAME.as_micros()).max(1) as u64;
         Pacer {
@@ -34,7 +34,7 @@ impl Pacer {
         }
     }
 
-    /// The pace of a run that others have begun, from frame `next` on.
+    /// A pacer that continues, from frame `next` on, a run that another node has begun.
     pub fn resume(clock: StationClock, run: RunInfo, buffer: Duration, next: FrameIndex) -> Pacer {
         let mut pacer = Pacer::new(clock, run, buffer);
         pacer.next = next.max(run.first);
@@ -51,8 +51,8 @@ impl Pacer {
         self.next
     }
 
-    /// The frames to send now, oldest first; empty before the next one is due. Those between [`Pacer::next`] and its start
-    /// are too old to be of use.
+    /// The frames to send now, oldest first. The range is empty until the next frame is due. If it starts after [`Pacer::next`], the frames
+    /// in between are too old to be of use.
     pub fn due(&self, now: Instant) -> Range<FrameIndex> {
         let now_slot = self.clock.slot(now);
         if now_slot < self.slot(self.next) {
@@ -62,18 +62,18 @@ impl Pacer {
         self.next.max(end.minus(self.burst))..end
     }
 
-    /// Everything before `next` was sent or skipped.
+    /// Records that all frames before `next` have been sent or skipped.
     pub fn advance(&mut self, next: FrameIndex) {
         debug_assert!(next >= self.next);
         self.next = next;
     }
 
-    /// The last `frames` are to be sent again.
+    /// Moves back by `frames`, so that they are sent again.
     pub fn step_back(&mut self, frames: u64) {
         self.next = self.next.minus(frames).max(self.run.first);
     }
 
-    /// Where a frame of this run stands on the station clock.
+    /// The slot of a frame of this run on the station clock.
     pub fn slot(&self, index: FrameIndex) -> Slot {
         Slot(self.run.starts_at.0 + index.since(self.run.first))
     }

@@ -28,7 +28,7 @@ pub struct Name {
     pub version: u64,
     /// The digest of the plan in the released format.
     pub digest: PlanDigest,
-    /// How much of the queue that format shows.
+    /// How much of the queue the released format includes.
     pub window: Window,
 }
 
@@ -38,11 +38,11 @@ pub enum Origin {
     /// Nothing has been received yet.
     #[default]
     Empty,
-    /// It is this node's own, or a full replica.
+    /// The queue is this node's own, or a full replica.
     Complete,
-    /// It has only the entries around the cursor, while the rest is being loaded.
+    /// The queue has only the entries around the cursor, while the rest is being loaded.
     Partial,
-    /// It was imported from these bytes of a released leader.
+    /// The queue was imported from these bytes of a released leader.
     Released(Vec<u8>),
 }
 
@@ -59,8 +59,10 @@ pub struct Plan {
     edits: Edits,
 }
 
+/// The inputs and the result of the last export, which show whether the plan needs a new name.
 #[derive(Clone, Debug)]
 struct Published {
+    /// The timeline's revision, the queue's stamp and the window.
     state: (u64, Stamp, Window),
     hash: blake3::Hash,
 }
@@ -94,7 +96,7 @@ impl Plan {
         self.name.version
     }
 
-    /// Rises with every change of the name or the queue. Heartbeats carry it, so followers notice edits beyond the window.
+    /// A counter that rises with every change of the name or the queue. Heartbeats carry it, so followers notice edits beyond the window.
     pub fn edition(&self) -> u64 {
         self.name.version.saturating_add(self.queue.stamp().number)
     }
@@ -114,11 +116,13 @@ impl Plan {
         !matches!(self.origin, Origin::Empty | Origin::Partial)
     }
 
-    /// How many more entries the leader takes. A released leader refuses a whole submission that has more, and counts its tombstones.
+    /// How many more entries the leader accepts. A released leader counts its tombstones too, and refuses a whole submission that exceeds
+    /// its limit.
     pub fn room(&self) -> usize {
-        match self.is_released() {
-            true => MAX_TRACKS.saturating_sub(self.queue.len() + self.queue.tombstones().count()),
-            false => MAX_ENTRIES.saturating_sub(self.queue.len()),
+        if self.is_released() {
+            MAX_TRACKS.saturating_sub(self.queue.len() + self.queue.tombstones().count())
+        } else {
+            MAX_ENTRIES.saturating_sub(self.queue.len())
         }
     }
 
@@ -128,7 +132,7 @@ impl Plan {
         self.queue.apply(author, op);
     }
 
-    /// What the operations since the last call mean for the undo history.
+    /// Takes the edits that the undo history needs from the operations since the last call.
     pub fn take_edits(&mut self) -> Edits {
         std::mem::take(&mut self.edits)
     }
@@ -138,19 +142,22 @@ impl Plan {
         edit(&mut self.timeline, &self.queue)
     }
 
-    /// Takes the timeline that the leader has published under this name.
+    /// Installs the timeline that the leader has published under this name.
     pub fn install_timeline(&mut self, name: Name, timeline: Timeline) {
-        (self.name, self.timeline, self.published) = (name, timeline, None);
+        self.name = name;
+        self.timeline = timeline;
+        self.published = None;
     }
 
-    /// Takes another queue, and returns the old one.
+    /// Replaces the queue, and returns the old one.
     pub fn install_queue(&mut self, queue: Queue, origin: Origin) -> Queue {
-        (self.origin, self.edits.is_replaced) = (origin, true);
+        self.origin = origin;
+        self.edits.is_replaced = true;
         std::mem::replace(&mut self.queue, queue)
     }
 
-    /// Makes this the plan of a new leader, which numbers its operations as `author`. The name stays if it still fits, so that the
-    /// standbys can cover for the new leader from its first frame on.
+    /// Makes this the plan of a new leader, which numbers its operations as `author`. The name is kept if its digest still matches, so that
+    /// the standbys can cover for the new leader from its first frame on.
     pub fn take_over(&mut self, author: u64) {
         self.queue.claim(author);
         self.origin = Origin::Complete;
@@ -159,7 +166,7 @@ impl Plan {
         self.published = (plan.digest() == self.name.digest).then_some(published);
     }
 
-    /// Shows as much of the queue as fits from the next publication on, because a released node has asked for the plan.
+    /// Widens the window to as much of the queue as fits, from the next publication on. Call this when a released node asks for the plan.
     pub fn widen(&mut self) {
         self.name.window = Window::Wide;
     }
@@ -179,10 +186,10 @@ impl Plan {
             return;
         }
         let (mut plan, published) = self.export();
-        let content = |Published {
-                           state: (revision, _, window),
-                           hash,
-                       }: &Published| (*revision, *window, *hash);
+        let content = |published: &Published| {
+            let (revision, _, window) = published.state;
+            (revision, window, published.hash)
+        };
         if self.published.as_ref().map(content) != Some(content(&published)) {
             self.name.version += 1;
             plan.set_version(self.name.version);
@@ -203,13 +210,13 @@ impl Plan {
         (plan, Published { state, hash })
     }
 
-    /// Names the plan by its version, which is wrong. The simulator shows that its invariants catch this.
+    /// Injects a bug: names the plan by its version alone. The simulator uses this to show that its invariants catch it.
     #[cfg(debug_assertions)]
     pub fn name_by_version(&mut self) {
         self.name.digest = PlanDigest(self.name.version as u32 & 0x00ff_ffff);
     }
 
-    /// The plan for a released node, or none if this copy of the queue cannot reproduce it.
+    /// The plan for a released node, or `None` if this copy of the queue cannot reproduce it.
     pub fn released_bytes(&self) -> Option<Vec<u8>> {
         if let Origin::Released(bytes) = &self.origin {
             return Some(bytes.clone());
@@ -235,7 +242,7 @@ impl Plan {
                 .is_none()
     }
 
-    /// The entry whose current packets these are.
+    /// The entry whose current encoding includes this asset.
     pub fn entry_of(&self, asset: Asset) -> Option<&SharedEntry> {
         self.queue
             .by_encoding(asset.id())
@@ -270,7 +277,8 @@ impl Plan {
             entries.sort_by_key(|entry| entry.added); // that leader keeps the fallback among the other songs
             return entries;
         }
-        // Nobody can hold all of a growing song. It goes last if it would hide a finished one of its owner, such as an upload.
+        // No node can hold all of a growing song, so watermarks stop there. Move it to the end if it would hide a finished song of the same
+        // owner, such as an upload.
         let mut owners = BTreeSet::new();
         let mut hiding = BTreeSet::new();
         for entry in entries.iter().rev() {

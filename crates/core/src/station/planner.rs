@@ -33,7 +33,7 @@ pub const CUSHION_FRAMES: u64 = 25;
 /// How far ahead the timeline is scheduled: twice the horizon, so that a change is announced a horizon before it takes effect. As much
 /// must be ready before a run starts, so that an unsteady source does not end it at once.
 pub const PLANNED_FRAMES: u64 = 2 * CUSHION_FRAMES;
-/// The most proposals that wait for the next turn.
+/// The maximum number of proposals that wait to be carried out.
 const MAX_WAITING: usize = 64;
 
 /// The planner's state, which lasts for one term.
@@ -45,11 +45,11 @@ pub struct Planner {
     proposals: VecDeque<Proposal>,
     /// A song or a list was cut short, because its sender was gone or could not be reached.
     has_lost_music: bool,
-    /// Until when a sender is known to be waiting to leave.
-    awaited_until: Option<Instant>,
-    /// Until when a resident may read a chosen song from its disk. No owner is recorded as gone meanwhile.
+    /// A sender counts as waiting to leave until this time.
+    sender_leaving_until: Option<Instant>,
+    /// The deadline for a resident to read a chosen song from its disk. No owner is recorded as gone before then.
     awaits_loan_until: Instant,
-    /// The owners of picks that have dropped out, and until when the queue waits for another node to adopt their picks.
+    /// For each owner of picks that has dropped out, the deadline for another node to adopt them.
     awaits_adoption_until: BTreeMap<NodeId, Instant>,
     /// The node whose songs are to replace those of senders that are gone.
     replaced_by: Option<NodeId>,
@@ -84,7 +84,7 @@ pub struct Air {
     pub is_idle: bool,
     /// The number of slots since the last frame was due.
     pub silent_slots: u64,
-    /// The followers have had a heartbeat in this term, and may be covering by this plan.
+    /// The followers have had a heartbeat in this term, and may be using this plan to cover.
     pub is_announced: bool,
     /// The leader is waiting to leave.
     pub leaves: bool,
@@ -94,7 +94,7 @@ pub struct Air {
     pub has_live: bool,
 }
 
-/// The planner at work, with everything that it needs for one step.
+/// The planner together with the state that it borrows for one step.
 pub struct Planning<'a> {
     planner: &'a mut Planner,
     plan: &'a mut Plan,
@@ -113,7 +113,7 @@ impl Planner {
             random,
             proposals: VecDeque::new(),
             has_lost_music: false,
-            awaited_until: None,
+            sender_leaving_until: None,
             awaits_loan_until: Instant::default(),
             awaits_adoption_until: BTreeMap::new(),
             replaced_by: None,
@@ -132,7 +132,7 @@ impl Planner {
         self.has_lost_music || left.sender_gone + left.no_copy > 0
     }
 
-    /// Records that some was.
+    /// Records that some music was not played.
     pub fn handle_lost_music(&mut self) {
         self.has_lost_music = true;
     }
@@ -143,7 +143,9 @@ impl Planner {
     }
 
     fn awaits_adopter_of(&self, owner: NodeId, now: Instant) -> bool {
-        (self.awaits_adoption_until.get(&owner)).is_some_and(|until| now < *until)
+        self.awaits_adoption_until
+            .get(&owner)
+            .is_some_and(|until| now < *until)
     }
 
     /// Keeps a proposal for [`Planning::take_proposals`].
@@ -199,8 +201,8 @@ impl Planning<'_> {
         run_end.map_or(horizon, |end| end.min(horizon)).max(unsent)
     }
 
-    /// The timeline has changed from `index` on, so a run that was to end after that must end with the timeline.
-    fn mend_run(&mut self, index: FrameIndex) {
+    /// Updates the run after the timeline has changed from `index` on. A run that was to end after `index` now ends with the timeline.
+    fn update_run_end(&mut self, index: FrameIndex) {
         let run_end = self.plan.timeline.last_run().and_then(|run| run.end);
         if run_end.is_some_and(|end| end > index) {
             let end = known_end(self.plan, self.air.stays);
@@ -212,7 +214,7 @@ impl Planning<'_> {
     fn finish_edit(&mut self, horizon: FrameIndex) {
         self.extend(self.air.next);
         if !self.plan.queue().is_paused() {
-            self.mend_run(horizon);
+            self.update_run_end(horizon);
         }
     }
 }

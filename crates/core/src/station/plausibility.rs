@@ -1,8 +1,9 @@
 //! Plausibility checks on a leader's heartbeats and frames.
 //!
-//! They guard against accidents such as a damaged packet, a broken program or a clock jump. The passphrase guards against people. A
+//! They guard against accidents such as a damaged packet, a broken program or a clock jump; the passphrase guards against attackers. A
 //! heartbeat's number rises steadily, a frame is not on air before it is due, and a leader sends from one address. A message that
-//! contradicts this is rejected. It may still be true, so the next one is accepted if it agrees. A single packet never moves anything far.
+//! contradicts this is rejected. It may still be genuine, so the next one is accepted if it agrees with it. A single packet can therefore
+//! never cause a large change.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -14,14 +15,14 @@ use lanradio_wire::election::is_number_leap;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
 
-/// How early a frame may arrive. It exceeds the clock drift of a long partition, and is less than the time after which a leader is silent.
+/// How early a frame may arrive. This exceeds the clock drift of a long partition, but is less than the leader's silence timeout.
 pub(super) const EARLY: Duration = FRAME.saturating_mul(5);
 /// Reordering can put a heartbeat this many numbers behind the newest, but no more.
-const LATE_NUMBERS: u64 = 256;
+const MAX_REORDERING: u64 = 256;
 /// How far a heartbeat's timestamp may be ahead of the clock that earlier heartbeats show.
-const AHEAD: Duration = Duration::from_secs(1);
-/// The most frames between two heartbeats, even if some are lost: half a second.
-const FAR_FRAMES: u64 = 25;
+const MAX_CLOCK_LEAD: Duration = Duration::from_secs(1);
+/// The maximum number of frames between two heartbeats, even if some heartbeats are lost: half a second.
+const MAX_FRAMES_BETWEEN_HEARTBEATS: u64 = 25;
 
 /// The state of the checks on one leader.
 #[derive(Debug, Default)]
@@ -32,7 +33,7 @@ pub(super) struct Plausibility {
     suspect: Option<(u64, SocketAddr)>,
     /// The last frame, if it was rejected as too early.
     early: Option<FrameIndex>,
-    /// The last frame of the latest heartbeat that was too far ahead.
+    /// The last frame and the number of the latest heartbeat that was too far ahead.
     far: Option<(FrameIndex, u64)>,
 }
 
@@ -64,11 +65,15 @@ impl Plausibility {
         let doubt = match self.newest {
             None => None,
             Some(_) if has_moved => Some(Doubt::Sender),
-            Some(_) if arrivals.is_ahead(beat.sent_at_us, arrived, AHEAD) => Some(Doubt::Clock),
-            Some((last, _)) if number <= last => match last - number <= LATE_NUMBERS {
-                true => return Ok(Order::Late),
-                false => Some(Doubt::Number),
-            },
+            Some(_) if arrivals.is_ahead(beat.sent_at_us, arrived, MAX_CLOCK_LEAD) => {
+                Some(Doubt::Clock)
+            }
+            Some((last, _)) if number <= last => {
+                if last - number <= MAX_REORDERING {
+                    return Ok(Order::Late);
+                }
+                Some(Doubt::Number)
+            }
             Some((last, at)) => {
                 is_number_leap(last, number, arrived.since(at)).then_some(Doubt::Number)
             }
@@ -96,12 +101,12 @@ impl Plausibility {
             .is_some_and(|(previous, number)| {
                 let stays_idle =
                     beat.state == State::Idle && last == previous && beat.number > number;
-                stays_idle || (1..=FAR_FRAMES).contains(&last.since(previous))
+                stays_idle || (1..=MAX_FRAMES_BETWEEN_HEARTBEATS).contains(&last.since(previous))
             })
     }
 
-    /// Checks a frame that the leader's other packets place at `due`. The second early frame in a row is accepted, since the packets
-    /// before them may have been delayed.
+    /// Checks a frame's arrival against `due`, the time predicted from the leader's other packets. The second early frame in a row is
+    /// accepted, since the packets before them may have been delayed.
     pub(super) fn handle_frame(
         &mut self,
         index: FrameIndex,

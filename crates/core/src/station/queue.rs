@@ -111,12 +111,12 @@ pub struct State {
     pub proposals: VecDeque<(NodeId, u64)>,
 }
 
-/// Says which entries a loop repeats, by the numbers of the operations that added them. Switching repeat on thus touches no entry.
+/// Defines which entries a loop repeats, by the numbers of the operations that added them. Switching repeat on thus changes no entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Laps {
     /// The operation that started the loop. [`Turn::Looped`] entries repeat if they were added by it or later.
     pub since: u64,
-    /// Entries that were added before it repeat too, whatever their turn.
+    /// Whether entries that were added before `since` repeat too, whatever their turn.
     pub includes_earlier: bool,
 }
 
@@ -126,7 +126,7 @@ impl Queue {
         self.log.stamp()
     }
 
-    /// The operations after `stamp` with their authors, or none if that state is too old or from another history.
+    /// The operations after `stamp` with their authors, or `None` if that state is too old or from another history.
     pub fn ops_since(&self, stamp: Stamp) -> Option<impl Iterator<Item = &(u64, Op)>> {
         self.log.since(stamp)
     }
@@ -188,10 +188,12 @@ impl Queue {
 
     /// The entry whose current encoding has this id.
     pub fn by_encoding(&self, id: TrackId) -> Option<&SharedEntry> {
-        (self.main.by_encoding(id)).or_else(|| self.fallback.by_encoding(id))
+        self.main
+            .by_encoding(id)
+            .or_else(|| self.fallback.by_encoding(id))
     }
 
-    /// The entry that an id from outside names. Released nodes use the encoding's id for the entry.
+    /// Looks up an id from a command or another node. This may be an encoding id, which released nodes use for the entry.
     pub fn resolve(&self, id: TrackId) -> Option<&SharedEntry> {
         self.get(EntryId(id.0)).or_else(|| self.by_encoding(id))
     }
@@ -247,7 +249,7 @@ impl Queue {
         self.state.adding.iter().copied().chain(encoders)
     }
 
-    /// The outcome of a request, if it has been carried out. A proposal counts as done once a later one of the same node is.
+    /// The outcome of a request, if it has been carried out. A proposal also counts as done if a later one from the same node is done.
     pub fn receipt(&self, request: RequestId) -> Option<Outcome> {
         let State {
             commands,
@@ -255,10 +257,11 @@ impl Queue {
             ..
         } = &self.state;
         match request {
-            RequestId::Command(number) => {
-                (commands.iter()).find_map(|(done, outcome)| (*done == number).then_some(*outcome))
-            }
-            RequestId::Proposal(node, number) => (proposals.iter())
+            RequestId::Command(number) => commands
+                .iter()
+                .find_map(|(done, outcome)| (*done == number).then_some(*outcome)),
+            RequestId::Proposal(node, number) => proposals
+                .iter()
                 .any(|(from, done)| *from == node && *done >= number)
                 .then_some(Ok(())),
         }

@@ -5,7 +5,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// A small seeded generator; for waits, not for secrets.
+/// A small seeded generator. It is not cryptographically secure.
 #[derive(Clone, Debug)]
 pub struct Random(u64);
 
@@ -24,20 +24,20 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// A number of this range.
+    /// A random number within `range`.
     pub fn within(&mut self, range: RangeInclusive<u64>) -> u64 {
         let span = range.end() - range.start() + 1;
         range.start() + self.bits() % span
     }
 
-    /// Puts things into another order.
-    pub fn shuffle<T>(&mut self, things: &mut [T]) {
-        for at in (1..things.len()).rev() {
-            things.swap(at, self.within(0..=at as u64) as usize);
+    /// Shuffles a slice (Fisher–Yates).
+    pub fn shuffle<T>(&mut self, items: &mut [T]) {
+        for at in (1..items.len()).rev() {
+            items.swap(at, self.within(0..=at as u64) as usize);
         }
     }
 
-    /// A wait, in milliseconds.
+    /// A random duration within `range`, which is in milliseconds.
     pub fn wait_ms(&mut self, range: RangeInclusive<u64>) -> Duration {
         Duration::from_millis(self.within(range))
     }

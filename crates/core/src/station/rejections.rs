@@ -14,8 +14,8 @@ const WARN_EVERY: Duration = Duration::from_secs(60);
 /// How long warnings are suppressed after this node has stalled.
 const QUIET_AFTER_STALL: Duration = Duration::from_secs(5);
 /// A flood causes a warning only after this time. A shorter one may be a backlog.
-const FLOOD_LASTS: Duration = Duration::from_secs(3);
-/// A longer pause ends a flood.
+const MIN_FLOOD_DURATION: Duration = Duration::from_secs(3);
+/// A flood is over after a pause longer than this.
 const FLOOD_PAUSE: Duration = Duration::from_secs(1);
 
 /// The reason for rejecting a message or a packet. Each has a counter.
@@ -120,12 +120,12 @@ impl Rejections {
         ))
     }
 
-    /// This node has stalled until `now`.
+    /// Records that this node was stalled until `now`.
     pub(super) fn handle_stall(&mut self, now: Instant) {
         self.stall_ended_at = Some(now);
     }
 
-    /// A second heartbeat has confirmed one that was rejected.
+    /// Records that a second heartbeat has confirmed a rejected one.
     pub(super) fn handle_confirmed_heartbeat(&mut self) {
         self.leader_may_have_moved = false;
     }
@@ -150,10 +150,13 @@ impl Rejections {
                     .filter(|(_, last)| now.since(*last) <= FLOOD_PAUSE);
                 let since = ongoing.map_or(now, |(since, _)| since);
                 self.flood = Some((since, now));
-                now.since(since) < FLOOD_LASTS
+                now.since(since) < MIN_FLOOD_DURATION
             }
             _ => false,
         };
-        may_be_harmless || (self.stall_ended_at).is_some_and(|at| now.since(at) < QUIET_AFTER_STALL)
+        may_be_harmless
+            || self
+                .stall_ended_at
+                .is_some_and(|at| now.since(at) < QUIET_AFTER_STALL)
     }
 }

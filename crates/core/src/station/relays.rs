@@ -1,8 +1,8 @@
 //! Choice of the node that relays the station to an Icecast server.
 //!
-//! The node that was started as the relay does it. If that node falls silent, the standbys take over in heir order.
+//! The node that was started as the relay has priority. If it falls silent, the standbys take over in heir order.
 //!
-//! It takes no election: a server has one source for a mount, and of two that hear each other one gives way.
+//! No election is needed: the server accepts only one source per mount, and if two relaying nodes hear each other, one gives way.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,15 +11,16 @@ use lanradio_wire::NodeId;
 use lanradio_wire::relay::Relaying;
 use lanradio_wire::time::Instant;
 
-/// Relays of one station.
+/// The maximum number of relays that a node tracks for one station.
 const MAX_RELAYS: usize = 4;
-/// How often a node says that it relays.
-const EVERY: Duration = Duration::from_millis(250);
-/// A relay is taken over after this silence, and by each further standby so much later.
+/// The interval between a relaying node's Relaying messages.
+const RELAYING_INTERVAL: Duration = Duration::from_millis(250);
+/// The first standby takes over a relay after this much silence.
 const SILENT_AFTER: Duration = Duration::from_secs(1);
+/// Each further standby waits this much longer than the previous one.
 const RANK_STEP: Duration = Duration::from_millis(300);
-/// One that could not connect lets all others go first.
-const RESTS: Duration = Duration::from_secs(5);
+/// The extra wait of a standby that could not connect, so that all others get to try first.
+const FAILURE_BACKOFF: Duration = Duration::from_secs(5);
 
 /// The relays that a node knows of.
 #[derive(Debug, Default)]
@@ -27,66 +28,69 @@ pub struct Relays(BTreeMap<u64, Relay>);
 
 #[derive(Debug)]
 struct Relay {
-    said: Relaying,
+    /// The latest Relaying message for this mount.
+    message: Relaying,
     is_own: bool,
-    /// When that was heard; of this node's own, when it is to be said again.
+    /// For another node's relay, when its message was last heard. For this node's own, when the next message is due.
     at: Instant,
 }
 
-fn precedence(said: &Relaying) -> (bool, NodeId) {
-    (said.node == said.origin, said.node)
+fn precedence(message: &Relaying) -> (bool, NodeId) {
+    (message.node == message.origin, message.node)
 }
 
 impl Relays {
-    /// This node was started to relay, and says so.
-    pub fn begin(&mut self, said: Relaying, now: Instant) {
+    /// Starts a relay that this node was configured to run. Its first message is due at once.
+    pub fn begin(&mut self, message: Relaying, now: Instant) {
         self.0.insert(
-            said.mount,
+            message.mount,
             Relay {
-                said,
+                message,
                 is_own: true,
                 at: now,
             },
         );
     }
 
-    /// Another node of the station relays, or has stopped on purpose.
-    pub fn handle_relaying(&mut self, said: Relaying, now: Instant) {
-        match self.0.get(&said.mount) {
+    /// Handles another node's Relaying message, which says that it relays or that it has stopped on purpose.
+    pub fn handle_relaying(&mut self, message: Relaying, now: Instant) {
+        match self.0.get(&message.mount) {
             Some(own)
                 if own.is_own
-                    && (own.said.node == own.said.origin
-                        || precedence(&own.said) > precedence(&said)) => {}
-            _ if said.ends => _ = self.0.remove(&said.mount),
+                    && (own.message.node == own.message.origin
+                        || precedence(&own.message) > precedence(&message)) => {}
+            _ if message.ends => {
+                self.0.remove(&message.mount);
+            }
             None if self.0.len() >= MAX_RELAYS => {}
             _ => {
-                _ = self.0.insert(
-                    said.mount,
-                    Relay {
-                        said,
-                        is_own: false,
-                        at: now,
-                    },
-                )
+                let relay = Relay {
+                    message,
+                    is_own: false,
+                    at: now,
+                };
+                self.0.insert(relay.message.mount, relay);
             }
         }
     }
 
-    /// From now on this node names the server of `mount` as `target` makes it of the origin: the key may have changed.
+    /// Replaces the encrypted server address of `mount`, because the key may have changed. `target` encrypts it for the given origin.
     pub fn retarget(&mut self, mount: u64, target: impl FnOnce(NodeId) -> Vec<u8>) {
         self.0
             .entry(mount)
-            .and_modify(|relay| relay.said.target = target(relay.said.origin));
+            .and_modify(|relay| relay.message.target = target(relay.message.origin));
     }
 
-    /// This standby does not get through to the server.
+    /// Gives up a relay because this standby cannot connect to the server.
     pub fn handle_failed(&mut self, mount: u64, now: Instant) {
-        self.0
-            .entry(mount)
-            .and_modify(|relay| (relay.is_own, relay.at) = (false, now + RESTS));
+        if let Some(relay) = self.0.get_mut(&mount) {
+            relay.is_own = false;
+            relay.at = now + FAILURE_BACKOFF;
+        }
     }
 
-    /// What is to be said to the group now. Without a `rank` among the standbys of a station, this node keeps only what it was started for.
+    /// Takes over silent relays, and returns the Relaying messages that are due. A node that has no `rank` among the standbys keeps only
+    /// the relays that it was started for.
     pub fn handle_timeout(
         &mut self,
         me: NodeId,
@@ -94,31 +98,34 @@ impl Relays {
         now: Instant,
     ) -> Vec<Relaying> {
         self.0
-            .retain(|_, relay| rank.is_some() || relay.said.origin == me);
-        let patience = SILENT_AFTER + RANK_STEP * rank.unwrap_or(0) as u32;
-        let due = self.0.values_mut().filter(|relay| {
-            now >= if relay.is_own {
+            .retain(|_, relay| rank.is_some() || relay.message.origin == me);
+        let timeout = SILENT_AFTER + RANK_STEP * rank.unwrap_or(0) as u32;
+        let mut messages = Vec::new();
+        for relay in self.0.values_mut() {
+            let due_at = if relay.is_own {
                 relay.at
             } else {
-                relay.at + patience
+                relay.at + timeout
+            };
+            if now >= due_at {
+                relay.message.node = me;
+                relay.is_own = true;
+                relay.at = now + RELAYING_INTERVAL;
+                messages.push(relay.message.clone());
             }
-        });
-        due.map(|relay| {
-            (relay.said.node, relay.is_own, relay.at) = (me, true, now + EVERY);
-            relay.said.clone()
-        })
-        .collect()
+        }
+        messages
     }
 
-    /// Those that this node has to send.
+    /// The relays that this node currently runs.
     pub fn own(&self) -> impl Iterator<Item = &Relaying> {
         self.0
             .values()
             .filter(|relay| relay.is_own)
-            .map(|relay| &relay.said)
+            .map(|relay| &relay.message)
     }
 
-    /// When it has to speak next. A standby is woken often enough by heartbeats.
+    /// When this node's next Relaying message is due. A standby needs no timer, because heartbeats wake it often enough.
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.0
             .values()

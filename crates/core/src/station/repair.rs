@@ -1,11 +1,11 @@
 //! Repair of lost packets: the requesting side and the answering side.
 //!
-//! A listener that misses a frame asks for it after a short wait, since packets overtake each other, and asks again until the
-//! frame is to be played (`nack_scheduler`). Whoever is asked answers within a budget, and once for all that miss the same frame
-//! (`retransmission_budget`). Both are pure: what is missing, who can be asked, what is on air and what time it is are arguments. `exchange`
+//! A listener that misses a frame requests it after a short wait for reordering, and repeats the request until the frame's play time
+//! (`nack_scheduler`). The node that is asked answers within a budget, and only once if several listeners miss the same frame
+//! (`retransmission_budget`). Both are pure: the missing frames, the holders, the position on air and the time are arguments. `exchange`
 //! combines them for one node.
 //!
-//! The models are RFC 4585 (NACKs), RFC 6298 (when to ask again) and PGM, RFC 3208 (one answer for many).
+//! The design follows RFC 4585 (NACKs), RFC 6298 (retransmission timeout) and PGM, RFC 3208 (one answer for many requests).
 
 mod exchange;
 mod nack_scheduler;

@@ -15,11 +15,11 @@ use lanradio_wire::time::Instant;
 /// The interval between reports in a station of up to 100 nodes.
 pub const REPORT_EVERY: Duration = Duration::from_secs(5);
 /// The interval between early reports in a station of up to 20 nodes.
-const SOON: Duration = Duration::from_secs(1);
+const EARLY_REPORT_EVERY: Duration = Duration::from_secs(1);
 /// The number of early reports.
-const SOON_REPORTS: u8 = 2;
+const EARLY_REPORTS: u8 = 2;
 /// The delay of the first report, in thousandths of the interval. The lower bound lets the node's hello arrive first.
-const FIRST: RangeInclusive<u64> = 100..=1_000;
+const FIRST_DELAY: RangeInclusive<u64> = 100..=1_000;
 /// The delay of each later report, in thousandths of the interval.
 const JITTER: RangeInclusive<u64> = 800..=1_200;
 
@@ -27,13 +27,13 @@ const JITTER: RangeInclusive<u64> = 800..=1_200;
 #[derive(Debug, Default)]
 pub(super) struct Reporter {
     report: Option<Report>,
-    /// The count that accompanies the report.
+    /// How often this node's sound was cut to get back in step. The count is sent along with the report.
     pub(super) cuts: u32,
     leader: Option<NodeId>,
     early_reports_left: u8,
     /// When the last report was sent, or the leader changed.
     since: Instant,
-    /// The delay in thousandths of the interval. It is no deadline, because the interval grows as more nodes are heard.
+    /// The delay in thousandths of the interval. It is not stored as a deadline, because the interval grows as more nodes are heard.
     delay_permille: u32,
 }
 
@@ -52,14 +52,16 @@ impl Reporter {
         now: Instant,
     ) -> Option<Report> {
         if std::mem::replace(&mut self.leader, leader) != Some(leader?) {
-            self.early_reports_left = SOON_REPORTS;
-            (self.since, self.delay_permille) = (now, random.within(FIRST) as u32);
+            self.early_reports_left = EARLY_REPORTS;
+            self.since = now;
+            self.delay_permille = random.within(FIRST_DELAY) as u32;
         }
         if now < self.poll_timeout(roster)? {
             return None;
         }
         self.early_reports_left = self.early_reports_left.saturating_sub(1);
-        (self.since, self.delay_permille) = (now, random.within(JITTER) as u32);
+        self.since = now;
+        self.delay_permille = random.within(JITTER) as u32;
         self.report
     }
 
@@ -68,7 +70,7 @@ impl Reporter {
         self.leader.and(self.report)?;
         let interval = match self.early_reports_left {
             0 => REPORT_EVERY,
-            _ => SOON,
+            _ => EARLY_REPORT_EVERY,
         };
         Some(self.since + roster.turn(interval) * self.delay_permille / 1_000)
     }

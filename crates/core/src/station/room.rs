@@ -21,7 +21,7 @@ const REMEMBERED: usize = 16;
 #[derive(Debug)]
 pub(super) struct Room {
     node: NodeId,
-    /// `None` if the node plays no sound.
+    /// The current volume; `None` if the node plays no sound.
     volume: Option<Volume>,
     max_percent: u16,
     applied: VecDeque<u64>,
@@ -35,7 +35,7 @@ pub(super) struct Room {
 pub(super) struct Applied {
     /// The new volume, if it differs.
     pub(super) changed_to: Option<Volume>,
-    /// The other nodes have to learn the volume or its weight.
+    /// The volume or its weight has to be announced to the other nodes.
     pub(super) is_news: bool,
 }
 
@@ -54,7 +54,8 @@ impl Room {
 
     /// Sets the volume, and the limit for commands.
     pub(super) fn set_volume(&mut self, volume: Volume, max_percent: u16) {
-        (self.volume, self.max_percent) = (Some(volume), max_percent);
+        self.volume = Some(volume);
+        self.max_percent = max_percent;
         self.record_weight(volume, None);
     }
 
@@ -83,8 +84,10 @@ impl Room {
     /// Records the volume of another room, which is in `roster`.
     pub(super) fn handle_loudness(&mut self, loudness: &Loudness, roster: &Roster) {
         let weight = loudness.number.and_then(Weight::from_number);
-        (self.weights).prune(|room| room == self.node || roster.get(room).is_some());
-        (self.weights).handle_volume(loudness.node, loudness.volume.percent, weight);
+        self.weights
+            .prune(|room| room == self.node || roster.get(room).is_some());
+        self.weights
+            .handle_volume(loudness.node, loudness.volume.percent, weight);
     }
 
     /// The commands that apply `change` to the loudest room and scale the others with it.

@@ -1,11 +1,11 @@
 //! The roster of known nodes, and the choice of heirs.
 //!
-//! Every node says hello now and then, an heir confirms each heartbeat. From that everybody knows the others, and a leader
-//! orders its heirs: those that hold the next seconds first, then those that hold everything, then by priority, delivery and age.
-//! A wrong order costs duplicates, never safety.
+//! Every node sends a periodic hello, and each heir confirms every heartbeat. From these, every node knows the others, and a leader ranks
+//! its heirs: first those that hold the next seconds, then those that hold everything, then by priority, delivery and age. A wrong order
+//! can cause duplicate packets, but never violates safety.
 //!
-//! A node may say that it could take over, and not hear its leader. So those that have confirmed a heartbeat come first, and who does
-//! not confirm waits longer each time. All that are known are never more than [`MAX_NODES`], and whoever was there first stays.
+//! A node may offer to take over although it cannot hear its leader. Nodes that have confirmed a heartbeat therefore rank first, and an
+//! heir that fails to confirm is excluded for longer each time. The roster holds at most [`MAX_NODES`], and refuses newcomers when full.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -20,84 +20,84 @@ use lanradio_wire::room::{Loudness, Volume};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, PlanDigest, Term, TrackId};
 
-/// Nodes that are known at most; more are served, but not named.
+/// The maximum number of nodes in the roster. Further nodes are served, but not listed.
 pub const MAX_NODES: usize = 1_024;
-/// Of these, at one address: a machine with more starts its program over and over.
+/// The maximum number of nodes at one IP address. A machine with more is restarting the program in a loop.
 pub const MAX_NODES_PER_ADDRESS: usize = 64;
-/// All hellos of a station together, in one second; and all of its reports.
+/// The combined rate of all nodes' hellos, and likewise of their reports.
 const TURNS_PER_SECOND: u32 = 20;
-/// A node says hello at least this seldom.
+/// The hello interval in a small station. It grows with the number of nodes.
 const HELLO_EVERY: Duration = Duration::from_secs(1);
 /// A node is gone when this many of its hellos are missing.
 const MISSED_HELLOS: u32 = 3;
-/// An heir that has not confirmed for this long is none: ten heartbeats.
+/// An heir is dropped if it has not confirmed for this long: ten heartbeats.
 const HEIR_SILENT: Duration = Duration::from_secs(1);
 /// An heir that has not confirmed for this long is probably on the other side of a partition.
 const HEIR_DOUBTED: Duration = Duration::from_millis(500);
-/// For how long a silent heir is none: others can be trusted more. Twice as long each time, if it has never confirmed.
+/// How long a silent heir is excluded in favour of more reliable nodes. The time doubles whenever it was an heir and never confirmed.
 const HEIR_PAUSE: Duration = Duration::from_secs(5);
-/// How often a pause is doubled: to 10 minutes.
+/// The maximum number of doublings of that time, which gives about 10 minutes.
 const MAX_FAILURES: u32 = 7;
-/// A full roster is looked through at most this often for nodes that are gone.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// After a change of the list so long, a word on it may still be of the old one.
-const LEARNS_LIST: Duration = Duration::from_millis(500);
-/// How often heirs are ordered anew, if none has gone.
-const REPUBLISH: Duration = Duration::from_secs(1);
+/// The minimum interval between scans of a full roster for nodes that are gone.
+const SCAN_EVERY: Duration = Duration::from_millis(100);
+/// For this long after the queue is reordered, watermarks may still refer to the old order.
+const WATERMARK_DELAY: Duration = Duration::from_millis(500);
+/// How often the heirs are ranked again, unless one is gone.
+const RERANK_EVERY: Duration = Duration::from_secs(1);
 
 /// What is known of another node.
 #[derive(Clone, Debug)]
 pub struct Peer {
-    /// Where it is reached.
+    /// Its address.
     pub addr: SocketAddr,
-    /// What it is called.
+    /// Its name.
     pub name: String,
-    /// Whether it could take over.
+    /// Its readiness to take over.
     pub standing: TakeoverReadiness,
-    /// How it fares, as it told this node while that one led, and when.
+    /// Its latest receiver report and when that arrived. Only a leader receives reports.
     pub report: Option<(Report, Instant)>,
-    /// How often its sound was cut, as far as it has reported that.
+    /// How often its sound was cut, as last reported.
     pub cuts: u32,
-    /// How loud it is there, if something is heard.
+    /// Its volume, if it plays sound.
     pub volume: Option<Volume>,
-    /// Somebody there hears gaps, or nothing.
+    /// Its playback is degraded: it has gaps, or no sound.
     pub suffers: bool,
-    /// The last track of the play list up to which it holds all that is still to be played.
+    /// Its watermark: the last track of the queue up to which it holds everything that is still to be played.
     pub held_to: Option<TrackId>,
-    /// The same of this node's own tracks alone, and when it said so.
+    /// Its watermark for this node's own tracks only, and when that arrived.
     pub own_held_to: Option<(TrackId, Instant)>,
-    /// When it was heard last.
+    /// When it was last heard.
     pub heard_at: Instant,
-    /// It led and fell silent, and has not been heard since.
+    /// It fell silent while leading, and has not been heard since.
     pub fell_silent: bool,
-    /// The newest heartbeat that it confirmed, and its plan then.
+    /// Its confirmation of the newest heartbeat.
     pub confirmed: Option<Confirmation>,
-    /// Since when it has been known without a break.
+    /// When it entered the roster.
     known_since: Instant,
-    /// Since when it has been an heir without a break.
+    /// When it became an heir, if it is one.
     heir_since: Option<Instant>,
-    /// It did not confirm as an heir: it is none before this.
+    /// It failed to confirm as an heir, and is excluded until this time.
     no_heir_until: Option<Instant>,
-    /// It has confirmed this leader, or was an heir of the one before it.
+    /// It has confirmed a heartbeat of this leader, or was an heir of the previous one.
     proven: bool,
-    /// How often it was an heir and never confirmed.
+    /// How many times it was an heir without ever confirming.
     failures: u32,
-    /// How long it may say nothing: its next hello was promised when there were as many nodes as then.
-    patience: Duration,
+    /// Its timeout when it was last heard. It scheduled its next hello for the number of nodes at that time, which may since have fallen.
+    timeout: Duration,
 }
 
-/// An heir's word on a leader.
+/// An heir's confirmation of a heartbeat.
 #[derive(Clone, Copy, Debug)]
 pub struct Confirmation {
-    /// Whom.
+    /// The leader's term.
     pub term: Term,
-    /// Which heartbeat.
+    /// The heartbeat's number.
     pub number: u64,
-    /// With which plan.
+    /// The plan that the heir held.
     pub plan: PlanDigest,
-    /// When that was heard.
+    /// When the confirmation arrived.
     pub at: Instant,
-    /// It has seen the offer that names it.
+    /// The heir has accepted the leader's offer to hand over to it.
     pub accepts: bool,
 }
 
@@ -107,29 +107,29 @@ pub struct Roster {
     peers: BTreeMap<NodeId, Peer>,
     heirs: Vec<NodeId>,
     ordered_at: Option<Instant>,
-    /// The last node for which there was no place: its address, and when.
+    /// The address of the last node that was refused for lack of room, and when.
     refused: Option<(IpAddr, Instant)>,
-    /// From when on nodes speak of the list as it is now.
-    knows_list_at: Instant,
+    /// Watermarks that arrive from this time on refer to the queue's current order.
+    watermarks_from: Instant,
     /// When the first other node was heard.
     first_heard_at: Option<Instant>,
 }
 
-/// What a hello was.
+/// The outcome of a hello.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Heard {
-    /// Of a node that is known.
+    /// The node was already known.
     Again,
-    /// Of one that was not.
+    /// The node has been added to the roster.
     New,
-    /// Of one for which there is no place.
+    /// The roster has no room for the node.
     Full,
 }
 
 impl Roster {
-    /// A node said hello.
+    /// Handles a node's hello.
     pub fn handle_hello(&mut self, hello: &Hello, from: SocketAddr, now: Instant) -> Heard {
-        let knows_list = now >= self.knows_list_at;
+        let accepts_watermarks = now >= self.watermarks_from;
         let Some((peer, new)) = self.peer(hello.node, from, now) else {
             return Heard::Full;
         };
@@ -137,76 +137,85 @@ impl Roster {
             peer.name.clone_from(&hello.name);
         }
         peer.standing = hello.standing;
-        peer.held_to = hello.held_to.filter(|_| knows_list);
+        peer.held_to = hello.held_to.filter(|_| accepts_watermarks);
         if new { Heard::New } else { Heard::Again }
     }
 
-    /// A leader's heartbeat: it is a node of the station, too.
+    /// Handles a heartbeat, which adds the leader to the roster as a hello would.
     pub fn handle_leader(&mut self, beat: &Heartbeat, from: SocketAddr, now: Instant) {
-        let knows_list = now >= self.knows_list_at;
+        let accepts_watermarks = now >= self.watermarks_from;
         if let Some((peer, _)) = self.peer(beat.term.leader, from, now) {
             if peer.name != beat.name {
                 peer.name.clone_from(&beat.name);
             }
             peer.standing.http_port = beat.succession.http_port;
-            peer.held_to = beat.succession.held_to.filter(|_| knows_list);
+            peer.held_to = beat.succession.held_to.filter(|_| accepts_watermarks);
         }
     }
 
-    /// A node says how far it holds this node's tracks. One that is not known yet says it again.
+    /// Stores a node's watermark for this node's tracks. It is ignored if the node is not known yet, since the node will repeat it.
     pub fn handle_held(&mut self, held: &Held, from: SocketAddr, now: Instant) {
         let peer = self.peers.get_mut(&held.node);
-        if let Some(peer) = peer.filter(|peer| peer.addr == from && now >= self.knows_list_at) {
+        if let Some(peer) = peer.filter(|peer| peer.addr == from && now >= self.watermarks_from) {
             peer.own_held_to = Some((held.to, now));
         }
     }
 
-    /// The list has another order: how far others have copied the old one says nothing of it. From when on they speak of the new one.
+    /// Discards all watermarks, because the queue has been reordered. Returns the time from which new ones are accepted.
     pub fn forget_copies(&mut self, now: Instant) -> Instant {
         for peer in self.peers.values_mut() {
-            (peer.held_to, peer.own_held_to) = (None, None);
+            peer.held_to = None;
+            peer.own_held_to = None;
         }
-        self.knows_list_at = now + LEARNS_LIST;
-        self.knows_list_at
+        self.watermarks_from = now + WATERMARK_DELAY;
+        self.watermarks_from
     }
 
-    /// Whether others may not have said yet how far they have copied the list as it is now.
+    /// Whether some nodes may not yet have sent watermarks for the queue's current order.
     pub fn is_learning(&self, now: Instant) -> bool {
-        now < self.knows_list_at + LEARNS_LIST
+        now < self.watermarks_from + WATERMARK_DELAY
     }
 
-    /// A leader fell silent: it is no heir of the next one until it is heard again. It is not gone yet: what it encodes may come.
+    /// Marks a leader as silent, so that it is not an heir until it is heard again. It is not gone yet: its songs may still arrive.
     pub fn fall_silent(&mut self, leader: u32) {
-        let peers = self.peers.iter_mut();
-        peers
-            .filter(|(id, _)| id.short() == leader)
-            .for_each(|(_, peer)| peer.fell_silent = true);
+        for (id, peer) in &mut self.peers {
+            if id.short() == leader {
+                peer.fell_silent = true;
+            }
+        }
     }
 
-    /// Another leader begins: it orders its heirs at once.
+    /// Resets the heirs for a new term, so that the new leader ranks them at once.
     pub fn begin_term(&mut self) {
         self.ordered_at = None;
         for (id, peer) in &mut self.peers {
-            (peer.heir_since, peer.no_heir_until) = (None, None);
+            peer.heir_since = None;
+            peer.no_heir_until = None;
             peer.proven = self.heirs.contains(id);
         }
         self.heirs.clear();
     }
 
-    /// This node begins to lead: what it was told when it led before is old.
+    /// Discards all reports. A node calls this when it begins to lead, since reports from its earlier terms are stale.
     pub fn forget_reports(&mut self) {
-        self.peers.values_mut().for_each(|peer| peer.report = None);
+        for peer in self.peers.values_mut() {
+            peer.report = None;
+        }
     }
 
-    /// A node says how loud it is there. `false` if it is not known.
-    pub fn handle_loudness(&mut self, told: &Loudness, from: SocketAddr) -> bool {
-        let peer = (self.peers.get_mut(&told.node)).filter(|peer| peer.addr == from);
-        peer.map(|peer| (peer.volume, peer.suffers) = (Some(told.volume), told.suffers))
-            .is_some()
+    /// Stores a node's volume and health. Returns false if the node is not known at this address.
+    pub fn handle_loudness(&mut self, loudness: &Loudness, from: SocketAddr) -> bool {
+        let peer = self.peers.get_mut(&loudness.node);
+        let Some(peer) = peer.filter(|peer| peer.addr == from) else {
+            return false;
+        };
+        peer.volume = Some(loudness.volume);
+        peer.suffers = loudness.suffers;
+        true
     }
 
-    /// An heir confirmed. `false` if it is not known: only those that said hello can be heirs. Where a quorum has to agree
-    /// (`strangers`), each confirmation may be the one that is needed, even if the hello before it was lost.
+    /// Handles an heir's confirmation. Returns false if the node is unknown, since only nodes that have sent a hello can be heirs. With a
+    /// quorum any confirmation may be decisive, so `strangers` then admits nodes whose hello was lost.
     pub fn handle_confirm(
         &mut self,
         confirm: &Confirm,
@@ -221,7 +230,8 @@ impl Roster {
             return false;
         };
         peer.standing = confirm.standing;
-        (peer.proven, peer.failures) = (true, 0);
+        peer.proven = true;
+        peer.failures = 0;
         let newer = peer
             .confirmed
             .is_none_or(|known| (known.term, known.number) <= (confirm.term, confirm.number));
@@ -237,8 +247,7 @@ impl Roster {
         true
     }
 
-    /// A node tells its leader how it fares. `false` if it is not known, or not there: whoever said hello reports from the same
-    /// address.
+    /// Stores a node's receiver report. Returns false if the node is unknown, or if its hello came from another address.
     pub fn handle_report(
         &mut self,
         node: NodeId,
@@ -263,10 +272,10 @@ impl Roster {
 
     fn peer(&mut self, id: NodeId, addr: SocketAddr, now: Instant) -> Option<(&mut Peer, bool)> {
         let new = !self.peers.contains_key(&id);
-        if new && !self.has_place(addr, now) {
+        if new && !self.has_room(addr, now) {
             return None;
         }
-        let patience = self.hello_every() * MISSED_HELLOS;
+        let timeout = self.hello_every() * MISSED_HELLOS;
         self.first_heard_at.get_or_insert(now);
         let peer = self.peers.entry(id).or_insert_with(|| Peer {
             addr,
@@ -286,74 +295,75 @@ impl Roster {
             fell_silent: false,
             proven: false,
             failures: 0,
-            patience,
+            timeout,
         });
-        (peer.addr, peer.heard_at, peer.fell_silent) = (addr, now, false);
-        peer.patience = patience;
+        peer.addr = addr;
+        peer.heard_at = now;
+        peer.fell_silent = false;
+        peer.timeout = timeout;
         Some((peer, new))
     }
 
-    /// Whether one more node can be known; those that are gone make room.
-    fn has_place(&mut self, addr: SocketAddr, now: Instant) -> bool {
+    /// Whether the roster has room for a new node at `addr`. If it is full, nodes that are gone are evicted first.
+    fn has_room(&mut self, addr: SocketAddr, now: Instant) -> bool {
         let ip = addr.ip();
         let is_full = self.peers.len() >= MAX_NODES;
-        // A flood must not make this node look at everybody for each of its packets.
-        let lately = self
+        // Limit the scans, so that a flood does not cause one for every packet.
+        let was_just_refused = self
             .refused
-            .is_some_and(|(refused, at)| (is_full || refused == ip) && now.since(at) < LOOK_EVERY);
-        if lately {
+            .is_some_and(|(refused, at)| (is_full || refused == ip) && now.since(at) < SCAN_EVERY);
+        if was_just_refused {
             return false;
         }
-        let has_place = |peers: &BTreeMap<NodeId, Peer>| {
-            let there = peers.values().filter(|peer| peer.addr.ip() == ip);
-            peers.len() < MAX_NODES && there.count() < MAX_NODES_PER_ADDRESS
+        let has_room = |peers: &BTreeMap<NodeId, Peer>| {
+            let same_address = peers.values().filter(|peer| peer.addr.ip() == ip);
+            peers.len() < MAX_NODES && same_address.count() < MAX_NODES_PER_ADDRESS
         };
-        if !has_place(&self.peers) {
+        if !has_room(&self.peers) {
             self.forget(now);
         }
-        let has_place = has_place(&self.peers);
-        self.refused = (!has_place).then_some((ip, now));
-        has_place
+        let has_room = has_room(&self.peers);
+        self.refused = (!has_room).then_some((ip, now));
+        has_room
     }
 
-    /// The others, by id.
+    /// The other nodes, ordered by id.
     pub fn peers(&self) -> impl Iterator<Item = (NodeId, &Peer)> {
         self.peers.iter().map(|(id, peer)| (*id, peer))
     }
 
-    /// One of the others.
+    /// The node with this id.
     pub fn get(&self, id: NodeId) -> Option<&Peer> {
         self.peers.get(&id)
     }
 
-    /// How many others there are.
+    /// The number of other nodes.
     pub fn len(&self) -> usize {
         self.peers.len()
     }
 
-    /// Whether nobody else is known.
+    /// Whether no other node is known.
     pub fn is_empty(&self) -> bool {
         self.peers.is_empty()
     }
 
-    /// How long from one hello to the next: all nodes together say at most 20 a second.
+    /// The hello interval, which keeps all nodes together to at most 20 hellos a second.
     pub fn hello_every(&self) -> Duration {
         self.turn(HELLO_EVERY)
     }
 
-    /// How long a node leaves between two messages of a kind that all nodes send: `least`, or longer where all of them together
-    /// would send more than 20 a second.
+    /// The interval for a message that every node sends: `least`, or longer if all nodes together would otherwise exceed 20 a second.
     pub fn turn(&self, least: Duration) -> Duration {
         let nodes = u32::try_from(self.peers.len() + 1).unwrap_or(u32::MAX);
         least.max(Duration::from_secs(1) * nodes / TURNS_PER_SECOND)
     }
 
-    /// Whether a node was heard lately enough to be alive.
+    /// Whether a node has been heard recently enough to count as alive.
     pub fn is_alive(&self, id: NodeId, now: Instant) -> bool {
-        let patience = self.hello_every() * MISSED_HELLOS;
+        let timeout = self.hello_every() * MISSED_HELLOS;
         self.peers
             .get(&id)
-            .is_some_and(|peer| now.since(peer.heard_at) <= patience.max(peer.patience))
+            .is_some_and(|peer| now.since(peer.heard_at) <= timeout.max(peer.timeout))
     }
 
     /// Whether this node has joined so recently that a node which it has not heard may still be there.
@@ -364,27 +374,28 @@ impl Roster {
 
     /// Forgets nodes that are gone.
     pub fn forget(&mut self, now: Instant) {
-        let patience = self.hello_every() * MISSED_HELLOS;
+        let timeout = self.hello_every() * MISSED_HELLOS;
         self.peers
-            .retain(|_, peer| now.since(peer.heard_at) <= patience.max(peer.patience));
+            .retain(|_, peer| now.since(peer.heard_at) <= timeout.max(peer.timeout));
     }
 
-    /// The heirs as they were ordered last.
+    /// The heirs, best first, as last ranked.
     pub fn heirs(&self) -> &[NodeId] {
         &self.heirs
     }
 
-    /// Another leader's order of heirs.
+    /// Adopts the heirs that another leader has named.
     pub fn set_heirs(&mut self, heirs: &[NodeId]) {
         self.heirs.clear();
         self.heirs.extend_from_slice(heirs);
     }
 
-    /// Orders the heirs of the leader of `term`. Gone ones go at once; the rest at most once a second, unless there are few.
+    /// Ranks the heirs for the leader of `term`. Lost heirs are dropped at once. The rest are ranked once a second, or at once if few
+    /// remain.
     pub fn order_heirs(&mut self, term: Term, now: Instant) {
         let silent = |peer: &Peer| {
             let confirmed = peer.confirmed.filter(|confirmed| confirmed.term == term);
-            // One that was just named has not confirmed yet.
+            // A newly named heir has not confirmed yet, so its timeout starts when it was named.
             let since = confirmed.map(|confirmed| confirmed.at).max(peer.heir_since);
             since.is_some_and(|since| now.since(since) > HEIR_SILENT)
         };
@@ -393,7 +404,8 @@ impl Roster {
             match self.peers.get_mut(&heir) {
                 Some(peer) if silent(peer) => {
                     let pause = HEIR_PAUSE * (1 << peer.failures);
-                    (peer.heir_since, peer.no_heir_until) = (None, Some(now + pause));
+                    peer.heir_since = None;
+                    peer.no_heir_until = Some(now + pause);
                     if !std::mem::take(&mut peer.proven) {
                         peer.failures = (peer.failures + 1).min(MAX_FAILURES);
                     }
@@ -402,7 +414,9 @@ impl Roster {
                 _ => {}
             }
         }
-        let is_time = self.ordered_at.is_none_or(|at| now.since(at) >= REPUBLISH);
+        let is_time = self
+            .ordered_at
+            .is_none_or(|at| now.since(at) >= RERANK_EVERY);
         if !is_time && self.heirs.len() > 1 {
             return;
         }
@@ -417,13 +431,16 @@ impl Roster {
         }
     }
 
-    /// Those that can take over best, best first.
+    /// The nodes that are best able to take over, best first.
     fn choose_heirs(&self, now: Instant) -> Vec<NodeId> {
-        let may = |(id, peer): &(&NodeId, &Peer)| {
-            let rests = peer.no_heir_until.is_some_and(|until| now < until);
-            peer.standing.standby && !rests && !peer.fell_silent && self.is_alive(**id, now)
+        let is_candidate = |(id, peer): &(&NodeId, &Peer)| {
+            let is_excluded = peer.no_heir_until.is_some_and(|until| now < until);
+            peer.standing.standby && !is_excluded && !peer.fell_silent && self.is_alive(**id, now)
         };
-        let mut able: Vec<(NodeId, bool, TakeoverReadiness)> = (self.peers.iter().filter(may))
+        let mut candidates: Vec<(NodeId, bool, TakeoverReadiness)> = self
+            .peers
+            .iter()
+            .filter(is_candidate)
             .map(|(id, peer)| (*id, peer.proven, peer.standing))
             .collect();
         // A node whose multicast fails may not reach the released nodes either, which cannot subscribe.
@@ -436,22 +453,22 @@ impl Roster {
                 standing.age_s,
             )
         };
-        able.sort_unstable_by_key(|(id, _, standing)| {
+        candidates.sort_unstable_by_key(|(id, _, standing)| {
             (Reverse((standing.eligible, rank(id, standing))), *id)
         });
-        able.truncate(MAX_HEIRS);
-        able.sort_by_key(|(id, proven, standing)| {
+        candidates.truncate(MAX_HEIRS);
+        candidates.sort_by_key(|(id, proven, standing)| {
             (
                 Reverse((standing.eligible, *proven, rank(id, standing))),
                 *id,
             )
         });
-        able.into_iter().map(|(id, ..)| id).collect()
+        candidates.into_iter().map(|(id, ..)| id).collect()
     }
 
-    /// How many speakers have been known for `known_for`, and are still there. `led` is the term that this node leads, if any.
+    /// The number of live nodes that play sound and have been known for `known_for`. `led` is the term that this node leads, if any.
     pub fn rooms(&self, led: Option<Term>, known_for: Duration, now: Instant) -> usize {
-        // A leader misses its heirs long before their hellos are overdue.
+        // A leader notices a lost heir by its missing confirmations, long before its hellos are overdue.
         let is_missed = |peer: &Peer| {
             let confirmed = peer
                 .confirmed

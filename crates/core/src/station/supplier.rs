@@ -30,13 +30,13 @@ pub use lending::Recording;
 pub use proposing::Situation;
 use resuming::Resuming;
 
-/// The most songs that wait for a place in the queue before [`Supplier::has_room`] says no.
+/// The number of songs waiting for a place in the queue at which [`Supplier::has_room`] returns false.
 const MAX_PENDING: usize = 2_000;
 
 /// A song that a node brings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewSong {
-    /// Drawn at random.
+    /// The id of its entry, drawn at random.
     pub id: EntryId,
     /// Its file, if a restarted sender or an adopter is to recognise it.
     pub source: Option<SourceId>,
@@ -61,7 +61,7 @@ pub enum Notice {
     NotReplaced,
 }
 
-/// See the module.
+/// Gets this node's songs and edits into the leader's queue, and tracks their encodings.
 #[derive(Debug)]
 pub struct Supplier {
     me: NodeId,
@@ -88,7 +88,7 @@ pub struct Supplier {
     deferred: Option<rescuing::Deferred>,
     /// This node's version of each entry whose packets it has encoded and still holds.
     encodings: BTreeMap<EntryId, SharedEntry>,
-    /// The same for the entries of other owners whose packets it supplies from its disk.
+    /// This node's version of each entry of another owner whose packets it supplies from its disk.
     loans: BTreeMap<EntryId, SharedEntry>,
     /// It has made a loan in this station.
     has_lent: bool,
@@ -100,7 +100,7 @@ pub struct Supplier {
     played: BTreeSet<EntryId>,
     resuming: Resuming,
     proposing: proposing::Proposing,
-    /// Nothing has to be looked at until the queue leaves this state, or until this time.
+    /// There is nothing to propose until the queue's stamp changes, or until this time.
     settled: Option<(Stamp, Instant)>,
     notices: VecDeque<Notice>,
 }
@@ -157,7 +157,7 @@ impl Supplier {
         self.undecided.len() + self.additions.len() < MAX_PENDING
     }
 
-    /// Says whether more songs will come. The station does not end until then. Returns whether that is news.
+    /// Sets whether more songs will come, in which case the station does not end. Returns whether the value has changed.
     pub fn set_listing(&mut self, is_listing: bool) -> bool {
         let is_listing = is_listing && !self.is_cleared;
         let is_news = std::mem::replace(&mut self.is_listing, is_listing) != is_listing;
@@ -249,8 +249,14 @@ impl Supplier {
 
     /// A song of the queue, or one that is waiting here.
     pub fn song<'a>(&'a self, plan: &'a Plan, id: EntryId) -> Option<&'a SharedEntry> {
-        let mut pending = (self.undecided.iter().chain(&self.additions)).map(|(entry, _)| entry);
-        (plan.queue().get(id)).or_else(|| pending.find(|entry| entry.id == id))
+        let mut pending = self
+            .undecided
+            .iter()
+            .chain(&self.additions)
+            .map(|(entry, _)| entry);
+        plan.queue()
+            .get(id)
+            .or_else(|| pending.find(|entry| entry.id == id))
     }
 
     /// The entry that waits to be added right after this one.
@@ -267,11 +273,11 @@ impl Supplier {
         self.additions.iter().map(|(entry, _)| entry)
     }
 
-    /// This node leaves its station. Its songs that have not been heard by `position` go into the next one.
+    /// Handles this node's leaving its station. Its songs that have not been heard by `position` are carried over to the next one.
     pub fn handle_station_end(&mut self, plan: &Plan, position: FrameIndex, now: Instant) {
         let queue = plan.queue();
         let is_unheard = |entry: &&SharedEntry| {
-            // A station that was founded for missing picks would end at once, again and again.
+            // Picks with missing files are dropped: a station that was founded for them would end at once, again and again.
             plan.is_to_come(entry.id, position)
                 && !self.played.contains(&entry.id)
                 && !(entry.is_missing && entry.is_pick())
@@ -296,13 +302,15 @@ impl Supplier {
         songs.extend(self.additions.drain(..).filter(is_unknown));
         songs.append(&mut self.undecided);
         if queue.state().cleared.contains(&self.me) {
-            (self.is_cleared, self.is_listing) = (true, false);
+            self.is_cleared = true;
+            self.is_listing = false;
             songs.retain(|(entry, _)| entry.list.is_none());
         }
         let ids: BTreeSet<EntryId> = songs.iter().map(|(entry, _)| entry.id).collect();
         self.encodings.retain(|id, _| ids.contains(id));
         self.used.retain(|id| ids.contains(id));
-        (self.is_active, self.undecided) = (!songs.is_empty(), songs);
+        self.is_active = !songs.is_empty();
+        self.undecided = songs;
         for (entry, _) in &mut self.undecided {
             if entry.packets.is_some() || entry.is_missing {
                 *entry = Entry {
@@ -314,14 +322,19 @@ impl Supplier {
                 .into();
             }
         }
-        (self.removals, self.resets, self.played, self.settled) = Default::default();
-        (self.loans, self.has_lent, self.orphans) = Default::default();
+        self.removals.clear();
+        self.resets.clear();
+        self.played.clear();
+        self.settled = None;
+        self.loans.clear();
+        self.has_lent = false;
+        self.orphans = VecDeque::new();
         self.deferred = None;
         self.resuming.enter_station(now);
         self.proposing.enter_station();
     }
 
-    /// The leader has played its whole queue. This node's copy may not show that, because the node was away.
+    /// Records that the leader has played its whole queue. This node's copy may not show that, if the node was away.
     pub fn handle_played_out(&mut self, plan: &Plan) {
         let queue = plan.queue();
         let played = queue
@@ -330,20 +343,19 @@ impl Supplier {
         self.played.extend(played.map(|entry| entry.id));
     }
 
-    /// This node has ended its station for want of songs, so it has waited long enough for its missing files.
+    /// Stops waiting for missing files. Call this when the node has ended its station for lack of songs.
     pub fn give_up_missing(&mut self, plan: &Plan) {
-        (self.played).extend(plan.queue().missing().map(|entry| entry.id));
+        self.played
+            .extend(plan.queue().missing().map(|entry| entry.id));
     }
 
-    /// A user has stopped the station, so its songs are not to be played anywhere.
+    /// Drops this node's songs, because a user has stopped the station and they should not play in another.
     pub fn handle_stop(&mut self) {
-        (
-            self.undecided,
-            self.encodings,
-            self.used,
-            self.is_listing,
-            self.is_active,
-        ) = Default::default();
+        self.undecided = VecDeque::new();
+        self.encodings.clear();
+        self.used.clear();
+        self.is_listing = false;
+        self.is_active = false;
     }
 
     /// Whether songs are waiting here that no queue has.
@@ -352,19 +364,23 @@ impl Supplier {
     }
 
     fn own_additions(&self) -> impl Iterator<Item = &SharedEntry> {
-        let unplayed = (self.additions.iter()).filter(|(_, place)| *place != Place::Played);
+        let unplayed = self
+            .additions
+            .iter()
+            .filter(|(_, place)| *place != Place::Played);
         unplayed
             .map(|(entry, _)| entry)
             .filter(|entry| entry.owner == self.me)
     }
 
-    /// Its songs on the timeline, and the first that can play of the queue and of the fallback.
+    /// This node's songs on the timeline, followed by its playable songs in the queue and in the fallback.
     fn own_ahead<'a>(
         &self,
         plan: &'a Plan,
         position: FrameIndex,
     ) -> impl Iterator<Item = &'a SharedEntry> + use<'a> {
-        let (me, queue) = (self.me, plan.queue());
+        let me = self.me;
+        let queue = plan.queue();
         let scheduled = plan
             .scheduled(position)
             .filter(move |entry| entry.owner == me);

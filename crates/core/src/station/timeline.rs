@@ -21,9 +21,9 @@ use lanradio_wire::{FrameIndex, Slot};
 
 /// How long a span or a run is kept after its end: 10 s of frames, twice the largest buffer.
 pub const KEPT_FRAMES: u64 = 500;
-/// The most spans, and runs, in a received timeline. Each has at least one frame.
+/// The maximum number of spans, and of runs, in a received timeline. Each has at least one frame.
 const MAX_PARTS: usize = 2 * KEPT_FRAMES as usize;
-/// The length of live sound that has not ended: 248 days. Released nodes would cut a span of unknown length that nobody holds.
+/// The nominal length of live sound that has not ended: 248 days. It needs one, because released nodes cut an open span that no node holds.
 const ENDLESS: u64 = 1 << 30;
 
 /// What a span plays.
@@ -83,7 +83,7 @@ impl Span {
         }
     }
 
-    /// The packet at `index`, or the first packet if that is earlier.
+    /// The packet at `index`, or the span's first packet if `index` is before the span.
     pub fn packet_at(&self, index: FrameIndex) -> Option<(Asset, u64)> {
         let Source::Song {
             asset, position, ..
@@ -157,7 +157,7 @@ impl Timeline {
         }
     }
 
-    /// Rises with every change.
+    /// A counter that rises with every change.
     pub fn revision(&self) -> u64 {
         self.revision
     }
@@ -195,7 +195,7 @@ impl Timeline {
         Some(Slot(run.starts_at.0 + index.since(run.first)))
     }
 
-    /// The frame that is due in `slot`; none while the station is idle.
+    /// The frame that is due in `slot`; `None` while the station is idle.
     pub fn index_in(&self, slot: Slot) -> Option<FrameIndex> {
         let run = self.runs.iter().rfind(|run| run.starts_at <= slot)?;
         Some(run.first.plus(slot.0 - run.starts_at.0))
@@ -239,14 +239,15 @@ impl Timeline {
         self.end
     }
 
-    /// One past the last scheduled frame; none while the last span is open.
+    /// One past the last scheduled frame; `None` while the last span is open.
     pub fn closed_end(&self) -> Option<FrameIndex> {
         self.spans.back().map_or(Some(self.end), Span::end)
     }
 
     /// Whether it ends in live sound that continues.
     pub fn is_live(&self) -> bool {
-        (self.spans.back())
+        self.spans
+            .back()
             .is_some_and(|last| last.source == Source::Live && last.frames == Some(ENDLESS))
     }
 
@@ -259,13 +260,13 @@ impl Timeline {
     /// Appends a span. The last one must be closed, and the new one must not be empty.
     pub fn append(&mut self, source: Source, frames: Option<u64>, title: &str, artist: &str) {
         debug_assert!(self.closed_end().is_some() && frames != Some(0));
-        let (first, title, artist) = (self.end, title.to_owned(), artist.to_owned());
+        let first = self.end;
         self.spans.push_back(Span {
             source,
             first,
             frames,
-            title,
-            artist,
+            title: title.to_owned(),
+            artist: artist.to_owned(),
         });
         self.end = first.plus(frames.unwrap_or(0));
         self.revision += 1;
@@ -276,7 +277,7 @@ impl Timeline {
         self.append(Source::Live, Some(ENDLESS), title, artist);
     }
 
-    /// Ends live sound that continues, at `index` or before it has begun.
+    /// Ends ongoing live sound at `index`, or removes it if it has not begun by then.
     pub fn end_live(&mut self, index: FrameIndex) {
         if let Some(live) = self.spans.back().filter(|_| self.is_live()) {
             self.cut(index.max(live.first));
@@ -296,7 +297,8 @@ impl Timeline {
     /// Sets the length of the last span.
     pub fn close(&mut self, frames: u64) {
         if let Some(last) = self.spans.back_mut() {
-            (last.frames, self.end) = (Some(frames), last.first.plus(frames));
+            last.frames = Some(frames);
+            self.end = last.first.plus(frames);
             self.revision += 1;
         }
     }
@@ -323,13 +325,14 @@ impl Timeline {
             .filter(|span| span.entry() == Some(entry))
         {
             if (&*span.title, &*span.artist) != (title, artist) {
-                (span.title, span.artist) = (title.to_owned(), artist.to_owned());
+                span.title = title.to_owned();
+                span.artist = artist.to_owned();
                 self.revision += 1;
             }
         }
     }
 
-    /// Changes the overlay. `change` returns whether it did.
+    /// Changes the overlay. `change` returns whether it changed anything.
     pub fn change_overlay(&mut self, change: impl FnOnce(&mut Overlay) -> bool) {
         self.revision += u64::from(change(&mut self.overlay));
     }
@@ -399,7 +402,8 @@ impl Timeline {
             require(end.0 < LIMIT, "entry")?;
         }
         require(end == self.end && end.0 < LIMIT, "end")?;
-        let (mut end, mut slot_end) = (FrameIndex(0), Slot(0));
+        let mut end = FrameIndex(0);
+        let mut slot_end = Slot(0);
         for (at, run) in self.runs.iter().enumerate() {
             let in_range = |end: FrameIndex| end >= run.first && end.0 < LIMIT;
             require(run.first >= end && run.starts_at >= slot_end, "run")?;

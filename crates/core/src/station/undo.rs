@@ -1,7 +1,7 @@
-//! The undo history: the songs that users have lately removed from the queue.
+//! The undo history: the songs that users have recently removed from the queue.
 //!
 //! It is not replicated. Every node that follows the queue applies the same operations, and so keeps the same history by itself. To undo,
-//! a node adds the songs again under their [restored](EntryId::restored) ids, so the queue gets them once however many nodes do so.
+//! a node adds the songs again under their [restored](EntryId::restored) ids, so they are added only once even if several nodes do so.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -18,7 +18,7 @@ const MAX_LEVELS: usize = 8;
 const SAME_EDIT: Duration = Duration::from_millis(500);
 /// How long an edit can be undone.
 const UNDOABLE_FOR: Duration = Duration::from_secs(3_600);
-/// How long the owners keep what an undo needs once it has begun. A full queue is restored in less.
+/// How long owners keep the data for an undo once it has begun. Even a full queue is restored in less time.
 const RESTORED_WITHIN: Duration = Duration::from_secs(60);
 /// How many times a song may have been restored, and still mark the place of its former neighbours.
 const MAX_RESTORES: usize = MAX_LEVELS + 1;
@@ -26,7 +26,7 @@ const MAX_RESTORES: usize = MAX_LEVELS + 1;
 /// A node's undo history.
 #[derive(Debug, Default)]
 pub struct History {
-    /// Oldest first. Together they have at most [`MAX_ENTRIES`] songs.
+    /// The edits, oldest first. Together they have at most [`MAX_ENTRIES`] songs.
     levels: VecDeque<Level>,
     /// How many times the queue has been cleared without an undo.
     clears: usize,
@@ -35,7 +35,7 @@ pub struct History {
 /// What one undo restores.
 #[derive(Debug)]
 struct Level {
-    /// Oldest first.
+    /// The removals, oldest first.
     removals: Vec<Removal>,
     /// The encodings that were whole.
     encodings: Vec<TrackId>,
@@ -54,10 +54,10 @@ pub struct Restoration {
     pub place: Place,
 }
 
-/// What a plan has seen of removals and restorations since its node last looked.
+/// The removals and additions that a plan has applied since its node last collected them.
 #[derive(Clone, Debug, Default)]
 pub struct Edits {
-    /// It counts only if a command's receipt follows. Owners remove songs too, if they cannot play them.
+    /// The latest removal. It can be undone only if a command's receipt follows, since owners also remove songs that they cannot play.
     unconfirmed: Option<Removal>,
     removals: Vec<Removal>,
     /// The first entry of each addition.
@@ -67,7 +67,7 @@ pub struct Edits {
 }
 
 impl Edits {
-    /// Looks at an operation that is about to be applied to `queue`.
+    /// Records an operation that is about to be applied to `queue`.
     pub(super) fn note(&mut self, queue: &Queue, op: &Op) {
         match op {
             Op::Remove(_) | Op::Clear(_) => self.unconfirmed = queue.removal_by(op),
@@ -122,15 +122,20 @@ impl History {
             .copied()
     }
 
-    /// The songs of the latest edit that `can_restore` accepts, in the order in which to add them to `queue`, and the number of the others.
+    /// The songs of the latest edit that `can_restore` accepts, in the order in which to add them to `queue`, and the number that it
+    /// rejects.
     pub fn latest(
         &self,
         queue: &Queue,
         can_restore: impl Fn(&SharedEntry) -> bool,
     ) -> Option<(Vec<Restoration>, usize)> {
-        let level = (self.levels.iter()).rfind(|level| level.undone_at.is_none())?;
-        let (mut songs, mut returning) = (Vec::new(), BTreeSet::new());
-        // Each removal names the neighbours that the earlier ones had left.
+        let level = self
+            .levels
+            .iter()
+            .rfind(|level| level.undone_at.is_none())?;
+        let mut songs = Vec::new();
+        let mut returning = BTreeSet::new();
+        // Restore the newest removal first, because each one refers to the neighbours that remained after the earlier ones.
         for run in level
             .removals
             .iter()
@@ -139,9 +144,12 @@ impl History {
         {
             let mut place = place_of(run, |id| queue.get(id).is_some() || returning.contains(&id));
             for (entry, turn) in run.entries.iter().filter(|(entry, _)| can_restore(entry)) {
-                let (entry, turn) = (entry.clone(), *turn);
                 let id = entry.id.restored();
-                songs.push(Restoration { entry, turn, place });
+                songs.push(Restoration {
+                    entry: entry.clone(),
+                    turn: *turn,
+                    place,
+                });
                 returning.insert(id);
                 place = Place::After(id);
             }
@@ -150,9 +158,13 @@ impl History {
         Some((songs, skipped))
     }
 
-    /// This node undoes the latest edit.
+    /// Marks the latest edit as undone by this node.
     pub fn pop(&mut self, now: Instant) {
-        if let Some(level) = (self.levels.iter_mut()).rfind(|level| level.undone_at.is_none()) {
+        if let Some(level) = self
+            .levels
+            .iter_mut()
+            .rfind(|level| level.undone_at.is_none())
+        {
             self.clears -= level.mark_undone(now);
         }
     }
@@ -197,7 +209,7 @@ impl History {
 }
 
 impl Level {
-    /// Returns the number of its clears.
+    /// Marks the level as undone, and returns the number of `clear` commands in it.
     fn mark_undone(&mut self, now: Instant) -> usize {
         self.undone_at = Some(now);
         self.removals
@@ -211,7 +223,7 @@ impl Level {
     }
 }
 
-/// Next to a former neighbour, which may itself have been removed and restored since.
+/// The place to restore a run to: next to a former neighbour, which may itself have been removed and restored since.
 fn place_of(run: &Run, is_there: impl Fn(EntryId) -> bool) -> Place {
     let find = |id: Option<EntryId>| {
         let ids = std::iter::successors(id, |id| Some(id.restored()));

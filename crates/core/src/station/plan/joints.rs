@@ -1,7 +1,7 @@
 //! Joints: how one song leads into the next on the timeline.
 //!
-//! Songs that were encoded as one continuous sound follow each other as they are. Between any others go the ending of the first and the
-//! beginning of the second, as spans of their own. A joint that is not held is left out.
+//! Songs that were encoded as one continuous sound follow each other directly. Between any other two songs, the ending of the first and the
+//! beginning of the second are inserted as spans of their own. A joint whose packets this node does not hold is left out.
 
 use crate::station::mix::FADE;
 use crate::station::queue::{Entry, Packets, Queue, SharedEntry, Turn};
@@ -41,7 +41,8 @@ pub fn append_song(
     append(
         timeline,
         entry,
-        (Asset::Audio(entry.encoding), position),
+        Asset::Audio(entry.encoding),
+        position,
         rest,
     );
 }
@@ -65,14 +66,16 @@ pub fn append_ending(timeline: &mut Timeline, queue: &Queue, frames: &dyn Frames
         append(
             timeline,
             entry,
-            (ending, entry.frames().unwrap_or(1)),
+            ending,
+            entry.frames().unwrap_or(1),
             Some(held),
         );
     }
     is_needed
 }
 
-/// Whether the frame after `index` was not encoded as its continuation. False while the length of its span is unknown.
+/// Whether frame `index` ends a continuous sound, because the next frame was not encoded as its continuation. False while the length of its
+/// span is unknown.
 pub fn is_last_of_sound(timeline: &Timeline, queue: &Queue, index: FrameIndex) -> bool {
     let Some(span) = timeline
         .span_at(index)
@@ -113,7 +116,7 @@ pub(super) fn played_to_end<'a>(queue: &'a Queue, span: &Span) -> Option<&'a Sha
         .filter(|entry| entry.frames().is_none() || end >= entry.frames())
 }
 
-/// Appends what leads from the last span into `entry`, and returns how many of its frames that replaces.
+/// Appends the joints that lead from the last span into `entry`. Returns how many of the entry's first frames they replace.
 fn append_joints(
     timeline: &mut Timeline,
     queue: &Queue,
@@ -124,15 +127,13 @@ fn append_joints(
     let before = last.and_then(|last| played_to_end(queue, last));
     if let Some(before) = before
         && let Some((first, length)) = joints(before).and_then(|packets| packets.lap)
-        && let (lap, length) = (
-            Asset::Joint(before.encoding, Joint::Lap),
-            u64::from(length.get()),
-        )
+        && let lap = Asset::Joint(before.encoding, Joint::Lap)
+        && let length = u64::from(length.get())
         && first == entry.encoding
         && lap.held_from(0, frames) >= length
         && entry.frames() > Some(LAP_FRAMES)
     {
-        append(timeline, entry, (lap, 0), Some(length));
+        append(timeline, entry, lap, 0, Some(length));
         return LAP_FRAMES;
     }
     if last.is_some_and(|last| follows(queue, entry, last)) {
@@ -144,7 +145,7 @@ fn append_joints(
     if beginning.held_from(0, frames) < BEGINNING_FRAMES || length <= BEGINNING_FRAMES {
         return 0;
     }
-    append(timeline, entry, (beginning, 0), Some(BEGINNING_FRAMES));
+    append(timeline, entry, beginning, 0, Some(BEGINNING_FRAMES));
     BEGINNING_FRAMES
 }
 
@@ -161,7 +162,8 @@ fn joints(entry: &Entry) -> Option<&Packets> {
 fn append(
     timeline: &mut Timeline,
     entry: &Entry,
-    (asset, position): (Asset, u64),
+    asset: Asset,
+    position: u64,
     frames: Option<u64>,
 ) {
     let source = Source::Song {

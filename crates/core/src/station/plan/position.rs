@@ -11,9 +11,9 @@ use lanradio_wire::frames::Frames;
 use lanradio_wire::{FrameIndex, TrackId};
 
 /// The frames of the queue that must be held before the fallback gives way to it: 2 s.
-const ENOUGH: u64 = 100;
+const MIN_FRAMES_TO_SWITCH: u64 = 100;
 /// How far ahead a command can have cut a song: a horizon, a fade, and the lag of a follower.
-const CUT_WITHIN: u64 = 75;
+const MAX_CUT_DISTANCE: u64 = 75;
 
 /// What is on air.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +56,7 @@ impl OnAir {
 /// A scheduled song with its joints, or a stretch of live sound or silence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Song<'a> {
-    /// What it is.
+    /// The song, live sound or silence.
     pub what: OnAir,
     /// The index at which it began, or would have begun if it had been played from its start.
     pub first: FrameIndex,
@@ -64,12 +64,12 @@ pub struct Song<'a> {
     pub frames: Option<u64>,
     /// Its title.
     pub title: &'a str,
-    /// May be empty.
+    /// Its artist, which may be empty.
     pub artist: &'a str,
 }
 
 impl Song<'_> {
-    /// Its form in a heartbeat.
+    /// Its description for a heartbeat.
     pub fn info(&self) -> TrackInfo {
         TrackInfo {
             first: self.first,
@@ -132,12 +132,12 @@ impl Plan {
         if let Some((id, frame)) = self.awaited(horizon) {
             return Some((OnAir::Song(id), frame));
         }
-        // In a pause, the last frames of a song are hushed.
+        // During a pause no song is shown here, because its last frames are hushed.
         self.on_air_after_cuts(index)
             .filter(|(what, _)| what.song().is_none() || !self.queue.is_paused())
     }
 
-    /// As [`Plan::on_air_at`], but a song that has been cut short gives way to the one that follows it.
+    /// Like [`Plan::on_air_at`], but if the song has been cut short, returns the one that follows it.
     pub fn on_air_after_cuts(&self, index: FrameIndex) -> Option<(OnAir, u64)> {
         self.timeline.span_at(index)?;
         let spans = self.timeline.spans_from(index);
@@ -146,8 +146,8 @@ impl Plan {
         for (span, next) in spans.clone().zip(spans.skip(1)) {
             match span.joint() {
                 Some(Joint::Beginning | Joint::Lap) if next.entry() == span.entry() => {}
-                // A cut lies at the horizon. A span that ends later is whole, even if its song has been encoded again since.
-                _ if next.first > index.plus(CUT_WITHIN) => break,
+                // Cuts are made at the horizon. A span that ends later was not cut, even if its song has since been encoded again.
+                _ if next.first > index.plus(MAX_CUT_DISTANCE) => break,
                 None if span.entry().is_some() && played_to_end(&self.queue, span).is_none() => {
                     shown = next.first
                 }
@@ -158,9 +158,11 @@ impl Plan {
         self.on_air_at(shown)
     }
 
-    /// The song that plays as soon as it can, or when the pause ends. None if something else is playing in its place at the `horizon`.
+    /// The song and frame that will play as soon as possible, or when the pause ends. `None` if something else plays instead at the
+    /// `horizon`.
     pub fn awaited(&self, horizon: FrameIndex) -> Option<(EntryId, u64)> {
-        let (queue, cued) = (&self.queue, self.queue.cued());
+        let queue = &self.queue;
+        let cued = queue.cued();
         if self.timeline.is_live() {
             None
         } else if queue.is_paused() {
@@ -176,7 +178,7 @@ impl Plan {
         is_fallback(&self.queue, span)
     }
 
-    /// Whether the last span does.
+    /// Whether the last span belongs to the fallback.
     pub fn ends_in_fallback(&self) -> bool {
         self.timeline
             .spans()
@@ -188,7 +190,8 @@ impl Plan {
     pub fn can_queue_play(&self, frames: &dyn Frames) -> bool {
         self.queue.next().is_some_and(|(entry, from)| {
             let rest = entry.frames().unwrap_or(u64::MAX).saturating_sub(from);
-            entry.packets.is_some() && frames.held_from(entry.encoding, from) >= rest.min(ENOUGH)
+            entry.packets.is_some()
+                && frames.held_from(entry.encoding, from) >= rest.min(MIN_FRAMES_TO_SWITCH)
         })
     }
 

@@ -1,7 +1,7 @@
 //! The effect of each command on the plan.
 //!
-//! A command takes effect at the horizon. Listeners are told at once not to play the frames before that, and fade out together. Users
-//! refer to what they hear, which was on air one buffer ago.
+//! A command takes effect at the horizon. Listeners are told at once not to play the frames before that, and fade out together. A command
+//! refers to the song that users hear, which was on air one buffer length ago.
 
 use std::ops::Range;
 
@@ -14,10 +14,10 @@ use lanradio_wire::command::{Change, Outcome, Refusal};
 use lanradio_wire::{FrameIndex, TrackId};
 
 /// The frames that sound devices have already been given, and that cannot be hushed.
-const HUSHES_AFTER: u64 = 6;
-/// How far beyond the encoded part a seek may go, in frames. The encoder needs some seconds for these 15 minutes.
-const SEEKS_AHEAD: u64 = 45_000;
-/// How far before its newest frame a chosen radio starts: the 4 s in which its sender can reconnect.
+const UNHUSHABLE_FRAMES: u64 = 6;
+/// How far beyond the encoded part a seek may go, in frames: 15 minutes, which take a few seconds to encode.
+const MAX_SEEK_AHEAD: u64 = 45_000;
+/// How far behind its newest frame a chosen radio starts: 4 s, which gives its sender time to reconnect.
 const RADIO_RESERVE: u64 = 200;
 
 /// What users hear at frame `heard`, and how many of its frames are over. After a skip or in a pause, it is what they will hear next.
@@ -30,7 +30,7 @@ pub fn heard_song(
     if plan.timeline.is_live() {
         return Some((OnAir::Live, 0));
     }
-    let is_hushed = heard.plus(HUSHES_AFTER) >= hushed.start && heard < hushed.end;
+    let is_hushed = heard.plus(UNHUSHABLE_FRAMES) >= hushed.start && heard < hushed.end;
     let heard = if is_hushed { hushed.end } else { heard };
     let (song, frames) = plan
         .awaited(next.plus(CUSHION_FRAMES))
@@ -49,7 +49,8 @@ impl Planning<'_> {
     }
 
     fn change(&mut self, change: Change) -> Outcome {
-        let (is_paused, is_live) = (self.plan.queue().is_paused(), self.plan.timeline.is_live());
+        let is_paused = self.plan.queue().is_paused();
+        let is_live = self.plan.timeline.is_live();
         let is_live_id = |id: TrackId| id == OnAir::Live.id();
         match change {
             Change::Announce {
@@ -74,7 +75,7 @@ impl Planning<'_> {
             }
             Change::Next(None) => self.skip(self.heard()?.0),
             Change::Next(Some(id)) => {
-                // If it is gone, somebody else has skipped it already.
+                // If the song is gone, another user has already skipped it.
                 if let Some(song) = self.plan.queue().resolve(id).map(|entry| entry.id) {
                     self.skip(song);
                 }
@@ -121,7 +122,7 @@ impl Planning<'_> {
         self.apply(op);
     }
 
-    /// Marks the removals that follow as wholesale. They do not pass to the side that wins after a partition.
+    /// Marks the removals that follow as a bulk removal. A merge after a partition does not carry those over to the winning side.
     pub(super) fn mark_sweep(&mut self) {
         let mark = EntryId::sweep_mark(self.planner.random.bits());
         self.apply(Op::Remove(mark));
@@ -148,16 +149,18 @@ impl Planning<'_> {
             .ok_or(Refusal::NothingPlays)
     }
 
-    /// The song that plays at the horizon, or with which a fade, a pause or live sound ends.
+    /// The song that plays at the horizon, or that will play after the current fade, pause or live sound.
     fn coming_song(&self) -> Option<EntryId> {
-        let awaited = match self.plan.timeline.is_live() {
-            true => self.plan.queue().cued(),
-            false => self.plan.awaited(self.air.next.plus(CUSHION_FRAMES)),
+        let awaited = if self.plan.timeline.is_live() {
+            self.plan.queue().cued()
+        } else {
+            self.plan.awaited(self.air.next.plus(CUSHION_FRAMES))
         };
         let horizon = self.horizon();
         let shown = || self.plan.on_air_after_cuts(horizon)?.0.song();
         let playing = || Some(self.plan.music_at(horizon)?.0);
-        (awaited.map(|(song, _)| song))
+        awaited
+            .map(|(song, _)| song)
             .or_else(shown)
             .or_else(playing)
     }
@@ -167,12 +170,13 @@ impl Planning<'_> {
         if self.plan.timeline.is_live() {
             return;
         }
-        let (until, hushed) = (self.horizon(), &self.air.hushed);
-        let from = match self.air.heard.plus(HUSHES_AFTER) {
+        let until = self.horizon();
+        let hushed = &self.air.hushed;
+        let from = match self.air.heard.plus(UNHUSHABLE_FRAMES) {
             from if hushed.contains(&from) => hushed.start,
             from => from.min(until),
         };
-        // An announcement is in the same frames.
+        // Hushing would also silence an announcement that is mixed into these frames.
         let mut voices = self.plan.timeline.overlay().voices_from(from);
         let speaks = voices.any(|voice| voice.first.is_some_and(|first| first < until));
         drop(voices);
@@ -197,7 +201,7 @@ impl Planning<'_> {
         {
             return;
         }
-        // The next song is cued if a pause or a repetition must know it, or if it has to be waited for and so may be skipped in turn.
+        // Cue the next song if a pause or repeat mode needs to know it, or if it has to be waited for, so that users can skip it too.
         let is_cued = |next: &&SharedEntry| {
             let is_awaited = self.frames.end(next.encoding) == 0;
             queue.is_paused() || queue.state().repeats_one || is_awaited || next.is_radio()
@@ -215,9 +219,12 @@ impl Planning<'_> {
 
     /// The frame at which a chosen song starts. A radio starts live.
     pub(super) fn start_of(&self, entry: &Entry) -> u64 {
-        match entry.is_radio() && entry.loss.is_none() {
-            true => (self.frames.end(entry.encoding)).saturating_sub(RADIO_RESERVE),
-            false => 0,
+        if entry.is_radio() && entry.loss.is_none() {
+            self.frames
+                .end(entry.encoding)
+                .saturating_sub(RADIO_RESERVE)
+        } else {
+            0
         }
     }
 
@@ -254,19 +261,19 @@ impl Planning<'_> {
                 target(played),
                 entry.frames().unwrap_or(expected.max(encoded)),
             ),
-            None => (target(played).min(encoded), u64::MAX), // a pipe cannot hurry
+            None => (target(played).min(encoded), u64::MAX), // a pipe cannot be read ahead
         };
         if frame >= length {
             self.skip(song);
             return Ok(());
         }
-        if entry.frames().is_none() && frame > encoded + SEEKS_AHEAD {
+        if entry.frames().is_none() && frame > encoded + MAX_SEEK_AHEAD {
             return Err(Refusal::NotReady);
         }
         self.jump(&entry, frame)
     }
 
-    /// Continues with this frame of a song, unless nobody has it. What is still to be encoded or copied is waited for.
+    /// Jumps to this frame of a song, unless no node can supply it. If the frame has yet to be encoded or copied, the station waits for it.
     fn jump(&mut self, entry: &Entry, frame: u64) -> Outcome {
         let is_held = entry.packets.is_some() && self.frames.held_from(entry.encoding, frame) > 0;
         let is_out_of_reach = match &entry.packets {
@@ -290,20 +297,21 @@ impl Planning<'_> {
 
     /// Ends the run at the horizon. The song resumes with the first frame that was not heard.
     fn pause(&mut self) {
-        let (horizon, hushed) = (self.horizon(), &self.air.hushed);
+        let horizon = self.horizon();
+        let hushed = &self.air.hushed;
         // An earlier run has been heard to its end, even if this one began less than a buffer ago.
         let began = self
             .plan
             .timeline
             .last_run()
             .map_or(FrameIndex(0), |run| run.first);
-        let unheard = self.air.heard.plus(HUSHES_AFTER).max(began);
+        let unheard = self.air.heard.plus(UNHUSHABLE_FRAMES).max(began);
         let unheard = if hushed.contains(&unheard) {
             hushed.end
         } else {
             unheard
-        }
-        .min(horizon);
+        };
+        let unheard = unheard.min(horizon);
         if let Some((song, frame)) = self
             .plan
             .queue()

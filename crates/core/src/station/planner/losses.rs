@@ -1,4 +1,4 @@
-//! Owners that are gone, and packets that nobody can copy.
+//! Handling of owners that are gone, and of packets that no node can supply.
 //!
 //! Nothing is removed for these reasons. The entries are marked and skipped, and play again when their owner or their packets return.
 //! Packets are given up only when the horizon forces it, because a node may still turn up with them. If a sender is waiting to leave, they
@@ -15,9 +15,9 @@ use lanradio_wire::asset::Asset;
 use lanradio_wire::{FrameIndex, NodeId};
 
 /// A resident reads and verifies a song within this time, even from an SD card.
-const LENDS_WITHIN: Duration = Duration::from_secs(3);
-/// A follower offers to adopt picks within this time of the leader's noticing that their owner is gone.
-pub(super) const ADOPTS_WITHIN: Duration = Duration::from_millis(2_500);
+const LOAN_TIMEOUT: Duration = Duration::from_secs(3);
+/// A follower offers to adopt picks within this time after the leader notices that their owner is gone.
+pub(super) const ADOPTION_TIMEOUT: Duration = Duration::from_millis(2_500);
 
 impl Planning<'_> {
     /// Restores the songs whose packets have returned, and gives up on lost ones if a sender is waiting to leave.
@@ -36,7 +36,7 @@ impl Planning<'_> {
                     .is_some_and(|finished| held >= finished.frames && held > 0)
             {
                 self.apply(Op::Lose(entry.id, None));
-            } else if self.is_awaited() && entry.loss.is_none() {
+            } else if self.is_sender_leaving() && entry.loss.is_none() {
                 let is_lost = |(asset, length): &(Asset, Option<u64>)| {
                     length.is_none_or(|length| asset.held_from(0, self.frames) < length)
                         && !self.may_arrive(&entry, *asset)
@@ -53,7 +53,8 @@ impl Planning<'_> {
     /// Records which of the owners are gone, and which are back.
     pub(super) fn review_owners(&mut self) {
         self.review_pick_owners();
-        let (queue, peers) = (self.plan.queue(), self.peers);
+        let queue = self.plan.queue();
+        let peers = self.peers;
         let back = queue
             .state()
             .gone
@@ -70,10 +71,8 @@ impl Planning<'_> {
             self.apply(Op::Owner(owner, Presence::Present));
         }
         let Some(owner) = gone else { return };
-        let (was_adding, before) = (
-            self.plan.queue().presence(owner) == Presence::Adding,
-            self.plan.queue().count_unavailable(),
-        );
+        let was_adding = self.plan.queue().presence(owner) == Presence::Adding;
+        let before = self.plan.queue().count_unavailable();
         self.apply(Op::Owner(owner, Presence::Gone));
         let count = self
             .plan
@@ -82,8 +81,8 @@ impl Planning<'_> {
             .sender_gone
             .saturating_sub(before.sender_gone);
         self.planner.has_lost_music |= was_adding;
-        let what = match count {
-            // A resident has taken back a song that it will lend again in time.
+        let warning = match count {
+            // No warning: a resident has withdrawn a song that it will lend again in time.
             _ if self.has_lender(owner) => return,
             0 => return,
             1 => {
@@ -93,28 +92,29 @@ impl Planning<'_> {
                 "{count} songs are unavailable until their sender returns: nobody has a copy of them"
             ),
         };
-        self.planner.notices.push_back(Notice::Warning(what));
+        self.planner.notices.push_back(Notice::Warning(warning));
     }
 
     /// Starts the wait for an adopter when the owner of picks is gone.
     fn review_pick_owners(&mut self) {
-        let (peers, known) = (self.peers, &self.planner.awaits_adoption_until);
+        let peers = self.peers;
+        let known = &self.planner.awaits_adoption_until;
         let owners = self.plan.queue().pick_owners();
         let deadline = |owner: NodeId| match known.get(&owner) {
             Some(until) if !peers.is_present(owner) => (owner, *until),
-            _ => (owner, peers.now + ADOPTS_WITHIN),
+            _ => (owner, peers.now + ADOPTION_TIMEOUT),
         };
         let absent = owners.filter(|owner| peers.has_dropped_out(*owner));
         self.planner.awaits_adoption_until = absent.map(deadline).collect();
     }
 
-    /// If a resident may have this song of an absent owner on its disk, makes the queue wait for it a moment, and returns true.
+    /// Makes the queue wait briefly for a loan, if the song's owner is absent and a resident may have it on disk. Returns true if it waits.
     pub(super) fn await_loan(&mut self, entry: &Entry) -> bool {
         let may_be_lent = entry.packets.is_none()
             && !self.peers.is_present(entry.owner)
             && self.has_lender(entry.owner);
         if may_be_lent {
-            self.planner.awaits_loan_until = self.peers.now + LENDS_WITHIN;
+            self.planner.awaits_loan_until = self.peers.now + LOAN_TIMEOUT;
             self.apply(Op::Owner(entry.owner, Presence::Present));
         }
         may_be_lent
@@ -126,7 +126,7 @@ impl Planning<'_> {
         encoded.any(|entry| entry.owner == owner && self.peers.is_present(entry.supplier()))
     }
 
-    /// Passes over the `next` song of the queue or the fallback if its frames will never be here. Returns whether the queue has changed.
+    /// Skips the `next` song of the queue or the fallback if its frames will never arrive. Returns whether the queue has changed.
     pub(super) fn skip_lost(&mut self, next: Option<(SharedEntry, u64)>) -> bool {
         let Some((entry, from)) = next else {
             return self.resume_abandoned();
@@ -135,7 +135,7 @@ impl Planning<'_> {
             self.apply(Op::Pass(entry.id)); // it is shorter than it seemed when it was cued
             return true;
         }
-        // The fallback gives way only to a song of which enough is here, so a shorter rest must be known to be all there is.
+        // The fallback gives way only once enough of the song is held. If the remainder is shorter, it must be marked as ending there.
         let awaits_more = entry.turn != Turn::Fallback
             && self.plan.ends_in_fallback()
             && !self.plan.can_queue_play(self.frames);
@@ -149,7 +149,8 @@ impl Planning<'_> {
         is_lost
     }
 
-    /// In a pause nothing forces the leader to give up, but no standby is eligible while it waits for the seconds that play next.
+    /// Gives up on the next seconds of music during a pause, if they cannot arrive. The horizon does not force this while paused, but no
+    /// standby would be eligible as long as it waited for them.
     pub(super) fn review_cued(&mut self) {
         let Some((entry, from)) = self.next_song().or_else(|| self.next_fallback()) else {
             return;
@@ -167,9 +168,10 @@ impl Planning<'_> {
         }
     }
 
-    /// A user has jumped to a song that is now unavailable, and nothing follows it. What played before continues, rather than nothing.
+    /// Resumes the previous song if a user has jumped to one that is now unavailable, and nothing follows it. Returns whether it did.
     fn resume_abandoned(&mut self) -> bool {
-        let (plan, queue) = (&*self.plan, self.plan.queue());
+        let plan = &*self.plan;
+        let queue = self.plan.queue();
         let end = queue.cued().and_then(|_| known_end(plan, self.air.stays));
         let last = end.and_then(|end| plan.timeline.spans().back()?.position_at(end));
         let can_resume = |(id, frame): &(_, u64)| {
@@ -179,10 +181,11 @@ impl Planning<'_> {
                     && entry.frames().is_none_or(|end| *frame < end)
             })
         };
-        let resumed = last.filter(can_resume);
-        resumed
-            .map(|(id, frame)| self.apply(Op::Cue(id, frame)))
-            .is_some()
+        let Some((id, frame)) = last.filter(can_resume) else {
+            return false;
+        };
+        self.apply(Op::Cue(id, frame));
+        true
     }
 
     /// Closes the last span if its length is known, or if the rest of it is lost. Returns false if it stays open.
@@ -202,16 +205,14 @@ impl Planning<'_> {
             return true;
         };
         let known = self.plan.entry_of(asset).and_then(|entry| entry.frames());
-        // What was on air stays where it was, even if its owner says that the song is shorter.
-        let (played, sent) = (
-            from + next.since(span.first),
-            from + self.air.next.since(span.first),
-        );
+        // Frames that have been on air stay in place, even if the owner now reports a shorter song.
+        let played = from + next.since(span.first);
+        let sent = from + self.air.next.since(span.first);
         let length = known.map_or(asset.held_end(self.frames).max(played), |length| {
             length.max(sent)
         });
         if known.is_none()
-            && (length > played.saturating_add(self.gives_up_ahead()) || self.may_continue(&span))
+            && (length > played.saturating_add(self.give_up_distance()) || self.may_continue(&span))
         {
             return false;
         }
@@ -223,9 +224,9 @@ impl Planning<'_> {
         true
     }
 
-    /// Cuts the scheduled song whose rest is soon due and is nowhere to be had.
+    /// Cuts a scheduled song short if its remaining frames are due soon and no node can supply them.
     pub(super) fn cut_lost(&mut self, next: FrameIndex) {
-        let ahead = self.gives_up_ahead();
+        let ahead = self.give_up_distance();
         let ready = self.plan.ready_end(next, ahead, self.frames);
         let Some(span) = self
             .plan
@@ -242,13 +243,15 @@ impl Planning<'_> {
         let hole = from + ready.since(span.first);
         let is_short =
             (hole..hole + PLANNED_FRAMES).any(|k| asset.packet(k, self.frames).is_some());
-        let is_own =
-            (self.plan.entry_of(asset)).is_some_and(|entry| entry.is_encoded_by(self.peers.me));
-        let held = match is_short || is_own {
-            true => span
-                .first
-                .plus(asset.held_end(self.frames).saturating_sub(from)),
-            false => ready,
+        let is_own = self
+            .plan
+            .entry_of(asset)
+            .is_some_and(|entry| entry.is_encoded_by(self.peers.me));
+        let held = if is_short || is_own {
+            span.first
+                .plus(asset.held_end(self.frames).saturating_sub(from))
+        } else {
+            ready
         };
         let run = self.plan.timeline.last_run();
         let is_announced =
@@ -263,7 +266,7 @@ impl Planning<'_> {
             let span = span.clone();
             self.cut(end);
             self.give_up(&span, end);
-            self.mend_run(end);
+            self.update_run_end(end);
         }
     }
 
@@ -278,7 +281,7 @@ impl Planning<'_> {
             || self.planner.awaits_adoption(entry, self.peers.now)
     }
 
-    /// A span has been cut at `end` for want of packets. If the song is being encoded afresh, it continues from there.
+    /// Records the loss after a span has been cut at `end` for lack of packets. If the song is being encoded again, it resumes from there.
     fn give_up(&mut self, span: &Span, end: FrameIndex) {
         let (Some(audio @ Asset::Audio(_)), Some((id, frame))) =
             (span.asset(), span.position_at(end))
@@ -303,7 +306,7 @@ impl Planning<'_> {
         }
     }
 
-    /// Nobody can copy the frames of an entry from `end` on.
+    /// Records that no node can supply the frames of an entry from `end` on.
     fn lose(&mut self, entry: &Entry, end: u64) {
         // Another node has adopted it, and can encode it again.
         if !entry.is_encoded_by(entry.owner) && self.peers.is_present(entry.owner) {
@@ -317,26 +320,25 @@ impl Planning<'_> {
         }
         self.apply(Op::Lose(entry.id, Some(Loss::From(end))));
         self.planner.has_lost_music |= end > 0;
-        let (rest, title) = (
-            if end > 0 { "the rest of " } else { "" },
-            &entry.label.title,
-        );
+        let rest = if end > 0 { "the rest of " } else { "" };
+        let title = &entry.label.title;
         self.planner.notices.push_back(Notice::Warning(format!(
             "{rest}\"{title}\" is lost: its sender is gone or cannot be reached, and nobody has a copy"
         )));
     }
 
-    fn is_awaited(&self) -> bool {
+    /// Whether the leader or another sender is waiting to leave.
+    fn is_sender_leaving(&self) -> bool {
         self.air.leaves
             || self
                 .planner
-                .awaited_until
+                .sender_leaving_until
                 .is_some_and(|until| self.peers.now < until)
     }
 
     /// How many frames ahead lost packets are given up.
-    fn gives_up_ahead(&self) -> u64 {
-        if self.is_awaited() {
+    fn give_up_distance(&self) -> u64 {
+        if self.is_sender_leaving() {
             u64::MAX
         } else {
             PLANNED_FRAMES

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use super::losses::ADOPTS_WITHIN;
+use super::losses::ADOPTION_TIMEOUT;
 use super::{Notice, PLANNED_FRAMES, Planning};
 use crate::station::queue::{Entry, Op, Place, Presence, Proposal, RequestId, SharedEntry};
 use lanradio_wire::NodeId;
 
-/// How long a sender counts as waiting to leave after it has said so: three of its proposals.
-const AWAITED_FOR: Duration = Duration::from_millis(1_500);
+/// How long a sender counts as waiting to leave after it has said so: three of its proposal intervals.
+const LEAVING_TIMEOUT: Duration = Duration::from_millis(1_500);
 
 impl Planning<'_> {
     /// Carries out the proposals that are waiting.
@@ -34,10 +34,9 @@ impl Planning<'_> {
         if request.is_some_and(|request| self.plan.queue().receipt(request).is_some()) {
             return;
         }
-        let (horizon, before) = (
-            self.horizon(),
-            (self.plan.queue().stamp(), self.plan.timeline.revision()),
-        );
+        let horizon = self.horizon();
+        let stamp_before = self.plan.queue().stamp();
+        let revision_before = self.plan.timeline.revision();
         if is_adding {
             self.record_presence(node, Presence::Adding);
         }
@@ -58,14 +57,14 @@ impl Planning<'_> {
         if !is_adding {
             self.record_presence(node, Presence::Present);
         }
-        if self.plan.timeline.revision() != before.1 {
+        if self.plan.timeline.revision() != revision_before {
             self.finish_edit(horizon);
         }
-        if let Some(request) = request.filter(|_| self.plan.queue().stamp() != before.0) {
+        if let Some(request) = request.filter(|_| self.plan.queue().stamp() != stamp_before) {
             self.apply(Op::Receipt(request, Ok(())));
         }
         if leaves {
-            self.planner.awaited_until = Some(self.peers.now + AWAITED_FOR);
+            self.planner.sender_leaving_until = Some(self.peers.now + LEAVING_TIMEOUT);
         }
         if replaces {
             self.planner.replaced_by = Some(node);
@@ -89,10 +88,11 @@ impl Planning<'_> {
         else {
             return;
         };
-        let is_allowed = match entry.owner == node {
-            true if known.is_pick() && self.peers.has_dropped_out(known.owner) => true,
-            true => known.owner == node || !self.peers.is_present(known.owner),
-            false => self.is_loan(node, known, &entry),
+        let is_allowed = if entry.owner != node {
+            self.is_loan(node, known, &entry)
+        } else {
+            let is_orphaned_pick = known.is_pick() && self.peers.has_dropped_out(known.owner);
+            is_orphaned_pick || known.owner == node || !self.peers.is_present(known.owner)
         };
         if !is_allowed {
             return;
@@ -101,7 +101,7 @@ impl Planning<'_> {
         if known.owner != entry.owner
             && let Some(until) = self.planner.awaits_adoption_until.get_mut(&known.owner)
         {
-            *until = self.peers.now + ADOPTS_WITHIN; // a long list takes many proposals
+            *until = self.peers.now + ADOPTION_TIMEOUT; // a long list takes many proposals
         }
         let (old, new) = (&known.label, &entry.label);
         if (&old.title, &old.artist) != (&new.title, &new.artist) {
@@ -156,8 +156,9 @@ impl Planning<'_> {
             self.cut(first);
         }
         self.mark_sweep();
-        gone.into_iter()
-            .for_each(|owner| self.apply(Op::Evict(owner)));
+        for owner in gone {
+            self.apply(Op::Evict(owner));
+        }
         self.finish_edit(horizon);
     }
 }

@@ -13,7 +13,7 @@ use lanradio_wire::frames::Frames;
 
 /// A queue that has kept the station silent for this many slots has stalled: 2 s.
 const STALLED: u64 = 100;
-/// The most played entries that are retired per song. After a jump far ahead they go gradually, so that no step takes long.
+/// The maximum number of played entries to retire per scheduled song. After a long jump they go gradually, so that no step takes long.
 const RETIRED_AT_ONCE: usize = 32;
 
 impl Planning<'_> {
@@ -38,8 +38,8 @@ impl Planning<'_> {
             if !self.append_next(is_far_enough) {
                 break;
             }
-            // Pruning inside the loop bounds the timeline when a loop of tiny songs was slept through. A source that is still growing may
-            // not catch up with `next`, so what it has yet to play must stay.
+            // Pruning inside the loop keeps the timeline bounded when the node catches up on many tiny songs after a sleep. A source that
+            // is still growing may not catch up with `next`, so its unplayed spans must stay.
             let needed = if self.plan.queue().is_complete() {
                 next
             } else {
@@ -57,7 +57,7 @@ impl Planning<'_> {
             (Some((title, artist)), false) => {
                 self.interrupt(horizon, FADE);
                 self.plan.timeline.append_live(title, artist);
-                self.mend_run(horizon);
+                self.update_run_end(horizon);
             }
             (None, true) => self.plan.timeline.end_live(horizon),
             _ => {}
@@ -107,7 +107,8 @@ impl Planning<'_> {
 
     /// Takes back what is scheduled after the song at the horizon, because the order of the queue is about to change.
     pub(super) fn unschedule(&mut self) {
-        let (horizon, timeline) = (self.horizon(), &self.plan.timeline);
+        let horizon = self.horizon();
+        let timeline = &self.plan.timeline;
         let Some((current, _)) = self.plan.music_at(horizon).filter(|_| !timeline.is_live()) else {
             return;
         };
@@ -141,7 +142,7 @@ impl Planning<'_> {
             .map(|(entry, from)| (entry.clone(), from))
     }
 
-    /// Returns false if there is nothing to append yet.
+    /// Appends the next song of the queue or the fallback. Returns false if there is nothing to append yet.
     fn append_next(&mut self, can_wait: bool) -> bool {
         if self.plan.ends_in_fallback() && !self.plan.can_queue_play(self.frames) {
             return self.append_if_held(self.next_fallback());
@@ -161,7 +162,7 @@ impl Planning<'_> {
         {
             return self.append_if_held(Some((entry, from)));
         }
-        // A guest of which nothing has arrived yet must not hold up the loop, so the loop's next song goes first.
+        // A guest whose packets have not arrived yet must not hold up the loop, so the loop's next song goes first.
         let next = queue
             .playable()
             .take(MAX_PLAYED)
@@ -215,7 +216,7 @@ impl Planning<'_> {
         }
     }
 
-    /// Lets the fallback give way to the queue, or step in for it.
+    /// Switches from the fallback to the queue when that can play, and to the fallback when the queue has stalled.
     fn switch_fallback(&mut self) {
         while self.skip_lost(self.next_fallback()) {}
         while self.plan.ends_in_fallback() && self.skip_lost(self.next_song()) {}
@@ -228,7 +229,7 @@ impl Planning<'_> {
                 .find(|span| self.plan.is_fallback(span));
             if let Some(from) = first.map(|span| span.first.max(horizon)) {
                 self.interrupt(from, FADE);
-                self.mend_run(from);
+                self.update_run_end(from);
             }
         } else if self
             .next_fallback()
@@ -241,7 +242,8 @@ impl Planning<'_> {
     }
 
     fn has_stalled(&self) -> bool {
-        let (plan, next) = (&*self.plan, self.air.next);
+        let plan = &*self.plan;
+        let next = self.air.next;
         let can_play = || match plan.timeline.span_at(next) {
             Some(span) => {
                 plan.is_fallback(span)
@@ -254,9 +256,10 @@ impl Planning<'_> {
     }
 }
 
-/// The timeline by which a standby covers live sound that ends at `end`: the music that it would schedule if it were leading.
+/// The timeline that a standby uses to cover after live sound ends at `end`: the music that it would schedule if it were leading.
 pub fn after_live(plan: &Plan, end: FrameIndex, frames: &dyn Frames) -> Timeline {
-    let (mut timeline, queue) = (plan.timeline.clone(), plan.queue());
+    let mut timeline = plan.timeline.clone();
+    let queue = plan.queue();
     timeline.end_live(end);
     let (first, rest): (_, Box<dyn Iterator<Item = _>>) = match queue.next() {
         Some(first) => (Some(first), Box::new(queue.playable())),

@@ -1,7 +1,7 @@
 //! Scheduling of announcements.
 //!
-//! An announcement starts as soon as the leader holds it and the previous one has ended. That of a microphone starts when its first frame
-//! is here, and stays a second behind, in which it is copied. If nothing more arrives, it ends by itself.
+//! An announcement starts as soon as the leader holds it and the previous one has ended. One from a microphone starts when its first frame
+//! arrives, and plays with a second's delay, which leaves time to copy it. It ends by itself if no more frames arrive.
 
 use super::{CUSHION_FRAMES, PLANNED_FRAMES, Planning};
 use crate::station::mix::{ATTACK, HOLD, MAX_VOICE_FRAMES, MAX_VOICES, Voice};
@@ -10,13 +10,13 @@ use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Outcome, Refusal};
 use lanradio_wire::{FrameIndex, NodeId, TrackId};
 
-/// The frames of notice before a voice, in which sound devices are opened and amplifiers wake up.
+/// The minimum notice before a voice, in frames. It gives sound devices time to open and amplifiers time to wake up.
 const LEAD_IN: u64 = 50;
-/// Music that ends within this many frames is followed by silence, before the end of the run would have to be announced.
-const CARRIES_AHEAD: u64 = CUSHION_FRAMES + 5;
+/// If the music ends within this many frames under a voice, silence is appended before the end of the run would have to be announced.
+const CARRIER_LOOKAHEAD: u64 = CUSHION_FRAMES + 5;
 
 impl Planning<'_> {
-    /// Gives the next voice its place, and makes sure that there are frames to carry it.
+    /// Schedules the next voice, and makes sure that there are frames to carry it.
     pub fn schedule_voices(&mut self) {
         let next = self.air.next;
         self.plan
@@ -93,7 +93,7 @@ impl Planning<'_> {
         }
     }
 
-    /// Where the music ends, pauses or stalls under a voice, silence takes its place.
+    /// Appends silence to carry a voice wherever the music under it ends, pauses or stalls.
     fn carry_voices(&mut self) {
         let next = self.air.next;
         if !self.speaks_from(next) {
@@ -101,9 +101,10 @@ impl Planning<'_> {
         }
         self.extend(next);
         // A hole before the horizon may still be filled.
-        let (from, needed) = match self.air.is_idle {
-            true => (next, PLANNED_FRAMES),
-            false => (self.horizon(), CARRIES_AHEAD),
+        let (from, needed) = if self.air.is_idle {
+            (next, PLANNED_FRAMES)
+        } else {
+            (self.horizon(), CARRIER_LOOKAHEAD)
         };
         let ready = self.plan.ready_end(from, needed, self.frames);
         if ready < next.plus(needed) && self.speaks_from(ready) {
@@ -111,7 +112,7 @@ impl Planning<'_> {
             self.plan
                 .timeline
                 .append_silence(ready.plus(PLANNED_FRAMES));
-            self.mend_run(next.plus(CUSHION_FRAMES - 1));
+            self.update_run_end(next.plus(CUSHION_FRAMES - 1));
         }
     }
 
@@ -123,7 +124,7 @@ impl Planning<'_> {
             .any(|voice| voice.first.is_some())
     }
 
-    /// Sets a voice's length to `frames`, or to as many as have been on air.
+    /// Sets a voice's length to `frames`, but to no less than has already been on air.
     fn end_voice(&mut self, id: TrackId, frames: u64) {
         let next = self.horizon().minus(HOLD).max(self.air.next);
         self.change_voice(id, |voice| {

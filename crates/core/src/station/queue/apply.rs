@@ -44,11 +44,13 @@ impl Queue {
             state,
             ..
         } = self;
-        (state.gone).retain(|owner| main.awaits(*owner) || fallback.awaits(*owner));
+        state
+            .gone
+            .retain(|owner| main.awaits(*owner) || fallback.awaits(*owner));
         self.log.push(author, op);
     }
 
-    /// The entries are stamped in place, so that the log shares them with the queue.
+    /// Adds entries, and sets their `added` number in place so that the log can share them with the queue.
     fn add(&mut self, entries: &mut [SharedEntry], mut place: Place, number: u64) {
         for entry in entries {
             if self.knows(entry.id) || self.len() >= MAX_ENTRIES {
@@ -71,10 +73,9 @@ impl Queue {
             }
             if entry.turn == Turn::Looped && !self.is_looped() {
                 self.state.spent = self.passed().map(|entry| entry.id).collect();
-                let includes_earlier = false;
                 self.state.laps = Some(Laps {
                     since: number,
-                    includes_earlier,
+                    includes_earlier: false,
                 });
             }
             let after = self.place(place, entry);
@@ -124,7 +125,7 @@ impl Queue {
         };
         match (after, self.is_looped()) {
             (Some(after), true) => after,
-            // Among the played entries it would never be heard.
+            // Never insert among the played entries, where it would not be heard.
             (Some(after), false) => after.max(cursor),
             (None, _) if self.is_guest(entry) => self.place_of_guest(),
             (None, _) => Key::MAX,
@@ -132,7 +133,7 @@ impl Queue {
     }
 
     fn update(&mut self, new: &Entry) {
-        // A restarted sender inherits the end of its list.
+        // If the entry's list was cleared, that also applies to the restarted sender that adopts it.
         let previous = self
             .get(new.id)
             .map(|entry| entry.owner)
@@ -199,15 +200,15 @@ impl Queue {
         });
     }
 
-    /// Rebuilds the lanes, which is several times as fast as removing a long list entry by entry.
-    fn remove_where(&mut self, goes: impl Fn(&Queue, &Entry) -> bool) {
+    /// Removes the matching entries by rebuilding the lanes, which is several times as fast as removing a long list entry by entry.
+    fn remove_where(&mut self, should_remove: impl Fn(&Queue, &Entry) -> bool) {
         let all = self.entries().chain(self.fallback_entries());
-        let gone = all.filter(|entry| goes(self, entry));
+        let gone = all.filter(|entry| should_remove(self, entry));
         let tombstones: Vec<Tombstone> = gone.map(|entry| Tombstone::of(entry, true)).collect();
         let gone: BTreeSet<EntryId> = tombstones.iter().map(|tombstone| tombstone.id).collect();
-        tombstones
-            .into_iter()
-            .for_each(|tombstone| self.tombstones.push(tombstone));
+        for tombstone in tombstones {
+            self.tombstones.push(tombstone);
+        }
         let at_cursor = |state: &State| {
             let ids = [state.cursor, state.fallback_cursor].map(Cursor::entry);
             ids.into_iter().flatten().find(|id| gone.contains(id))
@@ -258,10 +259,9 @@ impl Queue {
         self.state.repeats_one = repeat == Repeat::One;
         match repeat {
             Repeat::All if !self.is_looped() => {
-                let includes_earlier = true;
                 self.state.laps = Some(Laps {
                     since: number,
-                    includes_earlier,
+                    includes_earlier: true,
                 });
             }
             Repeat::Off => {

@@ -1,4 +1,4 @@
-//! One place in the queue, and the three ids that belong to it.
+//! Queue entries, and the three ids that belong to each.
 //!
 //! | id | names | lasts |
 //! |---|---|---|
@@ -27,13 +27,15 @@ pub const MAX_FRAMES: u64 = 1 << 32;
 pub struct EntryId(pub [u8; 16]);
 
 impl EntryId {
-    /// Bytes 8 to 11 of a wish's id. Its guest follows. An id is all that every release and every stored queue preserves.
+    /// Bytes 8 to 11 of a wish's id, which are followed by the guest's tag. The mark is part of the id because nothing else is preserved by
+    /// every release and every stored queue.
     const WISH: [u8; 4] = *b"wish";
 
-    /// The same bytes of a sweep mark.
+    /// Bytes 8 to 11 of a sweep mark's id.
     const SWEEP: [u8; 4] = *b"swep";
 
-    /// The id of no song. Its tombstone precedes those of a `clear` or a replaced list, so that a merge can tell them from single removals.
+    /// An id that belongs to no song. Its tombstone precedes those of a `clear` or a replaced list, so that a merge can distinguish them
+    /// from single removals.
     pub fn sweep_mark(random: u64) -> EntryId {
         let mut id = (u128::from(random) << 64).to_be_bytes();
         id[8..12].copy_from_slice(&EntryId::SWEEP);
@@ -57,7 +59,7 @@ impl EntryId {
         (self.0[8..12] == EntryId::WISH).then_some(u128::from_be_bytes(self.0) as u32)
     }
 
-    /// The id under which an undo adds the song again. A wish stays one.
+    /// The id under which an undo adds the song again. The id of a wish keeps its mark.
     pub fn restored(self) -> EntryId {
         EntryId((u128::from_be_bytes(self.0).wrapping_add(1 << 64)).to_be_bytes())
     }
@@ -93,7 +95,7 @@ impl SourceId {
         SourceId(state << SourceId::LOCATION_BITS | SourceId(location).location())
     }
 
-    /// The same file in another state, for any `difference` from 1 to 2^24 - 1.
+    /// The id of a modified version of the same file, for any `difference` from 1 to 2^24 - 1.
     pub fn changed_by(self, difference: u64) -> SourceId {
         SourceId(self.0 ^ difference << SourceId::LOCATION_BITS)
     }
@@ -124,9 +126,9 @@ pub enum Turn {
 pub struct Label {
     /// The title, or the file's name.
     pub title: Box<str>,
-    /// May be empty.
+    /// The artist, which may be empty.
     pub artist: Box<str>,
-    /// May be empty.
+    /// The album, which may be empty.
     pub album: Box<str>,
     /// The artwork.
     pub cover: Option<Cover>,
@@ -178,7 +180,7 @@ pub struct Finished {
 pub struct Packets {
     /// The node that encoded them, or that lends them from its disk.
     pub encoder: NodeId,
-    /// None while more frames may come.
+    /// The length and hash; `None` while more frames may come.
     pub finished: Option<Finished>,
     /// The encoding that this one continues without a gap. If set, there is a [`Joint::Beginning`].
     pub follows: Option<TrackId>,
@@ -186,7 +188,7 @@ pub struct Packets {
     pub has_ending: bool,
     /// The encoding that a [`Joint::Lap`] leads into, and the joint's length.
     pub lap: Option<(TrackId, NonZeroU16)>,
-    /// They record a radio, so another encoding of the entry has other sound.
+    /// The packets are a recording of a radio, so another encoding of the entry would contain different sound.
     pub is_radio: bool,
 }
 
@@ -204,7 +206,7 @@ impl Packets {
     }
 }
 
-/// The part of an entry that nobody can copy, as found by the leader.
+/// The part of an entry that the leader cannot copy from any node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Loss {
     /// The frames from this one on.
@@ -220,9 +222,9 @@ pub struct Entry {
     pub id: EntryId,
     /// The node that has the file, and encodes it when its turn is near.
     pub owner: NodeId,
-    /// None for a song that was added on its own, such as an upload.
+    /// The list that it belongs to; `None` for a song that was added on its own, such as an upload.
     pub list: Option<ListId>,
-    /// None if a restarted sender is not to recognise it.
+    /// Its file; `None` if a restarted sender should not recognise the song.
     pub source: Option<SourceId>,
     /// How often it plays.
     pub turn: Turn,
@@ -230,11 +232,11 @@ pub struct Entry {
     pub label: Label,
     /// The id of its packets. The first encoding has the same bytes as `id`, because released nodes know only one id for both.
     pub encoding: TrackId,
-    /// None while nothing is encoded.
+    /// The state of its encoding; `None` while nothing is encoded.
     pub packets: Option<Box<Packets>>,
     /// The owner cannot open the file at the moment.
     pub is_missing: bool,
-    /// What nobody can copy of the current encoding.
+    /// The part of the current encoding that no node can supply.
     pub loss: Option<Loss>,
     /// The number of the operation that added it.
     pub added: u64,
@@ -271,7 +273,7 @@ impl Entry {
         }
     }
 
-    /// The length to show: [`Entry::frames`], or until then what the file says.
+    /// The length to show: [`Entry::frames`] once that is known, and until then the length from the file's metadata.
     pub fn expected_frames(&self) -> Option<u64> {
         let expected = Some(self.label.expected_frames).filter(|frames| *frames > 0);
         self.frames().filter(|frames| *frames > 0).or(expected)
@@ -282,7 +284,7 @@ impl Entry {
         self.source.is_some() && self.list.is_none()
     }
 
-    /// Whether it is a pick that repeats, as those do that replace a queue.
+    /// Whether it is a pick that repeats, like the picks that replace a queue.
     pub fn is_looped_pick(&self) -> bool {
         self.is_pick() && self.turn == Turn::Looped
     }
@@ -294,12 +296,16 @@ impl Entry {
 
     /// Whether `node` has produced the current packets.
     pub fn is_encoded_by(&self, node: NodeId) -> bool {
-        (self.packets.as_ref()).is_some_and(|packets| packets.encoder == node)
+        self.packets
+            .as_ref()
+            .is_some_and(|packets| packets.encoder == node)
     }
 
     /// The node from which its packets come, or will come once they are encoded.
     pub fn supplier(&self) -> NodeId {
-        (self.packets.as_ref()).map_or(self.owner, |packets| packets.encoder)
+        self.packets
+            .as_ref()
+            .map_or(self.owner, |packets| packets.encoder)
     }
 
     /// Whether an [`Op::Update`](super::Op::Update) with `other` would change nothing.
@@ -311,7 +317,8 @@ impl Entry {
 
     /// Whether its packets record a radio that is still sending.
     pub fn is_radio(&self) -> bool {
-        (self.packets.as_ref())
+        self.packets
+            .as_ref()
             .is_some_and(|packets| packets.is_radio && packets.finished.is_none())
     }
 
@@ -377,9 +384,10 @@ impl Serialize for SharedEntry {
 impl<'de> Deserialize<'de> for SharedEntry {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<SharedEntry, D::Error> {
         let entry = Entry::deserialize(deserializer)?;
-        match entry.is_valid() {
-            true => Ok(entry.into()),
-            false => Err(serde::de::Error::custom("entry out of range")),
+        if entry.is_valid() {
+            Ok(entry.into())
+        } else {
+            Err(serde::de::Error::custom("entry out of range"))
         }
     }
 }

@@ -35,7 +35,7 @@ pub(super) struct Lane {
 }
 
 impl Lane {
-    /// A lane of these entries, in order. Of several with the same id, the first stays.
+    /// A lane of these entries, in order. If several share an id, only the first is kept.
     pub(super) fn of(entries: Vec<SharedEntry>) -> Lane {
         let keyed = || {
             entries
@@ -49,9 +49,9 @@ impl Lane {
         };
         let mut lane = Lane::default();
         let unique: Vec<_> = keyed().filter(is_first).collect();
-        unique
-            .iter()
-            .for_each(|(key, entry)| lane.index(*key, entry));
+        for (key, entry) in &unique {
+            lane.index(*key, entry);
+        }
         lane.entries = unique
             .into_iter()
             .map(|(key, entry)| (key, entry.clone()))
@@ -100,7 +100,9 @@ impl Lane {
         &self,
         keys: R,
     ) -> impl DoubleEndedIterator<Item = &SharedEntry> + use<'_, R> {
-        (self.wishes.range(keys)).filter_map(|key| self.entries.get(key))
+        self.wishes
+            .range(keys)
+            .filter_map(|key| self.entries.get(key))
     }
 
     /// The nodes that own picks.
@@ -110,17 +112,23 @@ impl Lane {
 
     /// The entries whose files are missing: one iterator for each owner.
     pub(super) fn missing(&self) -> impl Iterator<Item = impl Iterator<Item = &SharedEntry>> {
-        (self.missing.values()).map(|keys| keys.iter().filter_map(|key| self.entries.get(key)))
+        self.missing
+            .values()
+            .map(|keys| keys.iter().filter_map(|key| self.entries.get(key)))
     }
 
-    /// The owners that miss files, each with the number of these from key `first` on.
+    /// The owners that have missing files, each with the number of such entries from key `first` on.
     pub(super) fn count_missing(&self, first: Key) -> impl Iterator<Item = (NodeId, usize)> {
-        (self.missing.iter()).map(move |(owner, keys)| (*owner, count_from(keys, first)))
+        self.missing
+            .iter()
+            .map(move |(owner, keys)| (*owner, count_from(keys, first)))
     }
 
     /// The owners that have entries to encode, each with the number of these from key `first` on.
     pub(super) fn count_unencoded(&self, first: Key) -> impl Iterator<Item = (NodeId, usize)> {
-        (self.unencoded.iter()).map(move |(owner, keys)| (*owner, count_from(keys, first)))
+        self.unencoded
+            .iter()
+            .map(move |(owner, keys)| (*owner, count_from(keys, first)))
     }
 
     /// The owners of the entries without packets. One may appear twice.
@@ -128,7 +136,7 @@ impl Lane {
         self.unencoded.keys().chain(self.missing.keys()).copied()
     }
 
-    /// Whether `owner` is one of them.
+    /// Whether `owner` has entries without packets.
     pub(super) fn awaits(&self, owner: NodeId) -> bool {
         self.unencoded.contains_key(&owner) || self.missing.contains_key(&owner)
     }
@@ -231,7 +239,7 @@ impl Lane {
     }
 }
 
-/// Only about a hundred entries are kept behind the cursor, so counting those is cheaper than counting the rest.
+/// The number of keys from `first` on. Only about a hundred entries are kept behind the cursor, so it is cheaper to subtract those.
 fn count_from(keys: &BTreeSet<Key>, first: Key) -> usize {
     keys.len() - keys.range(..first).count()
 }

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use super::op::Op;
 
-/// The most operations that are kept. A follower that is further behind loads a snapshot.
+/// The maximum number of operations in the log. A follower that is further behind loads a snapshot.
 const MAX_OPS: usize = 2_048;
-/// The most entries that these may carry.
+/// The maximum number of entries that those operations may carry.
 const MAX_WEIGHT: usize = 32_768;
 
 /// Identifies the state of a queue by its last operation.
@@ -53,7 +53,7 @@ impl Log {
         }
     }
 
-    /// The operations after `stamp`, or none if this log does not lead from there.
+    /// The operations after `stamp`, or `None` if that stamp is not in this log.
     pub(super) fn since(&self, stamp: Stamp) -> Option<impl Iterator<Item = &(u64, Op)>> {
         let count = usize::try_from(stamp.number.checked_sub(self.base.number)?).ok()?;
         let matches =

@@ -1,7 +1,7 @@
 //! The edits that a node must propose again when it finds that the leader's queue comes from another history.
 //!
 //! This happens when a partition heals, and when a new leader lacks the last operations of the old one. Comparing states instead of
-//! logs lets any node that holds an edit rescue it, however it came by the edit, and makes it harmless for several nodes to do so.
+//! logs lets any node that holds an edit rescue it, wherever it got the edit from, and makes it harmless for several nodes to do so.
 
 use super::{Entry, EntryId, Place, Queue, SharedEntry, Turn};
 
@@ -13,14 +13,16 @@ impl Queue {
         other: &Queue,
         is_on_air: impl Fn(EntryId) -> bool,
     ) -> Vec<(SharedEntry, Place)> {
-        let (mut additions, mut place) = (Vec::new(), Place::End);
+        let mut additions = Vec::new();
+        let mut place = Place::End;
         let mut played = Vec::new();
         // A queue that has passed through a released leader knows an entry by the id of its encoding.
         let is_known =
             |entry: &Entry| other.knows(entry.id) || other.by_encoding(entry.encoding).is_some();
         for entry in self.entries().rev() {
             if is_known(entry) {
-                // A guest goes wherever guests go: its neighbour here may be a whole lap away there.
+                // Missing entries go before their next known neighbour. Guests do not (see below), since it may be a whole lap away in
+                // `other`.
                 place = if other.is_upcoming(entry.id) {
                     Place::Before(entry.id)
                 } else {
@@ -28,10 +30,12 @@ impl Queue {
                 };
             } else if self.is_upcoming(entry.id) || is_on_air(entry.id) {
                 // Whether it repeats must not depend on when it is added.
-                let turn = match self.repeats(entry) {
-                    true if other.is_looped() => Turn::Looped,
-                    true => entry.turn,
-                    false => Turn::Once,
+                let turn = if !self.repeats(entry) {
+                    Turn::Once
+                } else if other.is_looped() {
+                    Turn::Looped
+                } else {
+                    entry.turn
                 };
                 let is_guest = other.is_looped() && turn == Turn::Once;
                 let place = if is_guest { Place::End } else { place };
@@ -50,7 +54,8 @@ impl Queue {
 
     /// Whether this queue was cleared or replaced, and `other` has not seen that.
     pub fn was_swept_without(&self, other: &Queue) -> bool {
-        (self.removed()).any(|id| id.is_sweep_mark() && !other.knows(id))
+        self.removed()
+            .any(|id| id.is_sweep_mark() && !other.knows(id))
     }
 
     /// The entries that were removed from this queue, as opposed to played.
@@ -61,12 +66,11 @@ impl Queue {
 }
 
 fn with_turn(entry: &SharedEntry, turn: Turn) -> SharedEntry {
-    match turn == entry.turn {
-        true => entry.clone(),
-        false => Entry {
-            turn,
-            ..Entry::clone(entry)
-        }
-        .into(),
+    if turn == entry.turn {
+        return entry.clone();
     }
+    SharedEntry::from(Entry {
+        turn,
+        ..Entry::clone(entry)
+    })
 }

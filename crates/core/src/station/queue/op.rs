@@ -35,7 +35,7 @@ pub enum Op {
     Pass(EntryId),
     /// Forgets an entry that has been played.
     Retire(EntryId),
-    /// Records what nobody can copy of an entry, or that all of it is back.
+    /// Records the part of an entry that no node can supply, or with `None` that all of it is available again.
     Lose(EntryId, Option<Loss>),
     /// Records the state of a node that adds entries.
     Owner(NodeId, Presence),
@@ -64,7 +64,7 @@ pub enum Place {
 pub enum Presence {
     /// It will add more, so the station must not end.
     Adding,
-    /// It is there to encode its entries.
+    /// It is present, and can encode its entries.
     Present,
     /// It is gone, so its entries without packets are unavailable.
     Gone,

@@ -43,13 +43,13 @@ impl Queue {
         Some((entry, first_frame(self.state.cursor, entry)))
     }
 
-    /// The same in the fallback.
+    /// The entry of the fallback to schedule next, and its first frame.
     pub fn next_fallback(&self) -> Option<(&SharedEntry, u64)> {
         let entry = self.playable_fallback().next()?;
         Some((entry, first_frame(self.state.fallback_cursor, entry)))
     }
 
-    /// The entry and frame that the cursor stands at, if it was chosen, paused or interrupted.
+    /// The entry and frame at the cursor, if that entry was chosen, paused or interrupted.
     pub fn cued(&self) -> Option<(EntryId, u64)> {
         match self.state.cursor {
             Cursor::At(id, frame) => Some((id, frame)),
@@ -70,9 +70,10 @@ impl Queue {
 
     /// The entries of one owner among [`Queue::playable`], or among those of the `fallback`.
     pub fn playable_of(&self, owner: NodeId, fallback: bool) -> impl Iterator<Item = &SharedEntry> {
-        let (lane, ranges) = match fallback {
-            true => (&self.fallback, self.fallback_ahead()),
-            false => (&self.main, self.ahead()),
+        let (lane, ranges) = if fallback {
+            (&self.fallback, self.fallback_ahead())
+        } else {
+            (&self.main, self.ahead())
         };
         let selected = self.select(lane, ranges, move |other| other == owner);
         selected.filter(move |entry| entry.owner == owner)
@@ -93,20 +94,25 @@ impl Queue {
 
     /// The upcoming entries in play order, whether or not they are available, and the fallback last.
     pub fn upcoming(&self) -> impl Iterator<Item = &SharedEntry> {
-        let main = (self.ahead().into_iter()).flat_map(|(first, end)| self.main.range(first..end));
+        let main = self
+            .ahead()
+            .into_iter()
+            .flat_map(|(first, end)| self.main.range(first..end));
         let fallback = self.fallback_ahead().into_iter();
-        (main.filter(|entry| !self.is_spent(entry.id)))
+        main.filter(|entry| !self.is_spent(entry.id))
             .chain(fallback.flat_map(|(first, end)| self.fallback.range(first..end)))
     }
 
-    /// The entries of both lists that come after this one in list order, or all of them if it is none or unknown.
+    /// The entries of both lists that come after `id` in list order, or all of them if `id` is `None` or unknown.
     pub fn entries_after(&self, id: Option<EntryId>) -> impl Iterator<Item = &SharedEntry> {
         let key = |lane: &Lane| id.and_then(|id| lane.key(id));
         let (main, fallback) = match key(&self.fallback) {
             Some(key) => (Key::MAX, key + 1),
             None => (key(&self.main).map_or(0, |key| key + 1), 0),
         };
-        (self.main.range(main..)).chain(self.fallback.range(fallback..))
+        self.main
+            .range(main..)
+            .chain(self.fallback.range(fallback..))
     }
 
     /// The entries from the cursor to the end of the list, whether or not they are available.
@@ -115,7 +121,7 @@ impl Queue {
         rest.filter(|entry| !self.is_spent(entry.id))
     }
 
-    /// The entries before those, nearest first.
+    /// The entries behind the cursor, nearest first.
     pub fn passed(&self) -> impl Iterator<Item = &SharedEntry> {
         self.main
             .range(..start(&self.main, self.state.cursor))
@@ -127,7 +133,7 @@ impl Queue {
         self.rank(id).is_some()
     }
 
-    /// A sort key for the play order of the upcoming entries within their list. None if the entry is not upcoming.
+    /// A sort key for the play order of the upcoming entries within their list. `None` if the entry is not upcoming.
     pub fn rank(&self, id: EntryId) -> Option<(usize, u64)> {
         let (key, ranges) = match self.main.key(id) {
             Some(key) => (key, self.ahead()),
@@ -170,9 +176,10 @@ impl Queue {
 
     /// How many upcoming entries are unavailable.
     pub fn count_unavailable(&self) -> UnavailableCounts {
-        let first = match self.is_looped() {
-            true => 0,
-            false => start(&self.main, self.state.cursor),
+        let first = if self.is_looped() {
+            0
+        } else {
+            start(&self.main, self.state.cursor)
         };
         let unencoded = self
             .main
@@ -193,9 +200,10 @@ impl Queue {
             .count_missing(first)
             .chain(self.fallback.count_missing(0))
         {
-            match self.state.gone.contains(&owner) {
-                true => counts.sender_gone += count,
-                false => counts.file_missing += count,
+            if self.state.gone.contains(&owner) {
+                counts.sender_gone += count;
+            } else {
+                counts.file_missing += count;
             }
         }
         counts
@@ -203,12 +211,13 @@ impl Queue {
 
     /// Whether a loop plays this entry on every lap.
     pub fn repeats(&self, entry: &Entry) -> bool {
-        self.state
-            .laps
-            .is_some_and(|laps| match entry.added < laps.since {
-                true => laps.includes_earlier && entry.turn != Turn::Fallback,
-                false => entry.turn == Turn::Looped,
-            })
+        self.state.laps.is_some_and(|laps| {
+            if entry.added < laps.since {
+                laps.includes_earlier && entry.turn != Turn::Fallback
+            } else {
+                entry.turn == Turn::Looped
+            }
+        })
     }
 
     /// Whether this entry plays once within a loop.
@@ -286,9 +295,10 @@ impl Queue {
 
     /// The keys of the upcoming entries: the rest of the list, and in a loop the next lap.
     fn ahead(&self) -> [Keys; 2] {
-        let first = match self.state.repeats_one {
-            true => cursor_key(&self.main, self.state.cursor),
-            false => start(&self.main, self.state.cursor),
+        let first = if self.state.repeats_one {
+            cursor_key(&self.main, self.state.cursor)
+        } else {
+            start(&self.main, self.state.cursor)
         };
         let wraps = self.is_looped() && !self.is_first_lap_open();
         [(first, Key::MAX), (0, if wraps { first } else { 0 })]
@@ -299,7 +309,7 @@ impl Queue {
         [(first, Key::MAX), (0, first)]
     }
 
-    /// Whether the sender of a loop is still listing it. A node that adds to the loop of another holds up nothing.
+    /// Whether the sender of a loop is still listing it. A node that only adds to another node's loop does not delay the next lap.
     fn is_first_lap_open(&self) -> bool {
         // Looking further for the ends of the loop would make the cost depend on the length of the queue.
         let is_open = |entries: &mut dyn Iterator<Item = &SharedEntry>| {

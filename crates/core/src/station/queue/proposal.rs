@@ -14,9 +14,9 @@ pub const MAX_PROPOSED: usize = 500;
 pub struct Proposal {
     /// The node that proposes them.
     pub node: NodeId,
-    /// Rises with each of its proposals, so that a late one cannot undo a newer one. Released nodes do not number theirs.
+    /// The sequence number, which keeps a late proposal from undoing a newer one. Released nodes do not number theirs.
     pub number: Option<u64>,
-    /// Only [`Op::Add`], [`Op::Update`] and [`Op::Remove`].
+    /// The operations, which may only be [`Op::Add`], [`Op::Update`] and [`Op::Remove`].
     pub ops: Vec<Op>,
     /// The node will add more.
     pub is_adding: bool,
@@ -52,7 +52,7 @@ impl Proposal {
         postcard::to_stdvec(self).unwrap_or_default()
     }
 
-    /// Parses such a body.
+    /// Parses the body of `POST /queue`.
     ///
     /// # Errors
     /// If it is malformed.

@@ -5,7 +5,7 @@ use super::{Entry, EntryId, Op, Queue, SharedEntry, Turn};
 /// The entries that one edit has removed.
 #[derive(Clone, Debug)]
 pub struct Removal {
-    /// In list order.
+    /// The runs of adjacent entries, in list order.
     pub runs: Vec<Run>,
     /// The edit was a `clear`.
     pub is_clear: bool,
@@ -16,13 +16,13 @@ pub struct Removal {
 /// Removed entries that were next to each other.
 #[derive(Clone, Debug)]
 pub struct Run {
-    /// Each with the turn that makes it repeat again if it did.
+    /// The entries, each with the turn to restore it with, so that an entry that repeated will repeat again.
     pub entries: Vec<(SharedEntry, Turn)>,
     /// The entry that came before them.
     pub previous: Option<EntryId>,
     /// The entry that came after them.
     pub next: Option<EntryId>,
-    /// They had had their turn.
+    /// They had already been played.
     pub was_played: bool,
 }
 
@@ -60,15 +60,16 @@ impl Queue {
     pub fn removal_by(&self, op: &Op) -> Option<Removal> {
         match *op {
             Op::Clear(kept) => {
-                let goes = |entry: &Entry| Some(entry.id) != kept && self.is_upcoming(entry.id);
-                Removal::of(self.runs(goes), true)
+                let is_removed =
+                    |entry: &Entry| Some(entry.id) != kept && self.is_upcoming(entry.id);
+                Removal::of(self.runs(is_removed), true)
             }
             Op::Remove(id) => {
                 let (entry, key) = self.main.get(id).zip(self.main.key(id))?;
-                // The leader passes over the current song before it removes it.
+                // The leader moves the cursor past the current song before removing it.
                 let was_current = self.passed().next().is_some_and(|last| last.id == id);
                 let run = Run {
-                    entries: vec![(entry.clone(), self.present_turn(entry))],
+                    entries: vec![(entry.clone(), self.effective_turn(entry))],
                     previous: self.main.range(..key).next_back().map(|entry| entry.id),
                     next: self.after(id).map(|entry| entry.id),
                     was_played: !was_current && !self.is_upcoming(id),
@@ -87,18 +88,19 @@ impl Queue {
     ) -> Option<Removal> {
         let mut removed: Vec<EntryId> = newer.removed().collect();
         removed.sort_unstable();
-        let goes = |entry: &Entry| {
+        let is_removed = |entry: &Entry| {
             removed.binary_search(&entry.id).is_ok()
                 && (self.is_upcoming(entry.id) || is_on_air(entry.id))
         };
-        Removal::of(self.runs(goes), false)
+        Removal::of(self.runs(is_removed), false)
     }
 
-    fn runs(&self, goes: impl Fn(&Entry) -> bool) -> Vec<Run> {
-        let (mut runs, mut previous) = (Vec::<Run>::new(), None);
+    fn runs(&self, is_removed: impl Fn(&Entry) -> bool) -> Vec<Run> {
+        let mut runs: Vec<Run> = Vec::new();
+        let mut previous = None;
         for entry in self.entries() {
             let open = runs.last_mut().filter(|run| run.next.is_none());
-            let removed = goes(entry).then(|| (entry.clone(), self.present_turn(entry)));
+            let removed = is_removed(entry).then(|| (entry.clone(), self.effective_turn(entry)));
             match (removed, open) {
                 (Some(removed), Some(run)) => run.entries.push(removed),
                 (Some(removed), None) => runs.push(Run {
@@ -115,10 +117,11 @@ impl Queue {
         runs
     }
 
-    fn present_turn(&self, entry: &Entry) -> Turn {
-        match self.repeats(entry) {
-            true => Turn::Looped,
-            false => Turn::Once,
+    fn effective_turn(&self, entry: &Entry) -> Turn {
+        if self.repeats(entry) {
+            Turn::Looped
+        } else {
+            Turn::Once
         }
     }
 }

@@ -19,7 +19,7 @@ use super::{
 pub enum Item {
     /// The next entry of the queue or of the fallback.
     Entry(SharedEntry),
-    /// The next of the entries that belong before all others.
+    /// The next of the played entries that precede the first `Entry`. They are sent late because they are needed least.
     Front(SharedEntry),
     /// The next tombstone.
     Gone(Tombstone),
@@ -28,7 +28,7 @@ pub enum Item {
 /// A queue as a flat list. It shares its entries with the queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snapshot {
-    /// The state that it shows.
+    /// The stamp of the queue when the snapshot was taken.
     pub stamp: Stamp,
     /// Everything but the items.
     pub state: State,
@@ -37,7 +37,7 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// The most items: a full queue, and as many tombstones.
+    /// The maximum number of items: a full queue, and as many tombstones.
     pub const MAX_ITEMS: usize = 2 * MAX_ENTRIES;
 }
 
@@ -51,7 +51,9 @@ impl Queue {
             .and_then(|entry| self.main.key(entry.id));
         let first = first.unwrap_or(0);
         let entries = self.main.range(first..).chain(self.fallback_entries());
-        let items = (entries.cloned().map(Item::Entry))
+        let items = entries
+            .cloned()
+            .map(Item::Entry)
             .chain(self.main.range(..first).cloned().map(Item::Front))
             .chain(self.tombstones().copied().map(Item::Gone));
         Snapshot {
@@ -61,14 +63,16 @@ impl Queue {
         }
     }
 
-    /// The queue that a snapshot shows. References to entries that it lacks are dropped.
+    /// Rebuilds a queue from a snapshot. References to entries that the snapshot lacks are dropped.
     pub fn restore(snapshot: Snapshot) -> Queue {
         let mut queue = Queue {
             state: snapshot.state,
             log: Log::starting_at(snapshot.stamp),
             ..Queue::default()
         };
-        let (mut front, mut main, mut fallback) = (Vec::new(), Vec::new(), Vec::new());
+        let mut front = Vec::new();
+        let mut main = Vec::new();
+        let mut fallback = Vec::new();
         for item in snapshot.items {
             match item {
                 Item::Gone(tombstone) => queue.tombstones.push(tombstone),
@@ -81,7 +85,8 @@ impl Queue {
             }
         }
         front.append(&mut main);
-        (queue.main, queue.fallback) = (Lane::of(front), Lane::of(fallback));
+        queue.main = Lane::of(front);
+        queue.fallback = Lane::of(fallback);
         let state = &mut queue.state;
         state.spent.retain(|id| queue.main.key(*id).is_some());
         for (lane, cursor) in [
@@ -103,9 +108,8 @@ impl Queue {
             self.apply(0, Op::Cue(*id, *frame));
         }
         for entry in self.encoded().cloned().collect::<Vec<_>>() {
-            let packets = None;
             let entry = Entry {
-                packets,
+                packets: None,
                 ..Entry::clone(&entry)
             };
             self.apply(0, Op::Update(entry.into()));
@@ -117,7 +121,9 @@ impl Queue {
         }
         self.state.is_paused = is_paused;
         let pause = self.idle_pause();
-        (self.state.commands).retain(|(number, _)| Some(*number) == pause);
+        self.state
+            .commands
+            .retain(|(number, _)| Some(*number) == pause);
         self.state.proposals.clear();
         self.log = Log::starting_at(Stamp { author: 0, number });
     }

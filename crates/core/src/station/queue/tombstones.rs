@@ -1,6 +1,6 @@
-//! The memory of entries that have left the queue.
+//! Records of the entries that have left the queue.
 //!
-//! It tells "removed" from "never added", which a merge after a partition and a restarted sender both need to know.
+//! They distinguish "removed" from "never added", which both a merge after a partition and a restarted sender need to do.
 
 use std::collections::{BTreeSet, VecDeque};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::format::{
-    Hints, Known, LIVE, MAX_TRACKS, PASSED, Placed, ReleasedPlan, SILENCE, Track, Turns, Wishes,
+    Hints, Known, LIVE, MAX_TRACKS, PASSED, Placed, Playback, ReleasedPlan, SILENCE, Track, Turns,
 };
 use crate::station::queue::{
     Cursor, Entry, EntryId, MAX_PLAYED, Queue, SharedEntry, Tombstone, Turn,
@@ -15,7 +15,7 @@ use lanradio_wire::NodeId;
 
 /// How many commands a released plan remembers.
 const MAX_DONE: usize = 64;
-/// Places that a wide window leaves free, for a released leader to add songs.
+/// The number of tracks that a wide window leaves free, so that a released leader can add songs.
 const SPARE_TRACKS: usize = 96;
 
 /// How much of the queue a released plan contains.
@@ -29,7 +29,7 @@ pub enum Window {
 }
 
 impl Window {
-    /// The most tracks in all, and the most of the fallback.
+    /// The maximum number of tracks in total, and the maximum number from the fallback.
     fn limits(self) -> (usize, usize) {
         match self {
             Window::Narrow => (8, 2),
@@ -65,7 +65,7 @@ impl ReleasedPlan {
             open: state.adding.iter().copied().collect(),
         };
         let older = state.commands.len().saturating_sub(MAX_DONE);
-        let wishes = Wishes {
+        let playback = Playback {
             paused: state.is_paused,
             repeated: state
                 .cursor
@@ -79,7 +79,7 @@ impl ReleasedPlan {
             overlay: timeline.overlay().clone(),
             done: state.commands.iter().skip(older).copied().collect(),
         };
-        ReleasedPlan { known, wishes }
+        ReleasedPlan { known, playback }
     }
 }
 
@@ -101,33 +101,35 @@ fn placed(span: &Span) -> Placed {
 
 /// The tracks of the window, and the number of them that are behind the cursor.
 fn tracks(timeline: &Timeline, queue: &Queue, window: Window) -> (Vec<Track>, usize) {
-    let (most, most_fallback) = window.limits();
+    let (max_tracks, max_fallback) = window.limits();
     // A released leader would wait for ever for a song whose file is missing.
     let is_listed =
         |entry: &&SharedEntry| entry.packets.is_some() || queue.unavailable(entry).is_none();
     let cued = queue.cued().and_then(|(id, _)| queue.get(id));
     let played = match window {
         Window::Narrow => 1,
-        Window::Wide if queue.is_looped() && queue.len() <= most => most,
+        Window::Wide if queue.is_looped() && queue.len() <= max_tracks => max_tracks,
         Window::Wide => MAX_PLAYED,
     };
     let mut behind: Vec<_> = queue.passed().take(played).filter(is_listed).collect();
     behind.reverse();
     behind.extend(cued);
-    let fallback: Vec<_> = match queue.fallback_entries().nth(most_fallback) {
+    let fallback: Vec<_> = match queue.fallback_entries().nth(max_fallback) {
         None => queue.fallback_entries().filter(is_listed).collect(),
-        Some(_) => queue.playable_fallback().take(most_fallback).collect(),
+        Some(_) => queue.playable_fallback().take(max_fallback).collect(),
     };
     let mut seen: BTreeSet<EntryId> = behind
         .iter()
         .chain(&fallback)
         .map(|entry| entry.id)
         .collect();
-    let on_air: Vec<_> = (timeline.spans().iter())
+    let on_air: Vec<_> = timeline
+        .spans()
+        .iter()
         .filter_map(|span| queue.get(span.entry()?))
         .collect();
-    // A loop that fits keeps its order, so only one that does not is continued from its beginning.
-    let room = most.saturating_sub(seen.len() + on_air.len()).max(1);
+    // A loop that fits into the window keeps its order. Only a loop that does not fit wraps around to its beginning here.
+    let room = max_tracks.saturating_sub(seen.len() + on_air.len()).max(1);
     let near = queue.waiting().take(room).filter(is_listed);
     let ahead = near
         .chain(queue.playable())
@@ -139,7 +141,7 @@ fn tracks(timeline: &Timeline, queue: &Queue, window: Window) -> (Vec<Track>, us
     let mut tracks: Vec<_> = earlier.chain(behind).map(track).collect();
     if window == Window::Wide {
         // Released senders need the tombstones in order to stop submitting removed songs.
-        let room = most.saturating_sub(seen.len()).max(SPARE_TRACKS / 2);
+        let room = max_tracks.saturating_sub(seen.len()).max(SPARE_TRACKS / 2);
         let latest = queue.tombstones().rev().take(MAX_TRACKS);
         // The packets of a restored song may still go by the id of its old entry.
         let is_removed = |tombstone: &&Tombstone| {
@@ -162,7 +164,7 @@ fn turns(queue: &Queue, entry: &Entry) -> Turns {
     }
 }
 
-/// It is empty as well as removed, so that the first release skips it too.
+/// The track for a tombstone. It is marked as empty as well as removed, so that the first release skips it too.
 fn removed_track(tombstone: &Tombstone) -> Track {
     Track {
         id: tombstone.id.into(),

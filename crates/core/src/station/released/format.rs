@@ -51,7 +51,7 @@ pub enum PlanError {
 }
 
 impl PlanError {
-    /// The name under which it is counted.
+    /// The name of its rejection counter.
     pub const fn reason(&self) -> &'static str {
         match self {
             PlanError::TooLong(_) => "plan_too_long",
@@ -66,7 +66,7 @@ impl PlanError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReleasedPlan {
     pub(super) known: Known,
-    pub(super) wishes: Wishes,
+    pub(super) playback: Playback,
 }
 
 /// The part that the first release knows, and that the digest covers.
@@ -82,7 +82,7 @@ pub(super) struct Known {
     pub(super) open: Vec<NodeId>,
 }
 
-/// A span.
+/// A span of the timeline, in the released format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Placed {
     pub(super) track: TrackId,
@@ -93,7 +93,7 @@ pub(super) struct Placed {
     pub(super) artist: String,
 }
 
-/// An entry of the queue.
+/// An entry of the queue, in the released format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Track {
     pub(super) id: TrackId,
@@ -107,6 +107,7 @@ pub(super) struct Track {
     pub(super) hints: Hints,
 }
 
+/// The fields of a track that the second release added. They are sent in columns after the plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Hints {
     pub(super) turns: Turns,
@@ -120,9 +121,10 @@ pub(super) struct Hints {
     pub(super) expected_frames: u64,
 }
 
+/// How often a track plays, in the released format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Turns {
-    /// From the first release, which repeats everything in a loop.
+    /// The track comes from the first release, which repeats everything in a loop.
     #[default]
     Unspecified,
     Always,
@@ -134,20 +136,21 @@ pub(super) enum Turns {
 
 /// The state that commands have set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Wishes {
+pub(super) struct Playback {
     pub(super) paused: bool,
     pub(super) repeated: Option<TrackId>,
     pub(super) next: Option<(TrackId, u64)>,
-    /// The frame [`PASSED`] means after this track.
+    /// The fallback's cursor. The frame [`PASSED`] means that it is after this track.
     pub(super) fallback: Option<(TrackId, u64)>,
     pub(super) overlay: Overlay,
     pub(super) done: VecDeque<(u64, Outcome)>,
 }
 
+/// The frame number that places a cursor after its track.
 pub(super) const PASSED: u64 = u64::MAX;
 
 impl ReleasedPlan {
-    /// Rises with every change.
+    /// The plan's version, which rises with every change.
     pub fn version(&self) -> u64 {
         self.known.version
     }
@@ -164,12 +167,12 @@ impl ReleasedPlan {
         PlanDigest(u32::from_be_bytes([0, a, b, c]))
     }
 
-    /// The whole plan. The labels are left out if there is no room for them.
+    /// Serialises the whole plan. The labels are left out if they would exceed the size limit.
     pub fn to_bytes(&self) -> Vec<u8> {
         let tracks = &self.known.tracks;
         let plan = append(
             append_hints(append(Vec::new(), &self.known), tracks),
-            &self.wishes,
+            &self.playback,
         );
         let needed = plan.len();
         let mut plan = append_labels(plan, tracks);
@@ -182,7 +185,7 @@ impl ReleasedPlan {
     /// Parses the plan that `digest` names.
     ///
     /// # Errors
-    /// Says why these bytes are not that plan.
+    /// If the bytes are too long, malformed or out of range, or have another digest.
     pub fn from_bytes(bytes: &[u8], digest: PlanDigest) -> Result<ReleasedPlan, PlanError> {
         if bytes.len() > MAX_PLAN_BYTES {
             return Err(PlanError::TooLong(bytes.len()));
@@ -191,7 +194,7 @@ impl ReleasedPlan {
         let (mut known, mut rest): (Known, _) =
             postcard::take_from_bytes(bytes).map_err(malformed)?;
         read_hints(&mut rest, &mut known.tracks);
-        let wishes = take(&mut rest);
+        let playback = take(&mut rest);
         read_labels(&mut rest, &mut known.tracks);
         if known.version >= 1 << 60 {
             return Err(PlanError::Range("version"));
@@ -199,7 +202,7 @@ impl ReleasedPlan {
         if known.cursor > known.tracks.len() || !are_valid(&known.tracks) {
             return Err(PlanError::Range("list"));
         }
-        let plan = ReleasedPlan { known, wishes };
+        let plan = ReleasedPlan { known, playback };
         match (digest.0, plan.digest().0) {
             (asked, got) if asked != got => Err(PlanError::Digest { asked, got }),
             _ => Ok(plan),

@@ -22,7 +22,7 @@ impl ReleasedPlan {
                 .map_or(EntryId(track.0), |entry| entry.id)
         };
         let known = &self.known;
-        let overlay = self.wishes.overlay.clone();
+        let overlay = self.playback.overlay.clone();
         let mut timeline = Timeline::from_parts(
             known.runs.clone(),
             spans(&known.entries, id),
@@ -34,23 +34,25 @@ impl ReleasedPlan {
     }
 
     fn snapshot(&self, id: impl Fn(TrackId) -> EntryId, me: NodeId) -> Snapshot {
-        let (known, wishes) = (&self.known, &self.wishes);
+        let known = &self.known;
+        let playback = &self.playback;
         let mut state = State {
-            is_paused: wishes.paused,
+            is_paused: playback.paused,
             laps: known.looped.then_some(Laps {
                 since: 0,
                 includes_earlier: false,
             }),
             adding: known.open.iter().take(MAX_OWNERS).copied().collect(),
-            commands: wishes.done.iter().rev().take(64).rev().copied().collect(),
+            commands: playback.done.iter().rev().take(64).rev().copied().collect(),
             ..State::default()
         };
-        let (mut items, mut uncopied) = (Vec::new(), Vec::new());
+        let mut items = Vec::new();
+        let mut uncopied = Vec::new();
         for (track, at) in known.tracks.iter().zip(0..) {
             let mut entry = track.to_entry(id(track.id), track.hints.turns.to_turn(known.looped));
             entry.added = at;
             if is_uncopied(track) && track.owner == me {
-                // The leader has passed over it, but it is still to be heard: this node plays it when the station ends.
+                // The leader has skipped it, but it has not been heard: this node plays it when the station ends.
                 uncopied.push(Item::Entry(entry.into()));
             } else if track.frames == Some(0) || track.hints.turns == Turns::Removed {
                 items.push(Item::Gone(Tombstone::of(&entry, true)));
@@ -65,14 +67,15 @@ impl ReleasedPlan {
             }
         }
         items.append(&mut uncopied);
-        if let Some(repeated) = wishes.repeated {
-            (state.cursor, state.repeats_one) = (Cursor::After(id(repeated)), true);
+        if let Some(repeated) = playback.repeated {
+            state.cursor = Cursor::After(id(repeated));
+            state.repeats_one = true;
         }
-        if let Some((track, frame)) = wishes.next {
+        if let Some((track, frame)) = playback.next {
             state.cursor = Cursor::At(id(track), frame);
             state.spent.remove(&id(track));
         }
-        state.fallback_cursor = match wishes.fallback {
+        state.fallback_cursor = match playback.fallback {
             None => Cursor::Start,
             Some((track, PASSED)) => Cursor::After(id(track)),
             Some((track, frame)) => Cursor::At(id(track), frame),
@@ -88,7 +91,7 @@ impl ReleasedPlan {
     }
 }
 
-/// Whether the leader could not copy any of it. A song that turned out to be unplayable is submitted as empty with a hash.
+/// Whether the leader could not copy any of a track. A song that turned out to be unplayable is also empty, but has a hash.
 fn is_uncopied(track: &Track) -> bool {
     (track.frames, track.hash) == (Some(0), None) && track.hints.turns != Turns::Removed
 }

@@ -29,9 +29,11 @@ pub fn submission_of(proposal: &Proposal, queue: &Queue) -> Vec<u8> {
             Turn::Fallback => Turns::Fallback,
         };
         let mut track = Track::of(entry, turns);
-        // That leader cannot mark a song as unavailable, but it skips an empty one.
+        // A released leader cannot mark a song as unavailable, but it skips an empty one.
         if is_withdrawn || entry.is_missing {
-            (track.frames, track.hash, track.hints.is_unencoded) = (Some(0), Some([0; 32]), false);
+            track.frames = Some(0);
+            track.hash = Some([0; 32]);
+            track.hints.is_unencoded = false;
         }
         track
     };
@@ -45,15 +47,12 @@ pub fn submission_of(proposal: &Proposal, queue: &Queue) -> Vec<u8> {
         }
     }
     let hints = format::append_labels(format::append_hints(Vec::new(), &tracks), &tracks);
-    let (owner, open) = (proposal.node, proposal.is_adding);
-    let known = format::append(
-        Vec::new(),
-        &Submission {
-            owner,
-            tracks,
-            open,
-        },
-    );
+    let submission = Submission {
+        owner: proposal.node,
+        tracks,
+        open: proposal.is_adding,
+    };
+    let known = format::append(Vec::new(), &submission);
     format::append(known, &(hints, proposal.leaves, proposal.replaces))
 }
 
@@ -131,7 +130,7 @@ pub fn proposal_of(
     })
 }
 
-/// The submitted entries, and the neighbours whose joints they affect. A released sender leaves both to the leader.
+/// The submitted entries, and the neighbours whose joints they affect. A released sender relies on the leader to work out both.
 fn changed_entries(tracks: &[Track], queue: &Queue) -> BTreeMap<EntryId, Entry> {
     let mut changed: BTreeMap<EntryId, Entry> = BTreeMap::new();
     for track in tracks {
@@ -173,7 +172,7 @@ fn changed_entries(tracks: &[Track], queue: &Queue) -> BTreeMap<EntryId, Entry> 
     changed
 }
 
-/// What the previous run of a released sender left of the files that it now submits again: a loop, and songs that it had not encoded.
+/// The entries from a released sender's previous run that its `new` ones replace: those of the same files that repeat or are not encoded.
 fn superseded(new: &[Entry], queue: &Queue, is_present: impl Fn(NodeId) -> bool) -> Vec<EntryId> {
     let file = |entry: &Entry| entry.source.map(SourceId::location);
     let files: BTreeSet<u64> = new.iter().filter_map(file).collect();

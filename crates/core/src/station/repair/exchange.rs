@@ -25,10 +25,10 @@ use lanradio_wire::{FRAME, FrameIndex, NodeId, StationId};
 pub(in crate::station) const WINDOW: u64 = KEPT_FRAMES;
 /// How many holders are asked, besides the leader.
 const MAX_HOLDERS: usize = 8;
-/// A leader that was heard within this time has sent the last frame.
-const ALIVE: Duration = FRAME.saturating_add(REORDER_WAIT);
+/// A leader that was heard within this time is alive: it has sent the most recent frame.
+const ALIVE_WITHIN: Duration = FRAME.saturating_add(REORDER_WAIT);
 /// A leader that has been silent for this long is asked last.
-const ASKED_LAST: Duration = SILENT_AFTER;
+const ASK_LAST_AFTER: Duration = SILENT_AFTER;
 
 /// Both sides of repair for one station.
 #[derive(Debug, Default)]
@@ -114,7 +114,7 @@ impl Repaired {
 }
 
 impl Repair {
-    /// A packet arrived from another node, so the network works.
+    /// Records that a packet has arrived from another node, which shows that the network works.
     pub(in crate::station) fn handle_traffic(&mut self, now: Instant) {
         self.requests.handle_heard(now);
     }
@@ -124,7 +124,7 @@ impl Repair {
         self.requests.handle_missing(missing, now);
     }
 
-    /// A repair of frame `index` arrived, addressed to this node or to the `group`.
+    /// Handles a repair of frame `index`, which was addressed to this node or to the `group`.
     pub(in crate::station) fn handle_repair(
         &mut self,
         (from, index): (SocketAddr, FrameIndex),
@@ -134,7 +134,10 @@ impl Repair {
     ) -> Repaired {
         let is_source = match view.stance {
             Stance::Following { addr, .. } => addr == Some(from),
-            _ => (self.ended.as_ref()).is_some_and(|ended| ended.holders.contains(&from)),
+            _ => self
+                .ended
+                .as_ref()
+                .is_some_and(|ended| ended.holders.contains(&from)),
         };
         if !is_source && !roster.peers().any(|(_, peer)| peer.addr == from) {
             return Repaired::Refused;
@@ -162,7 +165,8 @@ impl Repair {
             is_known: roster.get(nack.node).is_some_and(|peer| peer.addr == from),
         };
         let repairable = self.repairable(view);
-        (self.answers).handle_nack(requester, nack.frames(), &repairable, now);
+        self.answers
+            .handle_nack(requester, nack.frames(), &repairable, now);
     }
 
     /// Queues a request that a subscriber's own budget has paid for.
@@ -198,12 +202,13 @@ impl Repair {
     ) -> Vec<Action<P>> {
         if let Some(top) = view.top {
             let needed = PREROLL + view.buffer.div_duration_f64(FRAME).ceil() as u64;
-            let stands_by = view.silence(now).is_some_and(|time| time < ASKED_LAST);
+            let stands_by = view.silence(now).is_some_and(|time| time < ASK_LAST_AFTER);
             self.answers.handle_on_air(top, needed, stands_by, now);
         }
-        let mut actions = match self.may_request(view, now) {
-            true => self.request(view, roster, &packet, now),
-            false => Vec::new(),
+        let mut actions = if self.may_request(view, now) {
+            self.request(view, roster, &packet, now)
+        } else {
+            Vec::new()
         };
         let repairable = self.repairable(view);
         let can_answer = |index| repairable.contains(&index) && holds(index);
@@ -227,14 +232,20 @@ impl Repair {
 
     /// When the next request or answer is due.
     pub(in crate::station) fn poll_timeout(&self, view: &View, now: Instant) -> Option<Instant> {
-        let request = (self.requests.poll_timeout()).filter(|_| self.may_request(view, now));
+        let request = self
+            .requests
+            .poll_timeout()
+            .filter(|_| self.may_request(view, now));
         request.into_iter().chain(self.answers.poll_timeout()).min()
     }
 
     fn may_request(&self, view: &View, now: Instant) -> bool {
         match view.stance {
             Stance::Following { .. } | Stance::Leading => true,
-            Stance::Waiting => (self.ended.as_ref()).is_some_and(|ended| now < ended.played_at),
+            Stance::Waiting => self
+                .ended
+                .as_ref()
+                .is_some_and(|ended| now < ended.played_at),
             Stance::Passive => false,
         }
     }
@@ -248,7 +259,8 @@ impl Repair {
         now: Instant,
     ) -> Vec<Action<P>> {
         let settled_end = self.settled_end(view);
-        let (mut actions, mut missing) = (Vec::new(), Vec::new());
+        let mut actions = Vec::new();
+        let mut missing = Vec::new();
         for index in self.requests.due(now) {
             match (index < settled_end).then(|| packet(index)).flatten() {
                 Some(packet) => {
@@ -261,10 +273,10 @@ impl Repair {
         if missing.is_empty() {
             return actions;
         }
-        let is_silent = view.silence(now).is_some_and(|time| time > ASKED_LAST);
+        let is_silent = view.silence(now).is_some_and(|time| time > ASK_LAST_AFTER);
         let holders = self.holders(view, roster, is_silent);
         let alive = match view.stance {
-            Stance::Following { addr, heard_at, .. } if now.since(heard_at) < ALIVE => addr,
+            Stance::Following { addr, heard_at, .. } if now.since(heard_at) < ALIVE_WITHIN => addr,
             _ => None,
         };
         let holder = self.requests.choose(&holders, alive, now);
@@ -280,12 +292,18 @@ impl Repair {
     /// The nodes to ask, best first. The leader comes first, or last if it `is_silent`.
     fn holders(&self, view: &View, roster: &Roster, is_silent: bool) -> Vec<SocketAddr> {
         let Stance::Following { leader, addr, .. } = view.stance else {
-            return (self.ended.as_ref()).map_or_else(Vec::new, |ended| ended.holders.clone());
+            return self
+                .ended
+                .as_ref()
+                .map_or_else(Vec::new, |ended| ended.holders.clone());
         };
-        let heirs = (roster.heirs().iter())
+        let heirs = roster
+            .heirs()
+            .iter()
             .filter(|heir| **heir != view.node && **heir != leader)
             .filter_map(|heir| roster.get(*heir));
-        let others = (roster.peers())
+        let others = roster
+            .peers()
             .filter(|(id, peer)| *id != leader && peer.standing.complete)
             .map(|(_, peer)| peer);
         let mut holders = Vec::new();

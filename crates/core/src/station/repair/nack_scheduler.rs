@@ -1,15 +1,15 @@
 //! Scheduling of repair requests: which missing frame to request, when, and from whom.
 //!
-//! A frame that is missing is asked for [`REORDER_WAIT`] after it was first missed, and not before it is later than usual; at once,
-//! if it cannot be on its way. It is asked for again when an answer should have come, but far from its play time when a
-//! sixteenth of the time that is left has passed: so a loss both ways has a dozen chances in 200 ms. Frames that are due at
-//! about the same time share a question. While nobody answers anything, questions get rare.
+//! A missing frame is first requested [`REORDER_WAIT`] after the gap was noticed, but not while its delay is within the usual range. A
+//! frame that cannot still be in transit is requested at once. The request is repeated after the retransmission timeout (RTO), or after a
+//! sixteenth of the time until the frame is played if that is longer. A frame thus gets a dozen attempts in 200 ms, which overcomes loss in
+//! both directions. Frames that are due at about the same time share one request. While no request is answered, the rate backs off.
 //!
-//! While nothing at all is heard, the network is at fault and nobody else: most of what is answered then is lost, too. One frame is
-//! asked for now and then (perhaps only this node does not hear what is sent to all), and as soon as anything comes, all
-//! that is missing. So a hole is mended with one question, as early as it can be, and costs little more than what was lost.
+//! If no packets arrive at all, the network is assumed to be down. Holders are then not blamed, and most of their answers would be lost
+//! too. Only one frame is requested now and then, in case this node has merely lost multicast. As soon as any packet arrives, all missing
+//! frames are requested. An outage is thus repaired with one request, as early as possible, and with little more traffic than was lost.
 //!
-//! Holders are asked in the order given; one that did not answer twice in a row is passed over for a second.
+//! Holders are asked in the given order. One that fails to answer twice in a row is skipped for a second.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -19,127 +19,133 @@ use crate::playout::store::Missing;
 use lanradio_wire::FrameIndex;
 use lanradio_wire::time::Instant;
 
-/// How long a missing frame may still be on its way.
+/// How long to wait for a reordered packet before requesting its frame.
 pub const REORDER_WAIT: Duration = Duration::from_millis(8);
-/// Frames that are waited for at most: the longest buffer's 5 s and the pre-roll, twice.
+/// The maximum number of frames that are tracked: twice the longest buffer (5 s) and its pre-roll.
 const MAX_WANTED: usize = 520;
-/// A frame is asked for again after this part of the time that is left for it.
-const PART: u32 = 16;
-/// How long an answer is waited for before it is known how long that takes; and at most this part of the time that is left.
+/// A request is repeated no sooner than the time left until the frame is played, divided by this.
+const RETRY_DIVISOR: u32 = 16;
+/// The RTO until the round-trip time has been measured.
 const INITIAL_RTO: Duration = Duration::from_millis(30);
-const FIRST_PART: u32 = 4;
-/// The bounds of it later. An answer waits up to 3 ms for others that ask.
+/// Until the round-trip time has been measured, the RTO is at most the time left until the frame is played, divided by this.
+const INITIAL_RTO_DIVISOR: u32 = 4;
+/// The lower bound of the RTO. It allows for the 3 ms for which a holder collects requests before it answers.
 const MIN_RTO: Duration = Duration::from_millis(10);
+/// The upper bound of the RTO.
 const MAX_RTO: Duration = Duration::from_millis(200);
-/// What is to be asked so soon is asked now, with the rest.
-const TOGETHER: Duration = Duration::from_millis(4);
-/// After so long without any packet, nothing passes: more than two frames in a row did not.
+/// Requests that are due within this time are batched.
+const BATCH_WINDOW: Duration = Duration::from_millis(4);
+/// The network counts as down after this long without any packet, which means that more than two frames in a row were lost.
 const SILENCE: Duration = Duration::from_millis(50);
-/// From one question to the next, at least. If all is asked for that has been asked for before, doubled with each
-/// [`DOUBLED_AFTER`] questions too many, up to a limit.
-const PAUSE: Duration = Duration::from_millis(5);
-/// The same while nothing passes: of what is answered then, most is lost.
-const PAUSE_IN_SILENCE: Duration = Duration::from_millis(40);
-const DOUBLED_AFTER: u32 = 8;
-const MAX_DOUBLED: u32 = 6;
-/// So many questions for each frame that comes are not too many.
-const QUESTIONS_FOR_ONE: u32 = 3;
-/// A holder that answered none of so many questions in a row is passed over.
-const IN_VAIN: u8 = 2;
-/// For how long.
-const PASSED_OVER: Duration = Duration::from_secs(1);
-/// One that answers others cannot answer everything, and all holders together should not send more than it does. It is asked for
-/// so long without an answer; then it does not hear this node.
-const BUSY_FOR: Duration = Duration::from_secs(5);
-/// An answer that comes later than this after the play time is none.
+/// The minimum interval between requests. If a request only repeats earlier ones, the interval doubles as excess requests accumulate.
+const MIN_INTERVAL: Duration = Duration::from_millis(5);
+/// The minimum interval between requests while the network is down, when most answers would be lost.
+const MIN_INTERVAL_IN_SILENCE: Duration = Duration::from_millis(40);
+/// The number of excess requests that doubles the interval.
+const REQUESTS_PER_DOUBLING: u32 = 8;
+/// The maximum number of doublings.
+const MAX_DOUBLINGS: u32 = 6;
+/// The number of requests that each repaired frame justifies. Any beyond that are excess requests.
+const REQUESTS_PER_REPAIR: u32 = 3;
+/// A holder is skipped after this many unanswered requests in a row.
+const MAX_TIMEOUTS: u8 = 2;
+/// How long an unresponsive holder is skipped.
+const SKIP_HOLDER_FOR: Duration = Duration::from_secs(1);
+/// How long to keep asking a holder that answers only other nodes. It may just be out of budget, and turning to other holders would exceed
+/// the limit on total repair traffic. After this time it is assumed not to hear this node.
+const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
+/// A frame is forgotten this long after its play time, and later repairs of it are ignored.
 const FORGOTTEN_AFTER: Duration = Duration::from_secs(1);
-/// Holders that are remembered.
+/// The maximum number of holders that are tracked.
 const MAX_HOLDERS: usize = 32;
 
 /// A frame that is or was missing.
 #[derive(Clone, Copy, Debug)]
 struct Wanted {
     play_at: Instant,
-    /// When it is to be asked for; none: it is not missing any more.
+    /// When to request it next; `None` if it is no longer missing.
     ask_at: Option<Instant>,
-    /// When it was asked for, at first and at last.
+    /// When it was first and last requested.
     asked_at: Option<(Instant, Instant)>,
     asks: u32,
 }
 
-/// One that was asked.
+/// The responsiveness of a node that has been asked for repairs.
 #[derive(Clone, Copy, Debug)]
 struct Holder {
     asked_at: Instant,
-    /// When it should have answered, if it still has to.
+    /// The deadline for its answer, if a request is outstanding.
     answers_by: Option<Instant>,
-    /// Questions since its last answer, but for the last one.
+    /// The number of requests that have timed out since its last answer, not counting the outstanding one.
     unanswered: u8,
-    /// When it last answered anybody.
+    /// When it last answered any node.
     answered_at: Option<Instant>,
-    /// When it last answered this node, or was asked for the first time.
+    /// When it last answered this node, or else when it was first asked.
     answered_me_at: Instant,
 }
 
 impl Holder {
-    /// How many questions in a row it has not answered in time.
-    fn in_vain(&self, now: Instant) -> u8 {
+    /// The number of consecutive requests that have timed out.
+    fn timeouts(&self, now: Instant) -> u8 {
         let is_late = self.answers_by.is_some_and(|at| at <= now);
         self.unanswered.saturating_add(is_late.into())
     }
 
-    /// Whether it is worth a question.
-    fn answers(&self, now: Instant) -> bool {
-        self.in_vain(now) < IN_VAIN || now.since(self.asked_at) >= PASSED_OVER
+    /// Whether it answers requests, or has been skipped for long enough to be tried again.
+    fn is_worth_asking(&self, now: Instant) -> bool {
+        self.timeouts(now) < MAX_TIMEOUTS || now.since(self.asked_at) >= SKIP_HOLDER_FOR
     }
 
-    /// Whether it answers others.
+    /// Whether it is answering other nodes, and has not yet ignored this one for too long.
     fn is_busy(&self, now: Instant) -> bool {
-        let answers_others = (self.answered_at).is_some_and(|at| now.since(at) < PASSED_OVER);
-        answers_others && now.since(self.answered_me_at) < BUSY_FOR
+        let answers_others = self
+            .answered_at
+            .is_some_and(|at| now.since(at) < SKIP_HOLDER_FOR);
+        answers_others && now.since(self.answered_me_at) < BUSY_TIMEOUT
     }
 
-    fn forgive(&mut self) {
-        (self.answers_by, self.unanswered) = (None, 0);
+    fn reset_timeouts(&mut self) {
+        self.answers_by = None;
+        self.unanswered = 0;
     }
 }
 
-/// What one listener asks for. See the module.
+/// Schedules the repair requests of one listener.
 #[derive(Debug, Default)]
 pub struct NackScheduler {
     wanted: BTreeMap<FrameIndex, Wanted>,
     holders: BTreeMap<SocketAddr, Holder>,
     round_trip: RoundTrip,
     asked_at: Option<Instant>,
-    /// When anything at all was heard.
+    /// When the last packet of any kind arrived.
     heard_at: Option<Instant>,
-    /// Questions that were too many: whoever is asked has not enough for all, or nobody is there.
-    in_vain: u32,
+    /// The number of requests that repairs have not justified. It grows if the holders are out of budget or gone, and drives the back-off.
+    excess_requests: u32,
 }
 
 impl NackScheduler {
-    /// A packet came, whatever it is: something passes. If nothing did before, everything is asked for again, and nobody is to
-    /// blame that did not answer.
+    /// Records the arrival of any packet. If that ends an outage, all missing frames are requested again, and the holders' timeouts are
+    /// reset.
     pub fn handle_heard(&mut self, now: Instant) {
         let was_silent = self.is_silent(now);
         self.heard_at = self.heard_at.max(Some(now));
         if !was_silent {
             return;
         }
-        self.in_vain = 0;
-        self.holders.values_mut().for_each(Holder::forgive);
-        let patience = self.round_trip.patience();
+        self.excess_requests = 0;
+        for holder in self.holders.values_mut() {
+            holder.reset_timeouts();
+        }
+        let rto = self.round_trip.retransmission_timeout();
         for wanted in self.wanted.values_mut() {
-            let waits = wanted
-                .asked_at
-                .is_some_and(|(_, at)| now.since(at) < patience);
+            let waits = wanted.asked_at.is_some_and(|(_, at)| now.since(at) < rto);
             if let Some(ask_at) = wanted.ask_at.as_mut().filter(|_| !waits) {
                 *ask_at = now.min(*ask_at);
             }
         }
     }
 
-    /// These frames are missing now, in order, and no others.
+    /// Replaces the set of missing frames. `missing` must be sorted by index.
     pub fn handle_missing(&mut self, missing: &[Missing], now: Instant) {
         self.forget(now);
         let is_missing = |index: &FrameIndex| {
@@ -151,15 +157,16 @@ impl NackScheduler {
                 wanted.ask_at = None;
             }
         }
-        let patience = self.round_trip.patience();
+        let rto = self.round_trip.retransmission_timeout();
         for missing in missing {
             let is_full = self.wanted.len() >= MAX_WANTED;
             match self.wanted.get_mut(&missing.index) {
                 Some(wanted) => {
                     wanted.play_at = missing.play_at;
                     if wanted.ask_at.is_none() {
-                        // It came and was of no use: perhaps its holder had not heard of a new leader yet.
-                        wanted.ask_at = Some(now + patience.max(missing.play_at.since(now) / PART));
+                        // A repair arrived but was unusable, perhaps because its holder had not yet heard of a new leader.
+                        wanted.ask_at =
+                            Some(now + rto.max(missing.play_at.since(now) / RETRY_DIVISOR));
                     }
                     if missing.at_once && wanted.asks == 0 {
                         wanted.ask_at = Some(now);
@@ -184,7 +191,7 @@ impl NackScheduler {
         }
     }
 
-    /// The frames that are to be asked for now. While nothing passes, one: its answer tells that something does.
+    /// The frames to request now. While the network is down this is a single frame, whose answer shows that it is back.
     pub fn due(&self, now: Instant) -> Vec<FrameIndex> {
         if self.poll_timeout().is_none_or(|at| at > now) {
             return Vec::new();
@@ -192,14 +199,14 @@ impl NackScheduler {
         if self.is_silent(now) {
             return self.most_urgent(now).into_iter().collect();
         }
-        let is_due = |wanted: &Wanted| wanted.ask_at.is_some_and(|at| at <= now + TOGETHER);
+        let is_due = |wanted: &Wanted| wanted.ask_at.is_some_and(|at| at <= now + BATCH_WINDOW);
         let due = self.wanted.iter().filter(|(_, wanted)| is_due(wanted));
         due.map(|(index, _)| *index).collect()
     }
 
-    /// The first frame for which an answer can come in time, or else the last one.
+    /// The first missing frame whose repair can arrive in time, or else the last missing frame.
     fn most_urgent(&self, now: Instant) -> Option<FrameIndex> {
-        let answered_at = now + self.round_trip.patience();
+        let answered_at = now + self.round_trip.retransmission_timeout();
         let is_asked = |wanted: &Wanted| wanted.ask_at.is_some();
         let mut missing = self.wanted.iter().filter(|(_, wanted)| is_asked(wanted));
         let last = missing.clone().next_back();
@@ -207,37 +214,37 @@ impl NackScheduler {
         in_time.or(last).map(|(index, _)| *index)
     }
 
-    /// Whether nothing passes.
+    /// Whether the network seems to be down.
     fn is_silent(&self, now: Instant) -> bool {
         self.heard_at.is_some_and(|at| now.since(at) >= SILENCE)
     }
 
-    /// These frames came from elsewhere: this node had them itself.
+    /// Records that this node has found the frame in its own copy, so that it need not be requested.
     pub fn handle_found(&mut self, index: FrameIndex) {
         if let Some(wanted) = self.wanted.get_mut(&index) {
             wanted.ask_at = None;
         }
     }
 
-    /// Which of these holders, best first, is to be asked. One of them may be known to be `alive`, whether it answers or not.
+    /// Chooses which of `holders`, ordered best first, to ask. The one that is known to be `alive` is asked even if it is busy with others.
     pub fn choose(
         &self,
         holders: &[SocketAddr],
         alive: Option<SocketAddr>,
         now: Instant,
     ) -> Option<SocketAddr> {
-        let is_asked = |holder: &&SocketAddr| {
+        let is_candidate = |holder: &&SocketAddr| {
             let known = self.holders.get(*holder);
             let is_alive = alive == Some(**holder);
-            known.is_none_or(|known| known.answers(now) || is_alive && known.is_busy(now))
+            known.is_none_or(|known| known.is_worth_asking(now) || is_alive && known.is_busy(now))
         };
         let asked_at = |holder: &&SocketAddr| self.holders.get(*holder).map(|known| known.asked_at);
-        let best = holders.iter().find(is_asked);
+        let best = holders.iter().find(is_candidate);
         best.or_else(|| holders.iter().min_by_key(asked_at))
             .copied()
     }
 
-    /// `holder` is asked for these frames now; none: there is nobody to ask.
+    /// Records that these frames have been requested from `holder`. If there was no holder to ask, only the next attempt is scheduled.
     pub fn handle_asked(
         &mut self,
         frames: &[FrameIndex],
@@ -246,18 +253,18 @@ impl NackScheduler {
     ) {
         self.asked_at = Some(now);
         let is_silent = self.is_silent(now);
-        let patience = self.round_trip.patience();
+        let rto = self.round_trip.retransmission_timeout();
         for index in frames {
             let Some(wanted) = self.wanted.get_mut(index) else {
                 continue;
             };
             let left = wanted.play_at.since(now);
-            let patience = if self.round_trip.is_known() {
-                patience
+            let rto = if self.round_trip.is_known() {
+                rto
             } else {
-                patience.min(left / FIRST_PART).max(MIN_RTO)
+                rto.min(left / INITIAL_RTO_DIVISOR).max(MIN_RTO)
             };
-            wanted.ask_at = Some(now + (left / PART).max(patience));
+            wanted.ask_at = Some(now + (left / RETRY_DIVISOR).max(rto));
             if holder.is_some() {
                 let first = wanted.asked_at.map_or(now, |(first, _)| first);
                 wanted.asked_at = Some((first, now));
@@ -267,7 +274,8 @@ impl NackScheduler {
         let Some(holder) = holder else {
             return;
         };
-        self.in_vain = (self.in_vain + 1).min(DOUBLED_AFTER * MAX_DOUBLED);
+        self.excess_requests =
+            (self.excess_requests + 1).min(REQUESTS_PER_DOUBLING * MAX_DOUBLINGS);
         if self.holders.len() >= MAX_HOLDERS && !self.holders.contains_key(&holder) {
             let oldest = self.holders.iter().min_by_key(|(_, known)| known.asked_at);
             if let Some(oldest) = oldest.map(|(holder, _)| *holder) {
@@ -281,23 +289,23 @@ impl NackScheduler {
             answered_at: None,
             answered_me_at: now,
         });
-        let has_waited = now.since(known.asked_at) >= PASSED_OVER;
-        let gets_another_chance = has_waited || !known.answers(now);
-        known.unanswered = known.in_vain(now);
+        let has_waited = now.since(known.asked_at) >= SKIP_HOLDER_FOR;
+        let gets_another_chance = has_waited || !known.is_worth_asking(now);
+        known.unanswered = known.timeouts(now);
         if gets_another_chance {
-            known.forgive();
+            known.reset_timeouts();
         }
-        // A question within the time for the answer to the one before is no other one.
+        // A request that is sent while the previous one is outstanding shares its deadline, so both count as one timeout.
         let answers_by = known.answers_by.filter(|at| *at > now);
-        known.answers_by = answers_by.or(Some(now + patience));
+        known.answers_by = answers_by.or(Some(now + rto));
         known.asked_at = now;
         if !is_silent {
             self.round_trip.back_off();
         }
     }
 
-    /// Frame `index` came from `holder`, for this node alone or for the `group`. How long after it was first asked for; none if it
-    /// was not.
+    /// Handles a repair of frame `index` that `holder` sent to this node or to the `group`. Returns the time since the frame was first
+    /// requested, or `None` if it was not requested.
     pub fn handle_repair(
         &mut self,
         index: FrameIndex,
@@ -313,38 +321,38 @@ impl NackScheduler {
         let is_first = wanted.ask_at.take().is_some();
         self.round_trip.handle_answer();
         if is_first && wanted.asks == 1 || !is_first && wanted.asks > 1 && !group {
-            // Of two answers the second one is to the last question.
+            // The sample is unambiguous if there was only one request, or if this is a second answer, which belongs to the last request.
             self.round_trip.handle_sample(now.since(last_asked_at));
         }
         if is_first {
-            self.in_vain = self.in_vain.saturating_sub(QUESTIONS_FOR_ONE);
+            self.excess_requests = self.excess_requests.saturating_sub(REQUESTS_PER_REPAIR);
         }
         if let Some(known) = self.holders.get_mut(&holder) {
-            known.forgive();
+            known.reset_timeouts();
             known.answered_me_at = now;
         }
         Some(now.since(first_asked_at))
     }
 
-    /// When something is to be asked next.
+    /// When the next request is due.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        // Of what was not asked for yet, and of the rest.
+        // The earliest deadlines of the frames that have not been requested yet, and of those that have.
         let mut ask_at: [Option<Instant>; 2] = [None; 2];
         for wanted in self.wanted.values() {
             let earliest = &mut ask_at[usize::from(wanted.asks > 0)];
             *earliest = earliest.iter().copied().chain(wanted.ask_at).min();
         }
         let [new, again] = ask_at;
-        let doubled = 1 << (self.in_vain / DOUBLED_AFTER);
+        let backoff = 1 << (self.excess_requests / REQUESTS_PER_DOUBLING);
         let not_before = |at: Instant, pause: Duration| {
             let earliest = self.asked_at.map(|asked_at| asked_at + pause);
             earliest.map_or(at, |earliest| at.max(earliest))
         };
-        let new = new.map(|at| not_before(at, PAUSE));
-        let again = again.map(|at| not_before(at, PAUSE * doubled));
+        let new = new.map(|at| not_before(at, MIN_INTERVAL));
+        let again = again.map(|at| not_before(at, MIN_INTERVAL * backoff));
         let at = new.into_iter().chain(again).min()?;
         Some(if self.is_silent(at) {
-            not_before(at, PAUSE_IN_SILENCE * doubled)
+            not_before(at, MIN_INTERVAL_IN_SILENCE * backoff)
         } else {
             at
         })
@@ -356,8 +364,8 @@ impl NackScheduler {
     }
 }
 
-/// How long an answer takes: RFC 6298. The answer to a question that was repeated tells nothing of that (Karn); but if it was
-/// repeated too soon, another answer follows, and that tells.
+/// The round-trip time estimator of RFC 6298. The first answer to a repeated request gives no sample (Karn's algorithm). If the request was
+/// repeated too soon, however, a second answer follows, and that one does.
 #[derive(Debug, Default)]
 struct RoundTrip {
     smoothed_us: Option<u64>,
@@ -367,11 +375,14 @@ struct RoundTrip {
 
 impl RoundTrip {
     fn handle_sample(&mut self, sample: Duration) {
-        // One answer that was held up, or lost and replayed much later, must not use up the chances of the next frames.
-        let most = self.patience() * if self.is_known() { 2 } else { 1 };
-        let sample_us = sample.min(most).as_micros() as u64;
+        // Cap the sample, so that one answer that was delayed, or replayed much later, does not cost the next frames their retries.
+        let limit = self.retransmission_timeout() * if self.is_known() { 2 } else { 1 };
+        let sample_us = sample.min(limit).as_micros() as u64;
         match self.smoothed_us {
-            None => (self.smoothed_us, self.variation_us) = (Some(sample_us), sample_us / 2),
+            None => {
+                self.smoothed_us = Some(sample_us);
+                self.variation_us = sample_us / 2;
+            }
             Some(smoothed_us) => {
                 let error_us = smoothed_us.abs_diff(sample_us);
                 self.variation_us = (self.variation_us * 3 + error_us) / 4;
@@ -384,18 +395,18 @@ impl RoundTrip {
         self.smoothed_us.is_some()
     }
 
-    /// Somebody answers.
+    /// Resets the back-off.
     fn handle_answer(&mut self) {
         self.backed_off = Duration::ZERO;
     }
 
-    /// A question: as long as nobody answers, each waits a quarter longer than the one before.
+    /// Lengthens the timeout by a quarter. This is called for each request, until one is answered.
     fn back_off(&mut self) {
-        let more = self.patience() / 4;
+        let more = self.retransmission_timeout() / 4;
         self.backed_off = (self.backed_off + more).min(MAX_RTO);
     }
 
-    fn patience(&self) -> Duration {
+    fn retransmission_timeout(&self) -> Duration {
         let measured = match self.smoothed_us {
             None => INITIAL_RTO,
             Some(smoothed_us) => Duration::from_micros(smoothed_us + 2 * self.variation_us),

@@ -1,15 +1,15 @@
 //! The answering side of repair, and the budget that limits its traffic.
 //!
-//! A question waits for a moment: if others ask for the same frame, one answer to the group serves them all. What can be answered
-//! is counted in frames: each frame that is on air earns a part of a repair, and what was not needed is saved up to a limit, from
-//! which a listener that tunes in gets its first half second at once. When it runs short, frames that many miss
-//! go first, and nobody gets more than its share. What is not on air (any more, or yet) or not here costs nothing, and what is
-//! asked for in vain is forgotten: it will be asked for again.
+//! A request is held briefly, so that one multicast answer can serve all listeners that miss the same frame. The budget is a token bucket:
+//! each frame on air earns credit for a fraction of a repair, and unused credit accumulates up to a limit. That reserve lets a new listener
+//! get its first half second at once. When credit runs low, the frames that most listeners miss go first, and no requester gets more than
+//! its share. Requests for frames that are too old, not yet on air or not held here cost nothing. Refused requests are dropped, because the
+//! listener will repeat them.
 //!
-//! A share is a machine's, whatever ports it asks from, and all that are no nodes of this station have one together: whoever
-//! asks for everything under a hundred names gets no more than one listener.
+//! Each machine has one share, whatever ports it uses, and all requesters that are not nodes of this station have one share between them. A
+//! requester with a hundred identities therefore gets no more than one listener.
 //!
-//! What another holder sends to the group counts here, too: together they stay within what one may send.
+//! Repairs that other holders multicast are charged to this budget too, so that all holders together stay within the limit for one.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -19,70 +19,70 @@ use std::time::Duration;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME_MICROS, FrameIndex};
 
-/// How long a question waits for others.
+/// How long a request is held to collect others for the same frame.
 const GATHER: Duration = Duration::from_millis(3);
-/// What a repair costs.
+/// The cost of one repair, in units of credit.
 const COST: u64 = 100;
-/// What a frame on air earns, unless few ask: in all, repairs are at most half of the stream, what was saved included.
-const EARNED: u64 = 45;
-/// What it earns for each one that asks, while they are few: a fifth of the stream, lost on the way to the listener as are
-/// the repairs, needs a quarter. (Two such listeners alone need half of the stream.)
-const EARNED_FOR_EACH: u64 = 30;
-/// So many are few. Of more, several usually miss the same frames.
-const FEW: u64 = 3;
-/// What a holder earns that is asked only by those that the leader does not answer: this part of it, so that all holders together
-/// keep to about half of the stream, too.
-const STANDING_BY: u64 = 16;
-/// What is there at first: 100 repairs.
-const AT_FIRST: u64 = 100 * COST;
-/// What can be saved at least: 150 repairs.
-const LEAST_SAVED: u64 = 150 * COST;
-/// A listener that tunes in needs a buffer and its pre-roll. So many can come at the same time.
-const TUNING_IN: u64 = 2;
-/// Frames that earn at once: more were not heard, but for an outage.
-const MAX_EARNING: u64 = 50;
-/// So many that ask for one frame are answered together.
-const SEVERAL: usize = 2;
-/// The same, if the group was answered before: what does not reach some that way may reach them by another.
-const SEVERAL_AGAIN: usize = 4;
-/// So often the group is answered. Whoever still asks then does not hear what is sent to it.
-const MAX_TO_GROUP: u8 = 2;
-/// For how long it is remembered that the group was answered.
-const REMEMBERED: Duration = Duration::from_secs(1);
-/// Frames that are asked for at the same time: more than the longest buffer.
+/// The credit that each frame on air normally earns. It keeps repairs, including saved credit, below half of the stream.
+const CREDIT_PER_FRAME: u64 = 45;
+/// The credit that each frame earns per requester while there are few. A listener that loses a fifth of its packets, repairs included,
+/// needs repairs for a quarter of the stream. Two such listeners already need half.
+const CREDIT_PER_REQUESTER: u64 = 30;
+/// The largest number of requesters that counts as few. With more, several usually miss the same frames.
+const FEW_REQUESTERS: u64 = 3;
+/// A standby's credit is divided by this, since it is asked only by listeners that the leader does not answer. All holders together thus
+/// keep to about half of the stream.
+const STANDBY_DIVISOR: u64 = 16;
+/// The initial credit: 100 repairs.
+const INITIAL_CREDIT: u64 = 100 * COST;
+/// The smallest capacity of the bucket: 150 repairs.
+const MIN_CAPACITY: u64 = 150 * COST;
+/// The number of listeners that can tune in at the same time. Each needs repairs for a whole buffer and its pre-roll.
+const SIMULTANEOUS_JOINS: u64 = 2;
+/// The maximum number of frames that earn credit in one step. A larger step means that there was an outage.
+const MAX_CREDITED_FRAMES: u64 = 50;
+/// A repair is multicast if at least this many machines request it.
+const MULTICAST_THRESHOLD: usize = 2;
+/// The higher threshold for a frame that has already been multicast. Unicast may reach the listeners that multicast did not.
+const REPEAT_MULTICAST_THRESHOLD: usize = 4;
+/// The maximum number of times that one frame is multicast. A listener that still requests it does not receive multicast.
+const MAX_MULTICASTS: u8 = 2;
+/// How long a multicast repair is remembered.
+const MULTICAST_MEMORY: Duration = Duration::from_secs(1);
+/// The maximum number of frames with pending requests, which is more than the longest buffer.
 const MAX_REQUESTED: usize = 512;
-/// Those that ask for one frame, by name; of more it is enough to know that they are many.
-const MAX_NAMED: usize = 8;
-/// So many of them have one account: else one machine, or strangers, could take all places before anybody else asks.
-const MAX_NAMED_OF_ONE: usize = 2;
-/// Accounts that are kept.
+/// The maximum number of requesters that are stored for one frame. Beyond that, it is enough to know that there are many.
+const MAX_REQUESTERS: usize = 8;
+/// How many of those may belong to one account. Otherwise one machine, or the strangers, could take all places first.
+const MAX_REQUESTERS_PER_ACCOUNT: usize = 2;
+/// The maximum number of accounts that are tracked.
 const MAX_ACCOUNTS: usize = 256;
-/// What serves more than so many is never refused for the sake of others: half of what can be saved is kept from a repair that serves
-/// one, a quarter from one that serves two, and so on.
-const MOST_RESERVED_FOR: usize = 5;
-/// It is short when this part of what can be saved, and what is reserved, is left.
-const SHORT: u64 = 4;
-/// Shares are per second. Who has not asked for so long does not share.
+/// A repair that serves more machines than this may use all credit. Others must leave a reserve: half of the capacity if they serve one
+/// machine, a quarter if they serve two, and so on.
+const MAX_SERVED_WITH_RESERVE: usize = 5;
+/// Credit is low when less than the capacity divided by this is left above the reserve.
+const LOW_CREDIT_DIVISOR: u64 = 4;
+/// The period over which shares are measured. An account that has made no request for this long is inactive, and is not counted.
 const SECOND: Duration = Duration::from_secs(1);
-/// Repairs that everybody gets in a second, however many ask.
-const LEAST_SHARE: u64 = 2;
+/// The minimum share in repairs per second, however many requesters there are.
+const MIN_SHARE: u64 = 2;
 
 /// A repair that is to be sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// Which frame.
+    /// The frame to send.
     pub index: FrameIndex,
-    /// To whom; none: to the group.
+    /// The destination; `None` means the multicast group.
     pub to: Option<SocketAddr>,
 }
 
-/// Whose share a repair is: a machine's that has nodes of this station, or all others' together.
+/// The owner of a share: a machine with nodes of this station, or `None` for all strangers together.
 type Account = Option<IpAddr>;
 
-/// Who asks, and whose share that is.
+/// The sender of a repair request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Requester {
-    /// Where to answer.
+    /// The address to answer to.
     pub addr: SocketAddr,
     /// Whether this is a node of this station.
     pub is_known: bool,
@@ -94,47 +94,48 @@ impl Requester {
     }
 }
 
+/// The pending requests for one frame.
 #[derive(Clone, Debug)]
 struct Request {
-    askers: Vec<Requester>,
+    requesters: Vec<Requester>,
     answer_at: Instant,
 }
 
 impl Request {
-    /// Whether its name is still to be taken.
-    fn has_room_for(&self, asker: Requester) -> bool {
-        let its_own = |other: &&Requester| other.account() == asker.account();
-        !self.askers.contains(&asker)
-            && self.askers.len() < MAX_NAMED
-            && self.askers.iter().filter(its_own).count() < MAX_NAMED_OF_ONE
+    /// Whether this requester is new, and fits within the limits.
+    fn has_room_for(&self, requester: Requester) -> bool {
+        let same_account = |other: &&Requester| other.account() == requester.account();
+        !self.requesters.contains(&requester)
+            && self.requesters.len() < MAX_REQUESTERS
+            && self.requesters.iter().filter(same_account).count() < MAX_REQUESTERS_PER_ACCOUNT
     }
 
-    /// How many machines one answer to the group serves; strangers are one.
+    /// The number of machines that one multicast answer would serve. All strangers count as one.
     fn serves(&self) -> usize {
-        let accounts = || self.askers.iter().map(|asker| asker.account());
+        let accounts = || self.requesters.iter().map(|requester| requester.account());
         let is_first =
             |(n, account): &(usize, Account)| !accounts().take(*n).any(|a| a == *account);
         accounts().enumerate().filter(is_first).count()
     }
 }
 
-/// How many machines with nodes of this station ask, and whether strangers do (1).
+/// The number of active accounts: machines with nodes of this station, and at most one account for strangers.
 #[derive(Clone, Copy, Debug, Default)]
-struct Crowd {
+struct ActiveAccounts {
     known: u64,
     strangers: u64,
 }
 
-impl Crowd {
-    /// What everybody gets in a second when it is short.
+impl ActiveAccounts {
+    /// The credit per second that each account gets while credit is low.
     fn per_second(self) -> u64 {
         let frames = SECOND.as_micros() as u64 / FRAME_MICROS;
-        let all = earned(self.known) * frames;
-        (LEAST_SHARE * COST).max(all / (self.known + self.strangers).max(1))
+        let all = credit_per_frame(self.known) * frames;
+        (MIN_SHARE * COST).max(all / (self.known + self.strangers).max(1))
     }
 }
 
-/// What is left of somebody's share.
+/// The remaining credit of one account.
 #[derive(Clone, Copy, Debug)]
 struct Share {
     asked_at: Instant,
@@ -142,17 +143,18 @@ struct Share {
     left: u64,
 }
 
-/// What one holder answers. See the module.
+/// Decides which repair requests a holder answers, and whether by unicast or multicast.
 #[derive(Debug)]
 pub struct Retransmitter {
     requests: BTreeMap<FrameIndex, Request>,
     shares: BTreeMap<Account, Share>,
-    /// Frames that the group got, when at last and how often.
+    /// The frames that were recently multicast, each with when that last happened and how often.
     to_group: BTreeMap<FrameIndex, (Instant, u8)>,
     credit: u64,
-    most: u64,
+    /// The maximum of `credit`.
+    capacity: u64,
     top: Option<FrameIndex>,
-    /// Repairs that were not sent, for want of credit or of room.
+    /// The number of repairs that were refused for lack of credit or of room.
     refused: u64,
 }
 
@@ -162,8 +164,8 @@ impl Default for Retransmitter {
             requests: BTreeMap::new(),
             shares: BTreeMap::new(),
             to_group: BTreeMap::new(),
-            credit: AT_FIRST,
-            most: LEAST_SAVED,
+            credit: INITIAL_CREDIT,
+            capacity: MIN_CAPACITY,
             top: None,
             refused: 0,
         }
@@ -171,24 +173,25 @@ impl Default for Retransmitter {
 }
 
 impl Retransmitter {
-    /// `top` is the newest frame on air; a listener that tunes in needs `needed` frames. This holder is asked before all others, or
-    /// it `stands_by`.
+    /// Adds credit for the frames up to `top`, the newest on air. `needed` is the number of frames that a new listener needs. A holder that
+    /// `stands_by` is not the first to be asked, and earns less.
     pub fn handle_on_air(&mut self, top: FrameIndex, needed: u64, stands_by: bool, now: Instant) {
         let new = self.top.map_or(0, |before| top.since(before));
         self.top = self.top.max(Some(top));
-        self.most = LEAST_SAVED.max(needed * TUNING_IN * COST);
+        self.capacity = MIN_CAPACITY.max(needed * SIMULTANEOUS_JOINS * COST);
         if new > 0 {
-            let earned = earned(self.crowd(now).known) * new.min(MAX_EARNING);
+            let earned =
+                credit_per_frame(self.active_accounts(now).known) * new.min(MAX_CREDITED_FRAMES);
             let earned = if stands_by {
-                earned / STANDING_BY
+                earned / STANDBY_DIVISOR
             } else {
                 earned
             };
-            self.credit = self.most.min(self.credit + earned);
+            self.credit = self.capacity.min(self.credit + earned);
         }
     }
 
-    /// `from` asks for these frames. Those outside of `held` cost nothing.
+    /// Queues a request for these frames. Frames outside `held` are ignored, and cost nothing.
     pub fn handle_nack(
         &mut self,
         from: Requester,
@@ -199,60 +202,61 @@ impl Retransmitter {
         for index in frames.filter(|index| held.contains(index)) {
             let is_full = self.requests.len() >= MAX_REQUESTED;
             match self.requests.get_mut(&index) {
-                Some(request) if request.has_room_for(from) => request.askers.push(from),
+                Some(request) if request.has_room_for(from) => request.requesters.push(from),
                 Some(_) => {}
                 None if is_full => self.refused += 1,
                 None => {
                     let request = Request {
-                        askers: vec![from],
+                        requesters: vec![from],
                         answer_at: now + GATHER,
                     };
                     self.requests.insert(index, request);
                 }
             }
         }
-        self.know(from.account(), now);
+        self.record_request(from.account(), now);
     }
 
-    /// Another holder has sent this frame to the group.
+    /// Records that another holder has multicast this frame, which answers pending requests for it and is charged here too.
     pub fn handle_group_repair(&mut self, index: FrameIndex, now: Instant) {
         self.requests.remove(&index);
         self.credit = self.credit.saturating_sub(COST);
-        self.remember(index, now);
+        self.record_multicast(index, now);
     }
 
-    /// What is to be sent now, of the frames that are `here`.
-    pub fn answers(&mut self, here: impl Fn(FrameIndex) -> bool, now: Instant) -> Vec<Answer> {
+    /// The repairs to send now. Requests for frames that fail `is_held` are dropped.
+    pub fn answers(&mut self, is_held: impl Fn(FrameIndex) -> bool, now: Instant) -> Vec<Answer> {
         self.to_group
-            .retain(|_, (at, _)| now.since(*at) < REMEMBERED);
+            .retain(|_, (at, _)| now.since(*at) < MULTICAST_MEMORY);
         let requests = std::mem::take(&mut self.requests);
-        let (due, later): (BTreeMap<_, _>, _) =
-            (requests.into_iter()).partition(|(_, request)| request.answer_at <= now);
+        let (due, later): (BTreeMap<_, _>, _) = requests
+            .into_iter()
+            .partition(|(_, request)| request.answer_at <= now);
         self.requests = later;
-        let due = due.into_iter().filter(|(index, _)| here(*index));
+        let due = due.into_iter().filter(|(index, _)| is_held(*index));
         let mut due: Vec<(usize, FrameIndex, Request)> = due
             .map(|(index, request)| (request.serves(), index, request))
             .collect();
-        // What most miss first; then in order.
+        // The frames that most machines miss go first, and then the oldest.
         due.sort_by_key(|(serves, index, _)| (std::cmp::Reverse(*serves), *index));
-        let crowd = self.crowd(now);
+        let active = self.active_accounts(now);
         let mut answers = Vec::new();
         for (serves, index, request) in due {
-            let several = match self.to_group.get(&index) {
-                None => SEVERAL,
-                Some((_, times)) if *times < MAX_TO_GROUP => SEVERAL_AGAIN,
+            let threshold = match self.to_group.get(&index) {
+                None => MULTICAST_THRESHOLD,
+                Some((_, times)) if *times < MAX_MULTICASTS => REPEAT_MULTICAST_THRESHOLD,
                 Some(_) => usize::MAX,
             };
-            if serves >= several {
-                if self.spend((serves, &request.askers), crowd, now) {
-                    self.remember(index, now);
+            if serves >= threshold {
+                if self.spend(serves, &request.requesters, active, now) {
+                    self.record_multicast(index, now);
                     answers.push(Answer { index, to: None });
                 }
                 continue;
             }
-            for asker in request.askers {
-                if self.spend((1, &[asker]), crowd, now) {
-                    let to = Some(asker.addr);
+            for requester in request.requesters {
+                if self.spend(1, &[requester], active, now) {
+                    let to = Some(requester.addr);
                     answers.push(Answer { index, to });
                 }
             }
@@ -260,82 +264,86 @@ impl Retransmitter {
         answers
     }
 
-    /// When something is to be answered next.
+    /// When the next answer is due.
     pub fn poll_timeout(&self) -> Option<Instant> {
         let requests = self.requests.values();
         requests.map(|request| request.answer_at).min()
     }
 
-    /// How many repairs were asked for and not sent, for want of credit or of room, since this was last asked.
+    /// The number of repairs that were refused for lack of credit or of room since the last call.
     pub fn take_refused(&mut self) -> u64 {
         std::mem::take(&mut self.refused)
     }
 
-    /// Whether a repair for these may be sent; it is, then.
+    /// Charges for one repair that `serves` this many machines. Returns false, and counts a refusal, if the budget does not allow it.
     fn spend(
         &mut self,
-        (serves, askers): (usize, &[Requester]),
-        crowd: Crowd,
+        serves: usize,
+        requesters: &[Requester],
+        active: ActiveAccounts,
         now: Instant,
     ) -> bool {
-        let reserved = self.reserved(serves, crowd);
-        let is_short =
-            crowd.known + crowd.strangers > 1 && self.credit < reserved + self.most / SHORT;
-        let (per_second, most) = (crowd.per_second(), self.tuning_in());
+        let reserved = self.reserved(serves, active);
+        let is_low = active.known + active.strangers > 1
+            && self.credit < reserved + self.capacity / LOW_CREDIT_DIVISOR;
+        let per_second = active.per_second();
+        let share_capacity = self.share_capacity();
         let mut payer = None;
-        for asker in askers {
-            let Some(share) = self.shares.get_mut(&asker.account()) else {
+        for requester in requesters {
+            let Some(share) = self.shares.get_mut(&requester.account()) else {
                 continue;
             };
-            share.fill(per_second, most, now);
+            share.fill(per_second, share_capacity, now);
             if share.left >= COST {
-                payer = Some(asker.account());
+                payer = Some(requester.account());
                 break;
             }
         }
-        if self.credit < COST + reserved || is_short && payer.is_none() {
+        if self.credit < COST + reserved || is_low && payer.is_none() {
             self.refused += 1;
             return false;
         }
         self.credit -= COST;
-        let payer = payer.or_else(|| Some(askers.first()?.account()));
+        let payer = payer.or_else(|| Some(requesters.first()?.account()));
         if let Some(share) = payer.and_then(|payer| self.shares.get_mut(&payer)) {
             share.left = share.left.saturating_sub(COST);
         }
         true
     }
 
-    /// What has to be left after a repair that serves so many. Where many ask, there is enough for some only, and what is spent on one
-    /// is missed by several a moment later.
-    fn reserved(&self, serves: usize, crowd: Crowd) -> u64 {
-        if crowd.known <= FEW || serves > MOST_RESERVED_FOR {
+    /// The credit that must remain after a repair that `serves` this many machines. With many requesters there is not enough for all, and
+    /// credit spent on one machine would soon be lacking for a repair that serves several.
+    fn reserved(&self, serves: usize, active: ActiveAccounts) -> u64 {
+        if active.known <= FEW_REQUESTERS || serves > MAX_SERVED_WITH_RESERVE {
             return 0;
         }
-        self.most >> serves
+        self.capacity >> serves
     }
 
-    /// Who asks at this time.
-    fn crowd(&self, now: Instant) -> Crowd {
-        let mut crowd = Crowd::default();
+    /// Counts the accounts that have made a request within the last second.
+    fn active_accounts(&self, now: Instant) -> ActiveAccounts {
+        let mut active = ActiveAccounts::default();
         for (account, share) in &self.shares {
             if now.since(share.asked_at) < SECOND {
                 match account {
-                    Some(_) => crowd.known += 1,
-                    None => crowd.strangers += 1,
+                    Some(_) => active.known += 1,
+                    None => active.strangers += 1,
                 }
             }
         }
-        crowd
+        active
     }
 
-    fn know(&mut self, account: Account, now: Instant) {
+    /// Marks an account as active, and opens a share for it if it is new.
+    fn record_request(&mut self, account: Account, now: Instant) {
         if self.shares.len() >= MAX_ACCOUNTS && !self.shares.contains_key(&account) {
-            (self.shares).retain(|_, share| now.since(share.asked_at) < SECOND);
+            self.shares
+                .retain(|_, share| now.since(share.asked_at) < SECOND);
             if self.shares.len() >= MAX_ACCOUNTS {
-                return; // one of a crowd: it gets what those that are known leave over
+                return; // without a share, it gets only the credit that the others leave
             }
         }
-        let left = self.tuning_in();
+        let left = self.share_capacity();
         let share = self.shares.entry(account).or_insert(Share {
             asked_at: now,
             filled_at: now,
@@ -344,39 +352,40 @@ impl Retransmitter {
         share.asked_at = now;
     }
 
-    /// What one that tunes in needs, and the most that is kept of a share.
-    const fn tuning_in(&self) -> u64 {
-        self.most / TUNING_IN
+    /// The capacity of one share, which is what one new listener needs.
+    const fn share_capacity(&self) -> u64 {
+        self.capacity / SIMULTANEOUS_JOINS
     }
 
-    fn remember(&mut self, index: FrameIndex, now: Instant) {
+    fn record_multicast(&mut self, index: FrameIndex, now: Instant) {
         if self.to_group.len() >= MAX_REQUESTED {
             self.to_group.pop_first();
         }
         let (at, times) = self.to_group.entry(index).or_insert((now, 0));
-        (*at, *times) = (now, times.saturating_add(1));
+        *at = now;
+        *times = times.saturating_add(1);
     }
 }
 
 impl Share {
-    /// Time has passed: `per_second` of it makes no more than `most`.
-    fn fill(&mut self, per_second: u64, most: u64, now: Instant) {
+    /// Adds `per_second` of credit for the time since the last refill, up to `capacity`.
+    fn fill(&mut self, per_second: u64, capacity: u64, now: Instant) {
         let passed = now.since(self.filled_at).min(SECOND * 60).as_micros() as u64;
         let filled = passed * per_second / SECOND.as_micros() as u64;
-        // What is not enough for one yet still counts.
+        // Keep `filled_at` until a whole unit has accrued, so that frequent calls do not round everything away.
         if filled > 0 {
-            self.left = most.min(self.left + filled);
+            self.left = capacity.min(self.left + filled);
             self.filled_at = now;
         }
     }
 }
 
-/// What a frame on air earns while so many ask.
-const fn earned(active: u64) -> u64 {
-    if active <= FEW && active * EARNED_FOR_EACH > EARNED {
-        active * EARNED_FOR_EACH
+/// The credit that each frame on air earns while `active` machines are requesting repairs.
+const fn credit_per_frame(active: u64) -> u64 {
+    if active <= FEW_REQUESTERS && active * CREDIT_PER_REQUESTER > CREDIT_PER_FRAME {
+        active * CREDIT_PER_REQUESTER
     } else {
-        EARNED
+        CREDIT_PER_FRAME
     }
 }
 
@@ -504,7 +513,7 @@ mod tests {
         assert_eq!(answered(3, soon), three);
         assert_eq!(answered(4, soon), [group(1_100)]);
         // After a second it is as if it had not been.
-        assert_eq!(answered(2, at_ms(3) + REMEMBERED), [group(1_100)]);
+        assert_eq!(answered(2, at_ms(3) + MULTICAST_MEMORY), [group(1_100)]);
     }
 
     #[test]
@@ -621,9 +630,9 @@ mod tests {
         // Frames that were not heard do not earn as much as they may, and old ones nothing.
         let mut answerer = spent(at_ms(0));
         answerer.handle_on_air(FrameIndex(10_000), 33, false, at_ms(20));
-        assert_eq!(answerer.credit, MAX_EARNING * EARNED);
+        assert_eq!(answerer.credit, MAX_CREDITED_FRAMES * CREDIT_PER_FRAME);
         answerer.handle_on_air(FrameIndex(9_000), 33, false, at_ms(20));
-        assert_eq!(answerer.credit, MAX_EARNING * EARNED);
+        assert_eq!(answerer.credit, MAX_CREDITED_FRAMES * CREDIT_PER_FRAME);
     }
 
     #[test]
@@ -725,7 +734,7 @@ mod tests {
             }
             assert!(answerer.shares.len() <= MAX_ACCOUNTS);
         }
-        assert!(answers as u64 <= AT_FIRST / COST, "{answers}");
+        assert!(answers as u64 <= INITIAL_CREDIT / COST, "{answers}");
         assert!(answerer.to_group.len() <= MAX_REQUESTED);
         let held = FrameIndex(0)..FrameIndex(1_000_000);
         let frames = (0..100_000).map(FrameIndex);
@@ -742,8 +751,8 @@ mod tests {
         let named = answerer
             .requests
             .values()
-            .map(|request| request.askers.len());
-        assert_eq!(named.max(), Some(MAX_NAMED));
+            .map(|request| request.requesters.len());
+        assert_eq!(named.max(), Some(MAX_REQUESTERS));
         (0..10_000).for_each(|n| answerer.handle_group_repair(FrameIndex(n), at_ms(2_002)));
         assert!(answerer.to_group.len() <= MAX_REQUESTED);
         // A second later, everybody is heard again.

@@ -18,18 +18,18 @@ use lanradio_wire::{FrameIndex, NodeId};
 
 /// The frames that a standby must hold in order to be eligible: 5 s.
 pub const ELIGIBLE_FRAMES: u64 = 250;
-/// How long a response is waited for.
+/// How long to wait for a response.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(1);
 /// The pause after a response without new packets.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The pause between attempts to recover a song that the leader has given up on.
 const RECOVER_EVERY: Duration = Duration::from_secs(5);
-/// The most missing assets that one turn considers.
-const LOOK_AT: usize = 64;
+/// The maximum number of missing assets that are considered for one request.
+const MAX_CANDIDATES: usize = 64;
 /// After this many failed requests a holder counts as not having the packets. Responses can be lost, too.
-const IN_VAIN: u8 = 3;
+const MAX_FAILURES: u8 = 3;
 /// After this many failed requests the encoder counts as unreachable: 2 s if it refuses connections.
-const OWNER_IN_VAIN: u8 = 20;
+const MAX_OWNER_FAILURES: u8 = 20;
 
 /// The part of the station's music that a node wants to hold.
 #[derive(Clone, Copy, Debug)]
@@ -38,7 +38,7 @@ pub struct Wanted {
     pub position: FrameIndex,
     /// The first frame to copy.
     pub from: FrameIndex,
-    /// One past the last; none for everything that is encoded.
+    /// One past the last frame to copy; `None` for everything that is encoded.
     pub until: Option<FrameIndex>,
 }
 
@@ -76,14 +76,14 @@ pub struct Copier {
     pending: Option<(Missing, SocketAddr, Instant)>,
     last: Option<Asset>,
     retry_at: Option<Instant>,
-    /// Nothing was missing, so it does not look again before this. That needs no wake-up of its own.
-    rests_until: Option<Instant>,
+    /// Nothing was missing at the last check, so the next one waits until this time. It sets no timer of its own.
+    idle_until: Option<Instant>,
     recover_at: Option<Instant>,
     failures: BTreeMap<Asset, Failures>,
 }
 
 impl Copier {
-    /// The request that was under way is over. `has_new` says whether it brought new packets.
+    /// Completes the pending request. `has_new` says whether it brought new packets.
     pub fn handle_response(&mut self, has_new: bool, now: Instant) {
         let Some((missing, from, _)) = self.pending.take() else {
             return;
@@ -93,11 +93,11 @@ impl Copier {
             self.recover_at = None;
             return;
         }
-        self.retry_at = Some(now + ASK_AGAIN);
-        // An encoder that had nothing yet has not failed to deliver the finished song.
+        self.retry_at = Some(now + RETRY_DELAY);
+        // Failures count only for the same missing packet: an encoder that had nothing yet has not failed to deliver the finished song.
         self.failures
             .retain(|asset, known| *asset != missing.asset || known.missing == missing);
-        while self.failures.len() >= LOOK_AT && !self.failures.contains_key(&missing.asset) {
+        while self.failures.len() >= MAX_CANDIDATES && !self.failures.contains_key(&missing.asset) {
             self.failures.pop_first();
         }
         let new = Failures {
@@ -114,9 +114,9 @@ impl Copier {
         *count = count.saturating_add(1);
     }
 
-    /// There may be something new to copy.
+    /// Signals that there may be something new to copy.
     pub fn handle_change(&mut self) {
-        self.rests_until = None;
+        self.idle_until = None;
     }
 
     /// The request to send now, if any.
@@ -135,25 +135,23 @@ impl Copier {
             self.handle_response(false, now);
         }
         self.retry_at.take_if(|at| now >= *at);
-        if self.retry_at.is_some() || self.rests_until.is_some_and(|until| now < until) {
+        if self.retry_at.is_some() || self.idle_until.is_some_and(|until| now < until) {
             return None;
         }
         let Some(missing) = self.choose(plan, peers, wanted, frames) else {
             let weight = 1 + plan.queue().encoded().count() as u32 / 256;
-            self.rests_until = Some(now + ASK_AGAIN * weight);
+            self.idle_until = Some(now + RETRY_DELAY * weight);
             return None;
         };
         let holders = peers
             .holders(plan, missing.asset, missing.encoder)
             .into_iter();
         let Some(from) = holders.min_by_key(|holder| self.failures(missing.asset, *holder)) else {
-            self.retry_at = Some(now + ASK_AGAIN);
+            self.retry_at = Some(now + RETRY_DELAY);
             return None;
         };
-        (self.pending, self.last) = (
-            Some((missing, from, now + FETCH_TIMEOUT)),
-            Some(missing.asset),
-        );
+        self.pending = Some((missing, from, now + FETCH_TIMEOUT));
+        self.last = Some(missing.asset);
         Some(FramesRequest {
             from,
             asset: missing.asset,
@@ -173,7 +171,8 @@ impl Copier {
         let Some(packets) = &entry.packets else {
             return peers.is_present(entry.owner) && !entry.is_missing;
         };
-        let (encoder, is_growing) = (packets.encoder, packets.finished.is_none());
+        let encoder = packets.encoder;
+        let is_growing = packets.finished.is_none();
         if encoder == peers.me || entry.loss.is_some_and(|loss| loss != Loss::Joints) {
             return encoder == peers.me && entry.frames().is_none();
         }
@@ -209,7 +208,7 @@ impl Copier {
     fn is_unreachable(&self, peers: Peers<'_>, asset: Asset, encoder: NodeId) -> bool {
         peers
             .api(encoder)
-            .is_none_or(|api| self.failures(asset, api) >= OWNER_IN_VAIN)
+            .is_none_or(|api| self.failures(asset, api) >= MAX_OWNER_FAILURES)
     }
 
     fn has_untried_holder(
@@ -220,7 +219,7 @@ impl Copier {
         encoder: NodeId,
     ) -> bool {
         let mut holders = peers.holders(plan, asset, encoder).into_iter();
-        holders.any(|holder| self.failures(asset, holder) < IN_VAIN)
+        holders.any(|holder| self.failures(asset, holder) < MAX_FAILURES)
     }
 
     fn failures(&self, asset: Asset, from: SocketAddr) -> u8 {
@@ -244,17 +243,17 @@ impl Copier {
         {
             return Some(artwork);
         }
-        // What nobody seems to have must not hold up the rest.
-        let can_be_had = |missing: &Missing| {
+        // Assets that no node seems to have must not hold up the rest.
+        let is_obtainable = |missing: &Missing| {
             peers.is_present(missing.encoder)
                 || self.has_untried_holder(plan, peers, missing.asset, missing.encoder)
         };
         let is_voice =
             |missing: &Missing| plan.timeline.overlay().voice(missing.asset.id()).is_some();
         let all = missing_voices(plan, peers.me, wanted.from, frames).chain(music());
-        let mut all = all.take(LOOK_AT).filter(can_be_had);
+        let mut all = all.take(MAX_CANDIDATES).filter(is_obtainable);
         let first = all.next();
-        // Something that grows always lacks packets, so it takes turns with the others once its next seconds are here.
+        // A growing asset always lacks packets, so it alternates with the others once its next seconds are held.
         let has_enough = || {
             let enough = wanted.position.plus(ELIGIBLE_FRAMES);
             plan.queue().is_paused()
@@ -262,7 +261,7 @@ impl Copier {
         };
         let behind = || {
             let mut behind = missing_behind(plan, peers.me, wanted.position, frames);
-            behind.find(|missing| wanted.until.is_none() && can_be_had(missing))
+            behind.find(|missing| wanted.until.is_none() && is_obtainable(missing))
         };
         let other = match first.filter(|first| self.last == Some(first.asset)) {
             Some(first) if is_voice(&first) => all.find(|other| !is_voice(other)),
@@ -272,14 +271,14 @@ impl Copier {
             _ => None,
         };
         drop(all);
-        let next = (other.or(first)).or_else(|| music().next().or_else(behind));
+        let next = other.or(first).or_else(|| music().next().or_else(behind));
         if next.is_some() || wanted.until.is_some() {
             return next;
         }
         self.missing_lost(plan, peers, frames)
     }
 
-    /// Artwork is wanted as soon as the next seconds of its song, and of those before it, are here.
+    /// The first missing artwork. Artwork is fetched once the next seconds of its song, and of all earlier songs, are held.
     fn missing_artwork(
         &self,
         plan: &Plan,
@@ -318,7 +317,7 @@ impl Copier {
         })
     }
 
-    /// A node that was cut off may return with a song that the leader has given up on. The songs are tried in turn.
+    /// The next lost song to retry, in turn. A node that was cut off may have returned with a song that the leader has given up on.
     fn missing_lost(
         &mut self,
         plan: &Plan,
@@ -413,7 +412,7 @@ fn missing_music<'a>(
     )
 }
 
-/// A song that is encoded afresh while it is scheduled still plays its old packets, which only the timeline names.
+/// The missing packets of a superseded encoding. A scheduled song that is re-encoded plays its old packets, which only the timeline names.
 fn missing_superseded(
     plan: &Plan,
     span: &Span,
@@ -446,27 +445,30 @@ fn missing_voices<'a>(
         .filter_map(move |voice| {
             let first = frames.held_from(voice.id, 0);
             let is_missing = voice.owner != me && voice.frames.is_none_or(|all| first < all);
-            let (asset, is_growing) = (Asset::Audio(voice.id), voice.frames.is_none());
             is_missing.then_some(Missing {
-                asset,
+                asset: Asset::Audio(voice.id),
                 first,
                 encoder: voice.owner,
-                is_growing,
+                is_growing: voice.frames.is_none(),
             })
         })
 }
 
-/// What the timeline does not play of its songs: their other joints, and the part before this node joined. It comes last, and is for
-/// residents and for users who want the whole file.
+/// The missing parts of scheduled songs that the timeline does not play: their other joints, and the part before this node joined. They are
+/// fetched last, for residents and for users who want the whole file.
 fn missing_behind<'a>(
     plan: &'a Plan,
     me: NodeId,
     position: FrameIndex,
     frames: &'a dyn Frames,
 ) -> impl Iterator<Item = Missing> + 'a {
-    let finished = (plan.scheduled(position)).filter(|entry| entry.frames().is_some());
+    let finished = plan
+        .scheduled(position)
+        .filter(|entry| entry.frames().is_some());
     finished.flat_map(move |entry| {
-        (entry.assets()).filter_map(move |asset| lacking(entry, asset, 0, me, frames))
+        entry
+            .assets()
+            .filter_map(move |asset| lacking(entry, asset, 0, me, frames))
     })
 }
 

@@ -1,4 +1,4 @@
-//! What this node holds, and which other nodes hold its own songs.
+//! Tracking of what this node holds, and of which other nodes hold its own songs.
 //!
 //! Each node reports a *watermark*: the last encoded entry up to which it holds everything that is still to be played. A sender counts
 //! the nodes whose watermarks have passed each of its songs. Such a song is *safe*: it plays on if the sender dies.
@@ -18,7 +18,7 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, TrackId};
 
 /// How often the holders of this node's songs are counted, while few songs are encoded.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const COUNT_EVERY: Duration = Duration::from_millis(200);
 /// The shortest interval between two reports about one song.
 const REPORT_EVERY: Duration = Duration::from_secs(3);
 
@@ -31,16 +31,16 @@ pub struct SafeSong {
     pub holders: Vec<IpAddr>,
 }
 
-/// Tracks who holds what.
+/// Tracks which nodes hold this node's songs.
 #[derive(Debug, Default)]
 pub struct Holdings {
     /// The order that the known watermarks refer to.
     order: Vec<TrackId>,
-    /// The encodings in it that had lost packets. A watermark passes those without holding them.
+    /// The encodings in `order` that had lost packets. A watermark passes those even though the node does not hold them.
     lost: BTreeSet<TrackId>,
-    /// The state of the queue from which that order was taken, and its last command.
+    /// The stamp of the queue from which `order` was taken, and the number of its last command.
     seen: (Stamp, Option<u64>),
-    /// By encoding, for this node's songs that are still to be played.
+    /// The holder counts of this node's songs that are still to be played, by encoding.
     safety: BTreeMap<TrackId, Safety>,
     count_at: Option<Instant>,
     notify_at: Option<Instant>,
@@ -72,9 +72,12 @@ impl Holdings {
             .iter()
             .map(|entry| entry.encoding)
             .collect();
-        let has_returned =
-            (queue.encoded()).any(|entry| entry.is_whole() && self.lost.contains(&entry.encoding));
-        let lost = (queue.encoded()).filter(|entry| matches!(entry.loss, Some(Loss::From(_))));
+        let has_returned = queue
+            .encoded()
+            .any(|entry| entry.is_whole() && self.lost.contains(&entry.encoding));
+        let lost = queue
+            .encoded()
+            .filter(|entry| matches!(entry.loss, Some(Loss::From(_))));
         self.lost = lost.map(|entry| entry.encoding).collect();
         let is_stale = was_commanded
             || has_returned
@@ -85,16 +88,16 @@ impl Holdings {
         Some(is_stale)
     }
 
-    /// By how much periodic work over the encoded entries is slowed down.
+    /// The factor by which to stretch the intervals of periodic work, whose cost grows with the number of encoded entries.
     pub fn weight(&self) -> u32 {
         1 + self.order.len() as u32 / 256
     }
 
-    /// Whether it is time to count again. That needs no wake-up of its own.
+    /// Whether it is time to count the holders again. This sets no timer of its own.
     pub fn poll_due(&mut self, now: Instant) -> bool {
         let is_due = self.count_at.is_none_or(|at| now >= at);
         if is_due {
-            self.count_at = Some(now + LOOK_EVERY * self.weight());
+            self.count_at = Some(now + COUNT_EVERY * self.weight());
         }
         is_due
     }
@@ -118,8 +121,8 @@ impl Holdings {
         (watermark, is_known && plan.queue().is_complete())
     }
 
-    /// The watermarks to send to single owners now. They cover what the general one cannot: songs beyond the first one that is missing,
-    /// and guests, which a node with an older queue could pass without knowing them.
+    /// The watermarks to send to individual owners now. They report what the general watermark cannot: songs beyond the first missing one,
+    /// and guests, which the watermark of a node with an older queue could pass although the node does not know them.
     pub fn poll_owner_watermarks(
         &mut self,
         plan: &Plan,
@@ -127,7 +130,8 @@ impl Holdings {
         position: FrameIndex,
         frames: &dyn Frames,
     ) -> BTreeMap<NodeId, TrackId> {
-        let (mut lacking, mut watermarks) = (BTreeSet::new(), BTreeMap::new());
+        let mut lacking = BTreeSet::new();
+        let mut watermarks = BTreeMap::new();
         if self.notify_at.is_some_and(|at| peers.now < at) {
             return watermarks;
         }
@@ -145,7 +149,8 @@ impl Holdings {
 
     /// Counts the holders of this node's songs, and returns those that are worth reporting.
     pub fn count(&mut self, plan: &Plan, peers: Peers<'_>, position: FrameIndex) -> Vec<SafeSong> {
-        let (order, now) = (plan.holdings_order(), peers.now);
+        let order = plan.holdings_order();
+        let now = peers.now;
         let is_own = |entry: &Entry| entry.owner == peers.me;
         if peers.roster.is_learning(now)
             || self.safety.is_empty() && !order.iter().any(|entry| is_own(entry))
@@ -158,7 +163,10 @@ impl Holdings {
             .iter()
             .any(|entry| is_own(entry) && plan.queue().is_guest(entry));
         let reached = |(node, peer): (NodeId, &Peer)| {
-            let named = (peer.held_to.into_iter()).chain(self.owner_watermark(peer, peers));
+            let named = peer
+                .held_to
+                .into_iter()
+                .chain(self.owner_watermark(peer, peers));
             let named = named.filter_map(|id| places.get(&id).copied());
             let place = named
                 .filter(|place| !has_guests || is_own(order[*place]))
@@ -198,7 +206,7 @@ impl Holdings {
         safety.map_or(0, |safety| safety.holders)
     }
 
-    /// The leader has fallen silent. Until the next count, it is taken to have been a holder of every song.
+    /// Discounts a leader that has fallen silent. Until the next count, it is assumed to have been a holder of every song.
     pub fn handle_silent_leader(&mut self) {
         for safety in self.safety.values_mut() {
             safety.holders = safety.holders.saturating_sub(1);
@@ -207,22 +215,25 @@ impl Holdings {
 
     /// Whether `heir` holds every encoded song that is worth waiting for. False if no song is encoded.
     ///
-    /// A node with a long list always has a growing song, and no watermark passes that. From there on, the songs of other nodes that
-    /// are still encoding are left to them: they supply the next leader too.
+    /// A node with a long list always has a growing song, and no watermark passes that. Beyond it, the heir need not hold the songs of
+    /// other nodes that are still encoding, because those nodes will supply the next leader too.
     pub fn holds_enough(&self, heir: NodeId, plan: &Plan, peers: Peers<'_>) -> bool {
         let Some(peer) = peers.roster.get(heir) else {
             return false;
         };
         let order = plan.holdings_order();
         let is_growing = |entry: &Entry| entry.frames().is_none();
-        let still_encoding: BTreeSet<NodeId> = (order.iter())
+        let still_encoding: BTreeSet<NodeId> = order
+            .iter()
             .filter(|entry| is_growing(entry))
             .map(|entry| entry.supplier())
             .filter(|node| *node != peers.me && !peers.has_dropped_out(*node))
             .collect();
         let reachable = order.iter().take_while(|entry| !is_growing(entry)).count();
         let count_up_to = |watermark: Option<TrackId>| {
-            let place = (order.iter()).position(|entry| Some(entry.encoding) == watermark);
+            let place = order
+                .iter()
+                .position(|entry| Some(entry.encoding) == watermark);
             place.map_or(0, |place| place + 1)
         };
         let held = count_up_to(peer.held_to);
@@ -239,13 +250,13 @@ impl Holdings {
     /// The watermark that `peer` has sent for this node's songs, unless it has expired.
     fn owner_watermark(&self, peer: &Peer, peers: Peers<'_>) -> Option<TrackId> {
         let (watermark, heard_at) = peer.own_held_to?;
-        let fresh_for = 3 * peers.roster.hello_every().max(LOOK_EVERY * self.weight());
+        let fresh_for = 3 * peers.roster.hello_every().max(COUNT_EVERY * self.weight());
         (peers.now.since(heard_at) <= fresh_for).then_some(watermark)
     }
 }
 
 impl Safety {
-    /// Returns whether the new number is to be reported.
+    /// Stores the number of holders, and returns whether it should be reported.
     fn update(&mut self, holders: usize, now: Instant) -> bool {
         self.holders = holders;
         if holders == 0 {
@@ -256,7 +267,8 @@ impl Safety {
                 .reported_at
                 .is_none_or(|at| now.since(at) >= REPORT_EVERY);
         if is_news {
-            (self.reported, self.reported_at) = (holders, Some(now));
+            self.reported = holders;
+            self.reported_at = Some(now);
         }
         is_news
     }
@@ -277,7 +289,7 @@ pub fn holds_next(plan: &Plan, position: FrameIndex, frames: &dyn Frames) -> boo
             .map_or(0, |(_, frame)| frame)
     };
     for entry in queue.playable().chain(queue.playable_fallback()) {
-        // Its owner may be waiting to leave, and any successor can adopt it.
+        // Do not wait for an unencoded pick: its owner may be waiting to leave, and any successor can adopt it.
         if entry.is_pick() && entry.packets.is_none() {
             return true;
         }

@@ -8,7 +8,7 @@ use lanradio_wire::asset::Asset;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId, at_port};
 
-/// The most holders of one asset that are asked, apart from its encoder, the leader and the heirs.
+/// The maximum number of holders to ask for one asset, apart from its encoder, the leader and the heirs.
 const MAX_HOLDERS: usize = 8;
 
 /// This node's view of the others at one moment.
@@ -16,16 +16,16 @@ const MAX_HOLDERS: usize = 8;
 pub struct Peers<'a> {
     /// This node.
     pub me: NodeId,
-    /// The others.
+    /// The other nodes.
     pub roster: &'a Roster,
     /// The node API of the leader that this node follows.
     pub leader_api: Option<SocketAddr>,
-    /// The time.
+    /// The current time.
     pub now: Instant,
 }
 
 impl Peers<'_> {
-    /// Whether a node is this one, or has been heard lately.
+    /// Whether a node is this one, or has been heard recently.
     pub fn is_present(&self, node: NodeId) -> bool {
         node == self.me || self.roster.is_alive(node, self.now)
     }

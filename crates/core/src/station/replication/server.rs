@@ -21,7 +21,7 @@ pub struct PlanServer {
 }
 
 impl PlanServer {
-    /// The response, or none if this node does not hold the plan.
+    /// The response, or `None` if this node does not hold the plan.
     pub fn respond(&mut self, plan: &Plan, request: PlanRequest, now: Instant) -> Option<Vec<u8>> {
         let has_it = request.digest == plan.digest();
         let queue = plan.queue();
@@ -31,7 +31,7 @@ impl PlanServer {
             queue,
         };
         let wanted = match request.want {
-            // A voter may have a newer timeline than a candidate, but a part of a queue must not pass for a whole one.
+            // A voter may have a newer timeline than the candidate. Send that, but no partial queue, which would be taken for a whole one.
             Want::Since(stamp) if has_it && !plan.has_whole_queue() => {
                 return Some(update(CatchUp::Ops(stamp, Vec::new())).to_bytes());
             }
@@ -95,7 +95,8 @@ impl PlanServer {
 
 /// The next page of operations. It never ends within a command, whose receipt must not be separated from its effect.
 fn ops_since(queue: &Queue, stamp: Stamp) -> Option<CatchUp> {
-    let (mut ops, mut weight) = (Vec::new(), 0);
+    let mut ops = Vec::new();
+    let mut weight = 0;
     for (author, op) in queue.ops_since(stamp)? {
         ops.push((*author, op.clone()));
         weight += op.weight();

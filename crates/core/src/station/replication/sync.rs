@@ -15,11 +15,11 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, PlanDigest, Term};
 
 /// The pause before a plan is requested again. It is short at first, because a standby cannot cover without the timeline.
-const PLAN_AGAIN: Duration = Duration::from_millis(200);
-/// The number of pauses of that length. Each further one is twice as long as the one before.
+const PLAN_RETRY_DELAY: Duration = Duration::from_millis(200);
+/// The number of attempts with that pause. Each further pause is twice as long as the one before.
 const PLAN_QUICK_TRIES: u32 = 3;
 /// The longest pause: a released plan can have 2 MiB, and a released leader may serve one that never matches its digest.
-const PLAN_AGAIN_AT_MOST: Duration = Duration::from_secs(2);
+const MAX_PLAN_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// What a follower knows of its leader's plan.
 #[derive(Clone, Copy, Debug)]
@@ -47,7 +47,7 @@ pub struct Displaced {
 #[derive(Debug, Default)]
 pub struct PlanSync {
     requests: Option<Requests>,
-    /// The term in which this node's queue was last found to lead up to the leader's.
+    /// The term in which this node's queue was last confirmed to be the leader's, or an earlier state of it.
     verified: Option<Term>,
     /// The queue is older than the timeline.
     is_behind: bool,
@@ -55,7 +55,7 @@ pub struct PlanSync {
     loading: Option<(Snapshot, usize)>,
     /// The last whole queue, until it has been compared with the next one.
     displaced: Option<Displaced>,
-    /// A voter's newer plan. It is not for covering, so it is kept aside until this node has won (trace 7).
+    /// A voter's newer plan. It must not be used for covering, so it is kept aside until this node has won (trace 7).
     candidate: Option<Response>,
 }
 
@@ -69,9 +69,12 @@ struct Requests {
 }
 
 impl Requests {
-    fn again_at(self) -> Instant {
+    fn retry_at(self) -> Instant {
         let factor = 2_u32.saturating_pow(self.count.saturating_sub(PLAN_QUICK_TRIES));
-        self.last_at + PLAN_AGAIN.saturating_mul(factor).min(PLAN_AGAIN_AT_MOST)
+        self.last_at
+            + PLAN_RETRY_DELAY
+                .saturating_mul(factor)
+                .min(MAX_PLAN_RETRY_DELAY)
     }
 }
 
@@ -91,14 +94,15 @@ impl PlanSync {
             self.requests = None;
             return None;
         }
-        let (to, mut request) = (leader.api, self.request(plan, leader.digest));
+        let to = leader.api;
+        let mut request = self.request(plan, leader.digest);
         if !wants_queue {
             request.want = Want::State;
         }
         let failed = self
             .requests
             .filter(|sent| (sent.to, sent.request) == (to, request));
-        if failed.is_some_and(|failed| now < failed.again_at()) {
+        if failed.is_some_and(|failed| now < failed.retry_at()) {
             return None;
         }
         let count = failed.map_or(1, |failed| failed.count.saturating_add(1));
@@ -113,7 +117,7 @@ impl PlanSync {
 
     /// When an unanswered request is repeated.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        self.requests.map(Requests::again_at)
+        self.requests.map(Requests::retry_at)
     }
 
     /// The request for the plan `digest`.
@@ -125,16 +129,17 @@ impl PlanSync {
         PlanRequest { digest, want }
     }
 
-    /// Whether this node holds a whole queue from which the leader's can be reached. Only then may it propose operations.
+    /// Whether this node holds a whole queue that is the leader's, or an earlier state of it. Only then may it propose operations.
     pub fn is_in_step(&self, plan: &Plan, term: Term) -> bool {
         self.verified == Some(term) && plan.has_whole_queue()
     }
 
     /// The digest to confirm. The leader takes it to mean that this node has its edits, so the timeline alone is not enough.
     pub fn confirmed(&self, plan: &Plan) -> PlanDigest {
-        match plan.has_whole_queue() && !self.is_behind {
-            true => plan.digest(),
-            false => PlanDigest::default(),
+        if plan.has_whole_queue() && !self.is_behind {
+            plan.digest()
+        } else {
+            PlanDigest::default()
         }
     }
 
@@ -162,22 +167,20 @@ impl PlanSync {
                     .map_or(plan.queue(), |displaced| &displaced.queue);
                 let (timeline, queue) = released.import(previous, me)?;
                 self.replace_queue(plan, queue, Origin::Released(bytes), position);
-                let (version, digest, window) =
-                    (released.version(), released.digest(), Window::Wide);
-                plan.install_timeline(
-                    Name {
-                        version,
-                        digest,
-                        window,
-                    },
-                    timeline,
-                );
-                (self.loading, self.is_behind) = (None, false);
+                let name = Name {
+                    version: released.version(),
+                    digest: released.digest(),
+                    window: Window::Wide,
+                };
+                plan.install_timeline(name, timeline);
+                self.loading = None;
+                self.is_behind = false;
                 true
             }
         };
         if is_used {
-            (self.requests, self.verified) = (None, Some(term));
+            self.requests = None;
+            self.verified = Some(term);
         }
         Ok(())
     }
@@ -200,7 +203,7 @@ impl PlanSync {
             .unwrap_or((plan.version(), plan.digest()))
     }
 
-    /// This node leads from `position` on, with the newest plan that it has. It numbers its operations as `author`.
+    /// Makes this node the leader from `position` on, with the newest plan that it has. It numbers its operations as `author`.
     pub fn take_over(
         &mut self,
         plan: &mut Plan,
@@ -209,11 +212,14 @@ impl PlanSync {
     ) {
         let is_newer = self.candidacy(plan).0 > plan.version();
         if let Some(response) = self.candidate.take().filter(|_| is_newer) {
-            let _kept_own_plan = self.handle_response(plan, response, (me, term, position));
+            // If the voter's plan is invalid, this node keeps its own.
+            let _ = self.handle_response(plan, response, (me, term, position));
         }
         plan.take_over(author);
-        (self.requests, self.verified, self.loading) = (None, None, None);
-        // Its cursor would schedule the songs on the timeline again.
+        self.requests = None;
+        self.verified = None;
+        self.loading = None;
+        // If the queue is behind the timeline, move its cursor past the scheduled songs, or they would be scheduled again.
         let scheduled = plan
             .scheduled(position)
             .filter(|entry| entry.turn != Turn::Fallback);
@@ -228,14 +234,15 @@ impl PlanSync {
         self.is_behind = false;
     }
 
-    /// Returns false for a response that does not continue from this node's state, such as a duplicate.
+    /// Applies an update. Returns false if it does not continue from this node's state, for example because it is a duplicate.
     fn install_update(&mut self, plan: &mut Plan, update: Update, position: FrameIndex) -> bool {
         match update.queue {
             CatchUp::Ops(from, ops)
                 if from == plan.queue().stamp() && *plan.origin() == Origin::Complete =>
             {
-                ops.into_iter()
-                    .for_each(|(author, op)| plan.apply(author, op));
+                for (author, op) in ops {
+                    plan.apply(author, op);
+                }
             }
             CatchUp::State(state) if *plan.origin() != Origin::Complete => {
                 let snapshot = Snapshot {
@@ -271,9 +278,9 @@ impl PlanSync {
             total,
             items,
         } = page;
-        let is_sound = total <= Snapshot::MAX_ITEMS && (!items.is_empty() || first == total);
+        let is_valid = total <= Snapshot::MAX_ITEMS && (!items.is_empty() || first == total);
         match (&mut self.loading, state) {
-            _ if !is_sound => return false,
+            _ if !is_valid => return false,
             (Some((snapshot, _)), _)
                 if snapshot.stamp == stamp && stamp.author != 0 || first > 0 =>
             {

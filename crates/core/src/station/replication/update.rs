@@ -11,7 +11,7 @@ use crate::station::released::{MAX_PLAN_BYTES, PlanError, ReleasedPlan};
 use crate::station::timeline::Timeline;
 use lanradio_wire::PlanDigest;
 
-/// Opens an [`Update`]. No released plan can begin with it, because it is not a valid varint.
+/// The first bytes of an [`Update`]. No released plan can begin with them, because they are not a valid varint.
 const MAGIC: [u8; 10] = [0xff; 10];
 
 /// A request for a plan.
@@ -50,7 +50,7 @@ impl PlanRequest {
         }
     }
 
-    /// The request with this digest and this value of the `queue` parameter, or none if the value is malformed.
+    /// The request with this digest and this value of the `queue` parameter, or `None` if the value is malformed.
     pub fn parse(digest: PlanDigest, queue: Option<&str>) -> Option<PlanRequest> {
         let numbers = queue.into_iter().flat_map(|queue| queue.split('.')).take(4);
         let numbers: Vec<u64> = numbers
@@ -70,7 +70,7 @@ impl PlanRequest {
 /// A current node's response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Update {
-    /// Left out of a page if the node holds another plan by now.
+    /// The timeline and its name. A page has none if the responding node has moved on to another plan.
     pub(super) timeline: Option<(Name, Timeline)>,
     /// The state of the responding node's queue.
     pub(super) stamp: Stamp,
@@ -89,7 +89,7 @@ pub(super) enum CatchUp {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Page {
     pub(super) stamp: Stamp,
-    /// Only on the first page.
+    /// The queue's state, which only the first page carries.
     pub(super) state: Option<State>,
     pub(super) first: usize,
     pub(super) total: usize,
@@ -116,7 +116,7 @@ impl Response {
     /// Parses the response to a request for the plan `digest`.
     ///
     /// # Errors
-    /// Says why these bytes are not that plan.
+    /// If the bytes are too long, malformed or out of range, or have another digest.
     pub fn from_bytes(bytes: &[u8], digest: PlanDigest) -> Result<Response, PlanError> {
         let Some(body) = bytes
             .strip_prefix(&MAGIC)

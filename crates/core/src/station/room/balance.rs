@@ -1,8 +1,8 @@
 //! The balance between rooms, kept across changes of all rooms together.
 //!
-//! Volumes are whole per cents between 0 and a room's maximum, so they lose the balance near either end. Each room therefore has a
-//! weight: its volume when the balance was last set. Changing all rooms scales the weights and leaves them as they are. Changing one room
-//! makes the current volumes the new balance.
+//! Volumes are whole percentages between 0 and a room's maximum, so rounding and clamping lose the balance near either end. Each room
+//! therefore has a weight: its volume when the balance was last set. Changing all rooms derives the volumes from the weights, which stay
+//! unchanged. Changing one room makes the current volumes the new balance.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,8 @@ use crate::station::roster::MAX_NODES;
 use lanradio_wire::NodeId;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
 
-/// Rooms that are remembered: twice the largest station.
-const LIMIT: usize = 2 * MAX_NODES;
+/// The number of rooms at which absent ones are forgotten: twice the largest station.
+const MAX_ROOMS: usize = 2 * MAX_NODES;
 
 /// One room's part of a change of all rooms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,14 +28,16 @@ pub struct RoomCommand {
 #[derive(Debug, Default)]
 pub(crate) struct Weights {
     rooms: BTreeMap<NodeId, Level>,
-    /// The heaviest room that was turned to 0 with all the others. If it leaves before they come back, they must not take its level.
+    /// The largest weight when all rooms were turned to 0. If that room leaves before they are turned up again, the others must not rise to
+    /// its level.
     heaviest_at_zero: u16,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Level {
     percent: u16,
-    /// Unless set by a change of all rooms, the last volume above 0, which stands in when a released node turns the rooms down one by one.
+    /// The weight from a change of all rooms, or else the last volume above 0. The latter preserves the balance when a released node turns
+    /// the rooms down one by one.
     weight: Option<u16>,
     set_by: SetBy,
 }
@@ -50,7 +52,7 @@ enum SetBy {
 }
 
 impl Weights {
-    /// A room has this volume. It has a `weight` if the volume comes from a change of all rooms.
+    /// Records a room's volume. `weight` is set if the volume comes from a change of all rooms.
     pub(crate) fn handle_volume(&mut self, room: NodeId, percent: u16, weight: Option<Weight>) {
         if let Some(Weight(weight)) = weight {
             self.heaviest_at_zero = match percent {
@@ -84,7 +86,7 @@ impl Weights {
 
     /// Forgets rooms that have left, once there are too many.
     pub(super) fn prune(&mut self, is_present: impl Fn(NodeId) -> bool) {
-        if self.rooms.len() >= LIMIT {
+        if self.rooms.len() >= MAX_ROOMS {
             self.rooms.retain(|room, _| is_present(*room));
         }
     }
@@ -123,9 +125,10 @@ impl Weights {
         let mut commands = Vec::new();
         for (&(room, volume), weight) in rooms.iter().zip(weights) {
             let percent = scale(weight, heaviest, level.min(MAX_VOLUME));
-            let change = match volume.is_muted || matches!(change, VolumeChange::MutedAt(_)) {
-                true => VolumeChange::MutedAt(percent),
-                false => VolumeChange::To(percent),
+            let change = if volume.is_muted || matches!(change, VolumeChange::MutedAt(_)) {
+                VolumeChange::MutedAt(percent)
+            } else {
+                VolumeChange::To(percent)
             };
             // A room that never answers must not look as if it had been changed on its own.
             self.set_scaled(room, volume.percent, weight);
@@ -179,7 +182,7 @@ fn scale(weight: u16, heaviest: u16, level: u16) -> u16 {
     percent.map_or(level, |percent| percent as u16)
 }
 
-/// The lowest level that explains every room's volume: that of the heaviest room, unless its own maximum holds it back.
+/// The lowest level that is consistent with every room's volume. This is the heaviest room's volume, unless its own maximum limits it.
 fn current_level(rooms: &[(NodeId, Volume)], weights: &[u16], heaviest: u16) -> u16 {
     let explains = |level: &u16| {
         let mut rooms = rooms.iter().zip(weights);

@@ -14,9 +14,9 @@ use lanradio_wire::cover::Cover;
 use lanradio_wire::frames::Frames;
 use lanradio_wire::{FrameIndex, TrackId};
 
-/// In a loop, a song that comes after this many frames can be dropped until then: 40 minutes.
-const LATE: u64 = 40 * 60 * 50;
-/// How many picks a leaving node looks past for other songs to encode, so that the cost does not depend on the length of the queue.
+/// In a loop, the packets of a song that is at least this many frames away can be dropped and encoded again later: 40 minutes.
+const DROPPABLE_DISTANCE: u64 = 40 * 60 * 50;
+/// The maximum number of picks that a leaving node skips in search of other songs to encode. This bounds the cost in a long queue.
 const MAX_PASSED_PICKS: usize = 1_000;
 
 /// A song to encode.
@@ -37,7 +37,7 @@ pub enum EncoderEvent {
     Labelled(String, Option<Cover>),
     /// It continues this other encoding without a gap, and both have the joints that they need in order to play apart.
     Follows(TrackId),
-    /// It is the last of a loop. It has an ending, and a lap of this many frames into this other encoding, unless that number is 0.
+    /// It is the last song of a loop. It has an ending, and a lap joint of this many frames into this other encoding (none if that is 0).
     Laps(TrackId, u16),
     /// It records a radio.
     Endless,
@@ -47,7 +47,7 @@ pub enum EncoderEvent {
     Dropped,
 }
 
-/// How far one of this node's songs is.
+/// The encoding state of one of this node's songs.
 enum Progress {
     Unencoded,
     Growing(TrackId),
@@ -56,16 +56,17 @@ enum Progress {
 }
 
 impl Supplier {
-    /// Starts an encoding of one of this node's songs, and returns its id. A released leader knows one id per song, so there, and with
-    /// `keeps_id`, the id is used again.
+    /// Starts an encoding of one of this node's songs, and returns its id. A repeated encoding gets a new id, unless `keeps_id` is set or
+    /// the leader is a released node, which knows only one id per song.
     pub fn begin(&mut self, plan: &Plan, id: EntryId, keeps_id: bool) -> Option<TrackId> {
         let mut entry = Entry::clone(self.song(plan, id).filter(|entry| entry.owner == self.me)?);
         let is_first = entry.encoding == id.into() && self.used.insert(id);
         if !is_first && !keeps_id && !plan.is_released() {
             entry.encoding = TrackId(self.random_id().0);
         }
-        (entry.packets, entry.is_missing, entry.loss) =
-            (Some(Box::new(Packets::begun_by(self.me))), false, None);
+        entry.packets = Some(Box::new(Packets::begun_by(self.me)));
+        entry.is_missing = false;
+        entry.loss = None;
         let encoding = entry.encoding;
         self.encodings.insert(id, entry.into());
         self.resets.remove(&id);
@@ -78,7 +79,8 @@ impl Supplier {
         self.settled = None;
         match event {
             EncoderEvent::Titled(title, artist) => self.change(encoding, |label, _| {
-                (label.title, label.artist) = (title.into(), artist.into());
+                label.title = title.into();
+                label.artist = artist.into();
             }),
             EncoderEvent::Labelled(album, cover) => self.change(encoding, |label, _| {
                 label.album = if album.is_empty() {
@@ -93,8 +95,8 @@ impl Supplier {
                 self.change(before, |_, packets| packets.has_ending = true);
             }
             EncoderEvent::Laps(first, frames) => self.change(encoding, |_, packets| {
-                (packets.has_ending, packets.lap) =
-                    (true, NonZeroU16::new(frames).map(|frames| (first, frames)));
+                packets.has_ending = true;
+                packets.lap = NonZeroU16::new(frames).map(|frames| (first, frames));
             }),
             EncoderEvent::Endless => self.change(encoding, |_, packets| packets.is_radio = true),
             EncoderEvent::Finished(Finished { frames: 0, .. }) => {
@@ -136,13 +138,13 @@ impl Supplier {
         self.encodings.values()
     }
 
-    /// It encodes no further song. Those that are left become unavailable when it has gone.
+    /// Stops encoding further songs. The remaining ones become unavailable when this node has left.
     pub fn stop_encoding(&mut self) {
         self.has_stopped = true;
     }
 
-    /// The next song of the queue, or of the `fallback`, to encode. None while an earlier one is still growing, because the next is encoded
-    /// as its continuation. `is_read` names the encodings whose files have been read to the end.
+    /// The next song of the queue, or of the `fallback`, to encode. `None` while an earlier one is still growing, because the next is
+    /// encoded as its continuation. `is_read` names the encodings whose files have been read to the end.
     pub fn next_job(
         &self,
         view: (&Plan, FrameIndex, &dyn Frames),
@@ -161,7 +163,7 @@ impl Supplier {
             .take_while(|_| !self.has_stopped)
         {
             match self.progress(entry) {
-                Progress::Unencoded if self.is_left(entry) => {
+                Progress::Unencoded if self.is_left_to_adopter(entry) => {
                     passed += 1;
                     if passed == MAX_PASSED_PICKS {
                         break;
@@ -180,8 +182,8 @@ impl Supplier {
         None
     }
 
-    /// How many of this node's frames are ready, from the next one on air to the end of what is held of this encoding. None if nobody
-    /// wants the encoding any more.
+    /// The number of this node's frames that are ready, from the next one on air to the last held frame of this encoding. `None` if the
+    /// encoding is no longer needed.
     pub fn ready_to(
         &self,
         view: (&Plan, FrameIndex, &dyn Frames),
@@ -240,10 +242,11 @@ impl Supplier {
         };
         let own = self.own_ahead(plan, position).chain(self.own_additions());
         let mut open = own.filter(|entry| is_open(entry)).take(MAX_PASSED_PICKS);
-        !self.has_stopped && (!self.undecided.is_empty() || open.any(|entry| !self.is_left(entry)))
+        !self.has_stopped
+            && (!self.undecided.is_empty() || open.any(|entry| !self.is_left_to_adopter(entry)))
     }
 
-    /// If a loop starts again after this encoding with a song that this node has encoded: that song and its encoding.
+    /// The first song of the loop and its encoding, if `last` is the loop's final song and this node has encoded the first.
     pub fn lap_after(&self, plan: &Plan, last: TrackId) -> Option<(EntryId, TrackId)> {
         let [first, end] = plan.queue().lap_ends()?;
         let first = self
@@ -280,7 +283,7 @@ impl Supplier {
             .filter(|entry| entry.owner == self.me)
             .filter(|entry| {
                 let lane = usize::from(entry.turn == Turn::Fallback);
-                let is_late = ahead[lane] >= LATE
+                let is_late = ahead[lane] >= DROPPABLE_DISTANCE
                     || first_gap[lane].is_some_and(|gap| queue.rank(entry.id) > Some(gap));
                 ahead[lane] += entry.frames().unwrap_or(0);
                 is_late && can_encode(entry.id)
@@ -308,12 +311,12 @@ impl Supplier {
         }
     }
 
-    /// Whether this node leaves a song to its adopter.
-    fn is_left(&self, entry: &Entry) -> bool {
+    /// Whether this node, which is leaving, leaves a song for its adopter to encode.
+    fn is_left_to_adopter(&self, entry: &Entry) -> bool {
         self.leaves_picks && entry.is_pick() && !self.encodings.contains_key(&entry.id)
     }
 
-    /// The leader's queue is a moment behind, so this node's own records come first.
+    /// The encoding state of an entry. This node's own records take precedence, because the leader's queue lags behind them.
     fn progress(&self, entry: &Entry) -> Progress {
         match (self.encodings.get(&entry.id), self.resets.get(&entry.id)) {
             (Some(own), _) => own

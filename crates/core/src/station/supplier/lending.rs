@@ -14,7 +14,7 @@ use lanradio_wire::cover::Cover;
 /// A finished encoding that this node holds in full.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recording {
-    /// The id that it should have, by which the joints of its neighbours name it.
+    /// The preferred encoding id, which the joints of its neighbours refer to.
     pub encoding: TrackId,
     /// Its length, hash and joints.
     pub packets: Packets,
@@ -23,10 +23,11 @@ pub struct Recording {
 }
 
 impl Supplier {
-    /// Supplies a song from a recording, and returns the id under which to store the packets. None if the song is gone or is supplied from
-    /// here already, or if it is another owner's and the leader is a released node.
+    /// Supplies a song from a recording, and returns the id under which to store the packets. Returns `None` if the song is gone, if this
+    /// node already supplies it, or if it has another owner and the leader is a released node.
     pub fn supply(&mut self, plan: &Plan, id: EntryId, recording: Recording) -> Option<TrackId> {
-        let (queue, known) = (plan.queue(), Entry::clone(self.song(plan, id)?));
+        let queue = plan.queue();
+        let known = Entry::clone(self.song(plan, id)?);
         let is_own = known.owner == self.me;
         if self.encodings.contains_key(&id)
             || self.loans.contains_key(&id)
@@ -35,16 +36,17 @@ impl Supplier {
             return None;
         }
         let wanted = recording.encoding;
-        let is_taken = (queue.by_encoding(wanted))
+        let is_taken = queue
+            .by_encoding(wanted)
             .is_some_and(|other| other.id != id || other.packets.is_some())
             || wanted != id.into() && queue.knows(EntryId(wanted.0))
             || self.encoded(wanted).is_some();
-        let encoding = match is_taken {
-            _ if plan.is_released() || known.finished() == recording.packets.finished => {
-                known.encoding
-            }
-            true => self.random_id().into(),
-            false => wanted,
+        let encoding = if plan.is_released() || known.finished() == recording.packets.finished {
+            known.encoding
+        } else if is_taken {
+            self.random_id().into()
+        } else {
+            wanted
         };
         let packets = Packets {
             encoder: self.me,
@@ -96,19 +98,21 @@ impl Supplier {
         }
     }
 
-    /// The loans that the queue lacks, and the entries that it still shows as lent.
+    /// The updates for the loans that the queue does not show yet, and for ended loans that it still shows.
     pub(super) fn loan_updates<'a>(&'a self, plan: &'a Plan) -> impl Iterator<Item = SharedEntry> {
         let queue = plan.queue();
         let is_news = |loan: &&SharedEntry| {
-            (queue.get(loan.id)).is_some_and(|known| !known.agrees_with(loan))
+            queue
+                .get(loan.id)
+                .is_some_and(|known| !known.agrees_with(loan))
         };
         let is_over = |entry: &&SharedEntry| {
             entry.is_encoded_by(self.me) && entry.owner != self.me && !self.has_packets_of(entry.id)
         };
-        let over = (queue
+        let over = queue
             .encoded()
-            .take_while(|_| self.has_lent && !plan.is_released()))
-        .filter(is_over);
+            .take_while(|_| self.has_lent && !plan.is_released())
+            .filter(is_over);
         let over = over.map(|entry| with_packets(entry, entry.encoding, None, None));
         self.loans().filter(is_news).cloned().chain(over)
     }

@@ -12,7 +12,8 @@ impl Supplier {
     pub fn adopt(&mut self, id: EntryId, keeps_packets: bool) {
         self.orphans.push_back((id, keeps_packets));
         self.used.insert(id);
-        (self.is_active, self.settled) = (true, None);
+        self.is_active = true;
+        self.settled = None;
     }
 
     /// Whether another pick can be adopted or marked as missing without piling up here.
@@ -31,18 +32,19 @@ impl Supplier {
         self.settled = None;
     }
 
-    /// It begins to encode no further pick, because it is leaving and another node will adopt them.
+    /// Stops encoding further picks, because this node is leaving and another will adopt them.
     pub fn leave_picks(&mut self) {
         self.leaves_picks = true;
     }
 
-    /// Up to `room` of the picks to adopt, as they will be under this node.
+    /// Takes up to `room` of the picks to adopt, and returns them with this node as their owner.
     pub(super) fn adopted_picks(
         &mut self,
         situation: Situation<'_>,
         room: usize,
     ) -> Vec<SharedEntry> {
-        let (me, queue) = (self.me, situation.plan.queue());
+        let me = self.me;
+        let queue = situation.plan.queue();
         let orphans = self.orphans.drain(..room.min(self.orphans.len()));
         let adopt = |(id, keeps_packets)| {
             let entry = queue.get(id).filter(|entry| entry.owner != me)?;

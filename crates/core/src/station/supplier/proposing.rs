@@ -14,20 +14,20 @@ use lanradio_wire::command::Change;
 use lanradio_wire::time::Instant;
 
 /// How long the leader has to get a proposal into this node's queue before it is repeated.
-const SUBMIT_AGAIN: Duration = Duration::from_millis(500);
+const PROPOSAL_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The state of the node whose songs are proposed.
 #[derive(Clone, Copy, Debug)]
 pub struct Situation<'a> {
-    /// Its plan, whose queue must be whole and lead up to the leader's.
+    /// Its plan. The queue must be whole, and be the leader's or an earlier state of it.
     pub plan: &'a Plan,
     /// The frame that goes on air next.
     pub position: FrameIndex,
     /// The other nodes.
     pub peers: Peers<'a>,
-    /// It leads.
+    /// The node is the leader.
     pub leads: bool,
-    /// It is waiting to leave.
+    /// The node is waiting to leave.
     pub leaves: bool,
 }
 
@@ -35,11 +35,11 @@ pub struct Situation<'a> {
 #[derive(Debug, Default)]
 pub(super) struct Proposing {
     number: u64,
-    /// When the last one is repeated, unless the queue has its receipt by then.
+    /// When to repeat the last proposal, unless the queue has its receipt by then.
     repeat_at: Option<Instant>,
     /// Songs that a released leader has appended, and that belong elsewhere.
     misplaced: VecDeque<(EntryId, Place)>,
-    /// The last of them that was moved, and the song that it was put before.
+    /// The last misplaced song that was moved, and the song that it was put before.
     moved: Option<(EntryId, Option<EntryId>)>,
 }
 
@@ -62,7 +62,8 @@ impl Supplier {
             leaves,
             ..
         } = situation;
-        let (queue, now) = (plan.queue(), peers.now);
+        let queue = plan.queue();
+        let now = peers.now;
         // A new leader repeats its unconfirmed proposal at once. Without it the queue may look finished, and the station would end.
         if leads && self.proposing.repeat_at.is_some() {
             self.settled = None;
@@ -84,7 +85,7 @@ impl Supplier {
         self.proposing.repeat_at.take_if(|at| is_done || now >= *at);
         self.settled = Some((
             queue.stamp(),
-            self.proposing.repeat_at.unwrap_or(now + SUBMIT_AGAIN),
+            self.proposing.repeat_at.unwrap_or(now + PROPOSAL_TIMEOUT),
         ));
         if self.proposing.repeat_at.is_some() {
             return None;
@@ -108,7 +109,7 @@ impl Supplier {
             return None;
         }
         self.proposing.number += 1;
-        self.proposing.repeat_at = (!leads).then_some(now + SUBMIT_AGAIN);
+        self.proposing.repeat_at = (!leads).then_some(now + PROPOSAL_TIMEOUT);
         let number = (!leads).then_some(self.proposing.number);
         Some(Proposal {
             node: self.me,
@@ -130,7 +131,8 @@ impl Supplier {
         !self.proposing.misplaced.is_empty()
     }
 
-    /// A released leader can only append, so a song that belongs elsewhere is moved there by a command. `current` is the song on air.
+    /// The next command that moves a misplaced song, which is needed because a released leader can only append. `current` is the song on
+    /// air.
     pub fn poll_move(&mut self, queue: &Queue, current: Option<EntryId>) -> Option<Change> {
         let (song, place) = self.proposing.misplaced.pop_front()?;
         let after = |id: EntryId| queue.after(id).map(|next| next.id);
@@ -141,7 +143,7 @@ impl Supplier {
             (Place::Before(id), _) => Some(id),
             (Place::End | Place::Played, _) => None,
         };
-        // If the end is its place already, the songs that follow it must stay behind it.
+        // If the song is already in its place, it is the last one. Move it to the end, so that the songs that follow stay behind it.
         let before = before.filter(|before| *before != song);
         self.proposing.moved = Some((song, before));
         Some(Change::Move {
@@ -155,7 +157,7 @@ impl Supplier {
         let queue = plan.queue();
         let is_foreign = |entry: &Entry| plan.is_released() && entry.owner != self.me;
         if plan.is_released() {
-            // That leader would play them again.
+            // A released leader would play these again.
             self.additions.retain(|(_, place)| *place != Place::Played);
         }
         while let Some((entry, place)) = self
@@ -168,9 +170,12 @@ impl Supplier {
             }
             self.additions.pop_front();
         }
-        let is_removed = |id: &EntryId| match plan.is_released() {
-            true => queue.get(*id).is_none_or(|entry| is_foreign(entry)),
-            false => queue.has_dropped(*id),
+        let is_removed = |id: &EntryId| {
+            if plan.is_released() {
+                queue.get(*id).is_none_or(|entry| is_foreign(entry))
+            } else {
+                queue.has_dropped(*id)
+            }
         };
         while self.removals.first().is_some_and(is_removed) {
             self.removals.pop_first();
@@ -178,15 +183,20 @@ impl Supplier {
         if self.used.len() > 2 * queue.len() {
             self.used.retain(|id| !queue.has_dropped(*id));
         }
-        let was_adopted =
-            |id| (queue.get(id)).is_some_and(|entry| entry.is_pick() && entry.owner != self.me);
+        let was_adopted = |id| {
+            queue
+                .get(id)
+                .is_some_and(|entry| entry.is_pick() && entry.owner != self.me)
+        };
         let ids: Vec<EntryId> = self
             .encodings
             .keys()
             .copied()
             .filter(|id| !self.supplies(plan, *id) || was_adopted(*id))
             .collect();
-        ids.iter().for_each(|id| _ = self.encodings.remove(id));
+        for id in &ids {
+            self.encodings.remove(id);
+        }
         if plan.is_released() && !self.has_loop {
             let over = plan
                 .timeline
@@ -205,11 +215,15 @@ impl Supplier {
 
     /// The removals and updates that the queue lacks, most urgent first.
     fn updates(&mut self, situation: Situation<'_>) -> Vec<Op> {
-        let (plan, me) = (situation.plan, self.me);
+        let plan = situation.plan;
+        let me = self.me;
         let queue = plan.queue();
-        let lacks = |known: &Entry, own: &Entry| match plan.is_released() {
-            false => !known.agrees_with(own),
-            true => is_news_to_released_leader(known, own),
+        let lacks = |known: &Entry, own: &Entry| {
+            if plan.is_released() {
+                is_news_to_released_leader(known, own)
+            } else {
+                !known.agrees_with(own)
+            }
         };
         let is_news = |own: &SharedEntry| {
             queue
@@ -260,7 +274,9 @@ impl Supplier {
                 _ => done.push(*id),
             }
         }
-        done.iter().for_each(|id| _ = self.resets.remove(id));
+        for id in &done {
+            self.resets.remove(id);
+        }
         let adoptions = self.adoptions(situation, MAX_PROPOSED - ops.len());
         ops.extend(adoptions.into_iter().map(Op::Update));
         let picks = self.adopted_picks(situation, MAX_PROPOSED - ops.len());
@@ -305,7 +321,8 @@ impl Supplier {
     }
 }
 
-/// A released leader takes over only these changes. The first release does not even record that a song is unencoded.
+/// Whether `own` differs from `known` in a way that a released leader records. The first release does not even record that a song is
+/// unencoded.
 fn is_news_to_released_leader(known: &Entry, own: &Entry) -> bool {
     match own.packets {
         None => own.is_missing && known.frames().is_none() || known.is_whole(),

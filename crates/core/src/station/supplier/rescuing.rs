@@ -1,6 +1,7 @@
 //! Rescue of the edits that this node's queue had, and that the leader's lacks.
 //!
-//! Single additions and removals are proposed again. A `clear` or a replace is not: it was meant for the rooms of a side that has lost.
+//! Single additions and removals are proposed again. A `clear` or a replacement is not, since it was meant only for the rooms on the losing
+//! side of the partition.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +22,7 @@ pub(super) struct Deferred {
 }
 
 impl Supplier {
-    /// Another queue has replaced this node's. What the old one had and the new one lacks is proposed again.
+    /// Proposes again the edits that a displaced queue had and its replacement lacks.
     pub fn rescue(&mut self, displaced: &Displaced, plan: &Plan) {
         let (old, new) = (&displaced.queue, plan.queue());
         let mut additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
@@ -49,7 +50,8 @@ impl Supplier {
         removals: Vec<EntryId>,
         plan: &Plan,
     ) {
-        let coming = (additions.iter())
+        let coming = additions
+            .iter()
             .filter(|(entry, place)| *place != Place::Played && entry.turn != Turn::Fallback);
         let successors = coming.map(|(entry, _)| entry.id).take(WATCHED_SONGS);
         self.deferred = Some(Deferred {
@@ -60,7 +62,7 @@ impl Supplier {
     }
 
     /// Proposes the removals that the queue lacks, even of entries that it does not know: a node that missed a removal may yet add them.
-    /// `removed` is in the order of removal, and counts up to the first sweep that the queue has not seen.
+    /// `removed` is in the order of removal, and is used only up to the first sweep mark that the queue has not seen.
     pub fn rescue_removals(&mut self, removed: impl IntoIterator<Item = EntryId>, plan: &Plan) {
         let is_missing = |id: &EntryId| !plan.is_released() && !plan.queue().has_dropped(*id);
         let missing = removed.into_iter().filter(is_missing);
@@ -69,12 +71,13 @@ impl Supplier {
         self.settled = None;
     }
 
-    /// This node joins another station. A loop from the library that it has played in its last one does not replace the music there.
+    /// Drops the looped picks from this node's previous station, so that they do not replace the music in the one that it joins.
     pub fn drop_former_loop(&mut self) {
-        (self.undecided).retain(|(entry, _)| !(entry.is_looped_pick() && entry.added != 0));
+        self.undecided
+            .retain(|(entry, _)| !(entry.is_looped_pick() && entry.added != 0));
     }
 
-    /// Proposes the deferred removals, if their time has come.
+    /// Proposes the deferred removals once one of their successors can play, or all of those are gone.
     pub(super) fn review_deferred(&mut self, Situation { plan, peers, .. }: Situation<'_>) {
         let queue = plan.queue();
         let can_play = |id: &EntryId| {
@@ -99,11 +102,14 @@ impl Supplier {
         let waiting: BTreeSet<EntryId> = self.additions().map(|entry| entry.id).collect();
         additions.retain(|(entry, _)| !waiting.contains(&entry.id));
         for (entry, place) in additions.into_iter().rev() {
-            let addition = match plan.is_released() {
-                // That leader has one id for a song and its packets, and placing each song would take one command per song.
-                true if entry.encoding != entry.id.into() => (self.renew(&entry), Place::End),
-                true => (entry, Place::End),
-                false => (entry, place),
+            let addition = if !plan.is_released() {
+                (entry, place)
+            } else if entry.encoding != entry.id.into() {
+                // A released leader has one id for a song and its packets, so the song needs a new id.
+                (self.renew(&entry), Place::End)
+            } else {
+                // Placing songs would take one command each under a released leader, so they are appended.
+                (entry, Place::End)
             };
             self.additions.push_front(addition);
         }

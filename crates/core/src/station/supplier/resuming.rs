@@ -16,11 +16,11 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
 
 /// After this time in a station, a node has heard every other one that is present.
-const KNOWS_OTHERS: Duration = Duration::from_secs(4);
+const DISCOVERY_TIME: Duration = Duration::from_secs(4);
 /// A hello that arrives this soon after joining may have been relayed by the leader, from a node that has died since.
 const RELAYED_WITHIN: Duration = Duration::from_millis(300);
 /// A leader that can replace songs has done so within this time.
-const REPLACES_WITHIN: Duration = Duration::from_secs(10);
+const REPLACE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What a sender knows of earlier lists.
 #[derive(Debug)]
@@ -31,7 +31,7 @@ pub(super) struct Resuming {
     /// This node's songs that are in the queue under another owner, by that owner. It takes them over when the owner is gone.
     claims: BTreeMap<NodeId, VecDeque<SharedEntry>>,
     has_resumed: bool,
-    /// This node's songs replace those of senders that are gone, and since when it has asked for that.
+    /// Set if this node's songs are to replace those of senders that are gone. The inner value is when it first asked a released leader to.
     replaces: Option<Option<Instant>>,
 }
 
@@ -48,7 +48,7 @@ type EarlierSong = (ListId, EntryId, SourceId);
 impl Resuming {
     pub(super) fn new(now: Instant) -> Resuming {
         Resuming {
-            knows_others_at: now + KNOWS_OTHERS,
+            knows_others_at: now + DISCOVERY_TIME,
             earlier: None,
             claims: BTreeMap::new(),
             has_resumed: false,
@@ -71,15 +71,16 @@ impl Resuming {
         self.claims.values().flatten()
     }
 
-    /// Whether an owner is gone, or none if it is too early to tell.
+    /// Whether an owner is gone, or `None` if it is too early to tell.
     fn is_gone(&self, owner: NodeId, Situation { plan, peers, .. }: Situation<'_>) -> Option<bool> {
         let is_known =
             peers.now >= self.knows_others_at || plan.queue().presence(owner) == Presence::Gone;
         let is_sure =
-            |peer: &Peer| peer.heard_at + KNOWS_OTHERS >= self.knows_others_at + RELAYED_WITHIN;
-        match peers.is_present(owner) {
-            true => peers.roster.get(owner).is_none_or(is_sure).then_some(false),
-            false => is_known.then_some(true),
+            |peer: &Peer| peer.heard_at + DISCOVERY_TIME >= self.knows_others_at + RELAYED_WITHIN;
+        if peers.is_present(owner) {
+            peers.roster.get(owner).is_none_or(is_sure).then_some(false)
+        } else {
+            is_known.then_some(true)
         }
     }
 }
@@ -125,7 +126,7 @@ impl EarlierLists {
 }
 
 impl Supplier {
-    /// This node's songs are to replace those of senders that are gone, instead of continuing them.
+    /// Makes this node's songs replace those of senders that are gone, instead of continuing their lists.
     pub fn replace_lists(&mut self) {
         self.resuming.replaces = Some(None);
     }
@@ -172,7 +173,7 @@ impl Supplier {
         self.resuming.earlier.take_if(|_| !self.is_listing);
     }
 
-    /// The list and entry of a song in a previous run, if there is one. None if it is too early to tell.
+    /// The list and entry that a song had in a previous run, or `Some(None)` if it had none. Returns `None` if it is too early to tell.
     fn find_earlier(
         &mut self,
         song: &Entry,
@@ -193,7 +194,7 @@ impl Supplier {
             .get(&(source.location(), song.turn))
             .into_iter()
             .flatten();
-        // A file that has changed takes the place of its old version, unless that is over.
+        // A modified file takes the place of its old version, unless that has already been played.
         let same = same.filter(|(_, id, other)| *other == source || plan.queue().is_upcoming(*id));
         let is_gone = |list: &ListId| {
             lists
@@ -217,9 +218,10 @@ impl Supplier {
         found
     }
 
-    /// Up to `room` claimed entries whose owners are gone, as they will be under this node.
+    /// Up to `room` claimed entries whose owners are gone, with this node as their owner.
     pub(super) fn adoptions(&mut self, situation: Situation<'_>, room: usize) -> Vec<SharedEntry> {
-        let (plan, mut adoptions) = (situation.plan, Vec::new());
+        let plan = situation.plan;
+        let mut adoptions = Vec::new();
         let owners: Vec<NodeId> = self.resuming.claims.keys().copied().collect();
         for owner in owners {
             if self.resuming.is_gone(owner, situation) != Some(true) {
@@ -232,8 +234,10 @@ impl Supplier {
             {
                 let entry = plan.queue().get(song.id);
                 let is_usable = entry.is_some_and(|entry| {
-                    let is_outdated =
-                        (entry.packets.as_ref()).is_some_and(|packets| packets.is_radio);
+                    let is_outdated = entry
+                        .packets
+                        .as_ref()
+                        .is_some_and(|packets| packets.is_radio);
                     entry.is_whole() && entry.source == song.source && !is_outdated
                 });
                 match entry {
@@ -253,9 +257,9 @@ impl Supplier {
                     }
                 }
             }
-            kept.into_iter()
-                .rev()
-                .for_each(|song| songs.push_front(song));
+            for song in kept.into_iter().rev() {
+                songs.push_front(song);
+            }
             if !songs.is_empty() {
                 self.resuming.claims.insert(owner, songs);
             }
@@ -263,7 +267,7 @@ impl Supplier {
         adoptions
     }
 
-    /// The same song under a new id, and without packets.
+    /// A copy of the song with a new id and without packets.
     pub(super) fn renew(&mut self, song: &Entry) -> SharedEntry {
         let id = self.random_id();
         self.notices.push_back(Notice::Renamed(song.id, id));
@@ -289,10 +293,11 @@ impl Supplier {
         let Some(asked_since) = &mut self.resuming.replaces else {
             return false;
         };
-        let (now, knows_others) = (peers.now, peers.now >= self.resuming.knows_others_at);
+        let now = peers.now;
+        let knows_others = now >= self.resuming.knows_others_at;
         let owners = plan.owners(position);
         if owners.iter().all(|owner| peers.is_present(*owner)) {
-            // A sender that goes later was not there to be replaced.
+            // There is nothing to replace. Drop the request, so that it does not affect senders that leave later.
             self.resuming.replaces.take_if(|_| knows_others);
             return false;
         }
@@ -300,7 +305,7 @@ impl Supplier {
             return false;
         }
         let has_failed =
-            plan.is_released() && now.since(*asked_since.get_or_insert(now)) >= REPLACES_WITHIN;
+            plan.is_released() && now.since(*asked_since.get_or_insert(now)) >= REPLACE_TIMEOUT;
         if has_failed {
             self.resuming.replaces = None;
             self.notices.push_back(Notice::NotReplaced);
@@ -311,21 +316,19 @@ impl Supplier {
 
 /// The entry with `song`'s owner and file. It keeps its packets if they are usable.
 pub(super) fn adopted(entry: &Entry, song: &Entry, is_usable: bool) -> SharedEntry {
-    let (owner, source, is_missing) = (song.owner, song.source, false);
     let adopted = Entry {
-        owner,
-        source,
-        is_missing,
+        owner: song.owner,
+        source: song.source,
+        is_missing: false,
         ..entry.clone()
     };
-    match is_usable {
-        true => adopted.into(),
-        false => Entry {
-            label: song.label.clone(),
-            packets: None,
-            loss: None,
-            ..adopted
-        }
-        .into(),
+    if is_usable {
+        return adopted.into();
     }
+    SharedEntry::from(Entry {
+        label: song.label.clone(),
+        packets: None,
+        loss: None,
+        ..adopted
+    })
 }
