@@ -1,7 +1,7 @@
 //! Addresses that have recently asked the group who is on air.
 //!
-//! `lanradio stop` does that on a computer that runs no node, and is then allowed to end the music. Neither a web page nor a
-//! host outside this network can send such a query.
+//! `lanradio stop` sends this query from a computer that runs no node, and is then allowed to end the music. Neither a web page nor a host
+//! outside this network can send it.
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use lanradio_wire::time::Instant;
 
-/// How long after its question somebody may end the music.
-const LATELY: Duration = Duration::from_secs(10);
-/// Addresses that are remembered: more than there are people who stop the music at a time.
+/// How long after its query an address may end the music.
+const QUERY_LIFETIME: Duration = Duration::from_secs(10);
+/// The most addresses that are remembered: more than there are people stopping the music at once.
 const MAX_ASKERS: usize = 16;
 
-/// Who has asked lately, the last one first.
+/// The addresses and times of recent queries, newest first.
 #[derive(Debug, Default)]
 pub(super) struct Askers(VecDeque<(IpAddr, Instant)>);
 
@@ -25,10 +25,10 @@ impl Askers {
         self.0.push_front((from, now));
     }
 
-    /// Whether somebody at this address has asked lately.
+    /// Whether this address has sent a query within `QUERY_LIFETIME`.
     pub(super) fn has(&self, from: IpAddr, now: Instant) -> bool {
         let mut askers = self.0.iter();
-        askers.any(|(known, at)| *known == from && now.since(*at) < LATELY)
+        askers.any(|(known, at)| *known == from && now.since(*at) < QUERY_LIFETIME)
     }
 }
 

@@ -1,14 +1,15 @@
 //! Authentication and replay protection for datagrams, on a station with a passphrase.
 //!
-//! A datagram passes if a live member sent it a moment ago, and only once.
+//! A datagram is admitted only if a live member sent it recently, and only once.
 //!
 //! The scheme is Babel's (RFC 8967), with a clock in place of its counter. Each process stamps its datagrams with its own running time,
-//! from a random number on. A right tag from an unknown process may be a recording, so the gate holds the datagram and greets the sender.
-//! Whoever echoes a fresh stamp is alive, and that greeting tells how its stamps run: from then on each is taken once, and only in time.
-//! No wall clock has a part in it.
+//! counted from a random origin. A valid tag from an unknown process may be a replay, so the gate holds the datagram and challenges the
+//! sender with a greeting. A sender that echoes a fresh stamp is alive, and its answer also reveals its stamp clock. From then on each of
+//! its stamps is accepted once, and only while it is fresh. No wall clock is involved.
 //!
-//! The gate stands before the engine, and knows nothing of stations. So a rule of the protocol cannot be open to replay by oversight: to
-//! the engine, the worst adversary is a network that loses and delays. It has no timer; every datagram that is held is another try.
+//! The gate sits in front of the engine and knows nothing of stations, so no protocol rule can be left open to replay by oversight. To the
+//! engine, the worst adversary is a network that loses and delays packets. The gate has no timer: each further datagram from an unproven
+//! sender can trigger another greeting.
 
 #[cfg(test)]
 mod tests;
@@ -24,37 +25,37 @@ use lanradio_wire::keys::Keyring;
 use lanradio_wire::seal::{self, Content, Greeting, Route, SealError};
 use lanradio_wire::time::Instant;
 
-/// Stamps count in steps of this. Each datagram takes a step of its own, and RTP's 16 bits of them reach 8 s either way.
+/// The resolution of stamps. Each datagram uses a tick of its own, and the 16 bits that an RTP packet carries span 8 s either way.
 const TICK_US: u64 = 250;
-/// The bits of a stamp above these name the process: they change once in eight years.
+/// The bits of a stamp above these identify the process. They change once in eight years.
 const CLOCK_BITS: u32 = 40;
-/// What is under way for longer is dropped.
+/// Datagrams that were in transit for longer are dropped.
 const MAX_AGE: Duration = Duration::from_secs(2);
-/// A process that has not answered is greeted again after this time, [`EAGER_GREETINGS`] times.
-const GREET_AGAIN: Duration = Duration::from_millis(10);
+/// The interval between the first [`EAGER_GREETINGS`] greetings to a process that has not answered.
+const EAGER_INTERVAL: Duration = Duration::from_millis(10);
 const EAGER_GREETINGS: u32 = 16;
-/// And from then on after this.
-const GREET_SELDOM: Duration = Duration::from_millis(250);
-/// Processes that are remembered, of those that have answered and of those that have not. Only members add to them, or their recordings.
+/// The interval between later greetings.
+const SLOW_INTERVAL: Duration = Duration::from_millis(250);
+/// The most processes in each table, proven and unproven. Only members' datagrams, or replays of them, add entries.
 const MAX_PEERS: usize = 2_048;
 
-/// Why a datagram does not get in.
+/// Why a datagram is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
     /// It has no tag.
     NoTag,
-    /// Its tag is of another key, another address or other bytes.
+    /// Its tag was made with another key, for another address or for other bytes.
     WrongTag,
-    /// It was here before, or is too old.
+    /// It is a duplicate, or too old.
     Replayed,
-    /// Its sender has not shown yet that it is alive.
+    /// Its sender has not yet proved that it is alive.
     Unproven,
-    /// Its sender has been greeted again and again: a recording, or unicast does not get through.
+    /// Its sender has ignored many greetings: the datagram is a replay, or unicast is blocked.
     Unanswered,
 }
 
 impl Refusal {
-    /// The name under which it is counted.
+    /// The name of the counter for this reason.
     pub const fn reason(self) -> &'static str {
         match self {
             Refusal::NoTag => "no_tag",
@@ -74,21 +75,21 @@ impl From<SealError> for Refusal {
     }
 }
 
-/// A datagram that has got in: the one that came, or the one that was held for the greeting that came.
+/// An admitted datagram: either the one just received, or a held one that a greeting has just released.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Admitted<'a> {
-    /// By which port it came.
+    /// The port on which it arrived.
     pub channel: Channel,
-    /// Who sent it.
+    /// The sender's address.
     pub from: SocketAddr,
-    /// When it came.
+    /// The time of arrival.
     pub arrived: Instant,
-    /// What it says.
+    /// The authenticated content.
     pub bytes: Cow<'a, [u8]>,
 }
 
 impl Admitted<'_> {
-    /// As the engine takes it.
+    /// Borrows it as input for the engine.
     pub fn datagram(&self) -> Datagram<'_> {
         Datagram {
             channel: self.channel,
@@ -99,26 +100,26 @@ impl Admitted<'_> {
     }
 }
 
-/// Seals what a process sends, and checks what it gets. See the module.
+/// Seals the datagrams that a process sends, and checks those that it receives.
 #[derive(Debug)]
 pub struct Gate {
-    /// May be changed at any time.
+    /// The keys, which may be replaced at any time.
     pub keys: Keyring,
     own: SocketAddr,
     group: SocketAddr,
     clock: StampClock,
     last_stamp: u64,
     peers: BTreeMap<SocketAddr, Peer>,
-    /// By address and process: a recording must not use up the greetings for whoever is at its address today.
+    /// Keyed by address and process, so that a replay cannot use up the greetings of the process that now has that address.
     unproven: BTreeMap<(SocketAddr, u64), Unproven>,
     greeting: Option<(SocketAddr, Greeting)>,
 }
 
-/// What a process's stamps were at a local time.
+/// A process's stamp clock, as one stamp and the local time of that stamp.
 #[derive(Clone, Copy, Debug)]
 struct StampClock(u64, Instant);
 
-/// A process that has shown that it is alive.
+/// A process that has proved that it is alive.
 #[derive(Debug)]
 struct Peer {
     clock: StampClock,
@@ -126,24 +127,24 @@ struct Peer {
     echo: u64,
     /// Stamps below this are too old.
     floor: u64,
-    /// Those from there on that were taken, in order.
+    /// The accepted stamps from `floor` on, sorted.
     seen: VecDeque<u64>,
     heard_at: Instant,
 }
 
-/// A process that has not.
+/// A process that has not yet proved that it is alive.
 #[derive(Debug, Default)]
 struct Unproven {
     /// Its newest stamp.
     stamp: u64,
-    /// Its newest datagram that has not got in, with the stamp.
+    /// Its newest datagram, with the stamp, which is held until it answers.
     held: Option<(Admitted<'static>, u64)>,
     greetings: u32,
     greet_at: Instant,
 }
 
 impl Gate {
-    /// For the process at `own`. `nonce` has to be drawn by the system at every start.
+    /// A gate for the process at `own`. `nonce` must be a fresh random number at every start.
     pub fn new(
         keys: Keyring,
         nonce: u64,
@@ -151,7 +152,7 @@ impl Gate {
         group: SocketAddr,
         now: Instant,
     ) -> Gate {
-        // Room to count on, for ever and for four years under one name.
+        // Clearing two bits leaves headroom: the stamp never overflows, and its process bits stay the same for at least four years.
         let first = nonce & !(1 << 63 | 1 << (CLOCK_BITS - 1));
         Gate {
             keys,
@@ -165,12 +166,13 @@ impl Gate {
         }
     }
 
-    /// This process has another address, or is on another group.
+    /// Updates the addresses after this process has moved to another address or group.
     pub fn handle_move(&mut self, own: SocketAddr, group: SocketAddr) {
-        (self.own, self.group) = (own, group);
+        self.own = own;
+        self.group = group;
     }
 
-    /// `plain` as it is to be sent: to a port of the group, or with [`Channel::Unicast`] to one node.
+    /// Seals `plain` for a port of the group, or with [`Channel::Unicast`] for one node.
     pub fn seal(
         &mut self,
         channel: Channel,
@@ -178,14 +180,12 @@ impl Gate {
         plain: &[u8],
         now: Instant,
     ) -> Vec<u8> {
-        let (route, stamp) = (
-            self.route(channel, self.own, to.unwrap_or(self.group)),
-            self.stamp(now),
-        );
+        let route = self.route(channel, self.own, to.unwrap_or(self.group));
+        let stamp = self.stamp(now);
         seal::seal(&self.keys.first, route, stamp, plain)
     }
 
-    /// `plain` as it is to be sent to each of several nodes. No node gets two of the copies, so they share a stamp: a stamp each would
+    /// Seals a copy of `plain` for each of several nodes. No node gets two copies, so they can share a stamp. One stamp for each would
     /// outrun the clock.
     pub fn seal_for_each(&mut self, to: &[SocketAddr], plain: &[u8], now: Instant) -> Vec<Vec<u8>> {
         let stamp = self.stamp(now);
@@ -200,10 +200,11 @@ impl Gate {
         to.iter().map(seal).collect()
     }
 
-    /// What gets in because this has come; none if it is held, or only a greeting. Call [`Gate::poll_greeting`] after each.
+    /// Checks a datagram, and returns the one that is admitted as a result. Returns `None` if the datagram is held, or is a greeting that
+    /// releases nothing. Call [`Gate::poll_greeting`] after each call.
     ///
     /// # Errors
-    /// Why it does not. That has cost one hash for each key.
+    /// Returns the reason for rejecting the datagram. A rejection costs one hash for each key.
     pub fn handle_datagram<'a>(
         &mut self,
         datagram: &Datagram<'a>,
@@ -242,10 +243,11 @@ impl Gate {
         )
     }
 
-    /// The greeting that the last datagram calls for, and for whom.
+    /// The greeting to send in response to the last datagram, with its destination.
     pub fn poll_greeting(&mut self, now: Instant) -> Option<(SocketAddr, Vec<u8>)> {
         let (to, greeting) = self.greeting.take()?;
-        let (route, stamp) = (self.route(Channel::Unicast, self.own, to), self.stamp(now));
+        let route = self.route(Channel::Unicast, self.own, to);
+        let stamp = self.stamp(now);
         Some((to, seal::greet(&self.keys.first, route, stamp, greeting)))
     }
 
@@ -254,11 +256,12 @@ impl Gate {
         stamp: u64,
         datagram: Admitted<'a>,
     ) -> Result<Option<Admitted<'a>>, Refusal> {
-        let (from, arrived) = (datagram.from, datagram.arrived);
+        let from = datagram.from;
+        let arrived = datagram.arrived;
         if let Some(peer) = self
             .peers
             .get_mut(&from)
-            .filter(|peer| peer.has_made(stamp))
+            .filter(|peer| peer.has_issued(stamp))
         {
             if !peer.is_new(stamp) {
                 return Err(Refusal::Replayed);
@@ -266,7 +269,7 @@ impl Gate {
             let late = peer.clock.at(arrived).saturating_sub(stamp);
             if late <= ticks(MAX_AGE) {
                 peer.take(stamp, arrived);
-                // Its clock may be the slower one: a greeting sets it before anything is lost.
+                // The peer's clock may run slower than ours. A greeting resynchronises it before any datagram is dropped.
                 if late > ticks(MAX_AGE / 2) {
                     self.challenge(from, stamp, arrived);
                 }
@@ -294,17 +297,22 @@ impl Gate {
         }
     }
 
-    /// Asks the process that has made `stamp` whether it is alive, if it is time to.
+    /// Queues a greeting, if one is due, that asks the process which issued `stamp` to prove that it is alive.
     fn challenge(&mut self, from: SocketAddr, stamp: u64, now: Instant) -> &mut Unproven {
         make_room(&mut self.unproven, |unproven| unproven.greet_at);
         let unproven = self.unproven.entry((from, process_of(stamp))).or_default();
         unproven.stamp = unproven.stamp.max(stamp);
-        // Each greeting takes a stamp, and those must not run away from the clock: so there are 4,000 a second at most.
-        let has_stamps = self.last_stamp < self.clock.at(now + GREET_SELDOM);
+        // Each greeting uses a stamp, and stamps must not outrun the clock. That limits greetings to 4,000 a second.
+        let has_stamps = self.last_stamp < self.clock.at(now + SLOW_INTERVAL);
         if now >= unproven.greet_at && has_stamps {
             unproven.greetings = unproven.greetings.saturating_add(1);
             let is_eager = unproven.greetings < EAGER_GREETINGS;
-            unproven.greet_at = now + if is_eager { GREET_AGAIN } else { GREET_SELDOM };
+            unproven.greet_at = now
+                + if is_eager {
+                    EAGER_INTERVAL
+                } else {
+                    SLOW_INTERVAL
+                };
             self.greeting = Some((
                 from,
                 Greeting {
@@ -328,8 +336,8 @@ impl Gate {
             return Err(Refusal::Replayed);
         }
         match self.peers.get(&from) {
-            Some(peer) if peer.has_made(stamp) && peer.is_new(stamp) => {}
-            Some(peer) if peer.has_made(stamp) || echo <= peer.echo => {
+            Some(peer) if peer.has_issued(stamp) && peer.is_new(stamp) => {}
+            Some(peer) if peer.has_issued(stamp) || echo <= peer.echo => {
                 return Err(Refusal::Replayed);
             }
             _ => drop(self.peers.remove(&from)),
@@ -339,12 +347,13 @@ impl Gate {
         let peer = self.peers.entry(from).or_insert_with(|| Peer {
             clock,
             echo,
-            // Far enough back for the datagram that this greeting was asked for.
-            floor: stamp.saturating_sub(round_trip + ticks(GREET_SELDOM)),
+            // Low enough to admit the held datagram that caused the challenge.
+            floor: stamp.saturating_sub(round_trip + ticks(SLOW_INTERVAL)),
             seen: VecDeque::new(),
             heard_at: arrived,
         });
-        (peer.clock, peer.echo) = (clock, peer.echo.max(echo));
+        peer.clock = clock;
+        peer.echo = peer.echo.max(echo);
         peer.take(stamp, arrived);
         self.greeting = asks.then_some((
             from,
@@ -381,12 +390,13 @@ impl Gate {
 
 impl StampClock {
     fn at(self, now: Instant) -> u64 {
-        (self.0).saturating_add_signed(now.micros_after(self.1) / TICK_US as i64)
+        let elapsed_ticks = now.micros_after(self.1) / TICK_US as i64;
+        self.0.saturating_add_signed(elapsed_ticks)
     }
 }
 
 impl Peer {
-    fn has_made(&self, stamp: u64) -> bool {
+    fn has_issued(&self, stamp: u64) -> bool {
         process_of(stamp) == process_of(self.clock.0)
     }
 
@@ -401,14 +411,14 @@ impl Peer {
         let old = self.seen.partition_point(|seen| *seen < self.floor);
         self.seen.drain(..old);
         self.heard_at = arrived;
-        // Nobody can make a datagram come early.
+        // An attacker can delay a datagram but cannot make it early, so an early stamp safely advances the clock.
         if stamp > self.clock.at(arrived) {
             self.clock = StampClock(stamp, arrived);
         }
     }
 }
 
-/// Forgets the older half of a full table: so a flood does not have it searched for every datagram.
+/// Evicts the older half of a full table, so that a flood does not cause a scan for every datagram.
 fn make_room<K: Ord, V>(table: &mut BTreeMap<K, V>, used_at: fn(&V) -> Instant) {
     if table.len() >= MAX_PEERS {
         let mut times: Vec<Instant> = table.values().map(used_at).collect();

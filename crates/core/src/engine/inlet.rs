@@ -12,7 +12,8 @@ use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::time::Instant;
 
 impl Engine {
-    /// As [`Engine::handle_datagram`], at one side of a bridge; `message` is what it says, if it is one. Answers what is to cross.
+    /// Like [`Engine::handle_datagram`], for one side of a bridge. `message` is the parsed datagram, if it is a control message. Returns
+    /// what to forward to the other side.
     pub fn handle_at_bridge(
         &mut self,
         datagram: &Datagram<'_>,
@@ -36,13 +37,11 @@ impl Engine {
             .filter(|packet| !is_stream || !self.unicast.is_second_copy(packet, datagram.channel));
         let before = self.node.followed_term();
         self.handle_datagram(datagram, replica, now);
-        // After the last heartbeat nobody is followed.
-        let (station, term) = (
-            self.node.config().station,
-            self.node.followed_term().or(before),
-        );
+        // The node follows no term after the station's last heartbeat, so fall back to the term that it followed before.
+        let station = self.node.config().station;
+        let term = self.node.followed_term().or(before);
         let leader = term.and_then(|term| self.node.roster().get(term.leader));
-        let is_leaders = leader.is_some_and(|leader| leader.addr == datagram.from);
+        let is_from_leader = leader.is_some_and(|leader| leader.addr == datagram.from);
         let packet = packet
             .filter(|packet| packet.station == station)
             .map(|packet| StreamPacket::of(&packet));
@@ -53,8 +52,8 @@ impl Engine {
             {
                 Some(Crossing::Heartbeat(beat, self.node.station_clock()))
             }
-            Some(Message::Hush(hush)) if is_leaders => Some(Crossing::Hush(hush)),
-            None if datagram.channel == Channel::Rtcp && is_leaders => {
+            Some(Message::Hush(hush)) if is_from_leader => Some(Crossing::Hush(hush)),
+            None if datagram.channel == Channel::Rtcp && is_from_leader => {
                 Some(Crossing::Rtcp(datagram.bytes.to_vec()))
             }
             _ => packet.map(Crossing::Media),

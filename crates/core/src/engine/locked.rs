@@ -1,6 +1,7 @@
-//! Stations with a passphrase, as a computer without one hears them.
+//! Handling of locked stations (those with a passphrase) on a computer without a passphrase.
 //!
-//! Such a computer can listen to them. But they may be a neighbour's, so they must not keep it from its own site's music.
+//! Such a computer can listen to a locked station. But the station may be a neighbour's, so it must not displace the music of the
+//! computer's own site.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,8 +13,8 @@ use lanradio_wire::time::Instant;
 
 /// The most locked stations that are remembered.
 const MAX_STATIONS: usize = 16;
-/// An open station counts as on air for ten heartbeats.
-const OPEN_LASTS: Duration = Duration::from_secs(1);
+/// How long an open station counts as on air after a heartbeat: ten heartbeat intervals.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The locked stations on the group, and whether there is an open one.
 #[derive(Debug, Default)]
@@ -23,9 +24,9 @@ pub(super) struct Locked {
 }
 
 impl Engine {
-    /// A heartbeat with a seal that this computer cannot check. The node hears nothing of it, because it cannot take part.
+    /// Handles a heartbeat with a seal that this computer cannot verify. Only the player gets it, because the node cannot take part.
     pub(super) fn hear_locked_heartbeat(&mut self, beat: &Heartbeat, arrived: Instant) {
-        // Anybody can put a seal on the heartbeat of an open station.
+        // Anybody can add a seal to an open station's heartbeat, so the followed station is never marked as locked.
         if self.node.followed_term().is_none() || beat.station != self.node.config().station {
             if self.locked.stations.len() >= MAX_STATIONS {
                 self.locked.stations.clear();
@@ -44,11 +45,11 @@ impl Engine {
     pub(super) fn note_open_heartbeat(&mut self, beat: &Heartbeat) {
         self.locked.stations.remove(&beat.station);
         if !matches!(beat.state, State::Over(_)) {
-            self.locked.open_until = self.now + OPEN_LASTS;
+            self.locked.open_until = self.now + OPEN_TIMEOUT;
         }
     }
 
-    /// Whether a station is locked, and an open one is on air or about to be.
+    /// Whether to ignore a station because it is locked, and an open one is on air or about to be.
     pub(super) fn is_shut_out(&self, station: StationId) -> bool {
         self.locked.stations.contains(&station)
             && (self.now < self.locked.open_until

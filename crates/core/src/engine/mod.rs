@@ -1,15 +1,16 @@
 //! The engine: all state machines of one computer, behind one interface.
 //!
-//! Three state machines make up a computer: the [`Node`] takes part in the station and judges who leads it, the [`StationSelector`] has
-//! the player, and [`MulticastHealth`] notices when multicast does not get through. An engine joins them, so that a command and the
-//! simulator drive the same object, and each of the three hears of what the others do. Run loop:
+//! The [`Node`] takes part in the station and decides which leader to follow, the [`StationSelector`] owns the player, and
+//! [`MulticastHealth`] detects when multicast fails. The engine connects the three, so that the commands and the simulator drive the same
+//! object. The run loop is:
 //!
-//! 1. [`Engine::handle_datagram`] for all that was read;
+//! 1. [`Engine::handle_datagram`] for each datagram that was read;
 //! 2. [`Engine::handle_timeout`], unless there was no other input and [`Engine::handle_short_turn`] is enough;
-//! 3. every [`Engine::poll_output`];
-//! 4. sleep until [`Engine::poll_timeout`], or a datagram: but for those of the stream, unless [`Engine::is_media_urgent`].
+//! 3. [`Engine::poll_output`] until it returns `None`;
+//! 4. sleep until [`Engine::poll_timeout`] or the next datagram. Media packets need to end the sleep only if [`Engine::is_media_urgent`].
 //!
-//! Where multicast fails, `unicast` delivers the same datagrams directly. With a passphrase, all datagrams pass a [`gate`] on their way in and out.
+//! Where multicast fails, `unicast` delivers the same datagrams directly. With a passphrase, all datagrams pass a [`gate`] on their way in
+//! and out.
 
 mod askers;
 pub mod gate;
@@ -45,91 +46,91 @@ use playing::Held;
 pub use receive::Datagram;
 use unicast::Unicast;
 
-/// How late a frame may be decided for the sake of fewer wake-ups: the packet that arrives at about the same time does not cost a second
-/// one. What counts as late is judged by the player, in exact time.
+/// How long the player's deadline may be postponed, so that it shares a wake-up with a packet that arrives at about the same time. The
+/// player still uses the exact times to judge whether a packet is late.
 pub const SLACK: Duration = Duration::from_millis(4);
 
-/// What is later than usual by this is lost, and not only behind a heartbeat that told of it.
+/// A frame that is this much later than usual counts as lost, and not merely overtaken by the heartbeat that announced it.
 const LATE: Duration = Duration::from_millis(3);
-/// After a loss more are expected for so long.
-const LOSES_FOR: Duration = Duration::from_secs(2);
+/// How long after a loss further losses are expected.
+const LOSSY_FOR: Duration = Duration::from_secs(2);
 
-/// Reasons that count RTP of programs that are not listened to.
+/// The rejection reasons that count other programs' RTP packets which are not played.
 const FOREIGN: [&str; 3] = ["foreign", "foreign_payload_type", "foreign_opus"];
 
-/// What an engine has to know when it starts.
+/// An engine's configuration.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Of the node.
+    /// The node's configuration.
     pub node: node::Config,
-    /// Of the player; none where nothing is to be heard.
+    /// The player's configuration; `None` if this computer plays no sound.
     pub player: Option<player::Config>,
-    /// For random waits and cookies. It must be secret, and so differ from the node's.
+    /// The seed for random delays and cookies. It must be secret, so it must differ from the node's.
     pub seed: u64,
-    /// The interface is switched off, and people know it.
+    /// The network interface is switched off, and the user already knows.
     pub is_down: bool,
 }
 
-/// What the owner of an engine has to do, or to tell.
+/// An action or a notification for the engine's owner.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
-    /// A frame has come that is played soon: a sound device that was let go is to be opened.
+    /// A frame has arrived that will be played soon. Reopen the sound device if it was released.
     Prepare,
-    /// The node wants this done, or has it to tell. (What it sends its own player has heard already.)
+    /// An output of the node. The local player has already received whatever the node sends.
     Node(node::Output),
     /// Send this message to each of these nodes.
     Unicast {
-        /// The nodes.
+        /// The destinations.
         to: Vec<SocketAddr>,
         /// The message.
         message: Message,
     },
-    /// The groups are to be joined again, or people should know how this computer is reached.
+    /// An output of the multicast monitor, such as a request to rejoin the groups or a notice for the user.
     Multicast(multicast_health::Output),
-    /// The player has decided this.
+    /// An output of the player.
     Player(player::Output),
-    /// Another release of lanradio speaks here; said once.
+    /// Another release of lanradio uses this group. This is reported once.
     OtherRelease(ControlError),
-    /// A listener has come, or gone.
+    /// A listener has joined or left.
     Attendance(attendance::Change),
-    /// A doctor at this address wants an answer.
+    /// `lanradio doctor` at this address expects a reply.
     Ping(SocketAddr, Ping),
 }
 
-/// One computer of a station. See the module.
+/// The state machines of one computer.
 pub struct Engine {
     /// Takes part in the station.
     pub node: Node,
-    /// Picks the station that is heard, and has its player.
+    /// Selects the station to play, and owns its player.
     pub selector: StationSelector,
-    /// Notices when multicast does not get through.
+    /// Detects when multicast fails.
     pub multicast: MulticastHealth,
-    /// Who listens, and who is missing.
+    /// Tracks which listeners are present, and which are missing.
     pub attendance: Attendance,
-    /// Who sends the station to which server.
+    /// Tracks which node relays the station to which server.
     pub relays: Relays,
-    /// There is somebody to listen.
+    /// This computer plays sound.
     plays: bool,
-    /// What the player gets if another leader is followed.
+    /// Packets of rival leaders, which the player gets if the node switches to one.
     held: Held,
     askers: Askers,
     locked: locked::Locked,
     unicast: Unicast,
-    /// The last station that ended, with term and number of the heartbeat that said so.
+    /// The last station that ended, with the term and number of the heartbeat that announced the end.
     ended: Option<(StationId, Term, u64)>,
-    /// What reached neither node nor player, by reason.
+    /// Counts of the datagrams that were rejected before they reached the node or the player.
     refused: Statistics,
-    /// A frame was taken that is played soon.
-    prepares: bool,
-    other_release_told: bool,
-    /// When frames were last missing that others may have.
+    /// `Output::Prepare` is pending.
+    must_prepare: bool,
+    other_release_reported: bool,
+    /// When the player last lacked a frame that other nodes may have.
     missed_at: Option<Instant>,
-    /// The frame after the one that the leader has sent last.
+    /// The frame after the last one that the leader has sent.
     next_frame: FrameIndex,
     /// Since the last full turn, a datagram has arrived that was not the next frame.
-    has_news: bool,
+    needs_full_turn: bool,
     outputs: VecDeque<Output>,
-    /// The latest time that was heard of: time that goes back is ignored.
+    /// The latest time passed in. Earlier times are ignored, so it never goes back.
     now: Instant,
 }
 
@@ -149,27 +150,27 @@ impl Engine {
             locked: locked::Locked::default(),
             unicast: Unicast::new(random.bits()),
             refused: Statistics::default(),
-            prepares: false,
+            must_prepare: false,
             ended: None,
-            other_release_told: false,
+            other_release_reported: false,
             missed_at: None,
             next_frame: FrameIndex::default(),
-            has_news: false,
+            needs_full_turn: false,
             outputs: VecDeque::new(),
             now,
         }
     }
 
-    /// Whether there is somebody to listen.
+    /// Whether this computer plays sound.
     pub fn plays(&self) -> bool {
         self.plays
     }
 
-    /// Does what is due. Call it after all sockets were read: a computer that stood still must hear what happened meanwhile before it
-    /// speaks, and nobody may be missed who was there.
+    /// Does the work that is due. Call it after all sockets have been drained: a computer that has stalled must catch up before it sends,
+    /// and must not time out a node whose packets are waiting.
     pub fn handle_timeout(&mut self, now: Instant, frames: &dyn Frames) {
         self.now = self.now.max(now);
-        self.has_news = false;
+        self.needs_full_turn = false;
         self.follow();
         if self.plays {
             let missing = self.selector.missing(self.now);
@@ -182,14 +183,14 @@ impl Engine {
         self.node.handle_timeout(self.now, frames);
         self.watch_multicast();
         self.tick_unicast();
-        for said in
+        let relaying =
             self.relays
-                .handle_timeout(self.node.config().node, self.node.standby_rank(), self.now)
-        {
-            self.say(Message::Relaying(said));
+                .handle_timeout(self.node.config().node, self.node.standby_rank(), self.now);
+        for message in relaying {
+            self.send_to_group(Message::Relaying(message));
         }
         self.play_by_the_clock();
-        // What this node sends itself is heard before it is missed.
+        // Give the node's own frames to the player first, or it would treat them as missing.
         self.take_outputs_of_node();
         self.selector.handle_timeout(self.now);
     }
@@ -208,20 +209,20 @@ impl Engine {
             self.selector.poll_timeout(),
         ];
         let is_due = deadlines.into_iter().flatten().any(|at| at <= self.now);
-        !(self.has_news || is_due || self.is_media_urgent())
+        !(self.needs_full_turn || is_due || self.is_media_urgent())
             && self.node.handle_short_turn(self.now, frames)
     }
 
-    /// This listener is on another group now: it lets go of what it heard, and asks who is on air.
+    /// Call this after the listener has moved to another group. It tunes out, and asks which station is on air there.
     pub fn handle_other_group(&mut self) {
         self.selector.tune_out();
         self.follow();
         self.node.seek_station();
     }
 
-    /// The next thing to do, in order; `None`: wait for a datagram or for [`Engine::poll_timeout`].
+    /// The next output, in order. After `None`, wait for a datagram or for [`Engine::poll_timeout`].
     pub fn poll_output(&mut self) -> Option<Output> {
-        if std::mem::take(&mut self.prepares) {
+        if std::mem::take(&mut self.must_prepare) {
             return Some(Output::Prepare);
         }
         if self.outputs.is_empty() {
@@ -237,55 +238,56 @@ impl Engine {
         Some(Output::Player(decision))
     }
 
-    /// When to call [`Engine::handle_timeout`] next, if nothing comes before.
+    /// When to call [`Engine::handle_timeout`] next, unless a datagram arrives first.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        let plays = self.selector.poll_timeout().map(|at| at + SLACK);
+        let playout = self.selector.poll_timeout().map(|at| at + SLACK);
         let next = [
             self.node.poll_timeout(),
             self.multicast.poll_timeout(),
             self.unicast.poll_timeout(),
             self.relays.poll_timeout(),
-            plays,
+            playout,
         ];
         next.into_iter().flatten().min()
     }
 
-    /// Whether a packet of the stream is needed before [`Engine::poll_timeout`]. If not, it may wait in its socket, with the time of its
-    /// arrival: one wake-up is enough for several. Where some are lost, the next loss is to be noticed at once.
+    /// Whether a media packet must be read before [`Engine::poll_timeout`]. If not, packets can wait in the socket with their arrival
+    /// timestamps, and one wake-up serves several. After a recent loss they are urgent, so that the next loss is detected at once.
     pub fn is_media_urgent(&self) -> bool {
-        let misses = |at| self.now.since(at) < LOSES_FOR;
-        match self.plays {
-            true => !self.selector.has_next() || self.missed_at.is_some_and(misses),
-            false => self.node.followed_term().is_none(),
+        let is_recent = |at| self.now.since(at) < LOSSY_FOR;
+        if self.plays {
+            !self.selector.has_next() || self.missed_at.is_some_and(is_recent)
+        } else {
+            self.node.followed_term().is_none()
         }
     }
 
-    /// What was counted since the start: by the players, and of what reached nobody.
+    /// The players' counters since the start, plus the engine's own rejections.
     pub fn statistics(&self) -> Statistics {
         let mut statistics = self.selector.statistics();
         statistics.add(&self.refused);
         statistics
     }
 
-    /// How many RTP packets of other programs were heard that could not be played.
+    /// The number of other programs' RTP packets that could not be played.
     pub fn unplayable(&self) -> u64 {
         let statistics = self.statistics();
         let counts = FOREIGN.map(|reason| statistics.rejected.get(reason).copied());
         counts.into_iter().flatten().sum()
     }
 
-    /// Counts a datagram that says nothing.
+    /// Counts a rejected datagram.
     pub fn refuse(&mut self, reason: &'static str) {
         self.refused.reject(reason);
     }
 
-    /// Whether somebody at this address may add music; `own` is this computer's.
+    /// Whether a client at `from` may add music. `own` is this computer's address.
     pub fn may_add(&self, from: IpAddr, own: IpAddr) -> bool {
         let mut members = self.node.roster().peers();
         from.is_loopback() || from == own || members.any(|(_, peer)| peer.addr.ip() == from)
     }
 
-    /// Whether somebody at this address may end the music; `own` is this computer's.
+    /// Whether a client at `from` may end the music. `own` is this computer's address.
     pub fn may_stop(&self, from: IpAddr, own: IpAddr, now: Instant) -> bool {
         self.may_add(from, own) || self.askers.has(from, now)
     }
@@ -295,14 +297,14 @@ impl Engine {
         self.askers.note(from, now);
     }
 
-    /// Makes the node outlast its stations, as a listener's does. Unless the player chooses the next one, the node joins the first it hears.
+    /// Keeps the node running between stations, like a listener's. It joins the first one that it hears, unless the player chooses.
     pub fn keep_running(&mut self) {
         if !self.plays || self.node.config().sends {
             self.node.join_any_station();
         }
     }
 
-    /// A listener takes part in the station that is tuned in; who has something to send has a station.
+    /// Makes a listener's node follow the station that the player is tuned in to. A sender's node chooses its own station.
     fn follow(&mut self) {
         if self.plays && !self.node.config().sends {
             let station = self.selector.player().map(Player::station);
@@ -331,9 +333,10 @@ impl Engine {
         }
     }
 
-    /// What is played is played when it is due on the station clock, as far as the node knows it.
+    /// Gives the player the node's estimate of the station clock, so that it plays each frame when it is due.
     fn play_by_the_clock(&mut self) {
-        let (station, clock) = (self.node.config().station, self.node.station_clock());
+        let station = self.node.config().station;
+        let clock = self.node.station_clock();
         if let Some(player) = self.selector.player_mut() {
             let clock = clock.filter(|_| player.station() == station);
             player.handle_clock(clock.map(StationClock::map));
@@ -342,7 +345,7 @@ impl Engine {
 
     fn take_outputs_of_node(&mut self) {
         while let Some(output) = self.node.poll_output() {
-            self.hear_own(&output);
+            self.loop_back(&output);
             self.send(output);
         }
     }

@@ -1,6 +1,6 @@
 //! Routing of frames to the player, which gets only those of the leader that the node follows.
 //!
-//! Another leader may be followed soon: what it sends until then is held, so that nothing is missing when the node has decided.
+//! Packets of a rival leader are held, so that none is missing if the node switches to that leader.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -17,15 +17,15 @@ use lanradio_wire::media::MediaPacket;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, StationId};
 
-/// Packets of other leaders that are held: a node decides in 200 ms, which are ten of each.
+/// The most packets that are held. A node decides within 200 ms, which is ten packets for each rival.
 const HELD_LIMIT: usize = 64;
 
-/// Packets of leaders that are not followed as yet, the oldest first.
+/// Packets of rival leaders, with their arrival times, oldest first.
 #[derive(Debug, Default)]
 pub(super) struct Held(VecDeque<(Instant, StreamPacket)>);
 
 impl Held {
-    /// Those of the leader that is followed from now on; the others have lost.
+    /// Returns the packets of `term`, whose leader is now followed, and drops all others.
     fn take(&mut self, term: ShortTerm) -> Vec<(Instant, StreamPacket)> {
         let held = std::mem::take(&mut self.0).into_iter();
         held.filter(|(_, frame)| frame.packet().element.term == term)
@@ -34,7 +34,7 @@ impl Held {
 }
 
 impl Engine {
-    /// Holds a packet of another leader.
+    /// Holds a packet of a rival leader.
     pub(super) fn hold(&mut self, packet: &MediaPacket<'_>, arrived: Instant) {
         if self.is_tuned_in(packet.station) {
             let held = &mut self.held.0;
@@ -45,41 +45,43 @@ impl Engine {
         }
     }
 
-    /// A packet of the stream.
+    /// Passes a packet of the stream to the player.
     pub(super) fn play(&mut self, packet: &MediaPacket<'_>, arrived: Instant) {
         self.change_leader(self.node.index_of(packet), packet.element.plan);
         let now = self.now;
         let selector = self.selector_for(packet.station);
         let taken = selector.map(|selector| selector.handle_media(packet, arrived, now));
-        self.prepares |= matches!(taken, Some(Ok(())));
+        self.must_prepare |= matches!(taken, Some(Ok(())));
     }
 
-    /// A frame has come by another way than the stream; how long after it was first asked for, if it was.
+    /// Passes a frame that arrived outside the stream to the player. `waited` is the time since it was first requested, if it was.
     pub(super) fn play_repair(
         &mut self,
         packet: &MediaPacket<'_>,
-        how: (Via, Option<Duration>),
+        via: Via,
+        waited: Option<Duration>,
         arrived: Instant,
     ) {
         let now = self.now;
         let selector = self.selector_for(packet.station);
-        let taken = selector.map(|selector| selector.handle_repair(packet, how, arrived, now));
-        self.prepares |= matches!(taken, Some(Ok(())));
+        let taken =
+            selector.map(|selector| selector.handle_repair(packet, (via, waited), arrived, now));
+        self.must_prepare |= matches!(taken, Some(Ok(())));
     }
 
-    /// A heartbeat of the leader's, or of a station that nobody has tuned in to yet.
+    /// Passes a heartbeat to the player. It is from the followed leader, or from a station that the player is not tuned in to.
     pub(super) fn play_heartbeat(&mut self, beat: &Heartbeat, arrived: Instant) {
         self.change_leader(beat.next, beat.plan);
         let now = self.now;
         if let Some(selector) = self.selector_for(beat.station) {
-            // What it refuses it counts itself.
+            // The player counts its own rejections.
             let _ = selector.handle_heartbeat(beat, arrived, now);
             self.follow();
         }
     }
 
-    /// What this node sends to all is heard here, too, and so is what the player misses and the node has.
-    pub(super) fn hear_own(&mut self, output: &node::Output) {
+    /// Loops back to the player what this node sends to the group, and the repairs that it makes from its own copy.
+    pub(super) fn loop_back(&mut self, output: &node::Output) {
         if !self.plays {
             return;
         }
@@ -95,18 +97,19 @@ impl Engine {
                 message: Message::Hush(hush),
             } => self.hush(hush),
             node::Output::Repair(frame) => {
-                // What a node that keeps no replica has copied, it has copied as it hears nothing.
-                let via = match self.node.config().standby {
-                    true => Via::Replica,
-                    false => Via::Fetched,
+                // A node that is not a standby has copies only because it fetches the stream that it cannot receive.
+                let via = if self.node.config().standby {
+                    Via::Replica
+                } else {
+                    Via::Fetched
                 };
-                self.play_repair(&frame.packet(), (via, None), now);
+                self.play_repair(&frame.packet(), via, None, now);
             }
             _ => {}
         }
     }
 
-    /// Frames of the leader's are not to be heard.
+    /// Makes the player mute a range of frames that the leader has already sent.
     pub(super) fn hush(&mut self, hush: &Hush) {
         let player = self.selector.player_mut();
         if let Some(player) = player.filter(|player| player.station() == hush.station) {
@@ -114,12 +117,12 @@ impl Engine {
         }
     }
 
-    /// Whether it is this station that is played.
+    /// Whether the player is tuned in to this station.
     pub(super) fn is_tuned_in(&self, station: StationId) -> bool {
         self.plays && self.selector.player().map(Player::station) == Some(station)
     }
 
-    /// If the node follows another leader than before, the player goes over to it: from frame `first` on, with this plan.
+    /// If the node has changed its leader, switches the player to that leader and its `plan`, from frame `first` on.
     fn change_leader(&mut self, first: FrameIndex, plan: PlanDigest) {
         let Some(term) = self.node.followed_term().map(|term| term.short()) else {
             return;
@@ -142,18 +145,19 @@ impl Engine {
             .clone()
             .map(|(_, packet)| self.node.index_of(&packet))
             .fold(first, FrameIndex::min);
-        let reason = match self.node.has_deposed() {
-            true => "higher_term",
-            false => "silence",
+        let reason = if self.node.has_deposed() {
+            "higher_term"
+        } else {
+            "silence"
         };
         player.handle_leader(term, (first, plan), reason);
         for (arrived, packet) in packets {
-            // What it refuses it counts itself.
+            // The player counts its own rejections.
             let _ = player.handle_media(&packet, arrived, self.now);
         }
     }
 
-    /// What plays this station, if it is to be heard here: who sends hears its own.
+    /// The selector, if this station may be played here. A sender plays only its own station.
     fn selector_for(&mut self, station: StationId) -> Option<&mut StationSelector> {
         let node = self.node.config();
         let is_heard = self.plays && (!node.sends || node.station == station);

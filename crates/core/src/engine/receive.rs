@@ -14,21 +14,21 @@ use lanradio_wire::media::{MediaError, MediaPacket};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, StationId, Term, rtcp, seal};
 
-/// What another computer has sent.
+/// A datagram from another computer.
 #[derive(Clone, Copy, Debug)]
 pub struct Datagram<'a> {
-    /// By which port it came.
+    /// The port on which it arrived.
     pub channel: Channel,
-    /// Who sent it.
+    /// The sender's address.
     pub from: SocketAddr,
-    /// When it came, which may be long before it is read.
+    /// The time of arrival, which may be long before it is read.
     pub arrived: Instant,
-    /// All of it.
+    /// The whole UDP payload.
     pub bytes: &'a [u8],
 }
 
 impl Engine {
-    /// A datagram of another computer was read at `now`.
+    /// Handles a datagram from another computer. `now` is the time at which it was read.
     pub fn handle_datagram(
         &mut self,
         datagram: &Datagram<'_>,
@@ -55,7 +55,7 @@ impl Engine {
             },
             Channel::Directory => {}
         }
-        self.has_news |= self.next_frame != expected.plus(1);
+        self.needs_full_turn |= self.next_frame != expected.plus(1);
     }
 
     pub(super) fn hear_message(
@@ -66,7 +66,7 @@ impl Engine {
     ) {
         let from = datagram.from;
         match message {
-            // Every node would answer these.
+            // If these were accepted from the group, every node would answer.
             Message::Nack(_) | Message::Subscribe(_) if datagram.channel != Channel::Unicast => {
                 self.node.count_rejected("nack_to_group");
             }
@@ -81,23 +81,25 @@ impl Engine {
             Message::Frame(frame) => self.hear_frame(datagram, &frame.packet, replica),
             Message::Forwarded(forwarded) => self.hear_forwarded(datagram, forwarded, replica),
             Message::Ping(ping) => self.outputs.push_back(Output::Ping(from, *ping)),
-            Message::Relaying(said) => {
-                if (self.node.roster().get(said.node)).is_some_and(|peer| peer.addr == from) {
-                    self.relays.handle_relaying(said.clone(), self.now);
+            Message::Relaying(relaying) => {
+                let sender = self.node.roster().get(relaying.node);
+                if sender.is_some_and(|peer| peer.addr == from) {
+                    self.relays.handle_relaying(relaying.clone(), self.now);
                 }
             }
             Message::Goodbye(goodbye) => self.hear_goodbye(*goodbye),
-            Message::Missing(told) => self.hear_missing(from, told),
+            Message::Missing(missing) => self.hear_missing(from, missing),
             _ => self.hear_control(datagram, message),
         }
         self.observe(datagram, message);
     }
 
-    /// A packet of the stream has arrived on the media port, or by subscription.
+    /// Handles a packet of the stream that arrived on the media port or by subscription.
     pub(super) fn hear_packet(
         &mut self,
         packet: &MediaPacket<'_>,
-        (channel, arrived): (Channel, Instant),
+        channel: Channel,
+        arrived: Instant,
         replica: &mut dyn Replica,
     ) {
         let index = self.node.index_of(packet);
@@ -139,8 +141,8 @@ impl Engine {
     fn hear_media(&mut self, datagram: &Datagram<'_>, replica: &mut dyn Replica) {
         match MediaPacket::parse(datagram.bytes) {
             Ok(packet) if self.is_shut_out(packet.station) => self.refuse("other_station"),
-            Ok(packet) => self.hear_packet(&packet, (Channel::Media, datagram.arrived), replica),
-            // Who sends plays its own station, and no other program's.
+            Ok(packet) => self.hear_packet(&packet, Channel::Media, datagram.arrived, replica),
+            // A sender plays only its own station, never another program's stream.
             Err(MediaError::Foreign(_)) if self.plays && !self.node.config().sends => {
                 self.hear_foreign(datagram);
             }
@@ -149,13 +151,14 @@ impl Engine {
     }
 
     fn hear_foreign(&mut self, datagram: &Datagram<'_>) {
-        let (from, arrived) = (datagram.from.ip(), datagram.arrived);
+        let from = datagram.from.ip();
+        let arrived = datagram.arrived;
         match ForeignPacket::parse(datagram.bytes) {
             Ok(packet) => {
                 let taken = self
                     .selector
                     .handle_foreign(&packet, from, arrived, self.now);
-                self.prepares |= taken.is_ok() && self.selector.foreign().is_on_air();
+                self.must_prepare |= taken.is_ok() && self.selector.foreign().is_on_air();
             }
             Err(error) => self.refuse(error.reason()),
         }
@@ -175,14 +178,15 @@ impl Engine {
     }
 
     fn hear_control(&mut self, datagram: &Datagram<'_>, message: &Message) {
-        let (from, arrived) = (datagram.from, datagram.arrived);
+        let from = datagram.from;
+        let arrived = datagram.arrived;
         let is_unicast = datagram.channel == Channel::Unicast;
-        let mut is_played = false;
+        let mut was_tuned_in = false;
         match message {
             Message::Hello(hello) if !is_unicast && hello.station.is_none() => {
                 self.askers.note(from.ip(), self.now);
             }
-            // It was overtaken by the last one, and would revive the station.
+            // This heartbeat was overtaken by the station's final one, and would revive the station.
             Message::Heartbeat(beat)
                 if self.ended.is_some_and(|(station, term, last)| {
                     (beat.station, beat.term) == (station, term) && beat.number < last
@@ -192,76 +196,81 @@ impl Engine {
             }
             Message::Heartbeat(beat) => {
                 self.note_open_heartbeat(beat);
-                // Who is not tuned in yet follows nobody who could say that it is wrong.
-                is_played = self.is_tuned_in(beat.station);
-                if !is_played {
+                // Before the player has tuned in, there is no leader to check the heartbeat against, so it goes straight to the player.
+                was_tuned_in = self.is_tuned_in(beat.station);
+                if !was_tuned_in {
                     self.play_heartbeat(beat, arrived);
                 }
             }
             _ => {}
         }
         let leader = self.node.followed_term();
-        let is_believed = (self.node).handle_control(from, message, arrived, self.now);
+        let is_accepted = self.node.handle_control(from, message, arrived, self.now);
         if let Message::Heartbeat(beat) = message
-            && is_played
+            && was_tuned_in
         {
             let leaders = [leader, self.node.followed_term()];
-            if leader.is_none() || is_believed && leaders.contains(&Some(beat.term)) {
+            if leader.is_none() || is_accepted && leaders.contains(&Some(beat.term)) {
                 self.play_heartbeat(beat, arrived);
             }
         }
         if let Message::Heartbeat(beat) = message
             && matches!(beat.state, State::Over(_))
-            && is_believed
+            && is_accepted
             && leader == Some(beat.term)
         {
             self.ended = Some((beat.station, beat.term, beat.number));
         }
         if let Message::Hush(hush) = message
-            && is_believed
+            && is_accepted
         {
             self.hush(hush);
         }
-        // The second copy of a heartbeat is not believed, but shows that its way works.
+        // The node rejects the second copy of a heartbeat, but a copy on the group still proves that multicast works.
         if let Message::Heartbeat(beat) = message
             && self.is_followed(beat.station, beat.term.short())
         {
-            match is_unicast {
-                true if is_believed => self
-                    .multicast
-                    .handle_heard(Heard::UnicastHeartbeat, arrived),
-                true => {}
-                false => self.multicast.handle_heard(Heard::Heartbeat, arrived),
+            if !is_unicast {
+                self.multicast.handle_heard(Heard::Heartbeat, arrived);
+            } else if is_accepted {
+                self.multicast
+                    .handle_heard(Heard::UnicastHeartbeat, arrived);
             }
         }
     }
 
-    /// A frame that was lost on the way. What nobody asked for is not believed.
+    /// Handles a retransmitted frame. Unsolicited repairs are rejected.
     fn hear_repair(&mut self, datagram: &Datagram<'_>, bytes: &[u8], replica: &mut dyn Replica) {
         let packet = match MediaPacket::parse(bytes) {
             Ok(packet) => packet,
             Err(error) => return self.refuse(error.reason()),
         };
         let is_multicast = datagram.channel == Channel::Control;
-        let repaired = (self.node).handle_repair(datagram.from, &packet, is_multicast, self.now);
+        let repaired = self
+            .node
+            .handle_repair(datagram.from, &packet, is_multicast, self.now);
         if repaired == Repaired::Refused {
             return self.refuse("unasked");
         }
-        if !(self.node).is_of_leader(packet.element.term, packet.element.plan) {
+        if !self
+            .node
+            .is_of_leader(packet.element.term, packet.element.plan)
+        {
             return self.refuse("stale_term");
         }
         self.keep(&packet, replica);
-        let via = match is_multicast {
-            true => Via::Multicast,
-            false => Via::Unicast,
+        let via = if is_multicast {
+            Via::Multicast
+        } else {
+            Via::Unicast
         };
-        self.play_repair(&packet, (via, repaired.after()), datagram.arrived);
+        self.play_repair(&packet, via, repaired.after(), datagram.arrived);
     }
 
     fn refuse_control(&mut self, error: ControlError) {
         self.refuse(error.reason());
         let is_other_release = matches!(error, ControlError::Version(_) | ControlError::Unknown(_));
-        if is_other_release && !std::mem::replace(&mut self.other_release_told, true) {
+        if is_other_release && !std::mem::replace(&mut self.other_release_reported, true) {
             self.outputs.push_back(Output::OtherRelease(error));
         }
     }

@@ -9,11 +9,11 @@ use lanradio_wire::control::Message;
 use lanradio_wire::presence::{Goodbye, Missing};
 use lanradio_wire::time::Instant;
 
-/// A goodbye is said so often: one that is lost is a false alarm.
-const GOODBYES: usize = 2;
+/// How many copies of a goodbye are sent. If none arrives, the listener is wrongly reported as missing.
+const GOODBYE_COPIES: usize = 2;
 
 impl Engine {
-    /// Notes who has come and gone. Call it once a second.
+    /// Records which listeners have joined and left. Call it once a second.
     pub fn call_roll(&mut self) {
         if self.node.followed_term().is_none() {
             self.attendance.handle_off_air();
@@ -29,12 +29,13 @@ impl Engine {
             .call(listeners(&self.node, self.now), leads, self.now);
         self.outputs
             .extend(changes.into_iter().map(Output::Attendance));
-        for part in self.attendance.to_tell(
+        let parts = self.attendance.to_tell(
             self.node.config().station,
             self.node.term().is_some(),
             self.now,
-        ) {
-            self.say(Message::Missing(part));
+        );
+        for part in parts {
+            self.send_to_group(Message::Missing(part));
         }
     }
 
@@ -43,11 +44,13 @@ impl Engine {
         listeners(&self.node, self.now).count()
     }
 
-    /// Tells the others that this listener leaves on purpose.
+    /// Announces that this listener is leaving on purpose.
     pub fn say_goodbye(&mut self) {
         if self.plays && !self.node.roster().is_empty() {
             let node = self.node.config().node;
-            (0..GOODBYES).for_each(|_| self.say(Message::Goodbye(Goodbye { node })));
+            for _ in 0..GOODBYE_COPIES {
+                self.send_to_group(Message::Goodbye(Goodbye { node }));
+            }
         }
     }
 
@@ -57,22 +60,22 @@ impl Engine {
         self.outputs.extend(quit.map(Output::Attendance));
     }
 
-    pub(super) fn hear_missing(&mut self, from: SocketAddr, told: &Missing) {
+    pub(super) fn hear_missing(&mut self, from: SocketAddr, missing: &Missing) {
         let leader = self
             .node
             .followed_term()
             .and_then(|term| self.node.roster().get(term.leader));
-        if told.station != self.node.config().station {
+        if missing.station != self.node.config().station {
             return;
         }
         if self.node.term().is_some() {
-            self.attendance.handle_inherited(told, self.now);
+            self.attendance.handle_inherited(missing, self.now);
         } else if leader.is_some_and(|leader| leader.addr == from) {
-            self.attendance.handle_missing(told, self.now);
+            self.attendance.handle_missing(missing, self.now);
         }
     }
 
-    pub(super) fn say(&mut self, message: Message) {
+    pub(super) fn send_to_group(&mut self, message: Message) {
         self.send(node::Output::Control { to: None, message });
     }
 }
@@ -86,7 +89,7 @@ fn listeners(node: &Node, now: Instant) -> impl Iterator<Item = Listener<'_>> {
     });
     let others = node.roster().peers().filter_map(|(id, peer)| {
         let report = peer.report.map(|(report, _)| report);
-        // Nodes of the first release tell no volume.
+        // Nodes of the first release do not announce a volume.
         let listens = peer.volume.is_some() || report.is_some_and(|report| report.listens);
         listens.then(|| Listener {
             node: id,

@@ -28,7 +28,7 @@ pub(super) struct Unicast {
     polling: Polling,
     /// This node never multicasts media.
     is_forced: bool,
-    /// The station whose leader has said the same of itself.
+    /// The station whose leader has announced that it never multicasts media.
     forced_in: Option<StationId>,
     /// The last station in which some node got its sound by unicast.
     used_in: Option<StationId>,
@@ -68,12 +68,12 @@ impl Unicast {
             .min()
     }
 
-    /// When the next batch is forwarded. That is not worth a wake-up of its own.
+    /// When the next batch is due to be forwarded. This deadline does not justify a wake-up of its own.
     pub(super) fn forwards_at(&self) -> Option<Instant> {
         self.forwarder.due_at()
     }
 
-    /// Whether this packet has already arrived the other way.
+    /// Whether this packet has already arrived on the other path, multicast or unicast.
     pub(super) fn is_second_copy(&self, packet: &MediaPacket<'_>, channel: Channel) -> bool {
         !self.subscriptions.is_empty() && self.copies.is_second(packet, channel)
     }
@@ -113,7 +113,7 @@ impl Engine {
             .is_some_and(|leader| !self.can_serve(leader))
     }
 
-    /// A current node at this address leads `station`, or stands to found it. This node subscribes there if it needs to hear it.
+    /// Reports that a current node at `leader` leads `station`, or is a candidate to found it. This node subscribes if it needs to hear it.
     pub fn handle_contact(&mut self, leader: SocketAddr, station: StationId, now: Instant) {
         self.now = self.now.max(now);
         self.node.handle_contact(station);
@@ -158,9 +158,11 @@ impl Engine {
     /// Subscribes, polls and forwards as needed.
     pub(super) fn tick_unicast(&mut self) {
         let station = self.node.config().station;
-        let delivery = match self.multicast.has_outage() || self.is_station_unicast_only() {
-            true => Delivery::Unicast,
-            false => Delivery::Multicast,
+        let needs_unicast = self.multicast.has_outage() || self.is_station_unicast_only();
+        let delivery = if needs_unicast {
+            Delivery::Unicast
+        } else {
+            Delivery::Multicast
         };
         self.node.set_delivery(delivery);
         let mut wanted = Vec::new();
@@ -177,11 +179,8 @@ impl Engine {
                     .map(|(_, addr)| addr),
             );
         }
-        for (to, request) in self
-            .unicast
-            .subscriptions
-            .handle_timeout((station, &wanted), self.now)
-        {
+        let subscriptions = &mut self.unicast.subscriptions;
+        for (to, request) in subscriptions.handle_timeout((station, &wanted), self.now) {
             self.send_to(to, Message::Subscribe(request));
         }
         self.tick_polling();
@@ -258,7 +257,7 @@ impl Engine {
             return self.refuse("unasked");
         }
         match MediaPacket::parse(packet) {
-            Ok(packet) => self.hear_packet(&packet, (Channel::Unicast, datagram.arrived), replica),
+            Ok(packet) => self.hear_packet(&packet, Channel::Unicast, datagram.arrived, replica),
             Err(error) => self.refuse(error.reason()),
         }
     }
@@ -269,7 +268,7 @@ impl Engine {
         forwarded: &Forwarded,
         replica: &mut dyn Replica,
     ) {
-        // The senders repeat these messages, so those of a leader that is not followed yet can be ignored.
+        // The senders repeat these messages, so a bundle from a leader that is not yet followed can be dropped.
         if !self.is_leader(bundle.from) {
             return;
         }
@@ -301,9 +300,10 @@ impl Engine {
             .is_some()
     }
 
-    /// Draws the conclusions for delivery from a message that the node has handled.
+    /// Updates the state of unicast delivery from a message that the node has handled.
     pub(super) fn observe(&mut self, datagram: &Datagram<'_>, message: &Message) {
-        let (from, station) = (datagram.from, self.node.config().station);
+        let from = datagram.from;
+        let station = self.node.config().station;
         let leads = self.node.term().is_some();
         match message {
             // The other leader may not hear the group. A subscription makes this node send it heartbeats, too.
@@ -327,7 +327,7 @@ impl Engine {
                         hello.name
                     ));
                 } else if must_subscribe && !self.unicast.subscribers.contains(from) {
-                    // Only this tells a node that joins during a pause.
+                    // A node that joins during a pause has no other way to learn that the station is unicast only.
                     self.answer((from, Cookie::default()), Status::Challenge);
                 }
             }
@@ -346,11 +346,11 @@ impl Engine {
             if datagram.channel == Channel::Control {
                 forwarder.handle_multicast(from, self.now);
             }
-            forwarder.handle_datagram((from, datagram.bytes), has_subscribers, self.now);
+            forwarder.handle_datagram(from, datagram.bytes, has_subscribers, self.now);
         }
     }
 
-    /// The leader itself has sent a frame by multicast.
+    /// Warns that `--unicast` has no effect, because the leader has sent a frame by multicast.
     pub(super) fn handle_multicast_frame(&mut self) {
         if self.unicast.is_forced {
             self.warn_once("--unicast has no effect, because this station is already on air by multicast; run lanradio stop, and send again".into());
@@ -403,14 +403,11 @@ impl Engine {
             }
             targets.retain(|target| !self.can_serve(*target));
         }
-        if self
-            .unicast
-            .polling
-            .handle_timeout(!targets.is_empty(), self.now)
-        {
-            targets
-                .into_iter()
-                .for_each(|(_, addr)| self.node.poll(addr));
+        let polling = &mut self.unicast.polling;
+        if polling.handle_timeout(!targets.is_empty(), self.now) {
+            for (_, addr) in targets {
+                self.node.poll(addr);
+            }
         }
         // A solo node must keep sending, whatever heartbeats it is sent.
         let is_polling = self.multicast.lacks_stream() && self.must_poll() && !self.node.is_solo();
@@ -449,12 +446,8 @@ impl Engine {
                 self.outputs.push_back(Output::Unicast { to, message });
             }
         }
-        if self
-            .node
-            .roster()
-            .peers()
-            .all(|(node, _)| node.is_current())
-        {
+        let roster = self.node.roster();
+        if roster.peers().all(|(node, _)| node.is_current()) {
             for message in bundles(batch.for_group) {
                 self.outputs
                     .push_back(Output::Node(node::Output::Control { to: None, message }));
@@ -480,7 +473,7 @@ impl Engine {
     }
 }
 
-/// An address that `informant` has passed on. A link-local IPv6 address needs this computer's number for the interface.
+/// Adapts an address that `informant` has passed on: a link-local IPv6 address needs this computer's scope id.
 fn on_link_of(informant: SocketAddr, mut addr: SocketAddr) -> SocketAddr {
     if let (SocketAddr::V6(informant), SocketAddr::V6(addr)) = (informant, &mut addr)
         && addr.ip().is_unicast_link_local()

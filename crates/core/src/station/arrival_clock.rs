@@ -1,8 +1,8 @@
 //! Prediction of when the leader's next frame should arrive.
 //!
-//! Its packets leave on a grid of 20 ms and arrive a little later, each with a delay of its own; the smallest delay is the
-//! steadiest one, so the grid is the minimum of the last seconds. It is what silence is measured on, and
-//! what a new leader goes on with: its first frame then comes when the old leader's would have come.
+//! The leader sends on a 20 ms grid, and each packet arrives after a varying delay. The minimum delay is the most stable one, so the
+//! arrival grid is estimated from the minimum of the last seconds. Silence is measured against this grid, and a new leader continues on it,
+//! so that its first frame arrives when the old leader's would have.
 
 use std::time::Duration;
 
@@ -10,25 +10,27 @@ use super::clock::StationClock;
 use lanradio_wire::Slot;
 use lanradio_wire::time::Instant;
 
-/// Packets from which one minimum is taken: the grid forgets within one to two seconds, before two clocks that differ by
-/// 200 ppm are half a millisecond apart.
+/// The number of packets in one window of the minimum filter. A sample expires after one to two seconds, before two clocks that differ by
+/// 200 ppm drift half a millisecond apart.
 const SAMPLES: u32 = 50;
 
 /// The arrival times of one leader's packets.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ArrivalClock {
+    /// The local time of the station clock's zero: the minimum over the current window.
     zero_at_us: Option<i64>,
+    /// The minimum over the previous window.
     before: Option<i64>,
     samples: u32,
 }
 
 impl ArrivalClock {
-    /// What stands in `slot` has arrived.
+    /// Records the arrival of the frame in `slot`.
     pub fn handle_arrival(&mut self, slot: Slot, arrived: Instant) {
         self.handle_sample(slot.due_us(), arrived);
     }
 
-    /// What was sent at this time of the station clock has arrived.
+    /// Records the arrival of a packet that was sent at `station_us` on the station clock.
     pub fn handle_sample(&mut self, station_us: u64, arrived: Instant) {
         let zero = (arrived.as_micros() as i64).saturating_sub_unsigned(station_us);
         if self.samples == SAMPLES {
@@ -39,7 +41,7 @@ impl ArrivalClock {
         self.zero_at_us = Some(self.zero_at_us.map_or(zero, |least| least.min(zero)));
     }
 
-    /// Whether what was sent at this time of the station clock arrived more than `by` before it could have.
+    /// Whether a packet sent at `station_us` on the station clock arrived more than `by` earlier than predicted.
     pub fn is_ahead(&self, station_us: u64, arrived: Instant, by: Duration) -> bool {
         self.clock().is_some_and(|clock| {
             station_us
@@ -49,13 +51,13 @@ impl ArrivalClock {
         })
     }
 
-    /// The station clock as its packets show it; none before the first.
+    /// The station clock as estimated from arrivals; `None` before the first packet.
     pub fn clock(&self) -> Option<StationClock> {
         let least = self.zero_at_us.into_iter().chain(self.before).min()?;
         Some(StationClock::with_zero_at(least))
     }
 
-    /// Forgets everything: another leader has another grid.
+    /// Discards all samples, because another leader has another grid.
     pub fn reset(&mut self) {
         *self = ArrivalClock::default();
     }

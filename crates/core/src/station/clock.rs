@@ -1,8 +1,8 @@
 //! The station clock, which all nodes share.
 //!
-//! The station clock counts microseconds since the founding. Every node knows it as an affine map of its own clock; at the
-//! founder the map is a mere offset, at all others it has a rate, too: no two quartzes are alike. The offset is signed: a station may
-//! be older than the machine's last start.
+//! The station clock counts microseconds since the station was founded. Every node holds it as an affine map of its own clock. At the
+//! founder the map is only an offset. At all other nodes it also has a rate, because no two crystals are alike. The offset is signed,
+//! because a station may be older than the machine's last boot.
 
 mod exchange;
 mod filter;

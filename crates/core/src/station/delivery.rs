@@ -45,7 +45,7 @@ impl Delivery {
         }
     }
 
-    /// What a node's standing says about it. Released nodes do not say.
+    /// Reads a node's delivery from its standing. `None` for a released node, which does not report it.
     pub fn of(node: NodeId, standing: &TakeoverReadiness) -> Option<Delivery> {
         node.is_current().then_some(match standing.age_s & 1 {
             0 => Delivery::Multicast,
@@ -53,11 +53,12 @@ impl Delivery {
         })
     }
 
-    /// Puts this into the lowest bit of a node's age, because the released format of a standing has no room for another field.
+    /// Encodes the delivery in the lowest bit of a node's age, because the released format of a standing has no room for another field.
     pub(super) fn mark(self, node: NodeId, age_s: u32) -> u32 {
-        match node.is_current() {
-            true => age_s & !1 | u32::from(self == Delivery::Unicast),
-            false => age_s,
+        if node.is_current() {
+            age_s & !1 | u32::from(self == Delivery::Unicast)
+        } else {
+            age_s
         }
     }
 }

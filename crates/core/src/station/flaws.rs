@@ -1,8 +1,8 @@
-//! Deliberate faults, which only builds with debug assertions have.
+//! Deliberate protocol faults, which exist only in builds with debug assertions.
 //!
 //! The simulator shows that its invariants catch each of them, so that a run without a violation means something.
 
-/// A rule that is left out.
+/// A protocol rule that is broken on purpose.
 #[cfg_attr(
     not(debug_assertions),
     expect(
@@ -15,45 +15,45 @@
 pub enum Flaw {
     /// A lower term is followed like any other.
     NoTerms,
-    /// A plan is named by its version (trace 1).
+    /// A plan is identified by its version instead of its digest (trace 1).
     VersionNotDigest,
-    /// Covers go on for ever (trace 12).
+    /// Covering never stops at the horizon (trace 12).
     NoHorizon,
-    /// Votes are asked for at once.
+    /// A candidate skips the pre-vote.
     NoPreVote,
-    /// A vote is given to everybody who asks.
+    /// A voter grants several votes in one term.
     VoteTwice,
-    /// A voter that hears the leader does not say so.
+    /// A voter that still hears the leader does not refuse.
     NoVeto,
-    /// Who stood still goes on as if nothing had been.
+    /// A node that has stalled resumes sending without listening first.
     ResumeAtOnce,
-    /// A cover is a sign of life.
+    /// A cover counts as a sign of life from the leader.
     CoverIsLife,
-    /// A leader that is covered does not send (trace 3).
+    /// A leader does not send frames that have been covered (trace 3).
     CoveredLeaderIsSilent,
-    /// A change of plan takes effect now, not a horizon after the last frame that was sent (trace 12).
+    /// A change of plan takes effect at once, instead of a horizon after the last frame that was sent (trace 12).
     ChangeFromNow,
-    /// A leader of any other term deposes.
+    /// A leader steps down for any other term, even a lower one.
     LowerTermDeposes,
-    /// The higher term is right, whoever follows it (trace 4).
+    /// The higher term wins a contest, whichever side has more followers (trace 4).
     HigherTermWins,
-    /// A voter's promise is counted from when the leader hears of it (trace 13).
+    /// A lease is counted from when the leader receives a confirmation (trace 13).
     LeaseFromReception,
-    /// Who has just started votes, though it may have voted before.
+    /// A node votes right after it starts, although its previous process may have voted.
     VotesAtOnce,
-    /// A new leader goes on when it was elected, not on the old leader's grid.
+    /// A new leader starts its own frame grid when it is elected, instead of keeping the old leader's.
     OwnGrid,
-    /// An heir covers at a change of term, while the new leader's first frames are on their way (trace 15).
+    /// An heir covers at a change of term, while the new leader's first frames are in transit (trace 15).
     CoversBesideWinner,
-    /// What is asked for is answered, whether it was on air or not.
+    /// Repair requests are answered even for frames that have not been on air.
     RepairsTheFuture,
-    /// A holder repairs with its plan, however long ago it heard the leader.
+    /// A holder repairs from its plan, however long ago it last heard the leader.
     RepairsPastTheHorizon,
-    /// Repairs go where the stream goes.
+    /// Repairs are sent to the media port.
     RepairsOnTheMediaPort,
     /// The edits of a side that loses after a partition are forgotten.
     DropsLosingEdits,
-    /// Songs that cannot be had at the moment are removed from the queue.
+    /// Songs that are temporarily unavailable are removed from the queue.
     DropsUnavailableSongs,
     /// A restarted sender does not recognise its songs.
     RestartAddsAgain,

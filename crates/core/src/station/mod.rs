@@ -1,28 +1,28 @@
-//! The node as a pure state machine: what is on air, when, and who says so.
+//! The node as a pure state machine, which decides what is on air, when, and which node sends it.
 //!
 //! * [`clock`]: the station clock as an affine map of the local one
 //! * [`queue`]: the songs in play order, and the operations that change them
 //! * [`timeline`]: which frame of which song is due when
-//! * [`plan`]: the two together, under the name that the leader gives them
+//! * [`plan`]: the queue and the timeline together, identified by a digest
 //! * [`planner`]: the leader's changes to the plan; [`supplier`]: a node's own songs
-//! * [`undo`]: the songs that users have lately removed
+//! * [`undo`]: the songs that users have recently removed
 //! * [`replication`]: copying the plan and the packets; [`released`]: the formats of earlier releases
 //! * [`mix`]: voices and fades over the music, and live sound
 //! * [`pacing`]: which frames fall due now
 //! * [`arrival_clock`]: when the leader's next frame should arrive
-//! * [`frame_history`]: which frames were on air lately
-//! * [`roster`]: who is here, and who takes over; [`attendance`]: which listeners are missing
+//! * [`frame_history`]: which frames were recently on air
+//! * [`roster`]: the other nodes, and the order of heirs; [`attendance`]: which listeners are missing
 //! * [`directory`]: which stations are on air, and where
 //! * [`multicast_health`]: whether multicast reaches this node well; [`delivery`]: unicast where it does not
 //! * [`random`]: a seeded generator, for random waits
-//! * [`repair`]: what was lost on the way, asked for and answered
-//! * [`relays`]: who sends the station to a server; [`outlet`]: what a bridge is to the other network
+//! * [`repair`]: requests for lost frames, and their retransmission
+//! * [`relays`]: which node relays the station to a server; [`outlet`]: the sending side of a bridge
 //! * `election`: candidacy and votes; `reporting`: when health reports are sent; `room`: volume
 //! * `plausibility`: checks on a leader's messages; `rejections`: counters and warnings for rejected ones
 //! * `budget`: a rate limit; `flaws`: deliberate faults for the simulator
 //! * [`node`]: one node: founding, following, covering, claiming, leading, the end
 //!
-//! Nothing here knows a socket, thread, clock, file or random source: `now` is an argument, actions are return values.
+//! Nothing here uses a socket, thread, clock, file or random source: `now` is an argument, and actions are return values.
 
 pub mod arrival_clock;
 pub mod attendance;

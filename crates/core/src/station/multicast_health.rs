@@ -1,10 +1,10 @@
 //! Monitor of a node's multicast reception and of its network interface.
 //!
-//! Multicast fails without an error: a switch forgets a member, or an access point drops or delays what is meant for everybody. The monitor
-//! compares what arrives with what should, and says when the node needs [unicast delivery](super::delivery). It does not look for the
-//! cause, which is the job of `lanradio doctor`.
+//! Multicast fails without an error: a switch forgets a member, or an access point drops or delays group traffic. The monitor compares what
+//! arrives with what should, and reports when the node needs [unicast delivery](super::delivery). It does not look for the cause, which is
+//! the job of `lanradio doctor`.
 //!
-//! * `reception`: the verdict
+//! * `reception`: detection of outages
 //! * `membership`: rejoining the groups
 //! * `link`: the state of the interface
 
@@ -23,7 +23,7 @@ use std::time::Duration;
 use super::random::Random;
 pub use interface::{Expected, Heard, Link, Output, Told};
 use lanradio_wire::time::Instant;
-use link::Cable;
+use link::LinkMonitor;
 pub use link::TELL_AFTER;
 use membership::Membership;
 use reception::Reception;
@@ -35,7 +35,7 @@ const PRESENT: Duration = Duration::from_secs(5);
 /// How often a waiting node asks which station is on air, in milliseconds.
 const SEEK_MS: RangeInclusive<u64> = 30_000..=60_000;
 
-/// See the module.
+/// Monitors multicast reception, the group membership and the network interface.
 #[derive(Debug)]
 pub struct MulticastHealth {
     random: Random,
@@ -43,10 +43,10 @@ pub struct MulticastHealth {
     expected: Expected,
     reception: Reception,
     membership: Membership,
-    cable: Cable,
+    link: LinkMonitor,
     /// The start of the outage that has been reported.
     reported: Option<Instant>,
-    /// When any other node was last heard, by either way.
+    /// When any other node was last heard, by multicast or unicast.
     others_heard_at: Option<Instant>,
     seek_at: Instant,
     ticked_at: Instant,
@@ -54,7 +54,7 @@ pub struct MulticastHealth {
 }
 
 impl MulticastHealth {
-    /// `is_down` says that the interface is switched off, and that the user knows.
+    /// Creates a monitor. `is_down` means that the interface is switched off, and that the user already knows.
     pub fn new(now: Instant, seed: u64, is_down: bool) -> MulticastHealth {
         let mut random = Random::new(seed);
         MulticastHealth {
@@ -63,7 +63,7 @@ impl MulticastHealth {
             latest: now,
             expected: Expected::default(),
             reception: Reception::default(),
-            cable: Cable::new(now, is_down),
+            link: LinkMonitor::new(now, is_down),
             reported: None,
             others_heard_at: None,
             seek_at: now,
@@ -77,23 +77,23 @@ impl MulticastHealth {
         self.membership.set_renewal(every, self.latest);
     }
 
-    /// Something arrived from the followed leader at this time.
+    /// Records that a packet of the followed leader arrived at `at`.
     pub fn handle_heard(&mut self, heard: Heard, at: Instant) {
         self.reception.handle_heard(heard, at);
         self.handle_other_node(at);
     }
 
-    /// A message of any other node arrived at this time.
+    /// Records that a message of any other node arrived at `at`.
     pub fn handle_other_node(&mut self, at: Instant) {
         self.others_heard_at = self.others_heard_at.max(Some(at));
     }
 
-    /// This node is covering. The leader's frames may only be late.
+    /// Starts a trial subscription because this node is covering: the leader may be alive, and its multicast only late.
     pub fn handle_covering(&mut self, now: Instant) {
         self.reception.start_trial(now);
     }
 
-    /// The player had to conceal a frame.
+    /// Records that the player had to conceal a frame.
     pub fn handle_gap(&mut self, now: Instant) {
         self.reception.handle_gap(now);
     }
@@ -101,12 +101,13 @@ impl MulticastHealth {
     /// Sets the state of the interface.
     pub fn set_link(&mut self, link: Link, now: Instant) {
         self.latest = self.latest.max(now);
-        if self.cable.set(link, self.latest, &mut self.outputs) {
+        if self.link.set(link, self.latest, &mut self.outputs) {
             self.reconnect();
         }
     }
 
-    /// The groups were joined on a recreated interface, or this node's address has changed. `address` is the new one and the old one.
+    /// Reports that the groups were joined on a recreated interface, or that this node's address has changed. `address` holds the new
+    /// address and the old one.
     pub fn handle_moved(
         &mut self,
         is_remade: bool,
@@ -114,7 +115,7 @@ impl MulticastHealth {
         now: Instant,
     ) {
         self.latest = self.latest.max(now);
-        let remade = (is_remade && !self.cable.is_told()).then_some(Told::Remade);
+        let remade = (is_remade && !self.link.is_reported()).then_some(Told::Remade);
         let address = address.map(|(now, before)| Told::Address { now, before });
         self.outputs
             .extend(remade.into_iter().chain(address).map(Output::Tell));
@@ -122,11 +123,12 @@ impl MulticastHealth {
         self.membership.handle_joined(self.latest);
     }
 
-    /// This node is on another network, about which the old one says nothing.
+    /// Resets the monitor, because this node has moved to another network.
     pub fn handle_network(&mut self, now: Instant) {
         self.latest = self.latest.max(now);
-        self.cable = Cable::new(self.latest, false);
-        (self.reception, self.reported) = (Reception::default(), None);
+        self.link = LinkMonitor::new(self.latest, false);
+        self.reception = Reception::default();
+        self.reported = None;
         self.membership.handle_joined(self.latest);
         self.seek_at = self.latest;
     }
@@ -142,19 +144,20 @@ impl MulticastHealth {
         if expected.seeks && !before.seeks {
             self.seek_at = now + self.random.wait_ms(SEEK_MS);
         }
-        // The switches may have forgotten a node that was away, unless packets have been waiting in its sockets.
+        // The switches may have forgotten a node that has stalled, unless packets kept arriving in its sockets.
         let was_away = now.since(std::mem::replace(&mut self.ticked_at, now)) > AWAY;
         if was_away && self.others_heard_at.is_none_or(|at| now.since(at) > AWAY) {
             self.reconnect();
         }
-        self.cable.handle_timeout(now, &mut self.outputs);
-        if !self.cable.is_there() {
+        self.link.handle_timeout(now, &mut self.outputs);
+        if !self.link.is_up() {
             return;
         }
         self.reception.set_expected(expected, now);
         self.reception.handle_timeout(now);
         self.report_outage();
-        let (is_silent, last_frame_at) = (self.is_silent(), self.reception.last_frame_at());
+        let is_silent = self.is_silent();
+        let last_frame_at = self.reception.last_frame_at();
         self.membership
             .handle_timeout(is_silent, last_frame_at, now, &mut self.outputs);
         if expected.seeks && now >= self.seek_at {
@@ -163,15 +166,15 @@ impl MulticastHealth {
         }
     }
 
-    /// The next thing to do, in order.
+    /// The next output, in order.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
 
     /// When to call [`MulticastHealth::handle_timeout`] next, if nothing arrives before.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        if !self.cable.is_there() {
-            return self.cable.poll_timeout();
+        if !self.link.is_up() {
+            return self.link.poll_timeout();
         }
         let deadlines = [
             self.reception.silent_at().filter(|at| *at > self.latest),
@@ -181,7 +184,7 @@ impl MulticastHealth {
         deadlines.into_iter().flatten().min()
     }
 
-    /// Whether other nodes are heard here, of any station.
+    /// Whether any other node, of any station, has been heard recently.
     pub fn hears_others(&self, now: Instant) -> bool {
         self.others_heard_at.is_some_and(|at| now < at + PRESENT)
     }
@@ -206,10 +209,10 @@ impl MulticastHealth {
         self.reception.lacks_stream(self.latest)
     }
 
-    /// The interface has gone or come, or this node was away.
+    /// Restarts monitoring after the link went down or up, or after a stall. Rejoins the groups if the link is up.
     fn reconnect(&mut self) {
         self.reception.restart();
-        if self.cable.is_there() {
+        if self.link.is_up() {
             self.outputs.push_back(Output::Rejoin);
             self.membership.handle_joined(self.latest);
             self.seek_at = self.latest;
@@ -218,13 +221,13 @@ impl MulticastHealth {
 
     fn report_outage(&mut self) {
         let since = self.reception.outage_since();
-        let told = match (std::mem::replace(&mut self.reported, since), since) {
+        let notice = match (std::mem::replace(&mut self.reported, since), since) {
             (None, Some(_)) => Told::Outage,
             (Some(since), None) => Told::Again {
                 after: self.latest.since(since),
             },
             _ => return,
         };
-        self.outputs.push_back(Output::Tell(told));
+        self.outputs.push_back(Output::Tell(notice));
     }
 }

@@ -24,16 +24,17 @@ use lanradio_wire::{NodeId, StationId, Term};
 /// A leader's answers per second to all nodes together: twice what a full station asks for.
 const MAX_TIMES_PER_SECOND: usize = 500;
 /// A larger difference between a follower's clock and its leader's is a jump. A smaller one is corrected without a step.
-const APART_US: u64 = 30_000;
+const JUMP_US: u64 = 30_000;
 /// The number of consecutive probes that must report a jump.
-const APART_TIMES: u32 = 4;
+const JUMP_PROBES: u32 = 4;
 /// The number of machines that must report a jump. With only one, either clock could be wrong.
-const LEAST_APART: usize = 2;
-/// A follower's report expires after this time, or after [`TURNS`] of its probe intervals if that is longer.
-const ASKED_LATELY: Duration = Duration::from_secs(15);
-const TURNS: u32 = 3;
+const MIN_WITNESSES: usize = 2;
+/// A follower's report expires after this time, or after [`REPORT_INTERVALS`] of its probe intervals if that is longer.
+const REPORT_LIFETIME: Duration = Duration::from_secs(15);
+/// How many probe intervals a follower's report lasts at least.
+const REPORT_INTERVALS: u32 = 3;
 /// The shortest interval between two answers to one follower.
-const LEAST_BETWEEN: Duration = Duration::from_millis(10);
+const MIN_ANSWER_INTERVAL: Duration = Duration::from_millis(10);
 
 /// What a node knows of one station's clock.
 #[derive(Debug)]
@@ -68,7 +69,7 @@ struct Witness {
 }
 
 impl Clock {
-    /// A clock of which `node` knows nothing yet.
+    /// A clock for `node`, without an estimate yet.
     pub(in crate::station) fn new(station: StationId, node: NodeId) -> Clock {
         Clock {
             station,
@@ -80,7 +81,7 @@ impl Clock {
         }
     }
 
-    /// This node leads, so its own clock is the station's.
+    /// Makes `clock` the station clock, because this node leads with it.
     pub(in crate::station) fn handle_leading(&mut self, clock: StationClock, now: Instant) {
         self.leader = None;
         self.sync.handle_own(clock, now);
@@ -112,7 +113,7 @@ impl Clock {
         })
     }
 
-    /// Records when a probe really leaves.
+    /// Records the time at which a probe is actually sent.
     pub(in crate::station) fn handle_sending(&mut self, probe: &Probe, now: Instant) {
         self.sync.handle_sending(probe.number, now);
     }
@@ -132,28 +133,34 @@ impl Clock {
         now: Instant,
     ) -> Result<ProbeOutcome, Doubt> {
         // The address identifies the follower, so one that probes under many ids is one witness.
-        let (follower, _) = (roster.peers())
+        let (follower, _) = roster
+            .peers()
             .find(|(_, peer)| peer.addr == from)
             .filter(|_| probe.station == self.station)
             .ok_or(Doubt::UnknownProber)?;
-        let is_too_soon = (self.witnesses.get(&follower))
-            .is_some_and(|witness| now.since(witness.probed_at) < LEAST_BETWEEN);
+        let is_too_soon = self
+            .witnesses
+            .get(&follower)
+            .is_some_and(|witness| now.since(witness.probed_at) < MIN_ANSWER_INTERVAL);
         if is_too_soon || !self.answers.spend(now) {
             return Err(Doubt::Flood);
         }
-        let lifetime = ASKED_LATELY.max(Sync::share(roster.len()) * TURNS);
-        (self.witnesses).retain(|_, witness| now.since(witness.probed_at) < lifetime);
+        let lifetime = REPORT_LIFETIME.max(Sync::share(roster.len()) * REPORT_INTERVALS);
+        self.witnesses
+            .retain(|_, witness| now.since(witness.probed_at) < lifetime);
         let witness = self.witnesses.entry(follower).or_insert(Witness {
             probed_at: now,
             machine: from.ip(),
             streak: 0,
         });
         witness.handle_report(probe.apart_us.unwrap_or_default(), now);
-        // Without a successor the followers have to learn this clock again. The list of heirs is no guide: after a jump they all seem
-        // to have timed out.
+        // Without a successor the followers must relearn this clock instead. The list of heirs cannot show whether there is one, because
+        // after a jump they all seem to have timed out.
         let doubted = self.has_jumped(1)
-            && (roster.peers()).any(|(_, peer)| peer.standing.standby && peer.standing.eligible);
-        if doubted && self.has_jumped(APART_TIMES) {
+            && roster
+                .peers()
+                .any(|(_, peer)| peer.standing.standby && peer.standing.eligible);
+        if doubted && self.has_jumped(JUMP_PROBES) {
             self.sync = Sync::default();
             return Ok(ProbeOutcome::Resign);
         }
@@ -227,7 +234,9 @@ impl Clock {
 
     /// True if most machines have reported a jump in the same direction in `times` consecutive probes.
     fn has_jumped(&self, times: u32) -> bool {
-        let streaks: BTreeMap<_, _> = (self.witnesses.iter())
+        let streaks: BTreeMap<_, _> = self
+            .witnesses
+            .iter()
             .map(|(node, witness)| {
                 let node = witness.machine.is_loopback().then_some(*node);
                 ((witness.machine, node), witness.streak)
@@ -238,14 +247,14 @@ impl Clock {
             streaks.values().filter(agrees).count()
         };
         let apart = count(1).max(count(-1));
-        apart >= LEAST_APART && 2 * apart > streaks.len()
+        apart >= MIN_WITNESSES && 2 * apart > streaks.len()
     }
 }
 
 impl Witness {
     fn handle_report(&mut self, apart_us: i64, now: Instant) {
         self.probed_at = now;
-        self.streak = if apart_us.unsigned_abs() <= APART_US {
+        self.streak = if apart_us.unsigned_abs() <= JUMP_US {
             0
         } else if apart_us < 0 {
             self.streak.min(0) - 1

@@ -1,77 +1,79 @@
 //! Filter that estimates the offset and skew of another clock.
 //!
-//! A probe is sent, answered, and comes back: four time stamps (RFC 5905, "on-wire protocol"). Half of the sum of both differences is
-//! the offset of the other clock, if both ways took equally long; how far they may not have done so is half the round trip, of which
-//! the part that never changes is the network's and the rest is queues. So of some probes in a row the one with the shortest round
-//! trip is taken, and believed the less the longer that was against the shortest of late.
+//! A probe and its answer yield four timestamps (RFC 5905, "on-wire protocol"). If both directions take equally long, the offset of the
+//! other clock is the mean of the two differences. Asymmetry causes an error of at most half the round trip, which consists of a constant
+//! path delay and of queueing. The caller therefore passes the sample with the shortest round trip out of several. The more that round trip
+//! exceeds the recent minimum, the less weight the sample gets.
 //!
-//! What is taken goes through a Kalman filter with two states, offset and skew: a quartz has a rate of its own, up to 200 parts per million
-//! from nominal, that hardly changes. A sample far from what is expected counts less (Huber, "Robust Estimation of a Location
-//! Parameter", 1964), but is never refused: a gate that is shut once stays shut. Only what cannot be true is: the offset lies within half
-//! a round trip of each sample. If some in a row say that it does not, a clock has jumped (a virtual machine stood still).
+//! The samples feed a Kalman filter with two states, offset and skew: each crystal has a nearly constant rate, up to 200 ppm from nominal.
+//! An outlier gets less weight (Huber, "Robust Estimation of a Location Parameter", 1964) but is not rejected, because a filter that gates
+//! its input can lock itself out for good. Only impossible samples are rejected: the true offset must lie within half a round trip of each
+//! sample. Several impossible samples in a row mean that a clock has jumped, for example in a paused virtual machine.
 
 use std::collections::VecDeque;
 
 use lanradio_wire::time::Instant;
 
-/// Standard deviation of a sample with the shortest round trip, in µs: what it takes to get on the wire and off it.
-const LEAST_SIGMA_US: f64 = 3.0;
-/// How much of what round trips usually are above the shortest one is a sample's standard deviation.
-const USUAL: f64 = 0.5;
-/// How much of what this one is above it.
-const EXCESS: f64 = 1.0;
-/// How much of the round trip, divided by the number of those that are known: of a few, the shortest one may be a long one.
-const UNKNOWN: f64 = 0.5;
-/// Round trips that count for the shortest one and the usual.
-const REMEMBERED: usize = 64;
-/// Change of the skew, in ppm² per second: a quartz that gets warm.
+/// The standard deviation of a sample with the shortest round trip, in µs: the jitter of sending and receiving a packet.
+const MIN_SIGMA_US: f64 = 3.0;
+/// The weight, in a sample's standard deviation, of the median round trip's excess over the shortest.
+const MEDIAN_WEIGHT: f64 = 0.5;
+/// The weight of the sample's own excess over the shortest round trip.
+const EXCESS_WEIGHT: f64 = 1.0;
+/// The weight of the round trip divided by the number of samples so far. Among only a few, even the shortest round trip may be long.
+const STARTUP_WEIGHT: f64 = 0.5;
+/// The number of recent round trips from which the minimum and the median are taken.
+const ROUND_TRIP_WINDOW: usize = 64;
+/// The process noise of the skew, in ppm² per second. It models a crystal's change in temperature.
 const SKEW_NOISE: f64 = 1e-3;
-/// Change of the offset beside it, in µs² per second.
+/// The process noise of the offset, in µs² per second.
 const OFFSET_NOISE: f64 = 0.05;
-/// Standard deviation of the skew before anything is known, in ppm.
-const FIRST_SKEW: f64 = 200.0;
-/// Samples that are off in one direction again and again speak of another rate: NTP corrects a clock by up to 500 ppm. Their signs are
-/// added up, and forgotten by this factor from sample to sample; beyond so much (after some dozen in a row) the rate may have changed by this,
-/// in ppm. By chance that is once in an hour, and costs some µs.
-const LEAN_KEPT: f64 = 0.8;
-const LEANS: f64 = 4.6;
-const CHANGED_PPM: f64 = 100.0;
-/// No clock goes so much faster or slower than another one, in ppm.
+/// The initial standard deviation of the skew, in ppm.
+const INITIAL_SKEW_PPM: f64 = 200.0;
+/// The decay, per sample, of the sum of the innovations' signs. Repeated errors in one direction indicate a change of rate: NTP slews a
+/// clock by up to 500 ppm.
+const BIAS_DECAY: f64 = 0.8;
+/// The rate is assumed to have changed when that sum exceeds this, after about a dozen errors in one direction. That happens by chance once
+/// an hour, and then costs a few µs.
+const BIAS_LIMIT: f64 = 4.6;
+/// The standard deviation of such a change of rate, in ppm.
+const RATE_CHANGE_PPM: f64 = 100.0;
+/// The largest possible skew between two clocks, in ppm.
 const MAX_SKEW_PPM: f64 = 1_000.0;
-/// Beyond so many standard deviations a sample counts less.
+/// The Huber threshold: a sample that is off by more standard deviations gets less weight.
 const HUBER: f64 = 1.5;
-/// What is known may be so many standard deviations off.
-const SURE: f64 = 3.0;
-/// Uncertainty of the offset that a new leader adds, in µs: its clock is our clock's equal, and as good as its own filter was.
+/// The estimate is assumed to be within this many standard deviations of the truth.
+const CONFIDENCE_SIGMAS: f64 = 3.0;
+/// The uncertainty that a new leader adds to the offset, in µs. Its clock is an estimate like ours, and only as good as its filter was.
 const NEW_LEADER_US: f64 = 1_000.0;
 
 /// A probe and its answer.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Sample {
-    /// When it was sent, here.
+    /// When the probe was sent, on the local clock.
     pub sent: Instant,
-    /// When it arrived there, on the other clock, in µs.
+    /// When the probe arrived, on the other clock, in µs.
     pub received_us: u64,
     /// When the answer was sent, on the other clock, in µs.
     pub replied_us: u64,
-    /// When the answer arrived, here.
+    /// When the answer arrived, on the local clock.
     pub heard: Instant,
-    /// Standard deviation of the other clock's own rate, in ppm: who took over knows the rate of the one before it just so well.
+    /// The standard deviation of the other clock's own rate, in ppm. A successor knows its predecessor's rate only this well.
     pub rate_sigma_ppm: f64,
 }
 
 impl Sample {
-    /// The other clock less ours, in µs, at the middle of the round trip.
+    /// The other clock minus ours, in µs, at the middle of the round trip.
     fn offset_us(&self) -> f64 {
-        let there = |theirs: u64, ours: Instant| theirs as f64 - ours.as_micros() as f64;
-        (there(self.received_us, self.sent) + there(self.replied_us, self.heard)) / 2.0
+        let difference = |theirs: u64, ours: Instant| theirs as f64 - ours.as_micros() as f64;
+        (difference(self.received_us, self.sent) + difference(self.replied_us, self.heard)) / 2.0
     }
 
-    /// The round trip without the time that it waited there, in µs; none if the stamps make no sense.
+    /// The round trip without the other side's processing time, in µs; `None` if the timestamps are inconsistent.
     pub fn round_trip_us(&self) -> Option<f64> {
-        let away = self.heard.as_micros().checked_sub(self.sent.as_micros())?;
+        let elapsed = self.heard.as_micros().checked_sub(self.sent.as_micros())?;
         let waited = self.replied_us.checked_sub(self.received_us)?;
-        away.checked_sub(waited).map(|us| us as f64)
+        elapsed.checked_sub(waited).map(|us| us as f64)
     }
 
     fn middle(&self) -> Instant {
@@ -79,14 +81,14 @@ impl Sample {
     }
 }
 
-/// What is known of the other clock.
+/// An estimate of the other clock.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Estimate {
-    /// The other clock less ours, in µs.
+    /// The other clock minus ours, in µs.
     pub offset_us: f64,
-    /// How much faster it goes, in parts per million.
+    /// How much faster the other clock runs, in parts per million.
     pub skew_ppm: f64,
-    /// Standard deviation of the offset, in µs, as far as the filter can tell.
+    /// The filter's own estimate of the offset's standard deviation, in µs.
     pub sigma_us: f64,
     /// Standard deviation of the skew against the founder's clock, in ppm.
     pub skew_sigma_ppm: f64,
@@ -97,12 +99,12 @@ struct State {
     at: Instant,
     offset_us: f64,
     skew_ppm: f64,
-    /// Covariances: of the offset, of both, of the skew.
+    /// The covariance matrix: the offset's variance, the covariance, and the skew's variance.
     p: [f64; 3],
 }
 
 impl State {
-    /// The same at another time, less sure.
+    /// The prediction step: propagates the state and its covariance to `at`.
     fn at(mut self, at: Instant) -> State {
         let dt = at.micros_after(self.at) as f64 / 1e6;
         let [offset, both, skew] = self.p;
@@ -122,19 +124,19 @@ impl State {
     }
 }
 
-/// Offset and skew of another clock. See the module.
+/// A Kalman filter for the offset and skew of another clock.
 #[derive(Clone, Debug, Default)]
 pub struct ClockFilter {
     state: Option<State>,
     round_trips_us: VecDeque<f64>,
-    /// Of the other clock's own rate, in ppm; none before a new leader's first sample.
+    /// The standard deviation of the other clock's own rate, in ppm; `None` before a new leader's first sample.
     rate_sigma_ppm: Option<f64>,
-    /// How far samples were off lately, in one direction.
-    lean: f64,
+    /// The decaying sum of the innovations' signs.
+    bias: f64,
 }
 
 impl ClockFilter {
-    /// The best of some probes; what makes no sense is ignored.
+    /// Updates the estimate with the best of several samples. A sample with inconsistent timestamps is ignored.
     pub fn handle_sample(&mut self, sample: &Sample) {
         let Some(round_trip_us) = sample.round_trip_us() else {
             return;
@@ -147,23 +149,24 @@ impl ClockFilter {
         };
         let mut state = state.at(sample.middle());
         if self.rate_sigma_ppm.is_none() {
-            // It goes on as fast as it thinks that the clock went.
-            let sigma = sample.rate_sigma_ppm.min(FIRST_SKEW);
+            // A new leader runs the clock at its own estimate of the old rate, which adds that estimate's error.
+            let sigma = sample.rate_sigma_ppm.min(INITIAL_SKEW_PPM);
             state.p[2] += sigma * sigma;
         }
         self.rate_sigma_ppm = Some(sample.rate_sigma_ppm);
         let innovation = offset_us - state.offset_us;
         let sigma = (state.p[0] + variance).sqrt();
-        self.lean = LEAN_KEPT * self.lean + innovation.signum();
-        if self.lean.abs() > LEANS {
-            self.lean = 0.0;
-            state.p[2] += CHANGED_PPM * CHANGED_PPM;
+        self.bias = BIAS_DECAY * self.bias + innovation.signum();
+        if self.bias.abs() > BIAS_LIMIT {
+            self.bias = 0.0;
+            state.p[2] += RATE_CHANGE_PPM * RATE_CHANGE_PPM;
         }
         let [offset, both, skew] = state.p;
         let expected = HUBER * sigma;
         let weight = (expected / innovation.abs()).min(1.0);
         let total = (offset + variance) / weight;
-        let (gain, skew_gain) = (offset / total, both / total);
+        let gain = offset / total;
+        let skew_gain = both / total;
         state.offset_us += gain * innovation;
         state.skew_ppm =
             (state.skew_ppm + skew_gain * innovation).clamp(-MAX_SKEW_PPM, MAX_SKEW_PPM);
@@ -175,14 +178,15 @@ impl ClockFilter {
         self.state = Some(state);
     }
 
-    /// The other clock was this node's own until now.
+    /// Sets the state directly, because this node has been running the other clock itself.
     pub fn handle_known(
         &mut self,
         offset_us: f64,
         (skew_ppm, rate_sigma_ppm): (f64, f64),
         at: Instant,
     ) {
-        (self.rate_sigma_ppm, self.lean) = (Some(rate_sigma_ppm), 0.0);
+        self.rate_sigma_ppm = Some(rate_sigma_ppm);
+        self.bias = 0.0;
         self.state = Some(State {
             at,
             offset_us,
@@ -191,20 +195,22 @@ impl ClockFilter {
         });
     }
 
-    /// Begins with a sample: the clock was not known, or has jumped. Its rate is what it was, or it was that which has changed: clocks
-    /// that NTP corrects go up to 500 ppm faster or slower for a while, and without a new rate they would jump again and again.
+    /// Restarts the filter from one sample, at first or after a jump. The skew keeps its value but gets its initial variance, since a
+    /// change of rate may have caused the jump: NTP slews a clock by up to 500 ppm for a while, and the old rate would then cause jump
+    /// after jump.
     fn begin(&mut self, sample: &Sample, offset_us: f64, variance: f64) {
         let skew_ppm = self.state.map_or(0.0, |state| state.skew_ppm);
-        (self.rate_sigma_ppm, self.lean) = (Some(sample.rate_sigma_ppm), 0.0);
+        self.rate_sigma_ppm = Some(sample.rate_sigma_ppm);
+        self.bias = 0.0;
         self.state = Some(State {
             at: sample.middle(),
             offset_us,
             skew_ppm,
-            p: [variance, 0.0, FIRST_SKEW * FIRST_SKEW],
+            p: [variance, 0.0, INITIAL_SKEW_PPM * INITIAL_SKEW_PPM],
         });
     }
 
-    /// The clock has jumped: what was known of the offset does not hold any more.
+    /// Discards the offset after a clock has jumped, and restarts from `sample`.
     pub fn handle_jump(&mut self, sample: &Sample) {
         if let Some(round_trip_us) = sample.round_trip_us() {
             let variance = self.variance(round_trip_us);
@@ -212,16 +218,16 @@ impl ClockFilter {
         }
     }
 
-    /// How far a sample is from what is known, in µs, if both cannot be true: the offset lies within half of its round trip. Positive: the
-    /// other clock is ahead.
+    /// The sample's distance from the estimate, in µs, if half its round trip and the estimate's error cannot explain it. A positive value
+    /// means that the other clock is ahead.
     pub fn contradiction_us(&self, sample: &Sample) -> Option<f64> {
         let known = self.estimate(sample.middle())?;
         let off_us = sample.offset_us() - known.offset_us;
-        let may_be = sample.round_trip_us()? / 2.0 + SURE * known.sigma_us;
-        (off_us.abs() > may_be).then_some(off_us)
+        let tolerance_us = sample.round_trip_us()? / 2.0 + CONFIDENCE_SIGMAS * known.sigma_us;
+        (off_us.abs() > tolerance_us).then_some(off_us)
     }
 
-    /// The clock is now another's that went on with it.
+    /// Prepares for samples from a new leader, which continues the old one's clock.
     pub fn handle_new_leader(&mut self) {
         self.round_trips_us.clear();
         self.rate_sigma_ppm = None;
@@ -230,7 +236,7 @@ impl ClockFilter {
         }
     }
 
-    /// What the other clock is at `now`; none before the first sample.
+    /// The estimate at `now`; `None` before the first sample.
     pub fn estimate(&self, now: Instant) -> Option<Estimate> {
         let state = self.state?.at(now);
         Some(Estimate {
@@ -241,19 +247,20 @@ impl ClockFilter {
         })
     }
 
-    /// Of a sample with this round trip, in µs².
+    /// Records a round trip, and returns the variance of a sample with it, in µs².
     fn variance(&mut self, round_trip_us: f64) -> f64 {
         self.round_trips_us.push_back(round_trip_us);
-        if self.round_trips_us.len() > REMEMBERED {
+        if self.round_trips_us.len() > ROUND_TRIP_WINDOW {
             self.round_trips_us.pop_front();
         }
         let mut sorted: Vec<f64> = self.round_trips_us.iter().copied().collect();
         sorted.sort_by(f64::total_cmp);
-        let (least, usual) = (sorted[0], sorted[sorted.len() / 2]);
-        let sigma = LEAST_SIGMA_US
-            + USUAL * (usual - least)
-            + EXCESS * (round_trip_us - least)
-            + UNKNOWN * round_trip_us / sorted.len() as f64;
+        let shortest = sorted[0];
+        let median = sorted[sorted.len() / 2];
+        let sigma = MIN_SIGMA_US
+            + MEDIAN_WEIGHT * (median - shortest)
+            + EXCESS_WEIGHT * (round_trip_us - shortest)
+            + STARTUP_WEIGHT * round_trip_us / sorted.len() as f64;
         sigma * sigma
     }
 }

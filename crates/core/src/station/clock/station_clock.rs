@@ -4,32 +4,32 @@ use lanradio_wire::Slot;
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::time::{ClockMap, Instant};
 
-/// What the station clock shows, seen from here.
+/// The station clock, as a map from this node's local clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StationClock(ClockMap);
 
 impl StationClock {
-    /// The clock that shows `station_us` at the local time `at`, and goes as fast as the local one.
+    /// The clock that shows `station_us` at the local time `at`, and runs at the local rate.
     pub fn new(at: Instant, station_us: u64) -> StationClock {
         StationClock::with_zero_at((at.as_micros() as i64).saturating_sub_unsigned(station_us))
     }
 
-    /// The clock whose zero was at this time of the local one, in microseconds.
+    /// The clock that showed zero at this local time, in microseconds.
     pub const fn with_zero_at(zero_at_us: i64) -> StationClock {
         StationClock(ClockMap::with_zero_at(zero_at_us))
     }
 
-    /// The clock that this map leads to.
+    /// The clock that `map` defines.
     pub const fn of(map: ClockMap) -> StationClock {
         StationClock(map)
     }
 
-    /// The map, for those who play by it.
+    /// The underlying map, which the player uses.
     pub const fn map(self) -> ClockMap {
         self.0
     }
 
-    /// The same clock, but everything is due so much earlier.
+    /// This clock, shifted so that everything is due `us` microseconds earlier.
     pub const fn earlier_by(self, us: i64) -> StationClock {
         StationClock(self.0.earlier_by(us))
     }
@@ -49,7 +49,7 @@ impl StationClock {
         Slot(self.station_us(now).div_ceil(FRAME_MICROS))
     }
 
-    /// The local time of a station time; the local clock's zero, if it was before that.
+    /// The local time of a station time. It saturates at the local clock's zero.
     pub fn local_us(&self, station_us: u64) -> Instant {
         self.0.local(station_us)
     }

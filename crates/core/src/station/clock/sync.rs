@@ -1,11 +1,12 @@
 //! Synchronisation of a node with the station clock.
 //!
-//! It asks the leader what time it is, ten times a second at first and then more seldom, and gives the best of some answers to the
-//! filter. What it then tells everybody who plays is a map that never steps: it turns towards what the filter knows by a rate that
-//! nobody hears, and only what no rate can mend (a machine that stood still) is mended at once. In the first seconds, when
-//! every answer still changes much, it follows at once: who has just begun to play is moved by the play-out's own servo.
+//! The node probes the leader, ten times a second at first and less often later, and gives the best of every few answers to the filter.
+//! Playout does not use the filter's estimate directly, but a map that slews towards it at an inaudible rate. The map steps only if the
+//! error is too large to slew, as after a suspend. In the first seconds, while each answer still moves the estimate a lot, the map follows
+//! it at once, and the playout's own servo corrects a player that has just started.
 //!
-//! A new leader goes on with its own map, so the filter goes on, too; while nobody answers, the map keeps its rate (a fly-wheel).
+//! A new leader continues with its own map, so the followers' filters continue too. While no leader answers, the map keeps its rate
+//! (holdover).
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -14,40 +15,42 @@ use super::filter::{ClockFilter, Estimate, Sample};
 use super::station_clock::StationClock;
 use lanradio_wire::time::{ClockMap, Instant};
 
-/// From probe to probe, at first.
-const FIRST_EVERY: Duration = Duration::from_millis(100);
-/// For how long the map follows the filter at once, and probes are sent so often.
+/// The probe interval during acquisition.
+const ACQUIRING_EVERY: Duration = Duration::from_millis(100);
+/// The length of the acquisition phase, in which probes are frequent and the map follows the filter at once.
 const ACQUIRING: Duration = Duration::from_secs(3);
-/// From probe to probe later.
+/// The probe interval after acquisition.
 const EVERY: Duration = Duration::from_millis(200);
-/// A node that is awake sends its probe so much earlier, and does not wake up for it: later, when single answers matter little.
+/// Once the clock is steady, a node that is awake anyway may send its probe this much early, which saves a wake-up.
 const EARLY: Duration = Duration::from_millis(20);
-/// All nodes together send no more than one probe in this time, but for those that have just come.
-const EVERY_FOR_EACH: Duration = Duration::from_millis(40);
-/// From probe to probe while answers say that what is known cannot be; all nodes together ask so many times more often than otherwise.
+/// All nodes together send at most one probe in this time, apart from those that are still acquiring.
+const INTERVAL_PER_NODE: Duration = Duration::from_millis(40);
+/// The probe interval while answers contradict the estimate.
 const CHECKING_EVERY: Duration = Duration::from_millis(50);
-const CHECKING_MORE: u32 = 8;
-/// So many of them in a row are right: this node's clock has jumped. If it is the leader's, most who ask see it, and the leader has
-/// noticed before.
-const JUMPED: u32 = 8;
-/// Of so many answers, or of all in this time, the best one counts; but the first ones all do.
+/// The factor by which all nodes together may probe more often while answers contradict the estimate.
+const CHECKING_FACTOR: u32 = 8;
+/// This many contradicting answers in a row mean that this node's clock has jumped. If the leader's clock has jumped instead, most
+/// followers report it, and the leader notices first.
+const JUMP_ANSWERS: u32 = 8;
+/// The filter gets the best of this many answers, or of all answers within `BEST_WITHIN` if that comes first.
 const BEST_OF: u32 = 4;
 const BEST_WITHIN: Duration = Duration::from_secs(1);
-const ALL_OF: u32 = 2;
-/// Probes whose answers may still come.
-const MAX_ASKED: usize = 16;
-/// The map turns by no more than this, in parts per million.
+/// This many answers at the start all go to the filter.
+const UNBINNED_ANSWERS: u32 = 2;
+/// The most probes that await an answer.
+const MAX_PENDING: usize = 16;
+/// The highest slew rate of the map, in parts per million.
 const SLEW_PPM: f64 = 300.0;
-/// It would be right after this time, in seconds, if it is not that far off.
+/// The time in which slewing would remove the error, in seconds, if its rate were not limited.
 const SLEW_S: f64 = 4.0;
-/// Standard deviation of the offset beyond which a clock is not known well enough to lead with, in µs.
-const SURE_US: f64 = 5_000.0;
-/// How far two machines' clocks usually are apart, in ppm.
+/// A node may lead only while the standard deviation of its offset is below this, in µs.
+const MAX_SIGMA_US: f64 = 5_000.0;
+/// The typical skew between two machines' clocks, in ppm.
 const USUAL_SKEW_PPM: f64 = 60.0;
-/// What is more, in µs, is mended at once.
+/// A larger error, in µs, is corrected by a step.
 const STEP_US: f64 = 30_000.0;
 
-/// The map that is told.
+/// The slewed map that playout uses.
 #[derive(Clone, Copy, Debug)]
 struct Map {
     at: Instant,
@@ -66,7 +69,7 @@ impl Map {
     }
 }
 
-/// One node's view of the station clock. See the module.
+/// One node's estimate of the station clock, and the schedule of its probes.
 #[derive(Clone, Debug, Default)]
 pub struct Sync {
     filter: ClockFilter,
@@ -74,53 +77,57 @@ pub struct Sync {
     /// When the first probe of this station was sent.
     began: Option<Instant>,
     probe_at: Option<Instant>,
-    /// From probe to probe, at least: so that all nodes together do not ask too often.
+    /// The shortest probe interval that keeps all nodes together within the limit.
     share: Duration,
+    /// The probes that await an answer, with the times at which they were sent.
     asked: VecDeque<(u64, Instant)>,
-    /// Answers since the beginning, and since the last one that was taken.
+    /// The number of usable answers since the start.
     answers: u32,
+    /// The number of answers in the current bin, of which the filter gets only the `best`.
     in_bin: u32,
     bin_since: Option<Instant>,
     best: Option<(f64, Sample)>,
-    /// So many answers in a row say that what is known cannot be, and the last of them how far it is off, in µs.
+    /// The number of consecutive answers that contradict the estimate.
     contradictions: u32,
+    /// The error of the last such answer, in µs.
     contradiction_us: f64,
-    /// It is the leader's clock that has jumped.
+    /// The leader reports that its own clock has jumped.
     doubted: bool,
-    /// Of this node's own rate, when it leads; the founder's is the clock's.
+    /// The standard deviation of this node's rate while it leads, in ppm. It is 0 at the founder, which defines the clock.
     rate_sigma_ppm: f64,
 }
 
-/// What an answer says.
+/// The leader's answer to a probe.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Answer {
-    /// When the probe came, in µs on the station clock.
+    /// When the probe arrived, in µs on the station clock.
     pub received_us: u64,
-    /// When the answer left.
+    /// When the answer was sent, in µs on the station clock.
     pub replied_us: u64,
     /// Standard deviation of the leader's own rate, in ppm.
     pub rate_sigma_ppm: f64,
-    /// Most who ask it say that its clock has jumped.
+    /// Most followers report that the leader's clock has jumped.
     pub doubted: bool,
 }
 
 impl Sync {
-    /// Somebody leads, another one than before: it is asked at once.
+    /// Starts to synchronise with a new leader. The first probe is due at once.
     pub fn handle_leader(&mut self, now: Instant) {
         self.filter.handle_new_leader();
-        (self.contradictions, self.doubted) = (0, false);
+        self.clear_contradictions();
         self.asked.clear();
-        (self.in_bin, self.best) = (0, None);
+        self.in_bin = 0;
+        self.best = None;
         self.probe_at = Some(now);
         self.began.get_or_insert(now);
     }
 
-    /// This node leads, and this is the clock.
+    /// Sets the estimate to `clock`, with which this node leads.
     pub fn handle_own(&mut self, clock: StationClock, now: Instant) {
         let offset_us = clock.map().shown_us(now) as f64 - now.as_micros() as f64;
         let skew_ppm = clock.map().skew_ppm();
         let rate = (skew_ppm, self.rate_sigma_ppm);
-        (self.contradictions, self.doubted) = (0, false);
+        self.clear_contradictions();
         self.filter.handle_known(offset_us, rate, now);
         self.map = Some(Map {
             at: now,
@@ -129,7 +136,7 @@ impl Sync {
         });
     }
 
-    /// Nobody leads: nobody is asked, and the map goes on as fast as the clock is known to go.
+    /// Stops probing, because there is no leader. The map continues at the estimated rate.
     pub fn handle_nobody(&mut self, now: Instant) {
         if self.probe_at.take().is_some() {
             self.asked.clear();
@@ -137,7 +144,7 @@ impl Sync {
         }
     }
 
-    /// When a probe is to be sent next.
+    /// When the next probe is due.
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.probe_at
     }
@@ -147,14 +154,15 @@ impl Sync {
         self.contradictions == 0 && !self.is_acquiring(now)
     }
 
-    /// From probe to probe in a station of so many `nodes`, at least.
+    /// The shortest probe interval for each node in a station with this many `nodes`.
     pub fn share(nodes: usize) -> Duration {
-        EVERY_FOR_EACH.saturating_mul(u32::try_from(nodes).unwrap_or(u32::MAX))
+        INTERVAL_PER_NODE.saturating_mul(u32::try_from(nodes).unwrap_or(u32::MAX))
     }
 
-    /// Time has come. Whether a probe of this `number` (one that nobody can guess) is to be sent, in a station of so many `nodes`.
+    /// Slews the map, and returns true if a probe is to be sent now. `number` identifies that probe and must be unpredictable. `nodes` is
+    /// the size of the station.
     pub fn handle_timeout(&mut self, number: u64, nodes: usize, now: Instant) -> bool {
-        self.turn(now);
+        self.steer(now);
         let is_steady = self.is_steady(now);
         let early = if is_steady { EARLY } else { Duration::ZERO };
         if self.probe_at.is_none_or(|at| at > now + early) {
@@ -162,31 +170,31 @@ impl Sync {
         }
         let every = match self.contradictions {
             _ if is_steady => EVERY,
-            0 => FIRST_EVERY,
+            0 => ACQUIRING_EVERY,
             _ => CHECKING_EVERY,
         };
         self.share = Sync::share(nodes);
         let share = match self.contradictions {
             _ if self.is_acquiring(now) => Duration::ZERO,
             0 => self.share,
-            _ => self.share / CHECKING_MORE,
+            _ => self.share / CHECKING_FACTOR,
         };
         self.probe_at = Some(now + every.max(share));
-        if self.asked.len() == MAX_ASKED {
+        if self.asked.len() == MAX_PENDING {
             self.asked.pop_front();
         }
         self.asked.push_back((number, now));
         true
     }
 
-    /// Records that probe `number` leaves at `now`, which is later than when it was made.
+    /// Records that probe `number` is actually sent at `now`, some time after it was made.
     pub(super) fn handle_sending(&mut self, number: u64, now: Instant) {
         if let Some((_, sent)) = self.asked.iter_mut().find(|(asked, _)| *asked == number) {
             *sent = now;
         }
     }
 
-    /// The answer to probe `number` has come. Whether it was asked for.
+    /// Handles the answer to probe `number`. Returns false if no such probe awaits an answer.
     pub fn handle_answer(&mut self, number: u64, answer: &Answer, heard: Instant) -> bool {
         let Some(at) = self.asked.iter().position(|(asked, _)| *asked == number) else {
             return false;
@@ -209,39 +217,51 @@ impl Sync {
             self.handle_contradiction(&sample, off_us);
             return true;
         }
-        (self.contradictions, self.doubted) = (0, false);
+        self.clear_contradictions();
         if self.best.is_none_or(|(best, _)| round_trip_us < best) {
             self.best = Some((round_trip_us, sample));
         }
-        (self.in_bin, self.answers) = (self.in_bin + 1, self.answers.saturating_add(1));
+        self.in_bin += 1;
+        self.answers = self.answers.saturating_add(1);
         let since = *self.bin_since.get_or_insert(heard);
-        let enough = if self.answers <= ALL_OF { 1 } else { BEST_OF };
+        let enough = if self.answers <= UNBINNED_ANSWERS {
+            1
+        } else {
+            BEST_OF
+        };
         if (self.in_bin >= enough || heard.since(since) >= BEST_WITHIN)
             && let Some((_, best)) = self.best.take()
         {
-            (self.in_bin, self.bin_since) = (0, Some(heard));
+            self.in_bin = 0;
+            self.bin_since = Some(heard);
             self.filter.handle_sample(&best);
-            self.turn(heard);
+            self.steer(heard);
         }
         true
     }
 
-    /// An answer says that what is known cannot be: it is asked again soon, and believed if others say so, too.
+    /// Handles an answer that contradicts the estimate: probes again soon, and accepts the jump once enough answers confirm it.
     fn handle_contradiction(&mut self, sample: &Sample, off_us: f64) {
         let heard = sample.heard;
-        (self.in_bin, self.best) = (0, None);
-        (self.contradictions, self.contradiction_us) =
-            (self.contradictions.saturating_add(1), off_us);
-        if self.contradictions >= JUMPED && !self.doubted {
+        self.in_bin = 0;
+        self.best = None;
+        self.contradictions = self.contradictions.saturating_add(1);
+        self.contradiction_us = off_us;
+        if self.contradictions >= JUMP_ANSWERS && !self.doubted {
             self.contradictions = 0;
             self.filter.handle_jump(sample);
-            self.turn(heard);
+            self.steer(heard);
         } else if let Some(at) = &mut self.probe_at {
-            *at = (*at).min(heard + CHECKING_EVERY.max(self.share / CHECKING_MORE));
+            *at = (*at).min(heard + CHECKING_EVERY.max(self.share / CHECKING_FACTOR));
         }
     }
 
-    /// What is known of the station clock: none before the first answer.
+    fn clear_contradictions(&mut self) {
+        self.contradictions = 0;
+        self.doubted = false;
+    }
+
+    /// The estimate of the station clock; `None` before the first answer.
     pub fn estimate(&self, now: Instant) -> Option<Estimate> {
         let mut known = self.filter.estimate(now)?;
         if self.contradictions > 0 && !self.doubted {
@@ -250,32 +270,34 @@ impl Sync {
         Some(known)
     }
 
-    /// The map to play by; none before the first answer.
+    /// The map that playout uses; `None` before the first answer.
     pub fn clock(&self) -> Option<StationClock> {
         self.map.map(Map::clock)
     }
 
-    /// The map to lead with from `now` on: it shows what this node has played by, and does not turn any more. A rate that is hardly
-    /// known is believed the less for it: leaders that follow each other fast must not lead each other astray.
-    /// None if it is not known well enough to lead with; then nothing is known of the rate either.
+    /// The clock to lead with from `now` on. It continues the playout map without a step, and no longer slews. An uncertain skew is shrunk
+    /// towards zero, so that errors do not accumulate over a quick succession of leaders.
+    ///
+    /// Returns `None` if the estimate is too poor to lead with. The rate then counts as unknown too.
     pub fn take_over(&mut self, now: Instant) -> Option<StationClock> {
         self.rate_sigma_ppm = USUAL_SKEW_PPM;
         if !self.is_sure(now) {
             return None;
         }
-        let (mut map, sigma) = (self.frozen(now)?, self.estimate(now)?.skew_sigma_ppm);
+        let mut map = self.frozen(now)?;
+        let sigma = self.estimate(now)?.skew_sigma_ppm;
         let belief = USUAL_SKEW_PPM.powi(2) / (USUAL_SKEW_PPM.powi(2) + sigma.powi(2));
         map.skew_ppm *= belief;
         self.rate_sigma_ppm = belief.sqrt() * sigma;
         Some(map.clock())
     }
 
-    /// By how many µs the last answer was ahead of all that can be true, if what was known before is.
+    /// How far the last answer was ahead of the estimate, in µs, if it contradicted the estimate.
     pub fn apart_us(&self) -> Option<i64> {
         (self.contradictions > 0).then_some(self.contradiction_us as i64)
     }
 
-    /// Whether it is the leader's clock that has jumped, and not this node's.
+    /// Whether the leader's clock has jumped, rather than this node's.
     pub fn is_leader_doubted(&self) -> bool {
         self.doubted
     }
@@ -283,15 +305,15 @@ impl Sync {
     /// Whether the clock is known well enough to lead with.
     pub fn is_sure(&self, now: Instant) -> bool {
         self.estimate(now)
-            .is_some_and(|known| known.sigma_us < SURE_US)
+            .is_some_and(|known| known.sigma_us < MAX_SIGMA_US)
     }
 
-    /// Whether it has been learned that well. Answers that contradict it do not change that: they may speak of the leader's clock, and
-    /// then somebody has to be there to lead on.
+    /// Like `is_sure`, but ignores contradicting answers. They may be due to the leader's clock, and some node must then be able to take
+    /// over.
     pub fn is_learned(&self, now: Instant) -> bool {
         self.filter
             .estimate(now)
-            .is_some_and(|known| known.sigma_us < SURE_US)
+            .is_some_and(|known| known.sigma_us < MAX_SIGMA_US)
     }
 
     /// Standard deviation of this leader's rate against the founder's, in ppm.
@@ -300,7 +322,8 @@ impl Sync {
     }
 
     fn frozen(&self, now: Instant) -> Option<Map> {
-        let (map, estimate) = (self.map?, self.estimate(now)?);
+        let map = self.map?;
+        let estimate = self.estimate(now)?;
         Some(Map {
             at: now,
             offset_us: map.offset_us(now),
@@ -312,16 +335,16 @@ impl Sync {
         self.began.is_none_or(|began| now.since(began) < ACQUIRING)
     }
 
-    /// Turns the map towards what the filter knows.
-    fn turn(&mut self, now: Instant) {
+    /// Slews or steps the map towards the filter's estimate.
+    fn steer(&mut self, now: Instant) {
         let Some(estimate) = self.filter.estimate(now) else {
             return;
         };
-        let told_us = self.map.map(|map| map.offset_us(now));
-        let off_us = told_us.map_or(f64::INFINITY, |told_us| estimate.offset_us - told_us);
-        let (offset_us, slew_ppm) = match told_us {
-            Some(told_us) if off_us.abs() <= STEP_US && !self.is_acquiring(now) => {
-                (told_us, (off_us / SLEW_S).clamp(-SLEW_PPM, SLEW_PPM))
+        let mapped_us = self.map.map(|map| map.offset_us(now));
+        let off_us = mapped_us.map_or(f64::INFINITY, |mapped_us| estimate.offset_us - mapped_us);
+        let (offset_us, slew_ppm) = match mapped_us {
+            Some(mapped_us) if off_us.abs() <= STEP_US && !self.is_acquiring(now) => {
+                (mapped_us, (off_us / SLEW_S).clamp(-SLEW_PPM, SLEW_PPM))
             }
             _ => (estimate.offset_us, 0.0),
         };

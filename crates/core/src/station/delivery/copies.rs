@@ -13,12 +13,12 @@ const REMEMBERED: usize = 128;
 
 type Key = (StationId, Seq, ShortTerm, Flags);
 
-/// The latest packets, each with the way that it came.
+/// The latest packets, each with the channel on which it arrived.
 #[derive(Debug, Default)]
 pub(crate) struct Copies(VecDeque<(Key, Channel)>);
 
 impl Copies {
-    /// Whether this packet has already arrived the other way.
+    /// Whether this packet has already arrived on another channel.
     pub(crate) fn is_second(&self, packet: &MediaPacket<'_>, channel: Channel) -> bool {
         let key = key(packet);
         self.0

@@ -11,13 +11,13 @@ use lanradio_wire::control::{MAX_BYTES, Message};
 use lanradio_wire::subscription::Forwarded;
 use lanradio_wire::time::Instant;
 
-/// How long a message waits for others. A leader wakes at least this often, so no timer is needed.
+/// How long a message waits to be batched with others. A leader wakes at least this often, so no timer is needed.
 const GATHER: Duration = Duration::from_millis(100);
-/// The most messages that wait. Those that are dropped are repeated by their senders.
+/// The most messages in a batch. Further ones are dropped, and their senders repeat them.
 const MAX_PENDING: usize = 256;
 /// A node's multicast counts as arriving for this long after it was last heard.
 const HEARD_FOR: Duration = Duration::from_secs(20);
-/// The most nodes for which that is remembered: as many as a station can have.
+/// The most nodes whose multicast is tracked: as many as a station can have.
 const MAX_HEARD: usize = 1_024;
 /// The most bytes that a bundle adds to a datagram: an IPv6 address, a port and a length.
 const OVERHEAD_BYTES: usize = 24;
@@ -25,7 +25,7 @@ const OVERHEAD_BYTES: usize = 24;
 /// A control datagram, with the address that it came from.
 type Datagram = (SocketAddr, Vec<u8>);
 
-/// See the module.
+/// Collects the messages to forward into batches.
 #[derive(Debug, Default)]
 pub(crate) struct Forwarder {
     pending: Vec<Datagram>,
@@ -42,7 +42,7 @@ pub(crate) struct Batch {
 }
 
 impl Forwarder {
-    /// A node's message has arrived on the group.
+    /// Records that a node's message has arrived on the group.
     pub(crate) fn handle_multicast(&mut self, from: SocketAddr, now: Instant) {
         if self.heard_at.len() >= MAX_HEARD {
             self.heard_at.retain(|_, at| now < *at + HEARD_FOR);
@@ -55,7 +55,8 @@ impl Forwarder {
     /// Keeps a datagram for the next batch, unless nobody needs it.
     pub(crate) fn handle_datagram(
         &mut self,
-        (from, bytes): (SocketAddr, &[u8]),
+        from: SocketAddr,
+        bytes: &[u8],
         has_subscribers: bool,
         now: Instant,
     ) {
@@ -66,13 +67,13 @@ impl Forwarder {
         if self.pending.is_empty() {
             self.due_at = now + GATHER;
         }
-        // Most messages arrive both ways. Only the later copy stays, so the newest volume comes last.
+        // Most messages arrive by both multicast and unicast. Only the later copy is kept, so that the newest volume comes last.
         self.pending
             .retain(|known| (known.0, known.1.as_slice()) != (from, bytes));
         self.pending.push((from, bytes.to_vec()));
     }
 
-    /// When the next batch is complete, if one has been begun.
+    /// When the pending batch is due, if there is one.
     pub(crate) fn due_at(&self) -> Option<Instant> {
         (!self.pending.is_empty()).then_some(self.due_at)
     }
@@ -109,7 +110,8 @@ pub(crate) fn is_forwarded(message: &Message) -> bool {
 
 /// Packs datagrams into as few messages as their order allows.
 pub(crate) fn bundles(datagrams: Vec<Datagram>) -> Vec<Message> {
-    let (mut bundles, mut room) = (Vec::<Forwarded>::new(), 0);
+    let mut bundles = Vec::<Forwarded>::new();
+    let mut room = 0;
     for datagram in datagrams {
         let size = datagram.1.len() + OVERHEAD_BYTES;
         match bundles.last_mut() {

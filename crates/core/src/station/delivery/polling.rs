@@ -9,9 +9,9 @@ use lanradio_wire::time::Instant;
 /// The interval between polls. One heartbeat lets a node play for twice as long.
 const POLL_EVERY: Duration = Duration::from_millis(250);
 /// How long frames are still fetched after multicast has returned: longer than the longest buffer.
-const FETCH_ON: Duration = Duration::from_secs(10);
+const FETCH_LINGER: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// The timers for polling and fetching.
 #[derive(Debug, Default)]
 pub(crate) struct Polling {
     /// When the next poll is due, while there is a node to poll.
@@ -32,7 +32,7 @@ impl Polling {
     /// Whether frames are to be fetched, given whether the node lacks the stream at the moment.
     pub(crate) fn fetches(&mut self, lacks_stream: bool, now: Instant) -> bool {
         if lacks_stream {
-            self.fetch_until = now + FETCH_ON;
+            self.fetch_until = now + FETCH_LINGER;
         }
         now < self.fetch_until
     }

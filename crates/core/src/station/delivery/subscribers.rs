@@ -20,7 +20,7 @@ pub(super) const LIFETIME: Duration = Duration::from_secs(5);
 const EPOCH_S: u64 = 15;
 /// The most challenges in a second: enough for all subscribers to arrive at once.
 const MAX_CHALLENGES_PER_SECOND: usize = 1_000;
-/// The repairs that a subscriber can save up: more than the longest buffer. It earns one per frame.
+/// The capacity of a subscriber's repair budget: more than the longest buffer. The budget gains one repair per frame.
 const SAVED_REPAIRS: u32 = 300;
 
 /// The result of a request.
@@ -36,7 +36,7 @@ pub(crate) enum Outcome {
     Cancelled,
 }
 
-/// See the module.
+/// The table of subscribers, with the secret for their cookies.
 #[derive(Debug)]
 pub(crate) struct Subscribers {
     secret: u64,
@@ -71,9 +71,10 @@ impl Subscribers {
         let cookies = [epoch(now), epoch(now).wrapping_sub(1)]
             .map(|epoch| Cookie::of(self.secret, from, epoch));
         if !cookies.contains(&request.cookie) {
-            return match self.challenges.spend(now) {
-                true => Outcome::Challenged,
-                false => Outcome::Dropped,
+            return if self.challenges.spend(now) {
+                Outcome::Challenged
+            } else {
+                Outcome::Dropped
             };
         }
         if request.cancels {
@@ -81,13 +82,16 @@ impl Subscribers {
             return Outcome::Cancelled;
         }
         self.handle_timeout(now);
-        let outcome = match self.contains(from) {
-            true => Outcome::Renewed,
-            false if self.by_addr.len() < MAX_SUBSCRIBERS => Outcome::Started,
-            false => return Outcome::Full,
+        let outcome = if self.contains(from) {
+            Outcome::Renewed
+        } else if self.by_addr.len() < MAX_SUBSCRIBERS {
+            Outcome::Started
+        } else {
+            return Outcome::Full;
         };
         let subscriber = self.by_addr.entry(from).or_default();
-        (subscriber.expires_at, subscriber.nonce) = (now + LIFETIME, request.nonce);
+        subscriber.expires_at = now + LIFETIME;
+        subscriber.nonce = request.nonce;
         outcome
     }
 

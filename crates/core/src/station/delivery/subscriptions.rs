@@ -11,19 +11,19 @@ use lanradio_wire::time::Instant;
 
 /// The interval between renewals. It leaves time for many retries before the subscription expires.
 const RENEW_EVERY: Duration = Duration::from_secs(2);
-/// The pause before an unanswered request is repeated. It grows by as much with each try, up to `RENEW_EVERY`.
+/// The delay before an unanswered request is repeated. It grows linearly with each try, up to `RENEW_EVERY`.
 const RETRY_AFTER: Duration = Duration::from_millis(25);
-/// How long this node subscribes to a leader that it has only been told of: long enough to follow it, or to settle a contest.
+/// How long this node subscribes to a leader that it knows only indirectly: long enough to follow it, or to settle a contest.
 const CONTACT_FOR: Duration = Duration::from_millis(500);
 /// The most leaders that are tried at a time.
 const MAX_CONTACTS: usize = 8;
 
-/// See the module. A *publisher* is a node that this one subscribes to.
+/// This node's subscriptions. A *publisher* is a node that this one subscribes to.
 #[derive(Debug)]
 pub(crate) struct Subscriptions {
     secret: u64,
     publishers: BTreeMap<SocketAddr, Publisher>,
-    /// Leaders that this node has been told of, each with its station and the time until which it is tried.
+    /// Leaders that this node knows only indirectly, each with its station and the time until which it is tried.
     contacts: BTreeMap<SocketAddr, (StationId, Instant)>,
 }
 
@@ -65,7 +65,7 @@ impl Subscriptions {
         }
     }
 
-    /// A leader of `station` may be at this address.
+    /// Tries a subscription at `addr`, where a leader of `station` may be.
     pub(crate) fn handle_contact(&mut self, addr: SocketAddr, station: StationId, now: Instant) {
         if self.contacts.len() < MAX_CONTACTS || self.contacts.contains_key(&addr) {
             self.contacts.insert(addr, (station, now + CONTACT_FOR));
@@ -163,7 +163,8 @@ impl Subscriptions {
             answer: None,
         });
         if publisher.station != station || matches!(publisher.state, State::Cancelled { .. }) {
-            (publisher.station, publisher.state) = (station, state);
+            publisher.station = station;
+            publisher.state = state;
         }
     }
 }
@@ -175,24 +176,26 @@ impl Publisher {
             return;
         };
         let verdict = match answer.status {
-            Status::Challenge if is_new_cookie => return *request_at = now,
+            Status::Challenge if is_new_cookie => {
+                *request_at = now;
+                return;
+            }
             Status::Challenge => return,
             Status::Active { .. } => Answer::Accepted,
             Status::Full => Answer::Refused,
         };
-        (*request_at, *tries) = (now + RENEW_EVERY, 0);
+        *request_at = now + RENEW_EVERY;
+        *tries = 0;
         self.answer = Some((verdict, now));
     }
 
     fn poll_request(&mut self, is_wanted: bool, now: Instant) -> Option<Subscribe> {
         match &mut self.state {
             State::Wanted { .. } if !is_wanted => {
-                (self.state, self.answer) = (
-                    State::Cancelled {
-                        forget_at: now + LIFETIME,
-                    },
-                    None,
-                );
+                self.state = State::Cancelled {
+                    forget_at: now + LIFETIME,
+                };
+                self.answer = None;
                 if self.cookie == Cookie::default() {
                     return None;
                 }

@@ -43,7 +43,7 @@ const NOT_NAMED: Duration = Duration::from_millis(200);
 /// The least wait of a node that has not fetched the queue yet. It has no music to continue, so replacing a leader that has only stalled
 /// would do nothing but harm: the station would end, or a restarted sender would add its songs a second time.
 const NO_QUEUE: Duration = Duration::from_secs(3);
-/// How long a candidate yields to a better one: until that one has asked for votes.
+/// How long a candidate yields to a better one: long enough for that one to request votes.
 const GIVES_WAY: Duration = Duration::from_millis(60);
 
 /// One follower's attempts to replace its leader.
@@ -68,7 +68,7 @@ pub(in crate::station) enum Action {
     Lead { counter: u32, asked_at: Instant },
 }
 
-/// What a response has led to.
+/// The result of handling a vote response.
 #[derive(Debug)]
 pub(in crate::station) enum Outcome {
     /// The voter holds a newer plan, which the candidate has to fetch.
@@ -109,7 +109,8 @@ impl Election {
     /// Starts, repeats or ends a round if that is due. `back_off` multiplies the claim time.
     pub(in crate::station) fn handle_timeout(
         &mut self,
-        (view, followed): (&View, &Followed),
+        view: &View,
+        followed: &Followed,
         back_off: u32,
         voter: &mut Voter,
         random: &mut Random,
@@ -159,7 +160,7 @@ impl Election {
         self.repeat_request(view, followed, now)
     }
 
-    /// After [`Action::Alone`], the node plays solo without a term. It keeps asking, in case others return.
+    /// Call this after [`Action::Alone`] if the node plays solo without a term. It keeps sending pre-votes, in case others return.
     pub(in crate::station) fn handle_solo(&mut self, random: &mut Random, now: Instant) {
         self.rest(now + random.wait_ms(RETRY_UNANSWERED_MS));
     }
@@ -197,7 +198,7 @@ impl Election {
         }
     }
 
-    /// This node, of rank `rank`, has granted another candidate's request.
+    /// Yields to another candidate whose request this node has granted. `rank` is this node's own.
     pub(in crate::station) fn handle_granted(
         &mut self,
         request: &VoteRequest,
@@ -320,7 +321,7 @@ impl Ballot {
         self.asked_at + if needs_more { LONG_ROUND } else { ROUND }
     }
 
-    /// True if nobody answered a pre-vote, and nobody has to.
+    /// True if nobody answered a pre-vote, and the quorum needs no other node.
     fn is_unopposed(&self, quorum: u16) -> bool {
         self.round == Round::PreVote && !self.is_refused && self.granted.is_empty() && quorum <= 1
     }

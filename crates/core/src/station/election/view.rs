@@ -7,7 +7,7 @@ use lanradio_wire::election::MAX_HEIRS;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, PlanDigest, StationId, Term};
 
-/// In a station with more nodes than this only the heirs vote, unless the quorum exceeds the number of heirs.
+/// In a larger station only the heirs vote, unless the quorum exceeds the number of heirs.
 const ALL_VOTE: usize = 32;
 
 /// This node, as a candidate or a voter.

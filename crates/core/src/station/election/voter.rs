@@ -63,7 +63,8 @@ impl Voter {
     pub(in crate::station) fn handle_request(
         &mut self,
         request: &VoteRequest,
-        (view, stance): (&View, &Stance),
+        view: &View,
+        stance: &Stance,
         budget: &mut Budget,
         now: Instant,
     ) -> Result<Option<VoteResponse>, Doubt> {
@@ -105,12 +106,13 @@ impl Voter {
         }))
     }
 
-    /// True if this node is to confirm the leader of `term`. With a quorum it must not if it has voted in a later term, or may have
-    /// before a restart.
+    /// True if this node should confirm the leader of `term`. With a quorum, it must not confirm if it has voted in a later term, or might
+    /// have done so before a restart.
     pub(in crate::station) fn may_confirm(
         &self,
         view: &View,
-        (term, quorum): (Term, u16),
+        term: Term,
+        quorum: u16,
         is_successor: bool,
         now: Instant,
     ) -> bool {
@@ -158,7 +160,9 @@ impl Voter {
     pub(super) fn free_at(&self, node: NodeId, quorum: u16) -> Instant {
         let vote = self.last_vote.filter(|vote| vote.candidate != node);
         let promised_at = self.confirmed_at.max(vote.map(|vote| vote.at));
-        (promised_at.filter(|_| quorum > 1)).map_or(self.started_at, |at| at + HOLD)
+        promised_at
+            .filter(|_| quorum > 1)
+            .map_or(self.started_at, |at| at + HOLD)
     }
 
     /// When `node` may stand at the earliest.
@@ -234,9 +238,10 @@ fn refusal_by_role(
         return Some(Refusal::NewerPlan);
     }
     // Rank decides only between equals, or two candidates could refuse each other.
-    let is_better = match view.eligible == request.eligible {
-        true => is_asking && view.rank < usize::from(request.rank),
-        false => view.eligible,
+    let is_better = if view.eligible == request.eligible {
+        is_asking && view.rank < usize::from(request.rank)
+    } else {
+        view.eligible
     };
     is_better.then_some(Refusal::BetterCandidate)
 }

@@ -11,7 +11,7 @@ use lanradio_wire::{FrameIndex, StationId};
 pub struct Expected {
     /// Heartbeats of this station, which another node leads.
     pub heartbeats: Option<StationId>,
-    /// Its frames.
+    /// Frames of that station.
     pub frames: bool,
     /// This node is waiting for a station.
     pub seeks: bool,
@@ -22,13 +22,13 @@ pub struct Expected {
 /// What has arrived from the followed leader, or from a node that covers for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Heard {
-    /// A frame, on the group.
+    /// A frame that arrived by multicast.
     Frame(FrameIndex),
-    /// A heartbeat, on the group.
+    /// A heartbeat that arrived by multicast.
     Heartbeat,
-    /// A frame that was sent to this node.
+    /// A frame that arrived by unicast.
     UnicastFrame,
-    /// A heartbeat that was sent to this node.
+    /// A heartbeat that arrived by unicast.
     UnicastHeartbeat,
 }
 
@@ -37,7 +37,7 @@ pub enum Heard {
 pub enum Output {
     /// Leave the groups and join them again.
     Rejoin,
-    /// The same as a reminder for switches, unless it could do harm.
+    /// Rejoin the groups to refresh the switches' tables, unless that could do harm.
     Renew,
     /// Ask which station is on air.
     Seek,
@@ -45,32 +45,32 @@ pub enum Output {
     Tell(Told),
 }
 
-/// What the user should know.
+/// A notice for the user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Told {
     /// The station's multicast is missing, lossy or late.
     Outage,
     /// The leader has no room for another subscriber.
     Refused,
-    /// Everything is heard again.
+    /// The outage has ended.
     Again {
-        /// After this time.
+        /// How long it lasted.
         after: Duration,
     },
-    /// The interface is not as it should be. (Never [`Link::There`].)
+    /// The interface is down. The state is never [`Link::There`].
     Link(Link),
-    /// The interface is as it should be again.
+    /// The interface is up again.
     Back {
-        /// After this time.
+        /// How long it was down.
         after: Duration,
     },
-    /// There is another interface of the same name, so soon that the first one was not missed.
+    /// The interface was recreated under the same name, so quickly that its absence was not reported.
     Remade,
     /// The interface has another address.
     Address {
-        /// The one that this node has now.
+        /// The new address.
         now: IpAddr,
-        /// The one that it had.
+        /// The old address.
         before: IpAddr,
     },
 }

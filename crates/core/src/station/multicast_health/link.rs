@@ -6,45 +6,46 @@ use std::time::Duration;
 use super::{Link, Output, Told};
 use lanradio_wire::time::Instant;
 
-/// A trouble that is over so soon is not told: a machine that roams, a driver that starts anew.
+/// A shorter loss of the link is not reported. It happens when a machine roams or a driver restarts.
 pub const TELL_AFTER: Duration = Duration::from_millis(500);
 
-/// The interface over time.
+/// The link state, with what has been reported about it.
 #[derive(Debug)]
-pub(super) struct Cable {
+pub(super) struct LinkMonitor {
     link: Link,
-    /// When it was last as it should be.
+    /// When the link last went down.
     lost_at: Instant,
     changed_at: Instant,
-    /// What people know of it.
-    told: Option<Link>,
+    /// The fault that has been reported to the user.
+    reported: Option<Link>,
 }
 
-impl Cable {
-    /// It is there, or `is_down` and people know.
-    pub(super) fn new(now: Instant, is_down: bool) -> Cable {
-        let (link, told) = match is_down {
-            true => (Link::SwitchedOff, Some(Link::SwitchedOff)),
-            false => (Link::There, None),
+impl LinkMonitor {
+    /// Starts with the link up, or with `is_down` switched off and already reported.
+    pub(super) fn new(now: Instant, is_down: bool) -> LinkMonitor {
+        let (link, reported) = if is_down {
+            (Link::SwitchedOff, Some(Link::SwitchedOff))
+        } else {
+            (Link::There, None)
         };
-        Cable {
+        LinkMonitor {
             link,
             lost_at: now,
             changed_at: now,
-            told,
+            reported,
         }
     }
 
-    pub(super) fn is_there(&self) -> bool {
+    pub(super) fn is_up(&self) -> bool {
         self.link == Link::There
     }
 
-    /// Whether people know that something is wrong with it.
-    pub(super) fn is_told(&self) -> bool {
-        self.told.is_some()
+    /// Whether a fault has been reported to the user.
+    pub(super) fn is_reported(&self) -> bool {
+        self.reported.is_some()
     }
 
-    /// It is like this now; answers whether it went or came.
+    /// Sets the link state. Returns true if the link went down or came up.
     pub(super) fn set(&mut self, link: Link, now: Instant, outputs: &mut VecDeque<Output>) -> bool {
         let before = std::mem::replace(&mut self.link, link);
         if before == link {
@@ -54,7 +55,7 @@ impl Cable {
         match (before, link) {
             (Link::There, _) => self.lost_at = now,
             (_, Link::There) => {
-                if self.told.take().is_some() {
+                if self.reported.take().is_some() {
                     let after = now.since(self.lost_at);
                     outputs.push_back(Output::Tell(Told::Back { after }));
                 }
@@ -66,13 +67,13 @@ impl Cable {
 
     pub(super) fn handle_timeout(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
         if self.poll_timeout().is_some_and(|at| now >= at) {
-            self.told = Some(self.link);
+            self.reported = Some(self.link);
             outputs.push_back(Output::Tell(Told::Link(self.link)));
         }
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
-        let is_news = !self.is_there() && self.told != Some(self.link);
+        let is_news = !self.is_up() && self.reported != Some(self.link);
         is_news.then(|| self.changed_at + TELL_AFTER)
     }
 }

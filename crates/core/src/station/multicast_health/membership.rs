@@ -8,28 +8,30 @@ use super::Output;
 use crate::station::random::Random;
 use lanradio_wire::time::Instant;
 
-/// How long the group must be silent before it is joined again. The pause then doubles, up to `REJOIN_AT_LEAST`.
+/// How long the group must be silent before it is rejoined. The interval then doubles, up to `MAX_REJOIN_INTERVAL`.
 const REJOIN_AFTER: Duration = Duration::from_secs(1);
-const REJOIN_AT_LEAST: Duration = Duration::from_secs(30);
+const MAX_REJOIN_INTERVAL: Duration = Duration::from_secs(30);
 /// The interval between renewals, in milliseconds. Without a querier, switches forget a member after 2 to 5 minutes.
 const RENEW_MS: RangeInclusive<u64> = 50_000..=70_000;
-/// Nothing is received during a renewal, so it is made this long after a frame.
+/// A renewal briefly interrupts reception, so it is made this long after a frame.
 const BETWEEN_FRAMES: RangeInclusive<Duration> =
     Duration::from_millis(2)..=Duration::from_millis(14);
-/// How often such a moment is looked for, and for how long.
-const LOOK_AGAIN: Duration = Duration::from_millis(3);
-const LOOK_FOR: Duration = Duration::from_secs(1);
+/// The interval between checks for such a moment.
+const CHECK_EVERY: Duration = Duration::from_millis(3);
+/// The longest wait for such a moment.
+const MAX_RENEW_DELAY: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// The timers for rejoining the groups and renewing the membership.
 #[derive(Debug)]
 pub(super) struct Membership {
     random: Random,
-    /// While the group is silent: when it is joined again, and the pause before that.
+    /// While the group is silent: the time of the next rejoin, and the interval that leads up to it.
     rejoin: Option<(Instant, Duration)>,
     /// Replaces [`RENEW_MS`] in tests.
     renew_every: Option<Duration>,
     renew_at: Instant,
-    look_at: Instant,
+    /// When to check next whether the renewal can be made.
+    check_at: Instant,
 }
 
 impl Membership {
@@ -39,7 +41,7 @@ impl Membership {
             rejoin: None,
             renew_every: None,
             renew_at: now,
-            look_at: now,
+            check_at: now,
         };
         membership.handle_joined(now);
         membership
@@ -50,11 +52,11 @@ impl Membership {
         self.handle_joined(now);
     }
 
-    /// The groups have just been joined.
+    /// Schedules the next renewal, because the groups have just been joined.
     pub(super) fn handle_joined(&mut self, now: Instant) {
         let usual = self.random.wait_ms(RENEW_MS);
         self.renew_at = now + self.renew_every.unwrap_or(usual);
-        self.look_at = self.renew_at;
+        self.check_at = self.renew_at;
     }
 
     /// Rejoins or renews if that is due. `last_frame_at` is set while frames are expected.
@@ -67,25 +69,25 @@ impl Membership {
     ) {
         self.rejoin = is_silent.then(|| self.rejoin.unwrap_or((now + REJOIN_AFTER, REJOIN_AFTER)));
         if let Some((_, pause)) = self.rejoin.filter(|(at, _)| now >= *at) {
-            let pause = (pause * 2).min(REJOIN_AT_LEAST);
+            let pause = (pause * 2).min(MAX_REJOIN_INTERVAL);
             self.rejoin = Some((now + pause, pause));
             outputs.push_back(Output::Rejoin);
             self.handle_joined(now);
         }
-        if now < self.look_at {
+        if now < self.check_at {
             return;
         }
         let is_between = last_frame_at.is_none_or(|at| BETWEEN_FRAMES.contains(&now.since(at)));
-        if is_between || is_silent || now >= self.renew_at + LOOK_FOR {
+        if is_between || is_silent || now >= self.renew_at + MAX_RENEW_DELAY {
             outputs.push_back(Output::Renew);
             self.handle_joined(now);
         } else {
-            self.look_at = now + LOOK_AGAIN;
+            self.check_at = now + CHECK_EVERY;
         }
     }
 
     pub(super) fn poll_timeout(&self) -> Instant {
         self.rejoin
-            .map_or(self.look_at, |(at, _)| at.min(self.look_at))
+            .map_or(self.check_at, |(at, _)| at.min(self.check_at))
     }
 }

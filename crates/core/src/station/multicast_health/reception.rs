@@ -1,4 +1,4 @@
-//! The verdict on a follower's multicast reception.
+//! Detection of outages in a follower's multicast reception.
 //!
 //! Silence alone proves nothing, because the leader may have died. It starts a short *trial* subscription, which costs little and loses no
 //! frame. *Misses* are the evidence: frames that the group skipped, and whatever arrives by unicast while the group is silent. Bursts thus
@@ -12,21 +12,21 @@ use lanradio_wire::time::Instant;
 
 /// A gap in the frames that starts a trial. It is longer than a heartbeat interval, so it needs no wake-up while all is well.
 const FRAMES_SILENT: Duration = Duration::from_millis(120);
-/// The same for heartbeats: three in a row are missing.
+/// A gap in the heartbeats that starts a trial: three in a row are missing.
 const HEARTBEATS_SILENT: Duration = Duration::from_millis(350);
 /// How long a trial lasts after its last cause.
 const TRIAL: Duration = Duration::from_secs(1);
-/// Misses fill a leaky bucket that loses one in this time, which is 5 % of the frames.
+/// Misses fill a leaky bucket, which drains one in this time. That equals a loss of 5 % of the frames.
 const MISS_LASTS: Duration = Duration::from_millis(400);
 /// More misses than this in the bucket are an outage.
 const BAD_MISSES: u32 = 12;
-/// With no more than this, multicast is good. Loss of 2 % rarely exceeds it.
+/// Multicast counts as good with at most this many misses in the bucket. A loss of 2 % rarely exceeds it.
 const GOOD_MISSES: u32 = 3;
 /// The most misses that one packet proves. After a long gap, unicast may have been down too.
 const MAX_MISSES: u32 = 5;
-/// A unicast frame is a miss if the group has brought none for this long.
+/// A unicast frame counts as a miss if no frame has arrived on the group for this long.
 const FRAME_LATE: Duration = Duration::from_millis(50);
-/// The same for a heartbeat, which stands for [`MAX_MISSES`] frames.
+/// The corresponding limit for a heartbeat, which counts as [`MAX_MISSES`] misses.
 const HEARTBEAT_LATE: Duration = Duration::from_millis(240);
 /// How long multicast must be good before an outage ends. It doubles with each relapse.
 const HOLD: Duration = Duration::from_secs(10);
@@ -35,14 +35,14 @@ const MAX_HOLD: Duration = Duration::from_secs(300);
 /// A leader whose last heartbeat is older than this may be gone.
 const ALIVE_FOR: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// The state of a follower's multicast reception.
 #[derive(Debug, Default)]
 pub(super) struct Reception {
     frames: Stream,
     heartbeats: Stream,
     must_poll: bool,
     newest: Option<FrameIndex>,
-    /// The last heartbeat, by either way.
+    /// When the last heartbeat arrived, by multicast or unicast.
     leader_heard_at: Option<Instant>,
     /// The bucket of misses, as the time at which it is empty.
     empty_at: Instant,
@@ -73,9 +73,10 @@ impl Reception {
         self.heartbeats.expect(expected.heartbeats.is_some(), now);
     }
 
-    /// The silence so far says nothing about multicast: the station has changed, or this node was away.
+    /// Restarts the silence timers. The silence so far is no evidence, because the station has changed or this node has stalled.
     pub(super) fn restart(&mut self) {
-        (self.frames.expected_since, self.heartbeats.expected_since) = (None, None);
+        self.frames.expected_since = None;
+        self.heartbeats.expected_since = None;
         self.newest = None;
     }
 
@@ -84,7 +85,7 @@ impl Reception {
             Heard::Frame(index) => {
                 self.frames.heard_at = self.frames.heard_at.max(at);
                 let skipped = self.newest.map_or(0, |newest| index.since(newest.plus(1)));
-                // An index that lies far back belongs to a leader that is behind.
+                // An index far below the newest comes from a leader that is behind, so counting restarts there.
                 self.newest = self
                     .newest
                     .filter(|newest| newest.since(index) < 50)
@@ -98,10 +99,8 @@ impl Reception {
                     self.heartbeats.heard_at = self.heartbeats.heard_at.max(at);
                 }
                 let is_late = |stream: &Stream| stream.is_silent(HEARTBEAT_LATE, at);
-                MAX_MISSES
-                    * u32::from(
-                        self.must_poll && is_late(&self.frames) || is_late(&self.heartbeats),
-                    )
+                let is_miss = self.must_poll && is_late(&self.frames) || is_late(&self.heartbeats);
+                if is_miss { MAX_MISSES } else { 0 }
             }
         };
         if misses == 0 {
@@ -114,12 +113,15 @@ impl Reception {
         self.empty_at = empty_at.min(at + MISS_LASTS * (BAD_MISSES + 1));
         if self.exceeds(BAD_MISSES, at) {
             self.begin_outage(at);
-        } else if let (true, Some(outage)) = (self.exceeds(GOOD_MISSES, at), &mut self.outage) {
+        } else if self.exceeds(GOOD_MISSES, at)
+            && let Some(outage) = &mut self.outage
+        {
             outage.good_since = outage.good_since.max(at);
         }
     }
 
-    /// A frame could not be played. If multicast has been losing frames, the shared repair budget is not enough.
+    /// Handles a frame that could not be played. If multicast has been losing frames, an outage begins, because the shared repair budget is
+    /// evidently not enough.
     pub(super) fn handle_gap(&mut self, now: Instant) {
         if self.exceeds(GOOD_MISSES, now) && !self.is_silent(now) {
             self.begin_outage(now);

@@ -28,12 +28,15 @@ impl Node {
 
     /// Updates the timestamps of a probe or its answer. Call it just before `message` is sent.
     ///
-    /// The rest of a turn passes between making a message and sending it. Half of that time would otherwise be an error of the clock.
+    /// The rest of a turn passes between building a message and sending it. Half of that delay would otherwise become a clock error.
     pub fn handle_sending(&mut self, message: &mut Message, now: Instant) {
         match (message, &self.role) {
             (Message::Probe(probe), _) => self.session.clock.handle_sending(probe, now),
             (Message::Time(time), Role::Leading(leader)) if leader.term == time.term => {
-                let waited_us = (leader.clock.station_us(now)).saturating_sub(time.received_us);
+                let waited_us = leader
+                    .clock
+                    .station_us(now)
+                    .saturating_sub(time.received_us);
                 time.waited_us = u32::try_from(waited_us).unwrap_or(u32::MAX);
             }
             _ => {}
@@ -53,11 +56,12 @@ impl Node {
             ),
             _ => (None, None),
         };
-        let (clock, peers) = (&mut self.session.clock, self.session.roster.len());
+        let peers = self.session.roster.len();
+        let clock = &mut self.session.clock;
         if let Some(probe) = clock.handle_timeout(leader, peers, &mut self.random, self.latest) {
             self.send_control(addr, Message::Probe(probe));
         }
-        // A heartbeat wakes this node within that time, and finds the leader awake too.
+        // A steady probe can wait for the next heartbeat, which wakes this node anyway and finds the leader awake too.
         let slack = if self.session.clock.is_steady(self.latest) {
             HEARTBEAT
         } else {
@@ -70,8 +74,10 @@ impl Node {
         let Role::Leading(leader) = &self.role else {
             return;
         };
-        let (term, clock, now) = (leader.term, leader.clock, self.latest);
-        let outcome = (self.session.clock).handle_probe(
+        let term = leader.term;
+        let clock = leader.clock;
+        let now = self.latest;
+        let outcome = self.session.clock.handle_probe(
             (from, probe),
             (term, clock),
             &self.session.roster,

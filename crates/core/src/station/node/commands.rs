@@ -22,8 +22,8 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId};
 
 /// The interval at which a command is repeated.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
-/// A command that has had no answer for this long has failed, as far as anybody knows.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+/// A command that is not answered within this time is reported as failed.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a leader waits for an heir to hold the changed plan.
 const COPIED_WITHIN: Duration = Duration::from_secs(1);
@@ -51,8 +51,8 @@ enum Request {
 }
 
 impl Node {
-    /// A user of this node wants to change the queue. [`Event::Commanded`] reports the outcome under `number`, which is random. A command
-    /// with the same number is carried out only once. Returns false if too many are waiting.
+    /// Submits a local user's change to the queue. [`Event::Commanded`] reports the outcome under `number`, which is random. Commands with
+    /// the same number are carried out only once. Returns false if too many are waiting.
     pub fn handle_command(&mut self, number: u64, change: Change, now: Instant) -> bool {
         // A skip refers to the song that is heard here.
         let heard = || {
@@ -70,7 +70,7 @@ impl Node {
         self.enqueue(number, Request::Queue(change), now)
     }
 
-    /// The same for the volume of a room, which may be this one.
+    /// Like `handle_command`, for the volume of a room, which may be this one.
     pub fn handle_volume(
         &mut self,
         number: u64,
@@ -81,7 +81,7 @@ impl Node {
         let is_taken = self.enqueue(number, Request::Room(room, change), now);
         if room == self.config.node {
             let outcome = self
-                .turn_volume(number, change)
+                .apply_volume(number, change)
                 .then_some(())
                 .ok_or(Refusal::NoRoom);
             self.answer_own(number, outcome);
@@ -94,7 +94,7 @@ impl Node {
         !self.outbox.0.is_empty()
     }
 
-    /// Whether one of those needs a leader.
+    /// Whether an unanswered command needs a leader.
     pub(super) fn awaits_leader(&self) -> bool {
         self.outbox
             .0
@@ -102,7 +102,7 @@ impl Node {
             .any(|pending| matches!(pending.request, Request::Queue(_)))
     }
 
-    /// Another node forwards its user's command.
+    /// Queues a command that another node has forwarded to this leader.
     pub(super) fn handle_forwarded(&mut self, from: SocketAddr, command: &Command) {
         let Role::Leading(leader) = &mut self.role else {
             return;
@@ -125,7 +125,7 @@ impl Node {
         self.timers.is_due = true;
     }
 
-    /// The leader or a room has answered. No other node knows the number.
+    /// Handles an answer from the leader or a room. The sender needs no check, because no other node knows the number.
     pub(super) fn handle_done(&mut self, done: &Done) {
         if done.station == self.config.station {
             self.answer_own(done.number, done.outcome);
@@ -160,7 +160,10 @@ impl Node {
 
     /// Carries out the commands that have reached this leader, and those of its own that its predecessor has not answered.
     pub(super) fn carry_out_commands(&mut self, frames: &dyn Frames) {
-        let (false, Role::Leading(leader)) = (self.is_handing_over(), &mut self.role) else {
+        if self.is_handing_over() {
+            return;
+        }
+        let Role::Leading(leader) = &mut self.role else {
             return;
         };
         let own = self
@@ -206,10 +209,9 @@ impl Node {
                 version: self.session.plan.version(),
                 done_at: self.latest,
             };
-            self.role
-                .leader_mut()
-                .into_iter()
-                .for_each(|leader| leader.commands.owed.push(owed));
+            if let Some(leader) = self.role.leader_mut() {
+                leader.commands.owed.push(owed);
+            }
         }
         if self.session.plan.version() != version {
             self.send_heartbeat(None);
@@ -235,12 +237,15 @@ impl Node {
 
     /// Sends the commands to the nodes that are to carry them out. Returns when to repeat them.
     fn forward(&mut self) -> Option<Instant> {
-        let (now, station, node) = (self.latest, self.config.station, self.config.node);
+        let now = self.latest;
+        let station = self.config.station;
+        let node = self.config.node;
         let leader = self
             .role
             .follower_mut()
             .and_then(|following| following.addr);
-        let (mut again, mut messages) = (None, Vec::new());
+        let mut repeat_at = None;
+        let mut messages = Vec::new();
         for pending in &mut self.outbox.0 {
             let number = pending.number;
             let (to, message) = match pending.request {
@@ -272,22 +277,25 @@ impl Node {
             if to.is_none() {
                 continue;
             }
-            if pending.sent_at.is_none_or(|at| now.since(at) >= ASK_AGAIN) {
+            if pending
+                .sent_at
+                .is_none_or(|at| now.since(at) >= RETRY_INTERVAL)
+            {
                 pending.sent_at = Some(now);
                 messages.push((to, message));
             }
-            again = again
+            repeat_at = repeat_at
                 .into_iter()
-                .chain(pending.sent_at.map(|at| at + ASK_AGAIN))
+                .chain(pending.sent_at.map(|at| at + RETRY_INTERVAL))
                 .min();
         }
-        messages
-            .into_iter()
-            .for_each(|(to, message)| self.send_control(to, message));
-        again
+        for (to, message) in messages {
+            self.send_control(to, message);
+        }
+        repeat_at
     }
 
-    /// Answers the commands that an heir holds, or that have waited long enough for that.
+    /// Answers the commands whose result an heir holds, or that have waited too long for an heir. Returns the next deadline.
     fn answer_owed(&mut self) -> Option<Instant> {
         let now = self.latest;
         let is_last =
@@ -302,8 +310,9 @@ impl Node {
             .owed
             .first()
             .map(|oldest| oldest.done_at + COPIED_WITHIN);
-        due.into_iter()
-            .for_each(|owed| self.answer_command(owed.to, owed.number, owed.outcome));
+        for owed in due {
+            self.answer_command(owed.to, owed.number, owed.outcome);
+        }
         next
     }
 
@@ -323,7 +332,7 @@ impl Node {
     }
 }
 
-/// A released leader knows a song only by the id of its encoding.
+/// Translates the song ids in `change` for a released leader, which knows a song only by the id of its encoding.
 fn with_leaders_ids(change: Change, plan: &Plan) -> Change {
     let id = |id: TrackId| {
         plan.queue()

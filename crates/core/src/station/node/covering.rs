@@ -1,16 +1,16 @@
-//! Covering: a standby sends the frames that a silent leader has not.
+//! Covering: a standby sends the frames that a silent leader has failed to send.
 //!
-//! When two frames in a row are missing, the best heir sends them, and each next one as it falls due, until the leader is heard:
-//! no vote, no change of state. It follows the plan that the leader named last, and no further than one
-//! horizon past the last frame that the leader itself sent under it: what comes after may have been changed. Each heir
-//! waits a little longer than the one before it, so that usually one speaks.
+//! When two frames in a row are missing, the best heir sends them, and then each further frame as it falls due, until it hears the leader
+//! again. This needs no vote and no change of role. The heir follows the plan that the leader last announced, for at most one horizon past
+//! the last frame that the leader itself sent under that plan, because later frames may have been changed. Each heir waits a little longer
+//! than the one before it, so that usually only one sends.
 //!
-//! A cover comes one frame late: with the leader's next frame, if there is one. A heir that lost two packets by itself therefore
-//! repeats a frame only after its successor was on air, and then falls silent. ffmpeg drops such a repetition as too old, but
-//! would play one of the newest frame twice.
+//! A cover is sent one frame late, when the leader's next frame is due. An heir that merely lost two packets itself therefore repeats a
+//! frame only after the following one was on air, and then stops. ffmpeg drops such a duplicate as too old, but it would play a duplicate
+//! of the newest frame twice.
 //!
-//! A lone survivor covers without a horizon (*solo*): there is nobody whom it could contradict, and listeners play solo
-//! frames only if they hear no leader.
+//! A lone survivor covers without a horizon (*solo*). There is no other node that it could contradict, and listeners play solo frames only
+//! if they hear no leader.
 
 use std::time::Duration;
 
@@ -25,15 +25,15 @@ use lanradio_wire::media::Flags;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
 
-/// Heirs that cover; those after them only claim.
+/// The number of heirs that cover. The others only stand for election.
 pub(super) const COVERERS: usize = 3;
-/// How much later than on the leader's grid a frame has to be before it is missing.
+/// How far behind the leader's grid a frame must be to count as missing.
 pub(super) const GUARD: Duration = Duration::from_millis(4);
 /// A voter sends no covers for this long, because they would cross the winner's first frames.
 pub(super) const WINNER_SPEAKS_WITHIN: Duration = Duration::from_millis(20);
 
 impl Node {
-    /// One wake of a follower; answers when to come back.
+    /// Runs one turn of a follower. Returns the next deadline.
     pub(super) fn tick_follower(&mut self, frames: &dyn Frames) -> Option<Instant> {
         if !matches!(self.role, Role::Following(_)) {
             return None;
@@ -48,13 +48,13 @@ impl Node {
         [claim, cover, succeed].into_iter().flatten().min()
     }
 
-    /// When a frame is to be covered by this node; none if it is not planned.
+    /// When this node should cover a frame; `None` if the frame is not planned.
     fn missing_at(&self, index: FrameIndex) -> Option<Instant> {
         let Role::Following(following) = &self.role else {
             return None;
         };
         let late = match following.cover_state {
-            // Nobody is heard who could be repeated; and when the leader is heard again, nothing is to be missing in between.
+            // A solo node has no leader to duplicate, and must leave no gap if the leader returns, so it does not wait an extra frame.
             CoverState::Solo(_) => GUARD,
             CoverState::Listening if self.session.plan.timeline.is_live_at(index) => {
                 COVERED_AFTER + GUARD
@@ -71,7 +71,7 @@ impl Node {
         Some(at + RANK_STEP * self.rank() as u32)
     }
 
-    /// Sends what is missing, if it is for this node to do so; answers when to come back.
+    /// Sends the missing frames, if this node is responsible for them. Returns the next deadline.
     fn cover(&mut self, frames: &dyn Frames) -> Option<Instant> {
         let Role::Following(following) = &self.role else {
             return None;
@@ -85,7 +85,7 @@ impl Node {
                 if self.rank() >= COVERERS || plan != self.session.plan.digest() {
                     return None;
                 }
-                let first = self.two_missing(base)?;
+                let first = self.first_missing_pair(base)?;
                 let at = self.missing_at(first)?;
                 if self.latest < at {
                     return Some(at);
@@ -113,13 +113,13 @@ impl Node {
         }
     }
 
-    /// The last frame that may be covered: what comes after it may have been changed.
+    /// The last frame that may be covered. The leader may have changed later ones.
     fn horizon(&self, base: FrameIndex) -> Option<FrameIndex> {
         (!self.has(Flaw::NoHorizon)).then(|| base.plus(CUSHION_FRAMES))
     }
 
     /// The first of two frames in a row that nobody has sent, within the horizon.
-    fn two_missing(&self, base: FrameIndex) -> Option<FrameIndex> {
+    fn first_missing_pair(&self, base: FrameIndex) -> Option<FrameIndex> {
         (base.0 + 1..base.0 + CUSHION_FRAMES)
             .map(FrameIndex)
             .find(|index| {
@@ -134,7 +134,7 @@ impl Node {
         self.tell(Event::Covering { frame: first });
     }
 
-    /// Nobody answered: this node goes on alone.
+    /// Starts to play solo, because no other node has answered.
     pub(super) fn begin_solo(&mut self) {
         let Role::Following(following) = &self.role else {
             return;
@@ -159,7 +159,7 @@ impl Node {
         }
     }
 
-    /// The leader is back, or there is a new one.
+    /// Stops covering or playing solo, because the leader is back or there is a new one.
     pub(super) fn stop_covering(&mut self) {
         let Role::Following(following) = &mut self.role else {
             return;
@@ -175,7 +175,7 @@ impl Node {
         });
     }
 
-    /// Sends what nobody has sent and is overdue, up to `until` (included); answers when the next frame will be.
+    /// Sends the overdue frames that nobody has sent, up to and including `until`. Returns when the next one is overdue.
     fn send_missing(
         &mut self,
         until: Option<FrameIndex>,
@@ -187,7 +187,8 @@ impl Node {
             let Role::Following(following) = &mut self.role else {
                 return None;
             };
-            let (term, buffer) = (following.term.short(), following.buffer);
+            let term = following.term.short();
+            let buffer = following.buffer;
             let (CoverState::Covering(cover_run) | CoverState::Solo(cover_run)) =
                 &mut following.cover_state
             else {
@@ -210,7 +211,7 @@ impl Node {
             {
                 let slot = lanradio_wire::Slot(run.starts_at.0 + index.since(run.first));
                 let marker = index == run.first;
-                self.send_payload(index, slot, marker, (term, flag), &payload);
+                self.send_payload(index, slot, marker, term, flag, &payload);
                 self.count_sent(index);
             }
             let Role::Following(following) = &mut self.role else {
@@ -229,7 +230,8 @@ impl Node {
             && let CoverState::Covering(cover_run) | CoverState::Solo(cover_run) =
                 &mut following.cover_state
         {
-            (cover_run.last, cover_run.sent) = (index, cover_run.sent + 1);
+            cover_run.last = index;
+            cover_run.sent += 1;
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The node's side of `station::delivery`: what it expects on the group, whom it subscribes to, and how it behaves while it polls.
 //!
-//! A subscriber needs no rules of its own. A node that has to poll sees gaps in the stream that do not exist, so it neither covers nor stands
-//! for election. If it is not a standby, it copies only what it plays next.
+//! A subscriber needs no rules of its own. A node that has to poll sees gaps in the stream that do not exist, so it neither covers nor
+//! stands for election. If it is not a standby, it copies only what it plays next.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::station::multicast_health::Expected;
 use lanradio_wire::control::{Hello, Message};
 use lanradio_wire::{FRAME, FrameIndex, NodeId, StationId};
 
-/// What a polling node copies if it is not a standby: the next 30 s.
+/// How many frames a polling node copies if it is not a standby: the next 30 s.
 const COPIED_FRAMES: u64 = 1_500;
 
 impl Node {
@@ -54,14 +54,12 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return Vec::new();
         };
-        let (roster, count) = (
-            &self.session.roster,
-            if self.is_leader_overdue() {
-                usize::MAX
-            } else {
-                COVERERS
-            },
-        );
+        let roster = &self.session.roster;
+        let count = if self.is_leader_overdue() {
+            usize::MAX
+        } else {
+            COVERERS
+        };
         let heirs = roster.heirs().iter().copied().take(count);
         let nodes = heirs.chain(following.offer.map(|offer| offer.successor));
         nodes
@@ -87,7 +85,7 @@ impl Node {
         matches!(&self.role, Role::Following(following) if following.cover_state != CoverState::Listening)
     }
 
-    /// Whether it is doing so because it hears no other node.
+    /// Whether this node is sending frames because it hears no other node.
     pub fn is_solo(&self) -> bool {
         matches!(&self.role, Role::Following(following) if matches!(following.cover_state, CoverState::Solo(_)))
     }
@@ -117,9 +115,10 @@ impl Node {
         if self.followed_term()?.leader.short() == node.short() {
             return None;
         }
-        match node == self.config.node {
-            true => Some(self.delivery),
-            false => Delivery::of(node, &self.session.roster.get(node)?.standing),
+        if node == self.config.node {
+            Some(self.delivery)
+        } else {
+            Delivery::of(node, &self.session.roster.get(node)?.standing)
         }
     }
 
@@ -153,7 +152,7 @@ impl Node {
     /// Asks the group which station is on air, if this node is waiting for one.
     pub fn seek_station(&mut self) {
         if matches!(self.role, Role::Waiting { station: None, .. }) {
-            self.say_hello();
+            self.send_hello();
         }
     }
 
@@ -164,13 +163,14 @@ impl Node {
         }
     }
 
-    /// Says whether the stream reaches this node neither way, although the leader is alive.
+    /// Sets whether this node must poll: the leader is alive, but its stream arrives by neither multicast nor subscription.
     pub fn set_polling(&mut self, is_polling: bool) {
         if std::mem::replace(&mut self.is_polling, is_polling) == is_polling {
             return;
         }
         tracing::debug!(is_polling, "reception");
-        (self.session.assessed_at, self.timers.is_due) = (None, true);
+        self.session.assessed_at = None;
+        self.timers.is_due = true;
         if is_polling {
             self.stop_covering();
             if let Role::Following(following) = &mut self.role {
@@ -179,7 +179,7 @@ impl Node {
         }
     }
 
-    /// Says whether frames are to be copied although this node is not a standby.
+    /// Sets whether this node copies frames although it is not a standby.
     pub fn set_fetching(&mut self, fetches: bool) {
         self.timers.is_due |= std::mem::replace(&mut self.fetches, fetches) != fetches;
     }
@@ -202,7 +202,7 @@ impl Node {
         FrameIndex(next.0.saturating_sub(buffer + PREROLL))
     }
 
-    /// One past the last frame to copy; none: all that is known.
+    /// One past the last frame to copy; `None` if all known frames are copied.
     pub(super) fn copied_to(&self) -> Option<FrameIndex> {
         let is_all = self.config.standby || !matches!(self.role, Role::Following(_));
         (!is_all).then(|| self.play_position().plus(COPIED_FRAMES))

@@ -1,4 +1,4 @@
-//! When a node that brought songs can leave: they have been played, or other nodes hold them.
+//! Departure of a node that has added songs. It can leave once they have been played, or other nodes hold them.
 
 use std::time::Duration;
 
@@ -14,12 +14,12 @@ const FIRST_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
 impl Node {
     /// Whether another node leads, and has played all of this node's songs.
     pub fn has_followed_to_own_end(&self) -> bool {
-        matches!(self.role, Role::Following(_)) && !self.has_own_to_come()
+        matches!(self.role, Role::Following(_)) && !self.has_own_songs_left()
     }
 
     /// Whether this node leads, all of its songs are over, and the station could continue without it.
     pub fn has_led_to_own_end(&self) -> bool {
-        matches!(self.role, Role::Leading(_)) && !self.has_own_to_come() && self.is_dispensable()
+        matches!(self.role, Role::Leading(_)) && !self.has_own_songs_left() && self.is_dispensable()
     }
 
     /// Whether all of this node's songs are in the queue, and play on if it leaves now.
@@ -37,7 +37,10 @@ impl Node {
                         .own_encoded()
                         .all(|entry| self.session.holdings.holders(entry) > doubtful)
             }
-            Role::Leading(_) => roster.heirs().iter().any(|heir| self.could_go_on(*heir)),
+            Role::Leading(_) => roster
+                .heirs()
+                .iter()
+                .any(|heir| self.could_take_over(*heir)),
             _ => false,
         }
     }
@@ -68,38 +71,39 @@ impl Node {
         Duration::from_micros(lengths.sum::<u64>().saturating_mul(FRAME_MICROS))
     }
 
-    /// The user wants this follower to leave. It does so as soon as its songs are safe, or at once if it is asked again.
+    /// Makes this follower leave as soon as its songs are safe. A second call makes it leave at once.
     pub(super) fn depart(&mut self) {
         let is_again = std::mem::replace(&mut self.departs, true);
-        if is_again || self.relieved.is_some() || !self.has_unsafe() {
+        if is_again || self.relieved.is_some() || !self.has_unsafe_songs() {
             self.become_gone();
         }
     }
 
-    pub(super) fn keep_departing(&mut self) {
+    /// Continues a requested departure: a follower leaves once its songs are safe, and a node that was elected meanwhile hands over.
+    pub(super) fn tick_departure(&mut self) {
         match &self.role {
             _ if !self.departs => {}
-            Role::Following(_) if !self.has_unsafe() => self.become_gone(),
+            Role::Following(_) if !self.has_unsafe_songs() => self.become_gone(),
             Role::Leading(leader) if leader.leaving.is_none() => self.leave(),
             _ => {}
         }
     }
 
-    pub(super) fn has_own_to_come(&self) -> bool {
+    pub(super) fn has_own_songs_left(&self) -> bool {
         self.stays
             || self
                 .supplier
                 .has_songs_to_come(&self.session.plan, self.play_position())
     }
 
-    /// Whether this follower has songs that others have yet to copy, and can.
-    fn has_unsafe(&self) -> bool {
+    /// Whether this follower has songs that other nodes still need to copy, and are able to.
+    fn has_unsafe_songs(&self) -> bool {
         let can_copy = self.config.http_port != 0 && self.leader_may_have_api();
         can_copy
             && (self.supplier.is_adding() || self.supplier.is_active() && !self.is_dispensable())
     }
 
-    /// Only heartbeats announce the API, and a new leader's frames can arrive before them.
+    /// Whether the leader has a node API, or may have one. Only heartbeats announce it, and a new leader's frames can arrive first.
     fn leader_may_have_api(&self) -> bool {
         match &self.role {
             Role::Following(following) if following.addr.is_none() => {
@@ -110,7 +114,9 @@ impl Node {
     }
 
     fn own_encoded(&self) -> impl Iterator<Item = &SharedEntry> {
-        let (plan, me, position) = (&self.session.plan, self.config.node, self.play_position());
+        let plan = &self.session.plan;
+        let me = self.config.node;
+        let position = self.play_position();
         let adopted = plan
             .queue()
             .encoded()

@@ -16,7 +16,7 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, at_port};
 
 impl Node {
-    /// What an election may know of this node.
+    /// This node's state, as far as an election needs it.
     pub(super) fn election_view(&self) -> View {
         View {
             station: self.config.station,
@@ -37,12 +37,15 @@ impl Node {
         if !self.config.standby || self.is_polling || self.relieved.is_some() {
             return None;
         }
-        let (mut view, now) = (self.election_view(), self.latest);
+        let mut view = self.election_view();
+        let now = self.latest;
         (view.version, view.plan) = self.session.sync.candidacy(&self.session.plan);
         let following = self.role.follower_mut()?;
-        let (followed, leader) = (following.followed(), following.addr);
+        let followed = following.followed();
+        let leader = following.addr;
         let action = following.election.handle_timeout(
-            (&view, &followed),
+            &view,
+            &followed,
             self.back_off.factor(now),
             &mut self.voter,
             &mut self.random,
@@ -50,7 +53,7 @@ impl Node {
         );
         match action {
             Some(Action::Send(request)) => self.send_vote_request(request, leader),
-            Some(Action::TooFew(agreed)) => self.tell_of_too_few(agreed),
+            Some(Action::TooFew(agreed)) => self.warn_of_too_few(agreed),
             Some(Action::Lead { counter, asked_at }) => {
                 self.take_over(counter, "elected", asked_at);
                 return Some(now);
@@ -84,11 +87,17 @@ impl Node {
             Role::Leading(leader) => Stance::Leading(leader.term),
             Role::Over { .. } | Role::Gone => return,
         };
-        let (view, now) = (self.election_view(), self.latest);
+        let view = self.election_view();
+        let now = self.latest;
         let budget = &mut self.rate_limits.replies;
-        match (self.voter).handle_request(request, (&view, &stance), budget, now) {
+        match self
+            .voter
+            .handle_request(request, &view, &stance, budget, now)
+        {
             Ok(Some(response)) => {
-                if let (None, Some(following)) = (response.refusal, self.role.follower_mut()) {
+                if response.refusal.is_none()
+                    && let Some(following) = self.role.follower_mut()
+                {
                     following.election.handle_granted(request, view.rank, now);
                     if request.round != Round::PreVote {
                         following.covers_from = now + WINNER_SPEAKS_WITHIN;
@@ -111,7 +120,7 @@ impl Node {
                 let at = at_port(from, response.http_port);
                 self.fetch_candidate_plan(at, response.plan);
             }
-            // It stays a follower meanwhile, so that its term begins after the last cover.
+            // The winner stays a follower while it settles, so that its term begins after the last cover.
             Some(Outcome::Won) => {
                 self.timers.listen_until = self.latest + SETTLING;
                 self.timers.is_due = true;
@@ -120,15 +129,17 @@ impl Node {
         }
     }
 
-    /// Whether the queue waits for a node that is gone, or a picked radio must be reconnected. Only a leader can see to either.
+    /// Whether the queue waits for a node that is gone, or a picked radio must be reconnected. Only a leader can handle either.
     fn misses_owner(&self) -> bool {
         let plan = &self.session.plan;
         let mut owners = plan.queue().awaited_owners();
         owners.any(|owner| !self.peers().is_present(owner))
-            || (plan.scheduled(self.play_position())).any(|song| song.is_pick() && song.is_radio())
+            || plan
+                .scheduled(self.play_position())
+                .any(|song| song.is_pick() && song.is_radio())
     }
 
-    /// A lone survivor needs no term until a command or a new node arrives. This gives it one.
+    /// Makes a solo node the leader of a new term. It needs a term only once a command or a new node arrives.
     pub(super) fn lead_if_alone(&mut self) {
         if self.is_solo() && !self.is_listening() {
             self.lead_alone();
@@ -145,11 +156,15 @@ impl Node {
         })
     }
 
-    /// The heirs and the leader also get the request by unicast, since a crowded network drops multicast first.
+    /// Sends a request to the group. The heirs and the leader also get it by unicast, since a congested network drops multicast first.
     fn send_vote_request(&mut self, request: VoteRequest, leader: Option<SocketAddr>) {
         let message = Message::Ask(request);
         self.send_control(None, message.clone());
-        let heirs = (self.session.roster.heirs().iter())
+        let heirs = self
+            .session
+            .roster
+            .heirs()
+            .iter()
             .filter(|heir| **heir != self.config.node)
             .filter_map(|heir| Some(self.session.roster.get(*heir)?.addr));
         for to in heirs.chain(leader).collect::<BTreeSet<_>>() {
@@ -159,8 +174,11 @@ impl Node {
 
     fn lead_alone(&mut self) {
         if let Role::Following(following) = &self.role {
-            let (view, followed) = (self.election_view(), following.followed());
-            let counter = (following.election).next_counter(&view, &followed, &self.voter);
+            let view = self.election_view();
+            let followed = following.followed();
+            let counter = following
+                .election
+                .next_counter(&view, &followed, &self.voter);
             self.take_over(counter, "alone", self.latest);
         }
     }

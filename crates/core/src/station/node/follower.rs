@@ -29,9 +29,9 @@ pub(super) struct Follower {
     pub(super) joined_at: Option<Instant>,
     /// This leader replaced one that was still on air.
     pub(super) has_deposed: bool,
-    /// Where the leader is reached.
+    /// The leader's control address.
     pub(super) addr: Option<SocketAddr>,
-    /// Where its plan and frames can be fetched.
+    /// The address of its node API, which serves its plan and frames.
     pub(super) http: Option<SocketAddr>,
     /// The leader's last sign of life.
     pub(super) heard_at: Instant,
@@ -39,28 +39,30 @@ pub(super) struct Follower {
     pub(super) highest: Option<FrameIndex>,
     /// The leader's newest packet and the plan that it named.
     pub(super) newest: Option<(FrameIndex, PlanDigest)>,
-    /// The leader's newest packet of which this node holds the plan.
+    /// The leader's newest packet whose plan this node holds. The cover horizon is counted from here.
     pub(super) base: Option<(FrameIndex, PlanDigest)>,
-    /// When the leader's packets arrive.
+    /// The arrival grid of the leader's frames.
     pub(super) frame_arrivals: ArrivalClock,
-    /// When its heartbeats arrive: the grid of an idle station.
+    /// The arrival grid of its heartbeats, which is all that an idle station has.
     pub(super) heartbeat_arrivals: ArrivalClock,
     pub(super) is_idle: bool,
     /// The leader is beyond a bridge.
     pub(super) is_bridged: bool,
-    /// Idle frames before the run that plays.
+    /// The number of idle slots before the current run.
     pub(super) idle_frames: u64,
+    /// The leader's handover offer.
     pub(super) offer: Option<Offer>,
-    /// When the offer came.
+    /// When the offer arrived.
     pub(super) offered_at: Option<Instant>,
     /// The offer names this node, and it has confirmed it.
     pub(super) has_accepted: bool,
     pub(super) quorum: u16,
     pub(super) buffer: Duration,
-    /// The warning that there are too few nodes for a quorum has been given.
-    pub(super) told_too_few: bool,
+    /// The user has been warned that there are too few nodes for a quorum.
+    pub(super) warned_too_few: bool,
     pub(super) rival: Option<Rival>,
-    pub(super) told_stale_at: Option<Instant>,
+    /// When this node last sent a `Stale` message.
+    pub(super) stale_sent_at: Option<Instant>,
     pub(super) cover_state: CoverState,
     /// No frame is covered before this, because a new leader is about to send those that are overdue.
     pub(super) covers_from: Instant,
@@ -92,10 +94,10 @@ impl Follower {
             offered_at: None,
             has_accepted: false,
             quorum: 1,
-            told_too_few: false,
+            warned_too_few: false,
             buffer: Duration::from_millis(500),
             rival: None,
-            told_stale_at: None,
+            stale_sent_at: None,
             cover_state: CoverState::Listening,
             covers_from: now,
             election: Election::default(),
@@ -108,7 +110,7 @@ impl Follower {
         self.highest
     }
 
-    /// This node led until now, and covers for its successor.
+    /// Sets the state of a leader that has just handed over, so that it can cover for its successor.
     pub(super) fn relieve(
         &mut self,
         clock: StationClock,
@@ -123,8 +125,8 @@ impl Follower {
         self.buffer = buffer;
     }
 
-    /// The term is this node's own, but it must not send. If it is elected, it continues with this plan and this clock.
-    pub(super) fn lead_oneself(
+    /// Sets the state of a node that follows its own term, and so must not send. If it is elected, it continues with this plan and clock.
+    pub(super) fn follow_own_term(
         &mut self,
         clock: StationClock,
         newest: (FrameIndex, PlanDigest),
@@ -135,7 +137,7 @@ impl Follower {
         self.keep_clock(clock, newest.0);
     }
 
-    /// This node led until now. It keeps the clock in case it has to continue alone.
+    /// Keeps the clock of a leader that has stepped down, in case it has to continue alone.
     pub(super) fn keep_clock(&mut self, clock: StationClock, highest: FrameIndex) {
         self.highest = Some(highest);
         let known_at = self.heard_at;
@@ -143,7 +145,7 @@ impl Follower {
             .handle_sample(clock.station_us(known_at), known_at);
     }
 
-    /// The leader's clock, by its packets, or by its heartbeats before the first packet.
+    /// The leader's clock, estimated from its frames, or from its heartbeats before the first frame.
     pub(super) fn clock(&self) -> Option<StationClock> {
         self.frame_arrivals
             .clock()
@@ -161,7 +163,7 @@ impl Follower {
             .is_some_and(|offer| offer.successor.short() == leader)
     }
 
-    /// What an election may know of the leader.
+    /// The leader's state, as far as an election needs it.
     pub(super) fn followed(&self) -> Followed {
         Followed {
             term: self.term,
@@ -190,25 +192,26 @@ impl Follower {
 pub(super) struct Rival {
     pub(super) term: ShortTerm,
     pub(super) since: Instant,
+    /// That leader itself has been heard, and not only covers in its term.
     pub(super) leader_itself: bool,
 }
 
-/// What a follower sends.
+/// Whether a follower sends frames in its leader's place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum CoverState {
-    /// Nothing.
+    /// It sends no frames.
     #[default]
     Listening,
-    /// What the leader does not.
+    /// It sends the frames that the leader fails to send.
     Covering(CoverRun),
-    /// Everything: nobody else is heard.
+    /// It sends all frames, because it hears no other node.
     Solo(CoverRun),
 }
 
-/// What was sent in place of the leader.
+/// The progress of one period of covering.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CoverRun {
-    /// Everything before this frame is settled.
+    /// All earlier frames have been sent or skipped.
     pub(super) next: FrameIndex,
     pub(super) last: FrameIndex,
     pub(super) sent: u64,
@@ -223,7 +226,7 @@ impl CoverRun {
         }
     }
 
-    /// The next frame to be settled.
+    /// The next frame to send or skip.
     pub(super) fn next(&self) -> FrameIndex {
         self.next
     }

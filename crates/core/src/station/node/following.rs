@@ -1,7 +1,7 @@
 //! A follower's handling of its leader's messages.
 //!
-//! Only progress is a sign of life: a leader that repeats itself is none (trace 3). What is followed is what the leader itself said: its
-//! newest packet, with the plan that it named, is the *base* from which covers are counted.
+//! Only progress counts as a sign of life, so a leader that repeats itself counts as silent (trace 3). Only the leader's own packets
+//! advance a follower's state. The newest of them, with the plan that it names, is the *base* from which the cover horizon is counted.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -19,21 +19,21 @@ use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, Term, at_port};
 
-/// So many cover horizons may a leader that is known, or a packet, be ahead of what was heard.
+/// By how many cover horizons a packet, or a known leader's heartbeat, may be ahead of the newest frame heard.
 const HORIZONS: u64 = 8;
 
-/// Solo packets are a last resort, for those that hear no leader.
+/// The verdict on solo packets, which are a last resort for nodes that hear no leader.
 const SOLO: Verdict = Verdict::Refused("solo");
 
 impl Node {
-    /// This node's place among the heirs of the leader that it follows; [`MAX_HEIRS`] if it has none.
+    /// This node's rank among its leader's heirs; [`MAX_HEIRS`] if it is not an heir.
     pub(super) fn rank(&self) -> usize {
         let heirs = self.session.roster.heirs();
         let rank = heirs.iter().position(|heir| *heir == self.config.node);
         rank.unwrap_or(MAX_HEIRS)
     }
 
-    /// A packet of this station was heard by a follower or a leader.
+    /// Handles a media packet of this station, as a follower or as a leader.
     pub(super) fn handle_station_media(
         &mut self,
         packet: &MediaPacket<'_>,
@@ -43,21 +43,21 @@ impl Node {
         let index = self.session.numbering.index(element.index_high, packet.seq);
         let solo = element.flags.has(Flags::SOLO);
         let cover = element.flags.has(Flags::COVER);
-        let unbelieved = self.compare(element.term, element.plan);
+        let by_term = self.compare(element.term, element.plan);
         match &self.role {
             Role::Following(_) => {}
             Role::Leading(_) => {
                 self.handle_media_as_leader(element.term, index, solo || cover);
-                return if solo { SOLO } else { unbelieved };
+                return if solo { SOLO } else { by_term };
             }
             _ => return Verdict::Unknown,
         }
         let stands_in = solo || cover;
-        if !self.can_be(index, HORIZONS, arrived)
+        if !self.is_plausible_index(index, HORIZONS, arrived)
             || stands_in && self.is_cover_early(index, arrived)
         {
             self.refuse(Doubt::Frame, None);
-            return if solo { SOLO } else { unbelieved };
+            return if solo { SOLO } else { by_term };
         }
         // Any packet of a frame suppresses covers of it (trace 11).
         let Role::Following(following) = &mut self.role else {
@@ -71,12 +71,12 @@ impl Node {
             return Verdict::Followed;
         }
         match self.classify_term(element.term, !cover, arrived) {
-            Relation::Stale => return unbelieved,
+            Relation::Stale => return by_term,
             Relation::Rival => {
                 if !self.is_cover_early(index, arrived) {
                     self.session.history.count(index, packet.payload.len());
                 }
-                return unbelieved;
+                return by_term;
             }
             Relation::Adopt => {
                 let leader = NodeId(u64::from(element.term.leader) << 32);
@@ -96,11 +96,11 @@ impl Node {
             return Verdict::Unknown;
         };
         let idle = following.idle_frames;
-        let slot = (self
+        let slot = self
             .session
             .numbering
-            .slot(Slot(index.0 + idle), packet.timestamp))
-        .filter(|slot| slot.0 < index.0 + idle + (1 << 20));
+            .slot(Slot(index.0 + idle), packet.timestamp)
+            .filter(|slot| slot.0 < index.0 + idle + (1 << 20));
         let digest = self.session.plan.digest();
         if slot.is_some_and(|slot| self.is_early(index, slot, arrived)) {
             self.refuse(Doubt::Frame, None);
@@ -111,7 +111,7 @@ impl Node {
             return Verdict::Unknown;
         };
         if following.highest.is_some_and(|highest| index <= highest) {
-            return Verdict::Followed; // a repetition, or reordered: no progress
+            return Verdict::Followed; // a duplicate or a reordered packet is not progress
         }
         following.highest = Some(index);
         following.newest = Some((index, element.plan));
@@ -126,7 +126,7 @@ impl Node {
         Verdict::Followed
     }
 
-    /// A heartbeat of this station was heard by a follower. Answers whether it is the newest of the leader that is followed.
+    /// Handles a heartbeat of this station, as a follower. Returns true if it is the followed leader's newest.
     pub(super) fn handle_heartbeat_as_follower(
         &mut self,
         from: SocketAddr,
@@ -134,11 +134,11 @@ impl Node {
         arrived: Instant,
     ) -> bool {
         let last = beat.next.0.checked_sub(1).map(FrameIndex);
-        // What a leader says first is judged by nothing that it said before: its frames go on where others were heard.
-        let is_first = !self.has_heard_beats_of(beat.term);
+        // A leader's first heartbeat has no earlier one to be checked against, so it must continue closely from the frames already heard.
+        let is_first = !self.has_heartbeat_of(beat.term);
         let horizons = if is_first { 1 } else { HORIZONS };
-        if let Some(last) = last.filter(|last| !self.can_be(*last, horizons, arrived))
-            && !self.agrees_on_far(last, beat)
+        if let Some(last) = last.filter(|last| !self.is_plausible_index(*last, horizons, arrived))
+            && !self.confirms_far_heartbeat(last, beat)
         {
             self.refuse(Doubt::Frame, Some(from));
             self.abandon_leader();
@@ -146,7 +146,7 @@ impl Node {
         }
         match self.classify_term(beat.term.short(), true, arrived) {
             Relation::Stale => {
-                self.tell_stale(from, beat, arrived);
+                self.send_stale(from, beat, arrived);
                 self.abandon_leader();
                 return false;
             }
@@ -154,11 +154,9 @@ impl Node {
             Relation::Adopt => self.adopt(beat.term, arrived),
             Relation::Followed => {}
         }
-        let (digest, me, eligible) = (
-            self.session.plan.digest(),
-            self.config.node,
-            self.session.standing.eligible,
-        );
+        let digest = self.session.plan.digest();
+        let me = self.config.node;
+        let eligible = self.session.standing.eligible;
         if !self.check_heartbeat(from, beat, arrived) {
             return false; // trace 6
         }
@@ -170,8 +168,8 @@ impl Node {
         let http_port = Some(succession.http_port).filter(|port| *port != 0);
         following.addr = Some(from);
         following.http = http_port.map(|port| at_port(from, port));
-        let what = |offer: Option<Offer>| offer.map(|offer| (offer.successor, offer.first));
-        if what(following.offer) != what(succession.offer) {
+        let identity = |offer: Option<Offer>| offer.map(|offer| (offer.successor, offer.first));
+        if identity(following.offer) != identity(succession.offer) {
             following.offered_at = Some(arrived);
         }
         following.offer = succession.offer;
@@ -189,7 +187,7 @@ impl Node {
             .heartbeat_arrivals
             .handle_sample(beat.sent_at_us, arrived);
         if beat.state == State::Idle {
-            // Clocks drift apart in a long pause, and no packet says by how much.
+            // Clocks drift apart during a long pause, and there are no frames to measure the drift.
             following.frame_arrivals.reset();
         }
         let progress = last > following.highest;
@@ -233,7 +231,7 @@ impl Node {
         true
     }
 
-    /// The leader is alive: nobody covers, nobody claims.
+    /// Records that the leader is alive, which ends covering and any candidacy.
     fn sign_of_life(&mut self, arrived: Instant) {
         self.stop_covering();
         let Role::Following(following) = &mut self.role else {

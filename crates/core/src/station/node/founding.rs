@@ -1,37 +1,37 @@
 //! Founding a station, and deciding which one continues if another already exists.
 //!
-//! Who founds asks twice and listens for 250 ms; whoever is heard keeps the group. Of two founders that hear each other ask, the
-//! higher id listens on until the other one is on air. Those that did not find out in time do so while *young*, in the first 2 s on
-//! air: one of them yields.
+//! A founder sends two hellos and listens for 250 ms. Any station that it hears keeps the group. If two founders hear each other's hellos,
+//! the one with the higher id listens until the other is on air. Founders that miss each other find out while their stations are *young*,
+//! in the first 2 s on air, and one of them yields.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::picks::Afterwards;
+use super::picks::WhenOffAir;
 use super::resuming::Hold;
 use super::roles::{ASK_AGAIN_AFTER, LISTEN, Role};
-use super::{Event, MAX_WARNED_OF, Node};
+use super::{Event, MAX_STATION_WARNINGS, Node};
 use lanradio_wire::StationId;
 use lanradio_wire::control::{EndReason, Heartbeat, Hello, State};
 use lanradio_wire::time::Instant;
 
-/// How much longer it listens after a founder with a lower id has asked: for that one's first heartbeat to arrive, even if
-/// its second question was lost.
+/// The extra listening time after a hello from a founder with a lower id. It lets that founder's first heartbeat arrive, even if its second
+/// hello was lost.
 const LISTEN_LONGER: Duration = Duration::from_millis(50);
 
 /// How long a listener waits before it tries again to found a station on a group that is busy.
-const FOUND_AGAIN: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Two stations of one site settle their contest within this time, so no warning is given earlier.
 const SETTLED_WITHIN: Duration = Duration::from_millis(800);
 
 impl Node {
-    /// Asks again, and founds the station when nobody has answered.
-    pub(super) fn go_on_founding(&mut self) {
+    /// Repeats the founder's hello, and founds the station if nobody has answered in time.
+    pub(super) fn tick_founding(&mut self) {
         let now = self.latest;
         let Role::Founding {
             ask_at,
             until,
-            until_at_most,
+            max_until,
             media_heard,
             has_heard_heir,
         } = &mut self.role
@@ -40,24 +40,25 @@ impl Node {
         };
         if ask_at.is_some_and(|at| now >= at) {
             *ask_at = None;
-            // Asked late, listens late: the answer needs its time.
+            // If the hello is late, listen for longer, so that an answer has time to arrive.
             *until = (*until).max(now + (LISTEN - ASK_AGAIN_AFTER));
-            self.say_hello();
+            self.send_hello();
         } else if now >= *until && self.hold != Hold::Released {
-            // It stays silent, because the node that resumes would wait for a founder with a lower id.
-            (*until, self.hold) = (now + LISTEN, Hold::Overdue);
+            // A held founder stays silent, because the resuming node would wait for a founder with a lower id.
+            *until = now + LISTEN;
+            self.hold = Hold::Overdue;
         } else if now >= *until {
             let is_covered = media_heard.is_some_and(|(_, at)| now.since(at) < LISTEN);
             match *media_heard {
                 // A leader has just died, and one of its standbys will lead.
-                _ if now < *until_at_most && (is_covered || *has_heard_heir) => {
-                    *until = (now + LISTEN).min(*until_at_most);
-                    self.say_hello();
+                _ if now < *max_until && (is_covered || *has_heard_heir) => {
+                    *until = (now + LISTEN).min(*max_until);
+                    self.send_hello();
                 }
                 Some((station, _)) if is_covered => {
                     self.tell(Event::Busy { station });
                     self.give_up_founding();
-                    self.timers.found_at = now + FOUND_AGAIN;
+                    self.timers.found_at = now + RETRY_INTERVAL;
                 }
                 _ if !self.stays && !self.supplier.is_adding() && !self.session.is_resumed => {
                     self.give_up_founding()
@@ -68,15 +69,17 @@ impl Node {
         }
     }
 
-    /// A sender is done then. A listener waits for a station again, and tries again later if it has songs.
+    /// Stops founding. A sender leaves. A listener waits for a station, and tries again later if it has songs.
     fn give_up_founding(&mut self) {
-        match self.afterwards {
-            Afterwards::Leaves => self.become_gone(),
-            Afterwards::Listens | Afterwards::Joins => _ = self.become_waiting(None),
+        match self.when_off_air {
+            WhenOffAir::Leaves => self.become_gone(),
+            WhenOffAir::Listens | WhenOffAir::Joins => {
+                self.become_waiting(None);
+            }
         }
     }
 
-    /// A waiting listener has songs to play, so it founds a station. Returns when it will, if that is later.
+    /// Founds a station for a waiting listener's songs. If it is too early for that, returns the deadline.
     pub(super) fn found_when_due(&mut self) -> Option<Instant> {
         if self.latest < self.timers.found_at {
             return Some(self.timers.found_at);
@@ -85,7 +88,7 @@ impl Node {
         None
     }
 
-    /// The followed station is over. If this node has songs that were not played, it founds the next one.
+    /// Handles the end of the followed station. If this node has unplayed songs, it founds the next one.
     pub(super) fn handle_station_end(&mut self, reason: EndReason) {
         self.last_end = Some((self.config.station, reason));
         let played_at = self.latest + self.station_buffer().unwrap_or_default();
@@ -99,7 +102,7 @@ impl Node {
             && !self.departs
             && self.relieved.is_none()
         {
-            // If it began before the old station has been heard to its end, its first frames would be missed.
+            // Listeners would miss the new station's first frames if it began before the old one has played out.
             self.found_station(played_at);
         }
     }
@@ -112,14 +115,14 @@ impl Node {
         self.decide_songs();
     }
 
-    /// It listens from `at` on whether a station is there.
+    /// Starts founding: from `at` on, the node listens for a station that is already on air.
     pub(super) fn become_founding(&mut self, at: Instant) {
         self.role = Role::founding(at);
-        self.say_hello();
+        self.send_hello();
     }
 
-    /// Until now nobody but this machine could hear this node, and now it comes to a network: there its station is as good as founded
-    /// now, and yields to one that is on air. A resumed station may be the building's, so it contends instead.
+    /// Reports that this node, so far audible only on its own machine, has joined a network. Its station counts as newly founded there, and
+    /// so yields to one that is on air. A resumed station may be the building's, so it contends instead.
     pub fn handle_network(&mut self, now: Instant) {
         self.latest = self.latest.max(now);
         match &mut self.role {
@@ -127,34 +130,34 @@ impl Node {
                 self.become_founding(self.latest);
             }
             Role::Leading(leader) if !self.session.is_resumed => {
-                (leader.is_founder, leader.founded_at, leader.sighting) = (true, self.latest, None);
+                leader.is_founder = true;
+                leader.founded_at = self.latest;
+                leader.sighting = None;
             }
             _ => {}
         }
     }
 
-    /// Somebody else asks: if it is about to found with a lower id, its first heartbeat comes [`LISTEN`] from now at the latest.
+    /// Listens for longer after the hello of a founder with a lower id, whose first heartbeat is due within [`LISTEN`].
     pub(super) fn handle_founder_hello(&mut self, hello: &Hello) {
         if let Role::Founding {
-            until,
-            until_at_most,
-            ..
+            until, max_until, ..
         } = &mut self.role
             && hello.founding
             && hello.node < self.config.node
         {
-            *until = (*until).max((self.latest + LISTEN + LISTEN_LONGER).min(*until_at_most));
+            *until = (*until).max((self.latest + LISTEN + LISTEN_LONGER).min(*max_until));
         }
     }
 
-    /// A follower of another station was heard, but not its leader. If it can take over, a founder waits for that.
+    /// Handles the hello of another station's follower, whose leader is not heard. If it can take over, a founder waits for it to do so.
     pub(super) fn await_heir(&mut self, hello: &Hello) {
         if let Role::Founding { has_heard_heir, .. } = &mut self.role {
             *has_heard_heir |= hello.standing.eligible;
         }
     }
 
-    /// Another leader was heard: who stays?
+    /// Handles another leader's heartbeat according to this node's role. Returns true if it is accepted; see `handle_control`.
     pub(super) fn handle_heartbeat(
         &mut self,
         from: SocketAddr,
@@ -170,7 +173,8 @@ impl Node {
             Role::Founding { .. } => self.give_way(from, beat, arrived),
             Role::Waiting { station, .. }
                 if !over
-                    && (*station == Some(beat.station) || self.afterwards == Afterwards::Joins) =>
+                    && (*station == Some(beat.station)
+                        || self.when_off_air == WhenOffAir::Joins) =>
             {
                 self.become_following(from, beat, arrived);
             }
@@ -187,14 +191,15 @@ impl Node {
             Role::Leading(_) if !over => self.handle_other_station(from, beat, arrived),
             _ => {}
         }
-        // Of another station, or of the first leader of all.
+        // The heartbeat is from another station, or is the one with which this node has just joined.
         false
     }
 
     fn handle_other_station(&mut self, from: SocketAddr, beat: &Heartbeat, arrived: Instant) {
         self.handle_contact(beat.station);
-        let is_unsettled =
-            (self.heard_other()).is_some_and(|other| self.latest >= other.since + SETTLED_WITHIN);
+        let is_unsettled = self
+            .heard_other()
+            .is_some_and(|other| self.latest >= other.since + SETTLED_WITHIN);
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
@@ -203,17 +208,19 @@ impl Node {
         let yields = leader.yields_to == Some(beat.station)
             || is_young && !(beat.young && self.config.node < beat.term.leader);
         if yields {
-            if leader.is_there(beat, arrived) {
+            if leader.confirm_sighting(beat, arrived) {
                 self.give_way(from, beat, arrived);
             }
         } else if is_unsettled && !is_young && !beat.young && !self.session.is_resumed {
-            self.warn_of(from, beat);
+            self.warn_of_other_station(from, beat);
         }
     }
 
-    fn warn_of(&mut self, from: SocketAddr, beat: &Heartbeat) {
-        if !self.told.stations.contains(&beat.station) && self.told.stations.len() < MAX_WARNED_OF {
-            self.told.stations.push(beat.station);
+    fn warn_of_other_station(&mut self, from: SocketAddr, beat: &Heartbeat) {
+        if !self.warned.stations.contains(&beat.station)
+            && self.warned.stations.len() < MAX_STATION_WARNINGS
+        {
+            self.warned.stations.push(beat.station);
             self.tell(Event::Warning(format!(
                 "another station ({}) is on air on the same group, sent by {} at {}: each listener hears only one of \
                  the two; stop one, or give it a different --group",
@@ -222,7 +229,7 @@ impl Node {
         }
     }
 
-    /// Another station is on air: this node takes part in it.
+    /// Joins another station that is on air.
     fn give_way(&mut self, from: SocketAddr, beat: &Heartbeat, arrived: Instant) {
         let track = beat.tracks.iter().flatten().next();
         let joined = Event::Joined {
@@ -236,7 +243,7 @@ impl Node {
         let is_new = !self.session.is_resumed
             && matches!(&self.role, Role::Leading(leader) if leader.yields_to.is_none());
         if let Role::Leading(_) = self.role {
-            self.say_goodbye();
+            self.abandon_station();
         }
         self.become_following(from, beat, arrived);
         if !is_new {

@@ -1,8 +1,8 @@
 //! Handover: a leader leaves without a gap.
 //!
-//! It names its successor and the frame from which that one leads, ten frames ahead, and says so every 20 ms; the plan is frozen
-//! until then. It sends up to that frame and not further, and stays for a moment as the first to cover. If the successor has
-//! not confirmed by then, the leader goes on and tries the next heir.
+//! The leader names its successor and that node's first frame, ten frames ahead, and repeats this offer every 20 ms. The plan is frozen
+//! meanwhile. The leader stops sending at that frame, and stays briefly as the first heir to cover. If the successor has not accepted by
+//! then, the leader continues and tries the next heir.
 
 use std::time::Duration;
 
@@ -18,11 +18,11 @@ use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, NodeId};
 
-/// How many frames ahead the change is named.
+/// How many frames in advance a handover is announced.
 const NOTICE_FRAMES: u64 = 10;
-/// The old leader goes when it has heard this many frames of its successor.
+/// The old leader leaves once it has heard this many frames from its successor.
 const HEARD_FRAMES: u64 = 10;
-/// It goes after this time in any case.
+/// The old leader leaves after this time in any case.
 const STAY: Duration = Duration::from_secs(1);
 
 /// A leader that has handed over.
@@ -33,14 +33,14 @@ pub(super) struct Relieved {
 }
 
 impl Node {
-    /// The user wants this leader to leave.
+    /// Makes this leader hand over and leave. It ends the station instead if there is no standby, or on a second call.
     pub(super) fn leave(&mut self) {
         let has_standby = self.has_standby();
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
         if leader.leaving.is_some() && !leader.leaves() {
-            self.departs = true; // as a follower, in a moment
+            self.departs = true; // it is already handing over to live sound, and will leave as a follower
             return;
         }
         let now = self.latest;
@@ -52,21 +52,21 @@ impl Node {
         self.timers.is_due = true;
     }
 
-    /// Whether this leader waits for an heir that could go on, or this follower until what it sends is safe.
+    /// Whether this node is waiting to leave: as a leader for an heir that can take over, or as a follower until its songs are safe.
     pub fn is_leaving(&self) -> bool {
         let departs = self.departs && matches!(self.role, Role::Following(_));
         departs || self.role.leader().is_some_and(|leader| leader.leaves())
     }
 
-    /// Whether somebody is here who would take over.
+    /// Whether a live standby is present.
     fn has_standby(&self) -> bool {
-        (self.session.roster.peers()).any(|(id, peer)| {
+        self.session.roster.peers().any(|(id, peer)| {
             peer.standing.standby && self.session.roster.is_alive(id, self.latest)
         })
     }
 
     /// Whether another node holds enough to lead without this one.
-    pub(super) fn could_go_on(&self, heir: NodeId) -> bool {
+    pub(super) fn could_take_over(&self, heir: NodeId) -> bool {
         let Some(peer) = self.session.roster.get(heir) else {
             return false;
         };
@@ -74,9 +74,12 @@ impl Node {
         let has_only_picks_to_adopt =
             queue.encoded().next().is_none() && queue.pick_owners().next().is_some();
         let holds_enough = peer.standing.complete
-            || (self.session.holdings).holds_enough(heir, &self.session.plan, self.peers())
+            || self
+                .session
+                .holdings
+                .holds_enough(heir, &self.session.plan, self.peers())
             || has_only_picks_to_adopt;
-        // Who has only made way for live sound needs nothing from here.
+        // A predecessor that only handed over for live sound needs nothing from this node.
         let predecessor = self
             .role
             .leader()
@@ -88,7 +91,7 @@ impl Node {
         peer.standing.eligible && (holds_enough || has_led)
     }
 
-    /// Whether this node led, and stays for a moment as the first to cover for its successor.
+    /// Whether this node has handed over, and is staying briefly to cover for its successor.
     pub fn is_relieved(&self) -> bool {
         self.relieved.is_some()
     }
@@ -98,7 +101,7 @@ impl Node {
         self.offer().is_some()
     }
 
-    /// What the heartbeats say of it.
+    /// The handover offer for the heartbeats. Once it is accepted, it carries the lease.
     pub(super) fn offer(&self) -> Option<Offer> {
         let leaving = self.role.leader()?.leaving.as_ref()?;
         let (offer, at) = leaving.offer?;
@@ -109,7 +112,7 @@ impl Node {
         })
     }
 
-    /// Whether the successor has said that it leads from there on.
+    /// Whether the successor has accepted the offer that was made at `at`.
     fn is_accepted(&self, offer: Offer, at: Instant) -> bool {
         let term = self.role.leader().map(|leader| leader.term);
         let peer = self.session.roster.get(offer.successor);
@@ -123,9 +126,9 @@ impl Node {
             .filter(|offer| offer.successor.short() == term.leader)
     }
 
-    /// Names a successor as soon as there is one, and goes when its time has come. Called before frame `next` is sent; `false`:
-    /// it is not to be sent by this node.
-    pub(super) fn keep_leaving(&mut self, next: FrameIndex) -> bool {
+    /// Advances a handover: names a successor as soon as there is one, and steps down at the agreed frame. Call it before frame `next` is
+    /// sent. Returns false if this node must not send that frame.
+    pub(super) fn tick_handover(&mut self, next: FrameIndex) -> bool {
         if self
             .role
             .leader()
@@ -134,7 +137,7 @@ impl Node {
             return true;
         }
         self.publish();
-        self.notice_queue();
+        self.handle_queue_change();
         let now = self.latest;
         let heirs: Vec<NodeId> = self.session.roster.heirs().to_vec();
         let plan = self.session.plan.digest();
@@ -145,7 +148,8 @@ impl Node {
         let Some(leaving) = &leader.leaving else {
             return true;
         };
-        let (term, idle) = (leader.term, leader.is_idle());
+        let term = leader.term;
+        let idle = leader.is_idle();
         match leaving.offer {
             None => {
                 let able = |id: &NodeId| {
@@ -154,7 +158,7 @@ impl Node {
                             .confirmed
                             .filter(|last| last.term == term && last.plan == plan);
                         last.is_some_and(|last| now.since(last.at) < Duration::from_millis(500))
-                            && self.could_go_on(*id)
+                            && self.could_take_over(*id)
                     };
                     !leaving.tried.contains(id)
                         && self.session.roster.get(*id).is_some_and(confirmed)
@@ -220,13 +224,14 @@ impl Node {
         }
     }
 
-    /// The successor leads from here on; this node covers for it for a moment.
+    /// Steps down after a handover. This node becomes the first heir, so that it can cover for its successor.
     pub(super) fn become_relieved(&mut self, offer: Offer) {
         let now = self.latest;
         let Role::Leading(leader) = &self.role else {
             return;
         };
-        let (last, leaves) = (offer.first.minus(1), leader.leaves());
+        let last = offer.first.minus(1);
+        let leaves = leader.leaves();
         let mut following = Follower::new(leader.term, now);
         following.relieve(
             leader.clock,
@@ -236,7 +241,7 @@ impl Node {
         );
         following.quorum = self.session.quorum;
         self.role = Role::Following(Box::new(following));
-        // The promises to this node are the successor's now, and its own is one of them.
+        // The successor inherits the promises made to this node, including this node's own.
         self.voter.handle_confirmed(now);
         if !leaves {
             self.timers.hello_at = now;
@@ -252,8 +257,8 @@ impl Node {
         });
     }
 
-    /// Whether a relieved leader can go; answers when to look again.
-    pub(super) fn keep_relieved(&mut self) -> Option<Instant> {
+    /// Makes a relieved leader leave once its successor is on air. Returns the next deadline.
+    pub(super) fn tick_relieved(&mut self) -> Option<Instant> {
         let Relieved { offer, until } = self.relieved?;
         let heard = match &self.role {
             Role::Following(following) => {
@@ -271,7 +276,7 @@ impl Node {
         Some(until)
     }
 
-    /// The leader has named this node: it leads from the frame that was agreed on; answers when that is.
+    /// Takes over at the agreed frame, if the leader has named this node as its successor. Returns the next deadline.
     pub(super) fn succeed_by_offer(&mut self) -> Option<Instant> {
         let me = self.config.node;
         let now = self.latest;
@@ -285,13 +290,13 @@ impl Node {
         let counter = following.term.counter.saturating_add(1);
         let lease = match (following.quorum, offer.lease_until_us) {
             (..=1, _) => now,
-            // The old leader knows that this node has accepted: it will not go on.
+            // The offer carries a lease only once the old leader has seen the acceptance, so it is certain to stop.
             (_, Some(until_us)) => following.clock()?.local_us(until_us),
             (_, None) => return None,
         };
         let due = match self.session.plan.timeline.slot(offer.first) {
             Some(slot) => following.clock()?.local(slot),
-            // Idle: when the old leader goes.
+            // An idle station has no such frame, so take over when the old leader steps down.
             None => following.offered_at? + FRAME * NOTICE_FRAMES as u32,
         };
         if now < due {

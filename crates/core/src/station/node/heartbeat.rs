@@ -11,7 +11,7 @@ use lanradio_wire::{FRAME, Slot, rtcp};
 
 /// Slots from one heartbeat to the next.
 const HEARTBEAT_SLOTS: u64 = (HEARTBEAT.as_micros() / FRAME.as_micros()) as u64;
-/// The same when others wait for it: in a contest, in a hand-over, with a quorum.
+/// The shorter interval while other nodes wait for heartbeats: in a contest, in a handover, or with a quorum.
 const HURRIED_SLOTS: u64 = (HURRIED_HEARTBEAT.as_micros() / FRAME.as_micros()) as u64;
 
 impl Node {
@@ -25,12 +25,13 @@ impl Node {
             to.is_some_and(|to| self.session.roster.peers().any(|(_, peer)| peer.addr == to));
         let hurried = self.is_hurried();
         let heirs = self.session.roster.heirs().to_vec();
-        let (offer, over) = (self.offer(), self.contested());
+        let offer = self.offer();
+        let over = self.contested();
         let supporters = self.supporters();
         let (Role::Leading(leader) | Role::Over { leader, .. }) = &mut self.role else {
             return;
         };
-        // Many that are known may ask at a time. Each is content with a number that has risen since it asked last.
+        // Many known nodes may poll at once. Each only needs a higher number than at its last poll, so they can share one.
         if !(is_known && leader.lease.is_busy(self.latest)) {
             leader.number += 1;
             leader.lease.note_sent(leader.number, self.latest);
@@ -83,7 +84,7 @@ impl Node {
         format!("{}@lanradio", self.config.station)
     }
 
-    /// Ties the timestamp of a slot to the station clock, for standard players.
+    /// Sends an RTCP sender report, which maps the RTP timestamp of `slot` to the station clock for standard players.
     pub(super) fn report_as_sender(&mut self, slot: Slot) {
         let (packets, octets) = self.session.history.sent();
         let timestamp = self.session.numbering.timestamp(slot);
@@ -99,7 +100,7 @@ impl Node {
         self.outputs.push_back(Output::Rtcp(bytes));
     }
 
-    /// Its leader says how much was sent since the founding: should this node lead, it counts on from there.
+    /// Adopts the counters in the leader's sender report, so that this node can continue them if it takes over.
     pub fn handle_sent(&mut self, from: SocketAddr, sent: Sent) {
         if let Role::Following(following) = &self.role
             && following.addr == Some(from)

@@ -12,34 +12,34 @@ use lanradio_wire::media::MediaPacket;
 use lanradio_wire::room::Volume;
 use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
 
-/// What a node has to know when it starts.
+/// A node's configuration.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// This process; drawn at random.
+    /// The random id of this process.
     pub node: NodeId,
-    /// What it is called; cut to `MAX_NAME_BYTES` (64).
+    /// The node's name, which is truncated to `MAX_NAME_BYTES` (64).
     pub name: String,
-    /// The station that it founds, drawn at random; later the one that it follows.
+    /// The random id of the station to found. Later it is the station that the node takes part in.
     pub station: StationId,
-    /// It has something to send: it founds a station if there is none.
+    /// The node has music to send, and founds a station if there is none.
     pub sends: bool,
-    /// It takes over if it has to.
+    /// The node takes over if the leader fails.
     pub standby: bool,
-    /// Its place among heirs that are as good; higher goes first.
+    /// Breaks ties between equally ready heirs. The higher priority goes first.
     pub priority: i16,
-    /// How many nodes have to agree for somebody to lead; the founder's value rules the station.
+    /// How many nodes must agree on a leader. The founder's value applies to the whole station.
     pub quorum: u16,
-    /// The TCP port of this node's API; 0: it has none, and nothing can be copied from it.
+    /// The TCP port of this node's API. With 0 it has none, and nothing can be copied from it.
     pub http_port: u16,
-    /// For random waits.
+    /// The seed for random delays.
     pub seed: u64,
-    /// The station's buffer, 40 ms to 5 s: at least one frame, at most half of what the programme remembers.
+    /// The station's buffer, 40 ms to 5 s: at least one frame, and at most half of the past that the timeline keeps.
     pub buffer: Duration,
-    /// Where frame indices and the station clock begin: 0, unless a debug setting lets the station look old.
+    /// Where frame indices and the station clock begin: 0, unless a debug setting makes the station look old.
     pub first_frame: FrameIndex,
 }
 
-/// A packet of the stream that is held here, and not only read from a datagram.
+/// A media packet that owns its payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamPacket {
     head: MediaPacket<'static>,
@@ -58,7 +58,7 @@ impl StreamPacket {
         }
     }
 
-    /// The packet.
+    /// Borrows it as a `MediaPacket`.
     pub fn packet(&self) -> MediaPacket<'_> {
         MediaPacket {
             payload: &self.payload,
@@ -66,34 +66,34 @@ impl StreamPacket {
         }
     }
 
-    /// The datagram.
+    /// Serialises it as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.packet().to_bytes()
     }
 }
 
-/// What is to be copied.
+/// A request to another node's API.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fetch {
-    /// The plan of this name.
+    /// Fetch a plan.
     Plan {
-        /// From whose node API.
+        /// The address of the node API.
         from: SocketAddr,
         /// The request.
         request: PlanRequest,
     },
-    /// Frames of a track, as many as are there and fit into one answer.
+    /// Fetch frames of a track: as many as are available and fit into one response.
     Frames {
-        /// From whose node API.
+        /// The address of the node API.
         from: SocketAddr,
-        /// Which track.
+        /// The track.
         track: TrackId,
         /// The first frame that is missing.
         first: u64,
     },
 }
 
-/// What a node wants done.
+/// An action for the node's owner.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// Send this frame to the media port of the group.
@@ -102,12 +102,12 @@ pub enum Output {
     Rtcp(Vec<u8>),
     /// Send this to the control port of the group, or to one node.
     Control {
-        /// One node; `None` is the group.
+        /// The destination; `None` for the group.
         to: Option<SocketAddr>,
-        /// What to say.
+        /// The message.
         message: Message,
     },
-    /// A frame that the player misses, from this node's own copy.
+    /// Give the player this frame, which it lacks and this node has a copy of.
     Repair(StreamPacket),
     /// Copy this from another node.
     Fetch(Fetch),
@@ -120,77 +120,77 @@ pub enum Output {
         /// The body.
         bytes: Vec<u8>,
     },
-    /// Tell the user.
+    /// Report this to the user.
     Event(Event),
 }
 
-/// What a user or a script may want to know.
+/// An event of interest to users and scripts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// The station is on air.
     OnAir {
-        /// Which.
+        /// The station's id.
         station: StationId,
         /// Its first term.
         term: Term,
     },
-    /// Who leads.
+    /// The station has a new leader or a new term.
     Leader {
-        /// In which term.
+        /// The new term.
         term: Term,
-        /// Why.
+        /// The cause of the change.
         reason: &'static str,
     },
     /// A track has begun.
     Track {
         /// Its title.
         title: String,
-        /// Who plays; may be empty.
+        /// Its artist; may be empty.
         artist: String,
         /// The index of its first frame.
         first_frame: FrameIndex,
     },
-    /// Packets of another station are heard, and nothing of its leader on the control port: this node cannot take part.
+    /// Another station's media packets arrive, but none of its leader's control messages, so this node cannot join it.
     Busy {
-        /// Which station.
+        /// The other station.
         station: StationId,
     },
     /// The source is slower than real time: nothing is sent until enough is ready.
     Idle,
     /// The station has left the air.
     OffAir {
-        /// Why.
+        /// Why it ended.
         reason: EndReason,
     },
-    /// Something to tell, though playing goes on.
+    /// A problem that does not stop the music.
     Warning(String),
-    /// All of a track of this node's own is held by so many others: it plays on if this node dies.
+    /// Other nodes hold the whole of one of this node's songs, so it keeps playing if this node dies.
     Safe {
-        /// Which.
+        /// The song's id.
         song: EntryId,
         /// Its title.
         title: String,
-        /// Who plays; may be empty.
+        /// Its artist; may be empty.
         artist: String,
-        /// How many.
+        /// The number of nodes that hold it.
         nodes: usize,
-        /// Where they are.
+        /// Their addresses.
         addrs: BTreeSet<IpAddr>,
     },
-    /// Another station is on air: this node's tracks are added to its programme.
+    /// Another station is on air, so this node has joined it and adds its songs to that queue.
     Joined {
         /// Its leader's name; empty if only its packets were heard.
         name: String,
-        /// What it plays; may be empty.
+        /// The title that is playing; may be empty.
         title: String,
-        /// Who plays there; may be empty.
+        /// Its artist; may be empty.
         artist: String,
-        /// Which station.
+        /// The station's id.
         station: StationId,
-        /// From where it was heard.
+        /// The leader's address.
         addr: SocketAddr,
     },
-    /// Songs that were sent from here before go on in the programme: they are not added again.
+    /// Songs that an earlier run sent from here are still in the queue, so they are not added again.
     Found,
     /// A song that was added here has another id from now on, usually because it was in the queue already.
     Renamed {
@@ -204,64 +204,64 @@ pub enum Event {
         /// The first frame that was missing.
         frame: FrameIndex,
     },
-    /// It does not any more.
+    /// This node has stopped covering.
     CoverEnd {
         /// The last frame that it sent.
         frame: FrameIndex,
-        /// How many it sent.
+        /// The number of frames that it sent.
         sent: u64,
     },
-    /// This node leads from here on.
+    /// This node has taken over as the leader.
     TookOver {
-        /// In which term.
+        /// Its term.
         term: Term,
         /// Its first frame.
         frame: FrameIndex,
-        /// For how long the leader had been silent.
+        /// How long the old leader had been silent.
         silence: Duration,
     },
-    /// Nobody answers: this node goes on alone.
+    /// No other node answers, so this node continues alone.
     Solo {
         /// Its first frame.
         frame: FrameIndex,
     },
-    /// This node led, and another one does now.
+    /// This node has stopped leading without a handover.
     SteppedDown {
-        /// Why.
+        /// Why it stepped down.
         reason: &'static str,
     },
-    /// This node led, and has handed over.
+    /// This node has handed the station over.
     HandedOver {
-        /// To whom.
+        /// The successor.
         to: NodeId,
         /// The successor's first frame.
         frame: FrameIndex,
     },
-    /// Somebody wants it louder here, or less loud: it is to be heard like this.
+    /// A command has changed this room's volume to this value.
     Volume(Volume),
-    /// What came of a command that was given here.
+    /// A command that was given here has completed.
     Commanded {
-        /// Which.
+        /// The command's number.
         number: u64,
-        /// What came of it.
+        /// Its outcome.
         outcome: Outcome,
     },
-    /// Somebody has skipped the live sound of this node.
+    /// A user has skipped this node's live sound.
     LiveSkipped,
-    /// Nothing more will come out of this node.
+    /// The node has finished, and produces no more output.
     Done,
 }
 
-/// Whose is a packet of the media port, to a node that follows a station or leads it?
+/// A node's classification of a media packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The leader's, or sent in its place.
+    /// The packet is from the followed leader, or was sent in its place.
     Followed,
-    /// Of another leader, which may be followed soon.
+    /// The packet is from another leader, which may be followed soon.
     Rival,
-    /// It is not to be used, for this reason.
+    /// The packet is rejected for this reason.
     Refused(&'static str),
-    /// The node follows nobody, or what it knows says nothing against it: where it belongs in time has to decide.
+    /// The node follows no leader, or has no evidence against the packet. The player must judge it by its timing.
     Unknown,
 }
 
@@ -270,7 +270,7 @@ pub enum Verdict {
 pub struct Playing {
     /// The track's title.
     pub title: String,
-    /// Who plays; may be empty.
+    /// Its artist; may be empty.
     pub artist: String,
     /// How much of it has been sent.
     pub position: Duration,

@@ -13,18 +13,18 @@ use lanradio_wire::election::Offer;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, Slot, StationId, Term};
 
-/// Two heartbeats that are at least this far apart say that a station is there: 100 ms, less what delays may differ by.
-const TWICE_WITHIN: Duration = Duration::from_millis(80);
-/// A station that was heard once, and then not again for so long, is not there.
-const SIGHTING_FORGOTTEN: Duration = Duration::from_millis(500);
-/// For how long a station is young.
+/// Two heartbeats at least this far apart prove that a station is on air: the interval of 100 ms, less an allowance for jitter.
+const MIN_SIGHTING_GAP: Duration = Duration::from_millis(80);
+/// A station that was heard only once is forgotten after this time.
+const SIGHTING_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a station counts as young.
 const YOUNG: Duration = Duration::from_secs(2);
-/// For how long a leader may speak on one round of confirmations.
+/// How long a leader may send after one round of confirmations.
 pub(super) const LEASE: Duration = Duration::from_millis(250);
-/// Heartbeats within a [`LEASE`] whose numbers may rise: 64 a second (see `is_number_leap`).
-const BUSY: usize = 16;
+/// The most heartbeat numbers that a leader uses within one [`LEASE`]: 64 a second (see `is_number_leap`).
+const MAX_NUMBERS_PER_LEASE: usize = 16;
 
-/// What a leader knows from the founding to the end.
+/// The state of a leader.
 #[derive(Clone, Debug)]
 pub(super) struct Leader {
     pub(super) term: Term,
@@ -36,48 +36,48 @@ pub(super) struct Leader {
     pub(super) is_founder: bool,
     pub(super) clock: StationClock,
     pub(super) phase: Phase,
-    /// Of the last heartbeat.
+    /// The number of the last heartbeat.
     pub(super) number: u64,
-    /// With a quorum: until when it may speak.
+    /// With a quorum, this limits how long the leader may send.
     pub(super) lease: Lease,
     /// When the next heartbeat is due.
     pub(super) beat_due: Slot,
-    /// With which frame the next sender report goes out.
+    /// The slot of the next sender report.
     pub(super) report_due: Slot,
     pub(super) planner: Planner,
-    /// It is about to leave.
+    /// Set while it is handing over.
     pub(super) leaving: Option<Leaving>,
-    /// From here on frames are sent though they have been on air.
-    pub(super) again_from: Option<FrameIndex>,
-    /// Another leader of this station was heard.
+    /// Frames from this one on are sent even if they have already been on air.
+    pub(super) resend_from: Option<FrameIndex>,
+    /// Set while another leader of this station is heard.
     pub(super) contact: Option<Contact>,
     /// Another station to which this one would yield, if it is heard once more.
     pub(super) sighting: Option<Sighting>,
     /// Another station that has won a contest with this one.
     pub(super) yields_to: Option<StationId>,
-    /// A cover that was ahead of what is due, and when it came.
+    /// The last cover that was ahead of this leader's clock, and when it arrived.
     pub(super) covered_ahead: Option<(FrameIndex, Instant)>,
-    /// When it last went on in a higher term.
+    /// When it last raised its term.
     pub(super) raised_at: Option<Instant>,
     pub(super) commands: Commands,
-    /// Since when a live frame waits for its samples, and when it is looked at again.
+    /// While a live frame waits for its samples: when the wait began, and when to check again.
     pub(super) live_awaited: Option<(Instant, Instant)>,
-    /// Who has handed over to this leader.
+    /// The node that handed over to this leader.
     pub(super) predecessor: Option<NodeId>,
 }
 
-/// The commands that a leader has taken. Those that its term leaves unanswered are sent again, to its successor.
+/// The commands that a leader has accepted. Any that are unanswered when its term ends are resent to its successor.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Commands {
-    /// What this leader is to do, and whom it answers; nobody, if that was asked for here.
+    /// The commands to carry out, each with the address to answer (`None` for a local command) and its number.
     pub(super) to_do: VecDeque<(Option<SocketAddr>, u64, Change)>,
-    /// What it has done and not answered.
+    /// The commands that have been carried out but not answered.
     pub(super) owed: Vec<Owed>,
     /// The newest version of its plan that an heir holds.
     pub(super) copied_version: u64,
 }
 
-/// A command that was done, and is answered when an heir holds this version of the plan.
+/// A command that has been carried out. It is answered when an heir holds this version of the plan.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Owed {
     pub(super) to: Option<SocketAddr>,
@@ -90,7 +90,7 @@ pub(super) struct Owed {
 /// Whether frames are on air.
 #[derive(Clone, Debug)]
 pub(super) enum Phase {
-    /// The source has not enough; frame indices stand still.
+    /// Too few frames are ready, and frame indices do not advance.
     Idle { next: FrameIndex },
     /// A run is on air.
     Playing(Pacer),
@@ -105,7 +105,7 @@ impl Leader {
         }
     }
 
-    /// Whether it hands over in order to go.
+    /// Whether it is handing over in order to leave, rather than for live sound.
     pub(super) fn leaves(&self) -> bool {
         self.leaving
             .as_ref()
@@ -129,10 +129,11 @@ impl Leader {
         }
     }
 
-    /// Whether another station was heard twice, nearly a heartbeat's time apart: then it is there.
-    pub(super) fn is_there(&mut self, beat: &Heartbeat, arrived: Instant) -> bool {
-        let known = (self.sighting)
-            .filter(|sighting| arrived.since(sighting.heard_at) <= SIGHTING_FORGOTTEN);
+    /// Records another station's heartbeat. Returns true once two have arrived about an interval apart, which proves that it is on air.
+    pub(super) fn confirm_sighting(&mut self, beat: &Heartbeat, arrived: Instant) -> bool {
+        let known = self
+            .sighting
+            .filter(|sighting| arrived.since(sighting.heard_at) <= SIGHTING_TIMEOUT);
         let first = *self.sighting.insert(known.unwrap_or(Sighting {
             station: beat.station,
             number: beat.number,
@@ -140,14 +141,14 @@ impl Leader {
         }));
         first.station == beat.station
             && beat.number > first.number
-            && arrived.since(first.heard_at) >= TWICE_WITHIN
+            && arrived.since(first.heard_at) >= MIN_SIGHTING_GAP
     }
 
-    /// Whether this station is young, or has heard another one while it was.
+    /// Whether this station is young, or has just sighted another one while it was young.
     pub(super) fn may_yield(&self, now: Instant) -> bool {
         let sighting = self.sighting.filter(|_| self.yields_to.is_none());
         let heard = sighting.map(|sighting| sighting.heard_at);
-        self.is_young(now) || heard.is_some_and(|at| now.since(at) <= SIGHTING_FORGOTTEN)
+        self.is_young(now) || heard.is_some_and(|at| now.since(at) <= SIGHTING_TIMEOUT)
     }
 
     /// A term that begins now, with frame `first`.
@@ -173,7 +174,7 @@ impl Leader {
             report_due: slot,
             planner,
             leaving: None,
-            again_from: None,
+            resend_from: None,
             contact: None,
             sighting: None,
             yields_to: None,
@@ -196,8 +197,8 @@ impl Leader {
     }
 }
 
-/// A station that was heard once while this one was young. One heartbeat is soon forged, or comes from a leader that was just
-/// killed.
+/// A station that was heard once while this one was young. One heartbeat proves little: it is easily forged, or may be from a leader that
+/// has just been killed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sighting {
     pub(super) station: StationId,
@@ -205,14 +206,14 @@ pub(super) struct Sighting {
     pub(super) heard_at: Instant,
 }
 
-/// A leader that is about to leave.
+/// The state of a handover.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Leaving {
-    /// To whom, from when.
+    /// The current offer, and when it was made.
     pub(super) offer: Option<(Offer, Instant)>,
     /// Heirs that did not answer.
     pub(super) tried: Vec<NodeId>,
-    /// It only leaves the lead, to this node and its live sound.
+    /// The leader hands over to this node for its live sound, and stays as a follower.
     pub(super) makes_way_for: Option<NodeId>,
 }
 
@@ -221,17 +222,26 @@ pub(super) struct Leaving {
 pub(super) struct Contact {
     pub(super) since: Instant,
     pub(super) heard_at: Instant,
-    /// What it said of itself: supporters, the plan's version, its term.
-    pub(super) other: (u16, u64, Term),
-    /// The other one has counted for long enough.
+    /// The other leader's strength, from its last heartbeat.
+    pub(super) other: Strength,
+    /// The other leader has had enough time to count its supporters.
     pub(super) counted: bool,
-    /// This one has won: the other's term is over.
+    /// This leader has won, so the other's term is over.
     pub(super) won: bool,
-    /// Whether this one is to win, if the rooms or the users' commands have decided that.
+    /// Whether this leader wins, if a comparison of rooms or users' commands has decided the contest.
     pub(super) verdict: Option<bool>,
 }
 
-/// The promises of the others, as far as a leader knows them.
+/// The strength of a leader in a contest. The fields are compared in this order, and the stronger leader wins.
+#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
+pub(super) struct Strength {
+    pub(super) supporters: u16,
+    /// The version of its plan.
+    pub(super) version: u64,
+    pub(super) term: Term,
+}
+
+/// A leader's lease, which rests on the other nodes' promises.
 #[derive(Clone, Debug)]
 pub(super) struct Lease {
     pub(super) until: Instant,
@@ -240,7 +250,7 @@ pub(super) struct Lease {
 }
 
 impl Lease {
-    /// A lease that others have given by votes that were asked for at `asked_at`.
+    /// The lease that results from votes requested at `asked_at`.
     pub(super) fn voted(asked_at: Instant) -> Lease {
         Lease::until(asked_at + LEASE)
     }
@@ -252,25 +262,29 @@ impl Lease {
         }
     }
 
-    /// A heartbeat was sent.
+    /// Records when the heartbeat with this number was sent.
     pub(super) fn note_sent(&mut self, number: u64, now: Instant) {
         self.forget_sent(now);
         self.sent.push_back((number, now));
     }
 
-    /// Whether numbers rise as fast as others believe it of a leader.
+    /// Whether heartbeat numbers are rising as fast as followers find plausible.
     pub(super) fn is_busy(&mut self, now: Instant) -> bool {
         self.forget_sent(now);
-        self.sent.len() >= BUSY
+        self.sent.len() >= MAX_NUMBERS_PER_LEASE
     }
 
     pub(super) fn forget_sent(&mut self, now: Instant) {
-        while (self.sent.front()).is_some_and(|(_, at)| now.since(*at) > LEASE) {
+        while self
+            .sent
+            .front()
+            .is_some_and(|(_, at)| now.since(*at) > LEASE)
+        {
             self.sent.pop_front();
         }
     }
 
-    /// Enough others have confirmed the heartbeat of this number, or a later one.
+    /// Extends the lease, because enough nodes have confirmed the heartbeat with this number or a later one.
     pub(super) fn renew(&mut self, number: u64) {
         let at = self.sent.iter().rev().find(|(sent, _)| *sent <= number);
         if let Some((_, at)) = at {

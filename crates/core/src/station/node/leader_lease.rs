@@ -2,14 +2,14 @@
 //!
 //! With a quorum, a leader may send only while enough nodes have promised not to vote for anybody else.
 //!
-//! Whoever confirms a heartbeat votes for no other node for the hold time (285 ms). So a leader that was confirmed by all but one
-//! of a quorum has a *lease* of a little less, 250 ms, counted from when that heartbeat was *sent* (Gray and
-//! Cheriton, "Leases", 1989): counted from when the answer came it would outlast the promises. A new leader's lease begins when it
-//! asked for the votes, and a successor by hand-over takes over the rest of its predecessor's. Before each frame the lease is
-//! looked at; when it is over, the leader steps down, and stands for election again as soon as somebody answers.
+//! A node that confirms a heartbeat votes for no other node during the hold time (285 ms). A leader that completes a quorum with such nodes
+//! therefore has a slightly shorter *lease* of 250 ms, counted from when that heartbeat was *sent* (Gray and Cheriton, "Leases", 1989).
+//! Counted from the confirmation's arrival, the lease would outlast the promises. A new leader's lease begins when it requested the votes,
+//! and the successor in a handover inherits the rest of its predecessor's. The leader checks the lease before each frame. If it has
+//! expired, the leader steps down, and stands for election again as soon as another node answers.
 //!
-//! A station with a quorum is founded the same way: its founder follows itself, in a term that nobody has led, until it is
-//! elected by nodes that follow nobody.
+//! A station with a quorum is founded in the same way: its founder follows itself, in a term that nobody has led, until nodes without a
+//! leader elect it.
 
 use std::time::Duration;
 
@@ -23,11 +23,11 @@ use lanradio_wire::election::Offer;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, Term};
 
-/// When it is said that there are not enough nodes: an election takes less.
-const SAID_AFTER: Duration = Duration::from_secs(1);
+/// The delay before the warning that there are too few nodes. An election takes less time.
+const WARN_AFTER: Duration = Duration::from_secs(1);
 
 impl Node {
-    /// Until when this leader may speak; none if it does not lead, or needs nobody's leave.
+    /// When this leader's lease expires; `None` if this node does not lead, or the station has no quorum.
     pub fn lease_until(&self) -> Option<Instant> {
         match &self.role {
             Role::Leading(leader) if self.session.quorum > 1 => Some(leader.lease.until),
@@ -35,8 +35,8 @@ impl Node {
         }
     }
 
-    /// Steps down if the lease is over. `false`: nothing is to be sent any more.
-    pub(super) fn keep_lease(&mut self) -> bool {
+    /// Steps down if the lease has expired. Returns false if the node must stop sending.
+    pub(super) fn check_lease(&mut self) -> bool {
         let over = |until: Instant| self.latest >= until;
         if !self.lease_until().is_some_and(over) {
             return true;
@@ -45,7 +45,7 @@ impl Node {
         false
     }
 
-    /// An heir has confirmed: perhaps it was the last one that was needed.
+    /// Renews the lease after a confirmation, if a quorum has now confirmed a newer heartbeat.
     pub(super) fn renew_lease(&mut self) {
         let from_reception = self.has(Flaw::LeaseFromReception);
         let Role::Leading(leader) = &mut self.role else {
@@ -74,7 +74,7 @@ impl Node {
         }
     }
 
-    /// What the followers learn of an offer that was accepted: the promise goes with it.
+    /// Adds the end of the lease to an accepted offer, so that the successor inherits it.
     pub(super) fn offer_lease(&self, offer: Offer) -> Offer {
         let lease_until_us = match &self.role {
             Role::Leading(leader) if self.session.quorum > 1 => {
@@ -94,12 +94,12 @@ impl Node {
             && matches!(&self.role, Role::Following(following) if following.term.counter == 0)
     }
 
-    /// Whether the term that is followed is this node's own: it founds a station, or led and lost its lease.
+    /// Whether the followed term is this node's own: it is founding a station, or has lost its lease.
     pub(super) fn follows_itself(&self) -> bool {
         matches!(&self.role, Role::Following(following) if following.term.leader == self.config.node)
     }
 
-    /// A founder that needs the votes of others: it is silent like a leader that has just fallen silent.
+    /// Makes a founder that needs votes stand for election. It sends nothing meanwhile, like a leader that has lost its lease.
     pub(super) fn become_candidate_founder(&mut self) {
         let first = self.config.first_frame;
         let term = Term {
@@ -114,13 +114,16 @@ impl Node {
         );
     }
 
-    /// Too few confirm this leader: it says no more, and stands for election again.
+    /// Steps down because too few nodes confirm this leader. The node then stands for election again.
     fn become_resigned(&mut self) {
         let Role::Leading(leader) = &self.role else {
             return;
         };
-        let (term, clock, leaves) = (leader.term, leader.clock, leader.leaves());
-        let (next, is_idle) = (leader.next(), leader.is_idle());
+        let term = leader.term;
+        let clock = leader.clock;
+        let leaves = leader.leaves();
+        let next = leader.next();
+        let is_idle = leader.is_idle();
         tracing::debug!(%term, "the lease is over");
         self.back_off.handle_step_down(self.latest);
         self.become_own_follower(term, clock, next, is_idle);
@@ -139,24 +142,25 @@ impl Node {
         idle: bool,
     ) {
         let mut following = Follower::new(term, self.latest);
-        (following.quorum, following.buffer) = (self.session.quorum, self.session.buffer);
-        following.lead_oneself(clock, (next.minus(1), self.session.plan.digest()), idle);
+        following.quorum = self.session.quorum;
+        following.buffer = self.session.buffer;
+        following.follow_own_term(clock, (next.minus(1), self.session.plan.digest()), idle);
         self.role = Role::Following(Box::new(following));
         self.timers.hello_at = self.latest;
         self.session.assessed_at = None;
     }
 
-    /// Says that there are too few nodes, once for each silence.
-    pub(super) fn tell_of_too_few(&mut self, agreed: usize) {
+    /// Warns that there are too few nodes for a quorum, once for each period without a leader.
+    pub(super) fn warn_of_too_few(&mut self, agreed: usize) {
         let now = self.latest;
         let Role::Following(following) = &mut self.role else {
             return;
         };
         let quorum = following.quorum;
-        if quorum <= 1 || following.told_too_few || now.since(following.heard_at) < SAID_AFTER {
+        if quorum <= 1 || following.warned_too_few || now.since(following.heard_at) < WARN_AFTER {
             return;
         }
-        following.told_too_few = true;
+        following.warned_too_few = true;
         self.tell(Event::Warning(format!(
             "waiting for a quorum: {quorum} computers must agree (--quorum), {agreed} so far; the music plays as soon \
              as there are enough"

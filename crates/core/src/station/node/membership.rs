@@ -1,7 +1,7 @@
 //! Membership: the other nodes, and the order in which they take over.
 //!
-//! A node that follows a station says hello at once and then now and then; the leader orders its heirs from that and names them in
-//! its heartbeats. How far a node could take over (its *standing*) it says itself: what it holds, nobody knows better.
+//! A follower sends a hello at once and then periodically. The leader ranks its heirs from the hellos, and lists them in its heartbeats.
+//! Each node reports its own readiness to take over (its *standing*), since it knows best what it holds.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -18,37 +18,39 @@ use lanradio_wire::election::{Confirm, TakeoverReadiness};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, clip};
 
-/// How often a node looks at what it holds.
+/// How often a node reassesses what it holds.
 const ASSESS_EVERY: Duration = Duration::from_millis(100);
-/// How soon a listener that has just started asks again who is on air; then after twice the time, and so on.
-const ASK_AT_FIRST: Duration = Duration::from_millis(30);
-/// For how long it asks.
-const ASKS_FOR: Duration = Duration::from_millis(200);
-/// How soon a node that hears frames and no leader asks again who leads; then after twice the time, and so on.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
-/// How often it does so at least.
-const ASK_AT_LEAST: Duration = Duration::from_secs(60);
+/// The first retry interval of a new listener's query for a station. The interval then doubles.
+const STATION_QUERY_INTERVAL: Duration = Duration::from_millis(30);
+/// How long a new listener repeats that query.
+const STATION_QUERY_TIMEOUT: Duration = Duration::from_millis(200);
+/// The first retry interval of the query for the leader, when a node hears frames but no heartbeats. The interval then doubles.
+const MIN_LEADER_QUERY_INTERVAL: Duration = Duration::from_secs(1);
+/// The longest retry interval of the query for the leader.
+const MAX_LEADER_QUERY_INTERVAL: Duration = Duration::from_secs(60);
 
 impl Node {
-    /// The node API has moved to another port, which the other nodes must learn at once.
+    /// Sets the port of the node API, and announces it at once.
     pub fn set_http_port(&mut self, port: u16) {
         self.config.http_port = port;
-        (self.session.assessed_at, self.timers.is_due) = (None, true);
+        self.session.assessed_at = None;
+        self.timers.is_due = true;
         self.timers.hello_at = self.latest;
     }
 
-    /// Renames this node, and tells the others at once.
+    /// Renames this node, and announces the name at once.
     pub fn set_name(&mut self, name: &str) {
         self.config.name = clip(name, MAX_NAME_BYTES).into();
-        (self.timers.hello_at, self.timers.is_due) = (self.latest, true);
+        self.timers.hello_at = self.latest;
+        self.timers.is_due = true;
     }
 
-    /// Says that this node is here.
-    pub(super) fn say_hello(&mut self) {
+    /// Sends a hello to the group.
+    pub(super) fn send_hello(&mut self) {
         let (founding, station) = match &self.role {
             Role::Founding { .. } => (true, None),
             Role::Following(_) => (false, Some(self.config.station)),
-            // It asks who is on air, or hears frames, and asks who leads.
+            // A hello without a station asks any leader for a heartbeat.
             Role::Waiting { .. } => (false, None),
             _ => return,
         };
@@ -67,10 +69,10 @@ impl Node {
         }
     }
 
-    /// Another node is here.
+    /// Handles another node's hello.
     pub(super) fn handle_hello(&mut self, from: SocketAddr, hello: &Hello) {
         if hello.station.is_none() {
-            // Its own leader asks, too, when it has heard nobody for a while: that one leads.
+            // The followed leader also sends such a query when it has heard nobody for a while. That is no reason to replace it.
             let leader = self.followed_term().map(|term| term.leader.short());
             if leader != Some(hello.node.short()) {
                 self.lead_if_alone();
@@ -80,7 +82,7 @@ impl Node {
             self.handle_founder_hello(hello);
         } else if hello.station == Some(self.config.station) && !hello.is_call() {
             match self.session.roster.handle_hello(hello, from, self.latest) {
-                // Who is new must be able to take over soon, and a standing that has changed matters at once if there are few.
+                // Rank a new node at once: it must be able to take over soon, and in a small station every standing matters.
                 Heard::New if matches!(self.role, Role::Leading(_)) => {
                     self.order_heirs();
                     // `add` and `announce` wait to learn whether there is a room.
@@ -98,12 +100,14 @@ impl Node {
         if self.role.leader().is_none() || self.is_listening() {
             return;
         }
-        let known = self.session.roster.get(asker);
-        let budget = match known.is_some_and(|known| known.addr.ip() == to.ip()) {
-            true => &mut self.rate_limits.answers_to_known,
-            false => &mut self.rate_limits.answers,
+        let peer = self.session.roster.get(asker);
+        let is_known = peer.is_some_and(|peer| peer.addr.ip() == to.ip());
+        let budget = if is_known {
+            &mut self.rate_limits.answers_to_known
+        } else {
+            &mut self.rate_limits.answers
         };
-        // Whoever is not answered hears the next heartbeat to all, or asks again.
+        // A node that gets no answer hears the next heartbeat on the group, or asks again.
         if budget.spend(self.latest) {
             self.send_heartbeat(Some(to));
         }
@@ -122,12 +126,16 @@ impl Node {
         }
     }
 
-    /// An heir's word that it hears its leader.
+    /// Confirms the leader's heartbeat, if this node is one that should.
     pub(super) fn confirm(&mut self, to: SocketAddr, beat: &Heartbeat) {
         let me = self.config.node;
         let offer = beat.succession.offer.filter(|offer| offer.successor == me);
-        let (view, leader) = (self.election_view(), (beat.term, beat.succession.quorum));
-        if !(self.voter).may_confirm(&view, leader, offer.is_some(), self.latest) {
+        let view = self.election_view();
+        let quorum = beat.succession.quorum;
+        if !self
+            .voter
+            .may_confirm(&view, beat.term, quorum, offer.is_some(), self.latest)
+        {
             return;
         }
         if !self.rate_limits.confirms.spend(self.latest) {
@@ -148,7 +156,7 @@ impl Node {
         self.send_control(Some(to), Message::Confirm(confirm));
     }
 
-    /// An heir hears this leader; `false` if it is none, or another leader.
+    /// Handles a confirmation. Returns false if its sender is unknown, or it does not confirm this leader.
     pub(super) fn handle_confirm(&mut self, from: SocketAddr, confirm: &Confirm) -> bool {
         if let Role::Leading(leader) = &self.role
             && confirm.station == self.config.station
@@ -156,17 +164,19 @@ impl Node {
             && confirm.number <= leader.number
         {
             let strangers = self.session.quorum > 1;
-            let known = (self.session.roster).handle_confirm(confirm, from, strangers, self.latest);
+            let known = self
+                .session
+                .roster
+                .handle_confirm(confirm, from, strangers, self.latest);
             if !known {
                 self.refuse(Doubt::UnknownConfirmer, Some(from));
                 return false;
             }
             if confirm.plan == self.session.plan.digest() {
                 let version = self.session.plan.version();
-                self.role
-                    .leader_mut()
-                    .into_iter()
-                    .for_each(|leader| leader.commands.copied_version = version);
+                if let Some(leader) = self.role.leader_mut() {
+                    leader.commands.copied_version = version;
+                }
             }
             self.renew_lease();
             return true;
@@ -178,7 +188,7 @@ impl Node {
     pub(super) fn order_heirs(&mut self) {
         if let Role::Leading(leader) = &self.role {
             let term = leader.term;
-            // A leader says no hellos; at their pace it forgets who is gone.
+            // A leader sends no hellos, so it uses the hello timer to expire nodes that are gone.
             if self.latest >= self.timers.hello_at {
                 self.session.roster.forget(self.latest);
                 self.timers.hello_at = self.latest + self.session.roster.hello_every();
@@ -193,7 +203,7 @@ impl Node {
             return 0;
         };
         let since = match &leader.contact {
-            // Heartbeats are frequent then, and who was here a moment ago may be cut off.
+            // In a contest only recent confirmations count: heartbeats are frequent, and a node heard a moment ago may be cut off now.
             Some(contact) => contact.since.max(self.latest - CONTEST),
             None => self.latest - Duration::from_secs(1),
         };
@@ -201,8 +211,8 @@ impl Node {
         u16::try_from(count).unwrap_or(u16::MAX)
     }
 
-    /// Says hello when it is time; answers when it is next.
-    pub(super) fn keep_membership(&mut self, frames: &dyn Frames) -> Option<Instant> {
+    /// Sends a hello if one is due. Returns the next deadline.
+    pub(super) fn tick_membership(&mut self, frames: &dyn Frames) -> Option<Instant> {
         match &self.role {
             Role::Following(_) => {}
             Role::Waiting {
@@ -214,10 +224,11 @@ impl Node {
                 since,
             } => {
                 if self.latest >= self.timers.hello_at {
-                    // Who has not answered will not soon: a crowd that waits must not be heard above all others.
+                    // Back off: an answer is unlikely now, and many waiting nodes must not flood the group.
                     let waited = self.latest.since(*since);
-                    self.timers.hello_at = self.latest + waited.clamp(ASK_AGAIN, ASK_AT_LEAST);
-                    self.say_hello();
+                    self.timers.hello_at = self.latest
+                        + waited.clamp(MIN_LEADER_QUERY_INTERVAL, MAX_LEADER_QUERY_INTERVAL);
+                    self.send_hello();
                 }
                 return Some(self.timers.hello_at);
             }
@@ -230,27 +241,27 @@ impl Node {
                 self.session.roster.forget(self.latest);
             }
             self.timers.hello_at = self.latest + self.session.roster.hello_every();
-            self.say_hello();
+            self.send_hello();
         }
         Some(self.timers.hello_at)
     }
 
-    /// A listener that has just started asks, again and again for a moment, since questions can be lost: whoever leads answers at
-    /// once. If nobody does, it waits until it hears something.
+    /// Repeats a new listener's query for a short time, since queries can be lost. A leader answers at once. If none does, the listener
+    /// waits until it hears a station.
     fn ask_who_is_on_air(&mut self, since: Instant) -> Option<Instant> {
         if self.latest < self.timers.hello_at {
             return Some(self.timers.hello_at);
         }
         let waited = self.latest.since(since);
-        if waited > ASKS_FOR {
+        if waited > STATION_QUERY_TIMEOUT {
             return None;
         }
-        self.say_hello();
-        self.timers.hello_at = self.latest + waited.max(ASK_AT_FIRST);
+        self.send_hello();
+        self.timers.hello_at = self.latest + waited.max(STATION_QUERY_INTERVAL);
         Some(self.timers.hello_at)
     }
 
-    /// Looks at what this node holds.
+    /// Updates this node's standing and watermark from what it holds, if that is due.
     pub(super) fn assess(&mut self, frames: &dyn Frames) {
         let is_time = self.session.assessed_at.is_none_or(|at| {
             self.latest.since(at) >= ASSESS_EVERY * self.session.holdings.weight()
@@ -261,18 +272,18 @@ impl Node {
         self.session.assessed_at = Some(self.latest);
         let next = self.first_to_lead();
         let before = self.session.standing;
-        // A list of its own, from before it followed, says nothing of the leader's.
-        let knows_list = match &self.role {
+        // A plan that this node held before it followed this leader says nothing about the leader's.
+        let knows_plan = match &self.role {
             Role::Following(following) => following.base.is_some(),
             _ => true,
         };
-        let (held_to, holds_all) = if self.config.standby && knows_list {
+        let (held_to, holds_all) = if self.config.standby && knows_plan {
             Holdings::watermark(&self.session.plan, self.config.node, next, frames)
         } else {
             (None, false)
         };
         self.session.held_to = held_to;
-        let age_s = u32::try_from(self.latest.since(self.born).as_secs()).unwrap_or(u32::MAX);
+        let age_s = u32::try_from(self.latest.since(self.started_at).as_secs()).unwrap_or(u32::MAX);
         self.session.standing = TakeoverReadiness {
             standby: self.config.standby,
             eligible: self.config.standby
@@ -284,19 +295,16 @@ impl Node {
             age_s: self.delivery.mark(self.config.node, age_s),
             http_port: self.config.http_port,
         };
-        let news = (before.eligible, before.complete)
-            != (
-                self.session.standing.eligible,
-                self.session.standing.complete,
-            );
-        if news && matches!(self.role, Role::Following(_)) {
-            // Soon, but no storm: everybody's standing changes at the same time.
+        let after = self.session.standing;
+        let has_changed = before.eligible != after.eligible || before.complete != after.complete;
+        if has_changed && matches!(self.role, Role::Following(_)) {
+            // The random delay avoids a storm, since all nodes' standings change at the same time.
             let soon = self.latest + self.random.wait_ms(0..=100);
             self.timers.hello_at = self.timers.hello_at.min(soon);
         }
     }
 
-    /// Whether it holds the plan, and what plays in the next 5 s or to the end.
+    /// Whether this node holds the plan, and the frames of the next 5 s or up to the end.
     fn holds_next(&self, next: FrameIndex, frames: &dyn Frames) -> bool {
         let plan = &self.session.plan;
         let has_plan = match &self.role {

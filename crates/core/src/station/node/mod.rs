@@ -1,11 +1,12 @@
 //! One node of a station, as a state machine.
 //!
-//! A node that has something to send listens whether the group is free (*founding*), then paces the programme on the group
-//! (*leading*), and when that has ended stays until the last frame had time to play (*over*). Every other node *follows* the
-//! station that it hears: it keeps the plan, and when the leader falls silent it covers, then claims. Run loop: give
-//! it inputs with `handle_*`, call [`Node::handle_timeout`] at [`Node::poll_timeout`] or at any other time (early or repeated
-//! calls do nothing), then take every [`Node::poll_output`]. Drain all sockets into it before `handle_timeout`: a node that
-//! stood still must hear what happened meanwhile before it speaks.
+//! A node with music to send first listens whether the group is free (*founding*), and then paces frames onto the group (*leading*). When
+//! the music ends, it stays until the last frame has played (*over*). Every other node *follows* the station that it hears. It keeps a copy
+//! of the plan, and if the leader falls silent, it covers and then stands for election.
+//!
+//! To run a node, pass inputs to `handle_*`, call [`Node::handle_timeout`] at [`Node::poll_timeout`], and then drain [`Node::poll_output`].
+//! Early or repeated timeouts do nothing. Drain all sockets before `handle_timeout`, because a node that has stalled must catch up before
+//! it sends.
 //!
 //! The node itself is the role machine. Each subject is a type of its own in `station`, and a file here connects it to the roles.
 //!
@@ -18,7 +19,8 @@
 //! * `resuming`: founding from a stored queue, and songs from disk
 //! * `picks`: adoption and undo
 //! * `delivery`: behaviour without multicast; `commands`: delivery of users' commands
-//! * `planning`, `supplying`, `replicating`, `election`, `repairing`, `clock_sync`, `reporting`, `rooms`, `plausibility`: the connections
+//! * `planning`, `supplying`, `replicating`, `election`, `repairing`, `clock_sync`, `reporting`, `rooms`, `plausibility`: the node's side
+//!   of the subject with that name
 
 mod clock_sync;
 mod commands;
@@ -97,12 +99,12 @@ use roles::Role;
 use session::Session;
 use timers::Timers;
 
-/// How often a leader says that it is there.
+/// The interval between a leader's heartbeats.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
-/// The same when others wait for it: in a contest, in a hand-over, with a quorum.
+/// The shorter interval while other nodes wait for heartbeats: in a contest, in a handover, or with a quorum.
 pub const HURRIED_HEARTBEAT: Duration = Duration::from_millis(20);
-/// How many other stations on the group are named in warnings.
-const MAX_WARNED_OF: usize = 16;
+/// The most other stations on the group that the user is warned about.
+const MAX_STATION_WARNINGS: usize = 16;
 
 /// One node of a station.
 #[derive(Debug)]
@@ -117,53 +119,53 @@ pub struct Node {
     rate_limits: RateLimits,
     supplier: Supplier,
     history: History,
-    afterwards: picks::Afterwards,
-    unheeded: supplying::Unheeded,
-    told: Told,
+    when_off_air: picks::WhenOffAir,
+    proposal_warning: supplying::ProposalWarning,
+    warned: Warned,
     /// When this node started.
-    born: Instant,
+    started_at: Instant,
     back_off: BackOff,
     reporter: Reporter,
-    /// It led, and has handed over. It then leaves whatever its role becomes meanwhile.
+    /// Set after this node has handed over in order to leave. It then leaves, whatever its role becomes meanwhile.
     relieved: Option<handover::Relieved>,
     outbox: commands::Outbox,
-    /// Sound that comes in here as it is made.
+    /// The live input, if there is one.
     live: Option<live::Live>,
     /// Live sound or an announcement may still come from here.
     stays: bool,
     room: Room,
-    /// It leaves as soon as what it came to send is safe, or its programme is over; it may be elected in between.
+    /// The node leaves as soon as its songs are safe or its station has ended. It may still be elected meanwhile.
     departs: bool,
     delivery: Delivery,
-    /// The stream reaches it neither by multicast nor by subscription.
+    /// The stream arrives by neither multicast nor subscription.
     is_polling: bool,
-    /// It copies what it plays soon, though it is no standby.
+    /// The node copies the frames that it is about to play, although it is not a standby.
     fetches: bool,
-    /// Somebody looks at the queue here.
+    /// A user is viewing the queue here.
     watched: bool,
     hold: resuming::Hold,
     /// The last end of a station, until it is polled.
     last_end: Option<(StationId, EndReason)>,
     flaws: Flaws,
     outputs: VecDeque<Output>,
-    /// The latest time that was heard of: time that goes back is ignored.
+    /// The latest time passed in. Earlier times are ignored, so it never goes back.
     latest: Instant,
     rejections: Rejections,
     frames_sent: u64,
     skipped: u64,
 }
 
-/// What the node's owner knows already: each event is told once.
+/// The subjects of past warnings, so that each is given only once.
 #[derive(Debug, Default)]
-struct Told {
-    /// The song of which a frame was missing.
+struct Warned {
+    /// The last song with a missing frame.
     missing: Option<OnAir>,
-    /// Other stations on the group, `MAX_WARNED_OF` at most.
+    /// Other stations on the group, at most `MAX_STATION_WARNINGS`.
     stations: Vec<StationId>,
 }
 
 impl Node {
-    /// A node that starts to found its station: it asks at once whether another one is on air.
+    /// Creates a node. A sender starts founding, and asks at once whether a station is on air. A listener waits for one.
     pub fn new(config: Config, now: Instant) -> Node {
         let config = Config {
             name: clip(&config.name, MAX_NAME_BYTES).to_owned(),
@@ -182,13 +184,14 @@ impl Node {
             rate_limits: RateLimits::default(),
             supplier: Supplier::new(config.node, !config.seed, config.sends, now),
             history: History::default(),
-            afterwards: match config.sends {
-                true => picks::Afterwards::Leaves,
-                false => picks::Afterwards::Listens,
+            when_off_air: if config.sends {
+                picks::WhenOffAir::Leaves
+            } else {
+                picks::WhenOffAir::Listens
             },
-            unheeded: supplying::Unheeded::default(),
-            told: Told::default(),
-            born: now,
+            proposal_warning: supplying::ProposalWarning::default(),
+            warned: Warned::default(),
+            started_at: now,
             back_off: BackOff::default(),
             reporter: Reporter::default(),
             relieved: None,
@@ -212,15 +215,15 @@ impl Node {
             config,
         };
         if node.config.sends {
-            node.say_hello();
+            node.send_hello();
         }
         node
     }
 
-    /// A listener has tuned in to a station, or to none: that one is followed.
+    /// Follows the station that the listener's player has tuned in to, or none.
     pub fn follow(&mut self, station: Option<StationId>) {
         let follows = match &self.role {
-            // A silence ends nothing where others may have to agree that it does.
+            // With a quorum, silence does not end the station: this node's vote may be needed.
             Role::Following(following) if following.quorum > 1 && station.is_none() => return,
             Role::Waiting { station, .. } => *station,
             Role::Following(_) => Some(self.config.station),
@@ -231,9 +234,11 @@ impl Node {
         }
     }
 
-    /// A message came in on the control port or on this node's own socket. Answers whether it was believed: of a heartbeat, that it
-    /// is the newest of the leader that is followed, or another leader's of a station that this node leads; of a confirmation, that
-    /// it is an heir's of this leader. What only this node's owner would conclude from it is to be concluded only then.
+    /// Handles a message from the control port or this node's own socket. Returns true if the message is accepted. The caller must act on
+    /// it only in that case.
+    ///
+    /// A heartbeat is accepted if it is the followed leader's newest, or comes from another leader of the station that this node leads. A
+    /// confirmation is accepted if it comes from an heir of this leader.
     pub fn handle_control(
         &mut self,
         from: SocketAddr,
@@ -242,9 +247,9 @@ impl Node {
         now: Instant,
     ) -> bool {
         self.latest = self.latest.max(now);
-        self.notice_absence();
+        self.detect_stall();
         self.session.repair.handle_traffic(self.latest);
-        if self.doubts(from, message) {
+        if self.rejects_term(from, message) {
             return false;
         }
         let me = self.config.node;
@@ -262,7 +267,7 @@ impl Node {
             }
             Message::Stale(stale) if stale.node != me => self.handle_stale(stale),
             Message::Nack(nack) => self.handle_nack(from, *nack),
-            Message::Report(told) if told.node != me => self.handle_node_report(from, told),
+            Message::Report(report) if report.node != me => self.handle_node_report(from, report),
             Message::Cuts(cuts) if cuts.station == self.config.station => {
                 self.session.roster.handle_cuts(cuts, from)
             }
@@ -274,18 +279,22 @@ impl Node {
             Message::Lead(request) => self.handle_lead_request(from, request),
             Message::Done(done) => self.handle_done(done),
             Message::Hush(hush) => return self.handle_hush(from, hush),
-            Message::SetVolume(asked) if asked.node != me => self.handle_set_volume(from, asked),
-            Message::Loudness(told) if told.node != me => self.handle_loudness(from, told),
+            Message::SetVolume(command) if command.node != me => {
+                self.handle_set_volume(from, command)
+            }
+            Message::Loudness(loudness) if loudness.node != me => {
+                self.handle_loudness(from, loudness)
+            }
             Message::Held(held) if held.station == self.config.station => {
                 self.session.roster.handle_held(held, from, self.latest)
             }
-            // Our own, looped back by the kernel, or for others.
+            // The message is this node's own, looped back by the kernel, or is meant for another node.
             _ => return false,
         }
         true
     }
 
-    /// A packet came in on the media port (not this node's own; other programs' RTP is not for it).
+    /// Handles a packet from the media port. Do not pass this node's own packets, or other programs' RTP.
     pub fn handle_media(
         &mut self,
         packet: &MediaPacket<'_>,
@@ -293,7 +302,7 @@ impl Node {
         now: Instant,
     ) -> Verdict {
         self.latest = self.latest.max(now);
-        self.notice_absence();
+        self.detect_stall();
         self.session.repair.handle_traffic(self.latest);
         match &mut self.role {
             Role::Founding { media_heard, .. } => {
@@ -311,31 +320,31 @@ impl Node {
         Verdict::Unknown
     }
 
-    /// How this node fares, for its leader and for those that ask; what is out of range is cut.
+    /// Sets this node's health report, for its leader and for status queries. Values out of range are clamped.
     pub fn set_report(&mut self, report: Report) {
         // Without a report the timer was not running.
         self.timers.is_due |= self.reporter.handle_report(report);
     }
 
-    /// Does what is due.
+    /// Does the work that is due.
     pub fn handle_timeout(&mut self, now: Instant, frames: &dyn Frames) {
         self.latest = self.latest.max(now);
-        self.notice_absence();
+        self.detect_stall();
         if self.is_listening() {
             return;
         }
         self.timers.is_due = false;
-        self.say_what_is_due();
-        self.go_on_founding();
+        self.send_delayed();
+        self.tick_founding();
         let follower = self.tick_follower(frames);
         if self.awaits_leader() {
             self.lead_if_alone();
         }
-        let relieved = self.keep_relieved();
+        let relieved = self.tick_relieved();
         self.lead(frames);
         self.record_edits();
-        self.wind_up();
-        let member = self.keep_membership(frames);
+        self.tick_ending();
+        let member = self.tick_membership(frames);
         let reports = self.tick_reporting();
         let probes = self.tick_clock();
         let copying = self.tick_replication(frames);
@@ -355,9 +364,14 @@ impl Node {
     /// The node's part of [`Engine::handle_short_turn`](crate::engine::Engine::handle_short_turn).
     pub(crate) fn handle_short_turn(&mut self, now: Instant, frames: &dyn Frames) -> bool {
         self.latest = self.latest.max(now);
-        self.notice_absence();
+        self.detect_stall();
         let now = self.latest;
-        if self.is_listening() || self.timers.next_chore(now).is_some_and(|at| at <= now) {
+        if self.is_listening()
+            || self
+                .timers
+                .next_housekeeping(now)
+                .is_some_and(|at| at <= now)
+        {
             return false;
         }
         match &self.role {
@@ -369,7 +383,7 @@ impl Node {
         self.outputs.iter().all(is_stream) && self.poll_timeout().is_none_or(|at| at > now)
     }
 
-    /// The index of a packet. For this node's own station, that takes no hash.
+    /// The frame index of a packet. For this node's own station the numbering is cached, which saves a hash.
     pub(crate) fn index_of(&self, packet: &MediaPacket<'_>) -> FrameIndex {
         let numbering = match self.session.numbering {
             own if own.station() == packet.station => own,
@@ -378,8 +392,8 @@ impl Node {
         numbering.index(packet.element.index_high, packet.seq)
     }
 
-    /// The user wants to leave: an heir goes on, or the programme ends after the frame last sent if there is none. Who has added
-    /// to the programme of another leaves when that is safe. Asked again, it does not wait for anything.
+    /// Makes the node leave. A leader hands over to an heir, or ends the station after the last sent frame if there is none. A follower
+    /// that has added songs leaves once they are safe. A second call ends any waiting.
     pub fn handle_leave(&mut self, now: Instant) {
         self.latest = self.latest.max(now);
         match &mut self.role {
@@ -392,14 +406,16 @@ impl Node {
                 beat_at,
                 ..
             } => {
-                (*until, *beats_left, *beat_at) = (self.latest, 1, self.latest);
+                *until = self.latest;
+                *beats_left = 1;
+                *beat_at = self.latest;
                 self.departs = true;
             }
             Role::Gone => {}
         }
     }
 
-    /// Ends the programme for everybody; `false` if this node does not lead, and is not the last one.
+    /// Ends the station for all nodes. Returns false if this node neither leads nor is the lone survivor.
     pub fn handle_stop(&mut self, reason: EndReason, now: Instant) -> bool {
         self.latest = self.latest.max(now);
         self.lead_if_alone();
@@ -410,12 +426,12 @@ impl Node {
         leads
     }
 
-    /// The next thing to do, in order.
+    /// The next output, in order.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
 
-    /// When to call [`Node::handle_timeout`] next; `None` when the node is done, or only waits to be told of a station.
+    /// When to call [`Node::handle_timeout`] next; `None` if the node is done, or is only waiting for a station.
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.timers.next(&self.role, self.latest)
     }

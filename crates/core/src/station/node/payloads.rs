@@ -1,6 +1,6 @@
 //! The source of a frame's payload: a stored track, or the mixer (see `station::mix`).
 //!
-//! What was mixed, here or by whoever sent it, is kept for as long as frames are repaired: live sound cannot be made again.
+//! Mixed frames, whether mixed here or received, are kept for as long as they can be repaired, because live sound cannot be recreated.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -14,13 +14,13 @@ use lanradio_wire::frames::{Recipe, Sound};
 use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::time::Instant;
 
-/// The frames that were mixed lately.
+/// A cache of recently mixed frames.
 #[derive(Debug, Default)]
 pub(super) struct Mixed(RefCell<BTreeMap<FrameIndex, Kept>>);
 
 #[derive(Debug)]
 struct Kept {
-    /// None if the leader has sent it: then it is right, whatever the plan says here.
+    /// `None` if the leader sent the frame, which makes it valid whatever the local plan says.
     recipe: Option<Recipe>,
     payload: Vec<u8>,
 }
@@ -43,30 +43,30 @@ impl Mixed {
     }
 }
 
-/// What a payload is wanted for.
+/// The purpose for which a payload is needed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Use {
-    /// It is due at this time, and this node leads.
+    /// This node leads, and the frame is due at this time.
     Lead(Instant),
-    /// It is sent in the leader's place: better without the voice than not at all.
+    /// The frame is sent in the leader's place. Music without its voice-over is better than nothing.
     Cover,
-    /// It has to be what is on air.
+    /// The payload must match what is on air.
     Copy,
 }
 
 impl Node {
-    /// A packet of the leader's was heard, or repaired.
+    /// Caches a received or repaired packet, if it is a mixed frame from the leader.
     pub fn keep_mixed(&mut self, packet: &MediaPacket<'_>) {
         let flags = packet.element.flags;
         let index = self
             .session
             .numbering
             .index(packet.element.index_high, packet.seq);
-        let is_leaders = packet.station == self.config.station
+        let is_from_leader = packet.station == self.config.station
             && !flags.stands_in()
             && index < self.play_position();
         if flags.has(Flags::MIXED)
-            && is_leaders
+            && is_from_leader
             && self.is_of_leader(packet.element.term, packet.element.plan)
         {
             self.session
@@ -75,14 +75,14 @@ impl Node {
         }
     }
 
-    /// The payload of a frame that was on air, or is planned. What has to be mixed is there a cover horizon ahead at most.
+    /// The payload of a past or planned frame. A frame that needs mixing is available at most one cover horizon ahead.
     pub fn payload<'a>(&self, index: FrameIndex, frames: &'a dyn Frames) -> Option<Cow<'a, [u8]>> {
         let is_near = index < self.play_position().plus(CUSHION_FRAMES);
         (is_near || self.session.plan.timeline.recipe(index).is_plain())
             .then(|| self.payload_by(&self.session.plan.timeline, index, Use::Copy, frames))?
     }
 
-    /// The payload of frame `index` of a plan, if it can be had here.
+    /// The payload of frame `index` of `timeline`, if this node holds it or can mix it.
     pub(super) fn payload_by<'a>(
         &self,
         timeline: &Timeline,
@@ -120,11 +120,13 @@ impl Node {
     }
 }
 
-/// What a packet of frame `index` says of its sound.
+/// The flags that describe the sound of frame `index`.
 pub(super) fn flags_of(plan: &Plan, index: FrameIndex) -> Flags {
-    match plan.timeline.recipe(index).is_plain() {
-        true if is_last_of_sound(&plan.timeline, plan.queue(), index) => Flags::LAST_OF_TRACK,
-        true => Flags::default(),
-        false => Flags::MIXED,
+    if !plan.timeline.recipe(index).is_plain() {
+        Flags::MIXED
+    } else if is_last_of_sound(&plan.timeline, plan.queue(), index) {
+        Flags::LAST_OF_TRACK
+    } else {
+        Flags::default()
     }
 }

@@ -1,4 +1,4 @@
-//! The node's interface for picks and undo, and for a node that outlasts its stations in order to take them.
+//! The node's interface for picks and undo, and its behaviour between stations, which it must outlast to accept picks.
 
 use super::Node;
 use super::roles::Role;
@@ -8,25 +8,26 @@ use lanradio_wire::NodeId;
 
 /// What a node does when it has no station.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Afterwards {
-    /// A sender is done.
+pub(super) enum WhenOffAir {
+    /// A sender leaves.
     #[default]
     Leaves,
     /// A listener waits for its player to tune in, or for songs to found a station with.
     Listens,
-    /// The same without a player to choose a station: it joins the first that it hears.
+    /// A node without a player to choose a station waits too, and joins the first that it hears.
     Joins,
 }
 
 impl Node {
     /// Makes this node wait when it has no station, and join the next one by itself.
     pub(crate) fn join_any_station(&mut self) {
-        self.afterwards = Afterwards::Joins;
+        self.when_off_air = WhenOffAir::Joins;
     }
 
     /// The owners of picks that are gone. None while a released node leads, because it cannot change an entry's owner.
     pub fn absent_pick_owners(&self) -> impl Iterator<Item = NodeId> {
-        let (plan, roster) = (&self.session.plan, &self.session.roster);
+        let plan = &self.session.plan;
+        let roster = &self.session.roster;
         let is_absent = move |owner: &NodeId| {
             let is_known = plan.queue().presence(*owner) == Presence::Gone
                 || roster.get(*owner).is_some()
@@ -38,7 +39,8 @@ impl Node {
             && matches!(self.role, Role::Leading(_) | Role::Following(_))
             && !self.departs
             && !self.is_leaving();
-        (plan.queue().pick_owners())
+        plan.queue()
+            .pick_owners()
             .take_while(move |_| can_adopt)
             .filter(is_absent)
     }
@@ -48,7 +50,7 @@ impl Node {
         !self.peers().has_dropped_out(node)
     }
 
-    /// See [`Supplier::adopt`](crate::station::supplier::Supplier::adopt).
+    /// Offers to take over a pick whose owner is gone; see [`Supplier::adopt`](crate::station::supplier::Supplier::adopt).
     pub fn adopt_pick(&mut self, pick: EntryId, keeps_packets: bool) {
         self.supplier.adopt(pick, keeps_packets);
         self.timers.is_due = true;
@@ -59,7 +61,7 @@ impl Node {
         self.supplier.has_room_for_updates()
     }
 
-    /// See [`Supplier::leave_picks`](crate::station::supplier::Supplier::leave_picks).
+    /// Leaves this node's picks to other nodes; see [`Supplier::leave_picks`](crate::station::supplier::Supplier::leave_picks).
     pub fn leave_picks(&mut self) {
         self.supplier.leave_picks();
     }
@@ -69,12 +71,12 @@ impl Node {
         self.session.plan.is_released() && (self.supplier.has_misplaced() || self.is_asking())
     }
 
-    /// The song that this node is about to add right after this one.
+    /// The song that this node is about to add right after `song`.
     pub fn added_after(&self, song: EntryId) -> Option<&SharedEntry> {
         self.supplier.added_after(song)
     }
 
-    /// The songs that users have lately removed, in this station or an earlier one.
+    /// The songs that users have recently removed, in this station or an earlier one.
     pub fn history(&self) -> &History {
         &self.history
     }
@@ -84,7 +86,7 @@ impl Node {
         self.history.pop(self.latest);
     }
 
-    /// See [`Supplier::restore`](crate::station::supplier::Supplier::restore).
+    /// Puts a removed song back; see [`Supplier::restore`](crate::station::supplier::Supplier::restore).
     pub fn restore_song(&mut self, entry: Entry, place: Place) {
         self.supplier.restore(entry, place);
         self.timers.is_due = true;
@@ -93,6 +95,7 @@ impl Node {
     /// Moves the removals that the plan has seen into the history.
     pub(super) fn record_edits(&mut self) {
         let edits = self.session.plan.take_edits();
-        (self.history).handle_edits(edits, self.session.plan.queue(), self.latest);
+        self.history
+            .handle_edits(edits, self.session.plan.queue(), self.latest);
     }
 }

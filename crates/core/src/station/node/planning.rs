@@ -16,16 +16,16 @@ use lanradio_wire::control::Message;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, Slot};
 
-/// How often a Hush is sent, since it can be lost.
-const HUSHES: u32 = 3;
+/// How many copies of a Hush are sent, since any of them can be lost.
+const HUSH_COPIES: u32 = 3;
 /// The interval between those copies.
-const HUSH_AGAIN: Duration = Duration::from_millis(10);
+const HUSH_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Node {
-    /// Another node proposes operations. They are applied in the next turn.
+    /// Accepts operations that another node proposes. They are applied in the next turn.
     ///
     /// # Errors
-    /// Says why they are refused.
+    /// Returns the reason why the proposal is refused.
     pub fn handle_proposal(
         &mut self,
         format: ProposalFormat,
@@ -51,7 +51,8 @@ impl Node {
         format: ProposalFormat,
         bytes: &[u8],
     ) -> Result<(), ProposalError> {
-        let (queue, peers) = (self.session.plan.queue(), self.peers());
+        let queue = self.session.plan.queue();
+        let peers = self.peers();
         let proposal = match format {
             ProposalFormat::Current => Proposal::from_bytes(bytes)?,
             ProposalFormat::Released => {
@@ -67,8 +68,12 @@ impl Node {
         let is_full = only_adds && queue.len() >= MAX_ENTRIES;
         // A leader that waits to leave may need its heir to hold a growing song, so the encoder must be able to finish it. A sender
         // that is leaving too needs its songs in the queue, or nobody would copy them.
-        let is_awaited =
-            || proposal.leaves || (queue.encoded()).any(|entry| entry.is_encoded_by(proposal.node));
+        let is_awaited = || {
+            proposal.leaves
+                || queue
+                    .encoded()
+                    .any(|entry| entry.is_encoded_by(proposal.node))
+        };
         let is_frozen = self.is_handing_over() || self.is_leaving() && !is_awaited();
         match &mut self.role {
             Role::Leading(_) if is_frozen => Err(ProposalError::NotLeading),
@@ -79,16 +84,17 @@ impl Node {
         }
     }
 
-    /// Lets the planner do one step. It does nothing unless this node leads, or while a successor waits for the plan as it is.
+    /// Runs one step of the planner. Returns `None` if this node does not lead, or if the plan is frozen for a handover.
     pub(super) fn with_planner<T>(
         &mut self,
         frames: &dyn Frames,
         step: impl FnOnce(&mut Planning<'_>) -> T,
     ) -> Option<T> {
         let air = self.air().filter(|_| !self.is_handing_over())?;
-        let (Role::Leading(leader), session) = (&mut self.role, &mut self.session) else {
+        let Role::Leading(leader) = &mut self.role else {
             return None;
         };
+        let session = &mut self.session;
         let peers = Peers {
             me: self.config.node,
             roster: &session.roster,
@@ -103,8 +109,9 @@ impl Node {
         if self.flaws.has(Flaw::DropsUnavailableSongs) {
             let author = leader.planner.author();
             let gone = session.plan.queue().state().gone.clone();
-            gone.into_iter()
-                .for_each(|owner| session.plan.apply(author, Op::Evict(owner)));
+            for owner in gone {
+                session.plan.apply(author, Op::Evict(owner));
+            }
         }
         while let Some(notice) = self
             .role
@@ -116,7 +123,7 @@ impl Node {
         Some(result)
     }
 
-    /// Names the leader's plan afresh if it has changed.
+    /// Gives the leader's plan a new digest if it has changed.
     pub(super) fn publish(&mut self) {
         if self.role.leader().is_some() {
             self.session.plan.publish();
@@ -153,11 +160,11 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return false;
         };
-        let is_leaders = (following.addr, following.term, self.config.station)
+        let is_from_leader = (following.addr, following.term, self.config.station)
             == (Some(from), hush.term, hush.station);
-        // The leader may be ahead of what has been heard of it, but never by more than it schedules.
+        // The leader may be ahead of the frames heard from it, but never by more than it schedules.
         let is_plausible =
-            is_leaders && hush.until <= self.play_position().plus(2 * PLANNED_FRAMES);
+            is_from_leader && hush.until <= self.play_position().plus(2 * PLANNED_FRAMES);
         if is_plausible {
             self.session.hushed = hush.from..hush.until;
         }
@@ -210,17 +217,19 @@ impl Node {
 
     fn send_hush(&mut self, frames: Range<FrameIndex>) {
         let Some(term) = self.term() else { return };
-        let (station, from, until) = (self.config.station, frames.start, frames.end);
         let message = Message::Hush(Hush {
-            station,
+            station: self.config.station,
             term,
-            from,
-            until,
+            from: frames.start,
+            until: frames.end,
         });
         self.session.hushed = frames;
-        for n in 0..HUSHES {
-            let (to, message) = (None, message.clone());
-            self.say_later(HUSH_AGAIN * n, Output::Control { to, message });
+        for n in 0..HUSH_COPIES {
+            let copy = Output::Control {
+                to: None,
+                message: message.clone(),
+            };
+            self.send_later(HUSH_INTERVAL * n, copy);
         }
     }
 }

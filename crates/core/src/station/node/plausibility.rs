@@ -52,7 +52,7 @@ impl Node {
 
     /// Rejects a message with an implausible term, and returns true if it did. A node whose own leader is gone still ends up following
     /// that term: it may have been away for very long, or have followed a forged leader.
-    pub(super) fn doubts(&mut self, from: SocketAddr, message: &Message) -> bool {
+    pub(super) fn rejects_term(&mut self, from: SocketAddr, message: &Message) -> bool {
         let (station, counter) = match message {
             Message::Heartbeat(beat) => (beat.station, beat.term.counter),
             Message::Stale(stale) => (stale.station, stale.term.counter),
@@ -63,17 +63,17 @@ impl Node {
             // Nothing else can raise a term. A refusal counts whatever its counter is, and a repair is checked as a media packet.
             _ => return false,
         };
-        let doubts = station == self.config.station && self.is_leap(counter);
-        if doubts {
+        let is_leap = station == self.config.station && self.is_leap(counter);
+        if is_leap {
             self.refuse(Doubt::TermLeap, Some(from));
             if let Message::Heartbeat(_) = message {
                 self.abandon_leader();
             }
         }
-        doubts
+        is_leap
     }
 
-    /// Another leader is on air, in a term that this node must not follow. If its own leader is gone for good, it joins afresh.
+    /// Handles a leader in a term that this node must not follow. If its own leader is gone for good, the node joins the station afresh.
     pub(super) fn abandon_leader(&mut self) {
         let Role::Following(following) = &self.role else {
             return;
@@ -106,7 +106,9 @@ impl Node {
         let has_moved = following.addr != Some(from) && !may_move;
         let arrivals = &following.heartbeat_arrivals;
         let order =
-            (following.plausibility).handle_heartbeat((from, beat), has_moved, arrivals, arrived);
+            following
+                .plausibility
+                .handle_heartbeat((from, beat), has_moved, arrivals, arrived);
         match order {
             Ok(Order::Confirming) => self.rejections.handle_confirmed_heartbeat(),
             Ok(Order::Newest | Order::Late) => {}
@@ -116,12 +118,17 @@ impl Node {
     }
 
     /// True if a heartbeat of this term has been accepted.
-    pub(super) fn has_heard_beats_of(&self, term: Term) -> bool {
+    pub(super) fn has_heartbeat_of(&self, term: Term) -> bool {
         matches!(&self.role, Role::Following(following) if following.plausibility.has_heartbeat() && following.term == term)
     }
 
     /// True if a frame can be on air: it is at most `horizons` cover horizons, plus the leader's silence, ahead of the newest one.
-    pub(super) fn can_be(&self, index: FrameIndex, horizons: u64, arrived: Instant) -> bool {
+    pub(super) fn is_plausible_index(
+        &self,
+        index: FrameIndex,
+        horizons: u64,
+        arrived: Instant,
+    ) -> bool {
         let Role::Following(following) = &self.role else {
             return false;
         };
@@ -132,15 +139,19 @@ impl Node {
     }
 
     /// Records a heartbeat that is too far ahead. Returns true if the previous one agrees with it.
-    pub(super) fn agrees_on_far(&mut self, last: FrameIndex, beat: &Heartbeat) -> bool {
-        (self.role.follower_mut())
+    pub(super) fn confirms_far_heartbeat(&mut self, last: FrameIndex, beat: &Heartbeat) -> bool {
+        self.role
+            .follower_mut()
             .is_some_and(|following| following.plausibility.handle_far_heartbeat(last, beat))
     }
 
     /// True if a frame from the leader is rejected because it arrives long before it is due.
     pub(super) fn is_early(&mut self, index: FrameIndex, slot: Slot, arrived: Instant) -> bool {
         self.role.follower_mut().is_some_and(|following| {
-            let due = (following.frame_arrivals.clock()).map(|clock| clock.local(slot));
+            let due = following
+                .frame_arrivals
+                .clock()
+                .map(|clock| clock.local(slot));
             following
                 .plausibility
                 .handle_frame(index, due, arrived)

@@ -17,12 +17,12 @@ impl Node {
         &self.config
     }
 
-    /// The others.
+    /// The other nodes of the station.
     pub fn roster(&self) -> &Roster {
         &self.session.roster
     }
 
-    /// How this node fares, as its owner said last.
+    /// This node's health report, as last set by its owner.
     pub fn report(&self) -> Report {
         self.reporter.report()
     }
@@ -35,7 +35,7 @@ impl Node {
         }
     }
 
-    /// Whether this leader took over from one that was still heard: two parts of a network have met.
+    /// Whether the current leader replaced one that was still on air, as happens when a partition heals.
     pub fn has_deposed(&self) -> bool {
         match &self.role {
             Role::Following(following) => following.has_deposed,
@@ -50,8 +50,7 @@ impl Node {
         matches!(self.role, Role::Founding { .. })
     }
 
-    /// How many have to agree in the station that this node follows or leads; none if it knows of none, or has not heard its leader
-    /// say so.
+    /// The quorum of the station that this node follows or leads. `None` without a station, or before its leader's first heartbeat.
     pub fn station_quorum(&self) -> Option<u16> {
         match &self.role {
             Role::Following(following) => following.addr.map(|_| following.quorum),
@@ -59,7 +58,7 @@ impl Node {
         }
     }
 
-    /// The buffer of that station; none as above.
+    /// The buffer of the station that this node follows or leads. `None` without a station, or before its leader's first heartbeat.
     pub fn station_buffer(&self) -> Option<Duration> {
         match &self.role {
             Role::Following(following) => following.addr.map(|_| following.buffer),
@@ -67,7 +66,7 @@ impl Node {
         }
     }
 
-    /// What the leader is called.
+    /// The leader's name; empty if it is unknown.
     pub fn leader_name(&self) -> &str {
         let leader = self.followed_term().map(|term| term.leader);
         match leader.and_then(|leader| self.session.roster.get(leader)) {
@@ -77,7 +76,7 @@ impl Node {
         }
     }
 
-    /// Whether the leader is beyond a bridge, and cannot be asked for anything.
+    /// Whether the leader is beyond a bridge, where requests cannot reach it.
     pub fn is_behind_bridge(&self) -> bool {
         matches!(&self.role, Role::Following(following) if following.is_bridged)
     }
@@ -90,7 +89,7 @@ impl Node {
         }
     }
 
-    /// What goes on air now or as soon as it can, or when the pause ends, and how many of its frames are over.
+    /// The song that is on air, or that plays next after a stall or a pause, with the number of its frames already sent.
     pub fn current_song(&self) -> Option<(OnAir, u64)> {
         let position = self.play_position();
         self.session
@@ -129,7 +128,8 @@ impl Node {
             Role::Following(_) => self.first_to_lead(),
             role => role.next().filter(|_| self.frames_sent > 0)?,
         };
-        let (plan, last) = (&self.session.plan, next.minus(1));
+        let plan = &self.session.plan;
+        let last = next.minus(1);
         let song = plan.songs_from(last).next()?;
         let played = plan
             .on_air_at(last)
@@ -145,11 +145,11 @@ impl Node {
         })
     }
 
-    /// The title of what plays after that song, if anything is known to.
+    /// The title of the song after the one on air, if it is known.
     pub fn next_title(&self) -> Option<&str> {
         let plan = &self.session.plan;
         let scheduled = plan.songs_from(self.play_position().minus(1)).nth(1);
-        // In a pause, the queue stands at the paused song itself.
+        // During a pause, the queue's next entry is the paused song itself.
         let queue = Some(plan.queue()).filter(|queue| !queue.is_paused());
         let queued = || queue.and_then(|queue| queue.next().or_else(|| queue.next_fallback()));
         scheduled
@@ -157,12 +157,12 @@ impl Node {
             .or_else(|| queued().map(|(entry, _)| &*entry.label.title))
     }
 
-    /// Whether a frame is not to be heard, as somebody wants something else.
+    /// Whether a frame must not be played, because a command has replaced it.
     pub fn is_hushed(&self, index: FrameIndex) -> bool {
         self.session.hushed.contains(&index)
     }
 
-    /// Its place among those that take something over: 0 is the leader's. None if it is no standby, or knows no station.
+    /// This node's place in the order of takeover, where the leader has 0. `None` if it is not a standby, is polling, or has no station.
     pub fn standby_rank(&self) -> Option<usize> {
         self.followed_term()
             .filter(|_| self.config.standby && !self.is_polling)?;
@@ -178,7 +178,7 @@ impl Node {
         self.frames_sent
     }
 
-    /// Frames that were due and not sent: this machine stood still for longer than the buffer, or a frame was missing.
+    /// The number of due frames that were not sent, because this machine stalled for longer than the buffer or the frame was missing.
     pub fn skipped(&self) -> u64 {
         self.skipped
     }

@@ -2,13 +2,13 @@
 
 use crate::station::budget::Budget;
 
-/// Answers to hellos in any one second: the bound on what others can make this node send.
+/// The most answers to hellos in any one second. It bounds what other hosts can make this node send.
 pub const MAX_ANSWERS_PER_SECOND: usize = 20;
-/// The same to nodes that are known: released nodes without multicast poll, all together 200 times a second.
+/// The corresponding limit for known nodes. Released nodes without multicast poll, up to 200 times a second in total.
 pub const MAX_ANSWERS_TO_KNOWN_PER_SECOND: usize = 250;
-/// Answers to candidates in any one second: each asks three times by two ways, eight of them at most every 60 ms.
+/// The most responses to candidates in any one second. Up to eight candidates each ask three times on two paths, at most every 60 ms.
 pub const MAX_REPLIES_PER_SECOND: usize = 800;
-/// Confirmations in any one second: twice as many as there can be heartbeats.
+/// The most confirmations in any one second: twice the highest rate of heartbeats.
 pub const MAX_CONFIRMS_PER_SECOND: usize = 140;
 
 /// One budget for each of these limits.

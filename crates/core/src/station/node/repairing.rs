@@ -22,7 +22,7 @@ impl Node {
         self.session.repair.handle_missing(missing, self.latest);
     }
 
-    /// A repair packet arrived, addressed to this node or to the `group`.
+    /// Handles a repair packet that was addressed to this node, or to the `group`.
     pub fn handle_repair(
         &mut self,
         from: SocketAddr,
@@ -39,10 +39,12 @@ impl Node {
             .numbering
             .index(packet.element.index_high, packet.seq);
         let view = (&self.repair_view(), &self.session.roster);
-        (self.session.repair).handle_repair((from, index), group, view, self.latest)
+        self.session
+            .repair
+            .handle_repair((from, index), group, view, self.latest)
     }
 
-    /// A subscriber requests frames. The first `granted` of them are within its own budget.
+    /// Handles a subscriber's request for frames. The first `granted` of them are within its own budget.
     pub fn handle_subscriber_nack(&mut self, from: SocketAddr, nack: Nack, granted: usize) {
         if nack.station != self.config.station {
             return self.count_rejected("other_station");
@@ -50,7 +52,9 @@ impl Node {
         self.session
             .repair
             .handle_granted(from, nack.frames().take(granted));
-        (granted..nack.frames().count()).for_each(|_| self.count_rejected("repair_budget"));
+        for _ in granted..nack.frames().count() {
+            self.count_rejected("repair_budget");
+        }
         self.timers.is_due = true;
     }
 
@@ -62,14 +66,17 @@ impl Node {
             return self.count_rejected("other_station");
         }
         let view = (&self.repair_view(), &self.session.roster);
-        (self.session.repair).handle_nack((from, nack), view, self.latest);
+        self.session
+            .repair
+            .handle_nack((from, nack), view, self.latest);
         self.timers.is_due = true;
     }
 
     /// Sends the requests and answers that are due. Returns the next deadline.
     pub(super) fn tick_repair(&mut self, frames: &dyn Frames) -> Option<Instant> {
-        let (view, now) = (self.repair_view(), self.latest);
-        // The closures borrow the whole node.
+        let view = self.repair_view();
+        let now = self.latest;
+        // Move the repair state out, because the closures borrow the whole node.
         let mut repair = std::mem::take(&mut self.session.repair);
         let (plan, term) = match (&self.role, &self.session.ended) {
             (Role::Waiting { .. }, Some(ended)) => (&ended.plan, Some(ended.term)),
@@ -93,12 +100,14 @@ impl Node {
                 }
             }
         }
-        (0..repair.take_refused()).for_each(|_| self.count_rejected("repair_budget"));
+        for _ in 0..repair.take_refused() {
+            self.count_rejected("repair_budget");
+        }
         self.session.repair = repair;
         self.session.repair.poll_timeout(&view, now)
     }
 
-    /// What repair may know of this node.
+    /// This node's state, as far as repair needs it.
     pub(super) fn repair_view(&self) -> View {
         View {
             station: self.config.station,

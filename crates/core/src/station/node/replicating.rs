@@ -21,7 +21,7 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{PlanDigest, TrackId};
 
 impl Node {
-    /// Says whether somebody is looking at the queue here. A node that is not a standby needs the queue only then.
+    /// Sets whether a user is viewing the queue here. A node that is not a standby needs the queue only then.
     pub fn set_watched(&mut self, watched: bool) {
         self.timers.is_due |= std::mem::replace(&mut self.watched, watched) != watched;
     }
@@ -41,10 +41,10 @@ impl Node {
         bytes
     }
 
-    /// The response to this node's request for the plan `digest` has arrived.
+    /// Handles the response to this node's request for the plan `digest`.
     ///
     /// # Errors
-    /// Says why these bytes are not that plan.
+    /// Returns the reason why these bytes are not that plan.
     pub fn handle_plan(
         &mut self,
         digest: PlanDigest,
@@ -57,7 +57,7 @@ impl Node {
         result.inspect_err(|error| self.count_rejected(error.reason()))
     }
 
-    /// The packets that were requested are held now, or will not come. `has_new` says whether any of them was new.
+    /// Reports that a request for packets has completed or failed. `has_new` says whether it brought any new packet.
     pub fn handle_frames(&mut self, has_new: bool, now: Instant) {
         self.latest = self.latest.max(now);
         self.session.copier.handle_response(has_new, self.latest);
@@ -66,7 +66,8 @@ impl Node {
 
     /// The address under which to store a packet of this station, if its sender follows the plan that this node holds.
     pub fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
-        let (element, plan) = (packet.element, &self.session.plan);
+        let element = packet.element;
+        let plan = &self.session.plan;
         let index = self.session.numbering.index(element.index_high, packet.seq);
         let is_ours = packet.station == self.config.station && element.plan == plan.digest();
         let (asset, k) = plan
@@ -76,7 +77,7 @@ impl Node {
         Some(asset.address(k))
     }
 
-    /// The encodings and announcements whose packets this node has a use for. None while it does not know the whole queue.
+    /// The encodings and announcements whose packets this node needs. `None` while it does not know the whole queue.
     pub fn needed_encodings(&self) -> Option<BTreeSet<TrackId>> {
         let plan = &self.session.plan;
         let scheduled = plan
@@ -96,9 +97,10 @@ impl Node {
             .filter_map(|entry| Some((entry, entry.label.cover?)))
     }
 
-    /// The copies that come later than the first one that is missing, the latest first. They make room for it when memory is short.
+    /// The copied encodings that play after the first missing one, latest first. They are evicted to make room for it when memory is short.
     pub fn copied_too_early(&self, frames: &dyn Frames) -> Vec<TrackId> {
-        let (plan, me) = (&self.session.plan, self.config.node);
+        let plan = &self.session.plan;
+        let me = self.config.node;
         let Some(missing) =
             replication::first_missing(plan, me, self.wanted(), frames).map(Asset::id)
         else {
@@ -142,20 +144,20 @@ impl Node {
             _ => return None,
         };
         let plan = self.sync_plan(copies);
-        self.notice_queue();
+        self.handle_queue_change();
         let packets = copies.then(|| self.copy_packets(frames)).flatten();
         self.count_holders(frames);
         [plan, packets].into_iter().flatten().min()
     }
 
-    /// A voter holds a newer plan than this candidate.
+    /// Fetches the plan of a voter that holds a newer one than this candidate.
     pub(super) fn fetch_candidate_plan(&mut self, from: SocketAddr, digest: PlanDigest) {
         let request = self.session.sync.request(&self.session.plan, digest);
         self.outputs
             .push_back(Output::Fetch(Fetch::Plan { from, request }));
     }
 
-    /// Proposes again what a queue that has been replaced had, and the new one lacks.
+    /// Proposes again the edits that a replaced queue had and the new one lacks.
     pub(super) fn rescue_edits(&mut self) {
         let session = &mut self.session;
         if let Some(displaced) = session
@@ -165,7 +167,9 @@ impl Node {
         {
             self.supplier.rescue(&displaced, &session.plan);
             let queue = session.plan.queue();
-            let removal = (displaced.queue).removal_in(queue, |id| displaced.on_air.contains(&id));
+            let removal = displaced
+                .queue
+                .removal_in(queue, |id| displaced.on_air.contains(&id));
             if let Some(removal) = removal {
                 self.history.push(removal, self.latest);
             }
@@ -176,8 +180,8 @@ impl Node {
         }
     }
 
-    /// If the queue has another order, every node must report afresh how far it holds it.
-    pub(super) fn notice_queue(&mut self) {
+    /// Reacts to a change of the queue. If the order has changed, every node must report its watermark again.
+    pub(super) fn handle_queue_change(&mut self) {
         let session = &mut self.session;
         let Some(is_reordered) = session.holdings.handle_queue(&session.plan) else {
             return;
@@ -186,16 +190,17 @@ impl Node {
         if is_reordered {
             let at = session.roster.forget_copies(self.latest);
             session.assessed_at = None;
-            // At a random time, because every node has the same news.
+            // The delay is random, because all nodes see the change at the same time.
             self.timers.hello_at = self.timers.hello_at.min(at + self.random.wait_ms(0..=100));
         }
     }
 
     fn take_plan(&mut self, response: Response) -> Result<(), PlanError> {
         let position = self.play_position();
-        let (Role::Following(following), session) = (&mut self.role, &mut self.session) else {
+        let Role::Following(following) = &mut self.role else {
             return Ok(());
         };
+        let session = &mut self.session;
         if response
             .name()
             .is_none_or(|(_, digest)| Some(digest) == following.named_plan())
@@ -212,18 +217,20 @@ impl Node {
             self.timers.is_due = true;
             self.record_edits();
             self.rescue_edits();
-            self.notice_queue();
+            self.handle_queue_change();
         } else if following.election.has_begun() {
             session.sync.set_candidate(Some(response));
         }
         Ok(())
     }
 
-    /// A follower that copies nothing needs the queue only to show it or to add to it, and the timeline only to tell a pause from a stall.
+    /// Requests as much of the leader's plan as this follower needs. One that copies nothing needs the queue only to show it or add to it,
+    /// and the timeline only to tell a pause from a stall.
     fn sync_plan(&mut self, copies: bool) -> Option<Instant> {
-        let (Role::Following(following), session) = (&mut self.role, &mut self.session) else {
+        let Role::Following(following) = &mut self.role else {
             return None;
         };
+        let session = &mut self.session;
         let wants_queue = copies
             || self.watched
             || self.config.sends
@@ -234,8 +241,9 @@ impl Node {
         if !wants_queue && *origin == Origin::Complete
             || !wants_timeline && *origin != Origin::Empty
         {
-            (session.plan, session.sync, session.copier) =
-                (Plan::default(), PlanSync::default(), Copier::default());
+            session.plan = Plan::default();
+            session.sync = PlanSync::default();
+            session.copier = Copier::default();
             following.base = None;
         }
         let leader = replication::Leader {
@@ -258,7 +266,9 @@ impl Node {
     }
 
     fn copy_packets(&mut self, frames: &dyn Frames) -> Option<Instant> {
-        let (wanted, leader_api, session) = (self.wanted(), self.leader_api(), &mut self.session);
+        let wanted = self.wanted();
+        let leader_api = self.leader_api();
+        let session = &mut self.session;
         let peers = Peers {
             me: self.config.node,
             roster: &session.roster,
@@ -299,25 +309,28 @@ impl Node {
             .chain(rescued)
     }
 
-    /// Tells the owners what this node holds, and counts who holds its own songs.
+    /// Reports to the songs' owners what this node holds, and counts the holders of its own songs.
     fn count_holders(&mut self, frames: &dyn Frames) {
         if !self.session.holdings.poll_due(self.latest) {
             return;
         }
-        let (me, station, position) = (self.config.node, self.config.station, self.play_position());
+        let me = self.config.node;
+        let station = self.config.station;
+        let position = self.play_position();
         if self
             .with_planner(frames, |planning| planning.review_losses())
             .is_some()
         {
             self.publish();
-            // Every node knows that a leader holds its own songs.
+            // Every node knows that a leader holds its own songs, so it needs a watermark only for those of others.
             let plan = &self.session.plan;
-            let is_asked = plan.queue().encoded().any(|entry| entry.owner != me);
-            self.session.held_to = is_asked
+            let has_foreign_songs = plan.queue().encoded().any(|entry| entry.owner != me);
+            self.session.held_to = has_foreign_songs
                 .then(|| Holdings::watermark(plan, me, position, frames).0)
                 .flatten();
         }
-        let (leader_api, session) = (self.leader_api(), &mut self.session);
+        let leader_api = self.leader_api();
+        let session = &mut self.session;
         let peers = Peers {
             me,
             roster: &session.roster,
@@ -342,10 +355,10 @@ impl Node {
                 }));
             }
         }
-        // The watermarks of the others refer to the leader's queue.
+        // The other nodes' watermarks refer to the leader's queue, so they mean nothing while this copy is out of step.
         if matches!(&self.role, Role::Following(following) if !session.sync.is_in_step(&session.plan, following.term))
         {
-            return self.keep_departing();
+            return self.tick_departure();
         }
         for SafeSong { entry, holders } in session.holdings.count(&session.plan, peers, position) {
             self.outputs.push_back(Output::Event(Event::Safe {
@@ -356,6 +369,6 @@ impl Node {
                 addrs: holders.into_iter().collect(),
             }));
         }
-        self.keep_departing();
+        self.tick_departure();
     }
 }

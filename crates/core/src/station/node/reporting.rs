@@ -16,7 +16,7 @@ impl Node {
         self.reporter.cuts = total;
     }
 
-    /// The count that was set last.
+    /// The count from the last call of `set_cuts`.
     pub fn cuts(&self) -> u32 {
         self.reporter.cuts
     }
@@ -30,7 +30,7 @@ impl Node {
             Role::Leading(_) if self.volume().is_some() => (None, Some(self.config.node)),
             _ => (None, None),
         };
-        let due = (self.reporter).handle_timeout(
+        let due = self.reporter.handle_timeout(
             leader,
             &self.session.roster,
             &mut self.random,
@@ -53,7 +53,7 @@ impl Node {
         self.reporter.poll_timeout(&self.session.roster)
     }
 
-    /// A leader with 16134ff4 counts this message as unknown, so it is left out while there is nothing to report.
+    /// Sends the count of cuts, unless it is 0: a leader of release 16134ff4 counts this message as unknown.
     fn send_cuts(&mut self, leader: Option<SocketAddr>) {
         let cuts = Cuts {
             station: self.config.station,
@@ -68,7 +68,10 @@ impl Node {
     pub(super) fn handle_node_report(&mut self, from: SocketAddr, report: &NodeReport) {
         if matches!(self.role, Role::Leading(_))
             && report.station == self.config.station
-            && !(self.session.roster).handle_report(report.node, report.report, from, self.latest)
+            && !self
+                .session
+                .roster
+                .handle_report(report.node, report.report, from, self.latest)
         {
             self.refuse(Doubt::UnknownReporter, Some(from));
         }

@@ -22,12 +22,12 @@ pub(super) enum Hold {
     #[default]
     Released,
     Held,
-    /// It would have gone on air by now.
+    /// The founder is held, and would otherwise be on air by now.
     Overdue,
 }
 
 impl Node {
-    /// Keeps this node from founding a station with an empty queue, or lets it. It still joins any station that it hears.
+    /// Sets whether this node is held back from founding a station with an empty queue. It still joins any station that it hears.
     pub fn hold_founding(&mut self, is_held: bool, now: Instant) {
         if is_held == (self.hold != Hold::Released) {
             return;
@@ -58,7 +58,8 @@ impl Node {
         self.session.plan.install_queue(queue, Origin::Complete);
         self.session.is_resumed = true;
         if !self.config.sends {
-            (self.session.buffer, self.session.quorum) = (buffer, quorum);
+            self.session.buffer = buffer;
+            self.session.quorum = quorum;
         }
         self.hold = Hold::Released;
         self.become_founding(self.latest);
@@ -91,7 +92,8 @@ impl Node {
 
     /// Whether the node from which a song's packets should come is gone, and this node does not supply them either.
     pub fn is_unsupplied(&self, entry: &Entry) -> bool {
-        let (supplier, plan) = (entry.supplier(), &self.session.plan);
+        let supplier = entry.supplier();
+        let plan = &self.session.plan;
         let is_known = plan.queue().presence(supplier) == Presence::Gone
             || !self.session.roster.is_incomplete(self.latest);
         is_known
@@ -114,20 +116,29 @@ impl Node {
 
     /// Whether this leader has just resumed, and the residents have yet to supply the first songs. It waits only while it is young.
     pub(super) fn awaits_first_songs(&self) -> bool {
-        let (plan, queue) = (&self.session.plan, self.session.plan.queue());
+        let plan = &self.session.plan;
+        let queue = plan.queue();
         self.session.is_resumed
-            && (self.role.leader()).is_some_and(|leader| leader.is_young(self.latest))
+            && self
+                .role
+                .leader()
+                .is_some_and(|leader| leader.is_young(self.latest))
             && plan.timeline.spans().is_empty()
-            && (queue.upcoming().take(AWAITED_SONGS))
+            && queue
+                .upcoming()
+                .take(AWAITED_SONGS)
                 .any(|entry| queue.unavailable(entry).is_some())
     }
 
     /// Whether this leader has resumed in the middle of a song, has played nothing yet, and still waits instead of ending the station.
     pub(super) fn awaits_any_song(&self) -> bool {
-        let (plan, queue) = (&self.session.plan, self.session.plan.queue());
+        let plan = &self.session.plan;
+        let queue = plan.queue();
         let cued = queue.cued().and_then(|(id, _)| queue.get(id));
         self.session.is_resumed
-            && (self.role.leader())
+            && self
+                .role
+                .leader()
                 .is_some_and(|leader| leader.has_founded_within(AWAITS_ANY_SONG_FOR, self.latest))
             && plan.timeline.spans().is_empty()
             && cued.is_some_and(|entry| queue.presence(entry.owner) == Presence::Gone)

@@ -1,7 +1,7 @@
-//! What a leader knows of other leaders, and the means by which [`crate::resume`] settles a contest with one.
+//! A leader's knowledge of other leaders, and the interface through which [`crate::resume`] settles a contest with one.
 //!
-//! The station's own protocol knows only supporters and youth. Rooms, users' commands and stored versions are compared over the site's
-//! protocol, and the result comes back here.
+//! The station's own protocol compares only the number of supporters and whether a station is young. Rooms, users' commands and stored
+//! versions are compared over the site's protocol, and the result comes back here.
 
 use std::time::Duration;
 
@@ -11,26 +11,26 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, StationId};
 
 /// Another station counts as heard for this long. Without multicast, its leader announces it every five seconds.
-const OTHER_LASTS: Duration = Duration::from_secs(7);
-/// A leader that has led this long knows which of its nodes are still there.
+const OTHER_STATION_TIMEOUT: Duration = Duration::from_secs(7);
+/// After this time a new leader knows which of its nodes are still present.
 const KNOWS_SIDE_AFTER: Duration = Duration::from_secs(2);
 
 /// Another station on a leader's group.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OtherStation {
     station: StationId,
-    /// Since when this or any other has been heard without a break.
+    /// The start of the period in which some other station has been heard without a break.
     pub(super) since: Instant,
     heard_at: Instant,
 }
 
 impl Node {
-    /// The other station that this node, as a leader, has lately heard of on its group.
+    /// The other station that this leader has recently heard of on its group.
     pub fn other_station(&self) -> Option<StationId> {
         self.heard_other().map(|other| other.station)
     }
 
-    /// Whether this node has lately heard another leader of the station that it leads, and knows its own side by now.
+    /// Whether this leader has recently heard another leader of its station, and has led long enough to know its own followers.
     pub fn has_rival_leader(&self) -> bool {
         matches!(&self.role, Role::Leading(leader)
             if leader.contact.is_some() && self.latest >= leader.founded_at + KNOWS_SIDE_AFTER)
@@ -41,7 +41,7 @@ impl Node {
         matches!(&self.role, Role::Leading(leader) if !leader.may_yield(self.latest))
     }
 
-    /// Makes this leader end its station and join `station` when it hears that. `None` withdraws the order.
+    /// Makes this leader end its station and join `station` as soon as it hears it. `None` cancels that.
     pub fn yield_to(&mut self, station: Option<StationId>) {
         if let Role::Leading(leader) = &mut self.role {
             leader.yields_to = station;
@@ -52,19 +52,22 @@ impl Node {
     pub fn settle_contest(&mut self, rival: NodeId, wins: bool) {
         if let Role::Leading(leader) = &mut self.role
             && let Some(contact) = &mut leader.contact
-            && contact.other.2.leader == rival
+            && contact.other.term.leader == rival
         {
             contact.verdict = Some(wins);
         }
     }
 
-    /// The speakers that play this station, including this node's. Others count once they have taken part for `known_for`.
+    /// The number of speakers that play this station, including this node's. Others count once they have taken part for `known_for`.
     pub fn rooms(&self, known_for: Duration) -> u16 {
-        let others = (self.session.roster).rooms(self.term(), known_for, self.latest);
+        let others = self
+            .session
+            .roster
+            .rooms(self.term(), known_for, self.latest);
         u16::try_from(others + usize::from(self.volume().is_some())).unwrap_or(u16::MAX)
     }
 
-    /// A leader of `station` was heard on this node's group, or the search has found one.
+    /// Records that a leader of `station` was heard on this node's group, or was found by the search.
     pub(crate) fn handle_contact(&mut self, station: StationId) {
         if self.term().is_some() && station != self.config.station {
             self.session.other_station = Some(OtherStation {
@@ -76,6 +79,8 @@ impl Node {
     }
 
     pub(super) fn heard_other(&self) -> Option<OtherStation> {
-        (self.session.other_station).filter(|other| self.latest < other.heard_at + OTHER_LASTS)
+        self.session
+            .other_station
+            .filter(|other| self.latest < other.heard_at + OTHER_STATION_TIMEOUT)
     }
 }

@@ -10,38 +10,38 @@ use lanradio_wire::{FrameIndex, StationId};
 
 /// How long a founder listens.
 pub(super) const LISTEN: Duration = Duration::from_millis(250);
-/// When it asks for the second time.
+/// When a founder sends its second hello.
 pub(super) const ASK_AGAIN_AFTER: Duration = Duration::from_millis(100);
-/// How long a founder listens at most while others with lower ids ask, too: what they can do to it must end.
+/// The longest that a founder listens. Without a limit, founders with lower ids could delay it for ever.
 const LISTEN_AT_MOST: Duration = Duration::from_secs(2);
 
-/// What a node is, with what it then has to remember.
+/// A node's role, with the state that belongs to it.
 #[derive(Debug)]
 pub(super) enum Role {
-    /// Asks and listens whether a station is on air.
+    /// The node asks whether a station is on air, and listens for an answer.
     Founding {
-        /// When to ask again.
+        /// When to send the second hello.
         ask_at: Option<Instant>,
-        /// Until when to listen.
+        /// When listening ends.
         until: Instant,
-        /// Until when to listen at most, as others found, too.
-        until_at_most: Instant,
-        /// A station whose packets were heard, and when last; its heartbeat will say more.
+        /// The limit to which other founders can postpone `until`.
+        max_until: Instant,
+        /// A station whose media packets were heard, and the time of the last one. Joining it takes a heartbeat.
         media_heard: Option<(StationId, Instant)>,
         /// A follower that can take over was heard.
         has_heard_heir: bool,
     },
-    /// Has nothing to send, and hears no station that it is to follow.
+    /// The node has nothing to send, and hears no station to follow.
     Waiting {
-        /// The one to follow, if it comes.
+        /// The station to follow once it is heard.
         station: Option<StationId>,
         since: Instant,
     },
     /// Another node is on air.
     Following(Box<Follower>),
-    /// On air.
+    /// This node is on air.
     Leading(Box<Leader>),
-    /// The programme has ended; listeners play out what they have.
+    /// The station has ended, and listeners are playing out their buffers.
     Over {
         leader: Box<Leader>,
         next: FrameIndex,
@@ -50,7 +50,7 @@ pub(super) enum Role {
         beats_left: u32,
         until: Instant,
     },
-    /// Off the air for good.
+    /// The node has left for good.
     Gone,
 }
 
@@ -59,7 +59,7 @@ impl Role {
         Role::Founding {
             ask_at: Some(now + ASK_AGAIN_AFTER),
             until: now + LISTEN,
-            until_at_most: now + LISTEN_AT_MOST,
+            max_until: now + LISTEN_AT_MOST,
             media_heard: None,
             has_heard_heir: false,
         }

@@ -37,7 +37,7 @@ impl Node {
     }
 
     /// Applies a volume command to this room. Returns false if the node plays no sound.
-    pub(super) fn turn_volume(&mut self, number: u64, change: VolumeChange) -> bool {
+    pub(super) fn apply_volume(&mut self, number: u64, change: VolumeChange) -> bool {
         let Some(applied) = self.room.handle_command(number, change) else {
             return false;
         };
@@ -74,12 +74,12 @@ impl Node {
         if command.station != self.config.station {
             return;
         }
-        let is_known =
-            (self.session.roster.get(command.node)).is_some_and(|peer| peer.addr == from);
+        let sender = self.session.roster.get(command.node);
+        let is_known = sender.is_some_and(|peer| peer.addr == from);
         if !is_known {
             return self.refuse(Doubt::UnknownCommander, Some(from));
         }
-        if self.turn_volume(command.number, command.change) {
+        if self.apply_volume(command.number, command.change) {
             return self.send_volume(Some(from), Some(command.number));
         }
         let done = Done {

@@ -103,11 +103,13 @@ impl Session {
     pub(super) fn end(&mut self, config: &Config, is_playing_out: bool) -> Session {
         let mut old = std::mem::replace(self, Session::new(config, FrameIndex(0)));
         std::mem::swap(&mut self.clock, &mut old.clock);
-        (self.standing, self.held_to, self.assessed_at) =
-            (old.standing, old.held_to, old.assessed_at);
-        self.removed = match old.plan.has_whole_queue() {
-            true => old.plan.queue().removed().collect(),
-            false => std::mem::take(&mut old.removed),
+        self.standing = old.standing;
+        self.held_to = old.held_to;
+        self.assessed_at = old.assessed_at;
+        self.removed = if old.plan.has_whole_queue() {
+            old.plan.queue().removed().collect()
+        } else {
+            std::mem::take(&mut old.removed)
         };
         if is_playing_out {
             self.hushed = old.hushed.clone();

@@ -1,16 +1,15 @@
 //! Resolution of a split brain, in which two nodes lead one station.
 //!
-//! After a partition, or when a node that was away returns. Both sides have sent the same frames until somebody changed the plan,
-//! so nobody hears anything if one of them steps down. Which one is decided by those that follow: each side
-//! counts the heirs that go on confirming heartbeats since the contact, and the one with more supporters stays; a lone node that
-//! returns has none (trace 4). With a quorum the higher term is right at once. After a longer separation, a verdict from
-//! `rivals` takes the place of that count.
+//! This happens when a partition heals, or when a stalled leader resumes. Both sides send the same frames until the plan changes, so one of
+//! them can step down inaudibly. The followers decide which: each leader counts the heirs that have confirmed its heartbeats since the
+//! contact, and the one with more supporters stays. A lone node that returns has none (trace 4). With a quorum, the higher term wins at
+//! once. After a longer separation, a verdict from `rivals` replaces the count.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::follower::Follower;
-use super::leader::{Contact, Phase};
+use super::leader::{Contact, Phase, Strength};
 use super::roles::Role;
 use super::{Event, Node};
 use crate::station::flaws::Flaw;
@@ -20,41 +19,41 @@ use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, Term};
 
-/// Heirs are counted for this long.
+/// How long supporters are counted in a contest.
 pub(super) const CONTEST: Duration = Duration::from_millis(60);
-/// A contact that was not heard for this long is none.
-const FORGOTTEN: Duration = Duration::from_secs(1);
-/// How many frames a leader sends again in its new term: a packet may be under way, another is about to be.
-const AGAIN_FRAMES: u64 = 2;
-/// Covers that are further ahead of what is due than this say that the leader's own clock is behind.
+/// Another leader is forgotten after this much silence.
+const CONTACT_TIMEOUT: Duration = Duration::from_secs(1);
+/// How many frames a leader resends after raising its term: one packet may be in transit, and another is about to be.
+const RESENT_FRAMES: u64 = 2;
+/// A cover that is more than this many frames ahead of the due one shows that the leader's own clock is behind.
 const RESIGN_FRAMES: u64 = 2;
-/// So many frames after the first of these another one has to come.
-const AHEAD_AGAIN: u64 = 3;
-/// A node that stood still for longer than this was away: others may have taken over.
-const AWAY: Duration = Duration::from_millis(200);
-/// How long it listens then before it speaks.
+/// A second such cover must follow within this many frames before the leader steps down.
+const SECOND_COVER_FRAMES: u64 = 3;
+/// A node that misses its deadline by more than this has stalled, and others may have taken over.
+const STALL: Duration = Duration::from_millis(200);
+/// How long a node listens after a stall before it sends.
 const LISTEN: Duration = Duration::from_millis(45);
-/// Stale leaders are told so at most this often.
+/// The shortest interval between two `Stale` messages.
 const STALE_EVERY: Duration = Duration::from_millis(100);
 
 impl Node {
-    /// Whether this node stood still, and what follows from it. Asked before anything is heard, too: what waited in the sockets
-    /// may be as old as that, and nothing of it is to be answered.
-    pub(super) fn notice_absence(&mut self) {
+    /// Detects a stall, after which the node only listens for a moment. It is also called before each input, because packets that waited in
+    /// the sockets may be as old as the stall and must not be answered.
+    pub(super) fn detect_stall(&mut self) {
         let now = self.latest;
-        // Something that was due long ago may have come up just now, and it was here a moment ago.
-        let promised = self.poll_timeout().map(|at| at.max(self.timers.active_at));
-        let away = promised.is_some_and(|at| now.since(at) > AWAY);
+        // A deadline long past may have been set only just now, so lateness counts from the node's last activity at the earliest.
+        let deadline = self.poll_timeout().map(|at| at.max(self.timers.active_at));
+        let has_stalled = deadline.is_some_and(|at| now.since(at) > STALL);
         self.timers.active_at = now;
-        if away {
+        if has_stalled {
             self.rejections.handle_stall(now);
         }
-        if !away || self.has(Flaw::ResumeAtOnce) {
+        if !has_stalled || self.has(Flaw::ResumeAtOnce) {
             return;
         }
         let knows_others = match &mut self.role {
             Role::Following(following) => {
-                // Those who would have voted for it have done so long ago.
+                // Any votes for its current round are out of date.
                 following.election.abandon_round();
                 true
             }
@@ -67,12 +66,12 @@ impl Node {
         }
     }
 
-    /// Whether this node may send: it has listened for long enough after it stood still.
+    /// Whether this node may only listen at present, for example after a stall.
     pub(super) fn is_listening(&self) -> bool {
         self.latest < self.timers.listen_until
     }
 
-    /// Heartbeats are sent five times as often while others wait for them.
+    /// Whether heartbeats are sent five times as often as usual, because other nodes wait for them.
     pub(super) fn is_hurried(&self) -> bool {
         match &self.role {
             Role::Leading(leader) => {
@@ -87,14 +86,15 @@ impl Node {
         match &self.role {
             Role::Leading(leader) => {
                 let contact = leader.contact.as_ref()?;
-                ((contact.won || self.has(Flaw::HigherTermWins)) && contact.other.2 < leader.term)
-                    .then_some(contact.other.2)
+                ((contact.won || self.has(Flaw::HigherTermWins))
+                    && contact.other.term < leader.term)
+                    .then_some(contact.other.term)
             }
             _ => None,
         }
     }
 
-    /// Another node leads this station, too.
+    /// Handles the heartbeat of another leader of the station that this node leads.
     pub(super) fn handle_heartbeat_as_leader(
         &mut self,
         from: SocketAddr,
@@ -120,7 +120,7 @@ impl Node {
             return;
         }
         if let Some(offer) = self.offer_to(beat.term.short()) {
-            // Its clock is a little ahead of this one: all before its first frame has been sent or is covered from here.
+            // The successor's clock is slightly ahead. All frames before its first have been sent, or this node will cover them.
             self.become_relieved(offer);
             self.handle_heartbeat_as_follower(from, beat, arrived);
             return;
@@ -137,19 +137,20 @@ impl Node {
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
-        let other = (
-            beat.succession.supporters,
-            beat.succession.version,
-            beat.term,
-        );
+        let other = Strength {
+            supporters: beat.succession.supporters,
+            version: beat.succession.version,
+            term: beat.term,
+        };
         match &mut leader.contact {
             Some(contact) => {
-                // Its supporters count as of now, not as of a second ago.
+                // After `CONTEST`, its number of supporters includes only confirmations since the contact.
                 contact.counted |= now.since(contact.since) >= CONTEST;
-                if contact.other.2.leader != beat.term.leader {
+                if contact.other.term.leader != beat.term.leader {
                     contact.verdict = None;
                 }
-                (contact.heard_at, contact.other) = (now, other);
+                contact.heard_at = now;
+                contact.other = other;
             }
             contact => {
                 tracing::debug!(other = %beat.term, "another leader of this station");
@@ -167,7 +168,7 @@ impl Node {
         self.contest(Some((from, beat, arrived)));
     }
 
-    /// The lower term decides: it goes up, or it goes.
+    /// Decides a contest. Only the leader with the lower term acts: it raises its term if it wins, and steps down if it loses.
     fn contest(&mut self, heard: Option<(SocketAddr, &Heartbeat, Instant)>) {
         let now = self.latest;
         let supporters = self.supporters();
@@ -179,13 +180,18 @@ impl Node {
             return;
         };
         let mine = leader.term;
-        if contact.other.2 < mine {
+        if contact.other.term < mine {
             return;
         }
         let counted = contact.counted;
-        let wins = (contact.verdict).unwrap_or((supporters, version, mine) > contact.other);
+        let strength = Strength {
+            supporters,
+            version,
+            term: mine,
+        };
+        let wins = contact.verdict.unwrap_or(strength > contact.other);
         if counted && wins {
-            let other = contact.other.2;
+            let other = contact.other.term;
             if let Some(contact) = &mut leader.contact {
                 contact.won = true;
             }
@@ -202,7 +208,7 @@ impl Node {
         }
     }
 
-    /// A packet of this station that is not this leader's own.
+    /// Handles another node's media packet of the station that this node leads.
     pub(super) fn handle_media_as_leader(
         &mut self,
         term: ShortTerm,
@@ -218,43 +224,42 @@ impl Node {
             Phase::Playing(pacer) => pacer.due(self.latest).end,
             Phase::Idle { next } => *next,
         };
-        // Its clock has lost time, or the others would not think that it is late: they go on in time, and it never will.
+        // Covers ahead of the due frame mean that this leader's clock has lost time. The others are on time, and it would never catch up.
         let ahead =
             stand_in && near && term == leader.term.short() && index > due.plus(RESIGN_FRAMES);
-        // One packet is soon forged; who covers sends the next one, too.
+        // A single packet is easily forged, but a real coverer also sends the next one.
         let before = if ahead {
             leader.covered_ahead.replace((index, self.latest))
         } else {
             None
         };
         let again = before.is_some_and(|(before, at)| {
-            (1..=AHEAD_AGAIN).contains(&index.since(before))
-                && self.latest.since(at) <= FRAME * (AHEAD_AGAIN + 1) as u32
+            (1..=SECOND_COVER_FRAMES).contains(&index.since(before))
+                && self.latest.since(at) <= FRAME * (SECOND_COVER_FRAMES + 1) as u32
         });
         if again {
             let mut following = Follower::new(leader.term, self.latest);
             following.keep_clock(leader.clock, own.minus(1));
             return self.become_follower(following, "its clock has lost time");
         }
-        // A lower term's packets count for nobody; those that stand in for this leader are what it missed.
+        // Record the frames that others have sent in this leader's place. Packets of a lower term do not count.
         if term >= leader.term.short() && stand_in && near {
             self.session.history.insert(index);
         }
     }
 
-    /// A leader of a lower term is told that it is over, if the one of the higher term cannot do it itself.
-    pub(super) fn tell_stale(&mut self, to: SocketAddr, beat: &Heartbeat, arrived: Instant) {
-        let every = STALE_EVERY;
+    /// Notifies the leader of a lower term that its term is over, if the followed leader is silent and so cannot do it.
+    pub(super) fn send_stale(&mut self, to: SocketAddr, beat: &Heartbeat, arrived: Instant) {
         let node = self.config.node;
         let Role::Following(following) = &mut self.role else {
             return;
         };
         let silent = arrived.since(following.heard_at) >= following.claim_after();
-        let told = following
-            .told_stale_at
-            .is_some_and(|at| arrived.since(at) < every);
-        if silent && !told {
-            following.told_stale_at = Some(arrived);
+        let was_just_sent = following
+            .stale_sent_at
+            .is_some_and(|at| arrived.since(at) < STALE_EVERY);
+        if silent && !was_just_sent {
+            following.stale_sent_at = Some(arrived);
             let stale = Stale {
                 station: beat.station,
                 node,
@@ -264,45 +269,51 @@ impl Node {
         }
     }
 
-    /// Somebody follows a higher term than this leader's, and does not hear its leader.
+    /// Handles a `Stale` message, whose sender follows a higher term but does not hear that term's leader.
     pub(super) fn handle_stale(&mut self, stale: &Stale) {
         let supporters = self.supporters();
         let Role::Leading(leader) = &self.role else {
             return;
         };
-        // One that forges such messages must not make this leader repeat itself, or use up all counters.
-        let lately = (leader.raised_at).is_some_and(|at| self.latest.since(at) < FORGOTTEN);
+        // Forged messages must not make this leader resend frames repeatedly, or use up the term counters.
+        let was_just_raised = leader
+            .raised_at
+            .is_some_and(|at| self.latest.since(at) < CONTACT_TIMEOUT);
         let is_news = stale.station == self.config.station
             && stale.term > leader.term
             && stale.term.leader != self.config.node;
-        if !is_news || lately {
+        if !is_news || was_just_raised {
             return;
         }
         if supporters == 0 || self.session.quorum > 1 {
             let mut following = Follower::new(stale.term, self.latest);
             following.keep_clock(leader.clock, self.next().minus(1));
             self.become_follower(following, "its term is over");
-        } else if (leader.contact.as_ref()).is_none_or(|rival| self.latest > rival.heard_at + GRACE)
+        } else if leader
+            .contact
+            .as_ref()
+            .is_none_or(|rival| self.latest > rival.heard_at + GRACE)
         {
-            // That one's leader is gone, and this one's followers refuse everybody: they meet in a term above both.
+            // The sender's leader is gone, and this leader's followers refuse every candidate. A term above both unites the two sides.
             self.raise_term(stale.term);
         }
     }
 
-    /// Leads on in a term above this one. Who joins from the other side has dropped what this leader sent a moment ago.
+    /// Continues to lead in a term above `other`. The last frames are resent, because nodes from the other side have dropped them.
     fn raise_term(&mut self, other: Term) {
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
         if let Phase::Playing(pacer) = &mut leader.phase {
-            pacer.step_back(AGAIN_FRAMES);
-            leader.again_from = Some(pacer.next());
+            pacer.step_back(RESENT_FRAMES);
+            leader.resend_from = Some(pacer.next());
         }
         leader.raised_at = Some(self.latest);
         let counter = leader.term.counter.max(other.counter);
         leader.term.counter = counter.saturating_add(1);
         let top = self.session.history.top();
-        (leader.number, leader.first) = (0, top.map_or(leader.first, |top| top.plus(1)));
+        leader.number = 0;
+        leader.first = top.map_or(leader.first, |top| top.plus(1));
         let term = leader.term;
         self.session.roster.begin_term();
         self.tell(Event::Leader {
@@ -323,9 +334,10 @@ impl Node {
         self.handle_heartbeat_as_follower(from, beat, arrived);
     }
 
-    /// This node led; now it follows.
+    /// Steps down and becomes a follower.
     pub(super) fn become_follower(&mut self, mut following: Follower, reason: &'static str) {
-        (following.quorum, following.buffer) = (self.session.quorum, self.session.buffer);
+        following.quorum = self.session.quorum;
+        following.buffer = self.session.buffer;
         let Role::Leading(leader) = &self.role else {
             return;
         };
@@ -345,13 +357,13 @@ impl Node {
         }
     }
 
-    /// Forgets a contact that has gone.
-    pub(super) fn keep_contact(&mut self) {
+    /// Forgets another leader that is no longer heard.
+    pub(super) fn expire_contact(&mut self) {
         let now = self.latest;
         if let Role::Leading(leader) = &mut self.role {
             leader
                 .contact
-                .take_if(|contact| now.since(contact.heard_at) > FORGOTTEN);
+                .take_if(|contact| now.since(contact.heard_at) > CONTACT_TIMEOUT);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! A follower's choice of leader when several claim the station.
 //!
-//! A lower term is dropped. A higher one is adopted at once when the followed leader has fallen silent or has named its successor, and
-//! otherwise when it has been heard, from its leader itself, for a grace time: covers of a dead leader must not depose a live one
+//! A lower term is ignored. A higher one is adopted at once if the followed leader has fallen silent or has named its successor. Otherwise
+//! it must have been heard for a grace period, and from its leader itself, because covers for a dead leader must not depose a live one
 //! (trace 9).
 
 use super::covering::GUARD;
@@ -14,21 +14,21 @@ use lanradio_wire::election::{GRACE, SILENT_AFTER};
 use lanradio_wire::ids::{PlanDigest, ShortTerm};
 use lanradio_wire::time::{Instant, is_plausible};
 
-/// How a term stands to the followed one.
+/// The relation of a term to the followed one.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Relation {
     /// It is the followed one.
     Followed,
-    /// It is over.
+    /// It is lower, and so is over.
     Stale,
-    /// A rival's: not yet.
+    /// It is higher, but is not to be followed yet.
     Rival,
     /// It is higher, and to be followed from now on.
     Adopt,
 }
 
 impl Node {
-    /// What a frame of this term is to this node, before its leader has changed or anything else is known of it.
+    /// The verdict on a frame from its term and plan alone, before any other check or change of leader.
     pub(super) fn compare(&self, term: ShortTerm, plan: PlanDigest) -> Verdict {
         let Some(followed) = self.followed_term() else {
             return Verdict::Unknown;
@@ -50,12 +50,12 @@ impl Node {
         }
     }
 
-    /// Whether a frame of this term is what the leader plays, if this node knows one: it is of that leader, or of the same plan.
+    /// Whether a frame is what the leader plays: it has the leader's term, or a higher term and the same plan. True without a leader.
     pub fn is_of_leader(&self, term: ShortTerm, plan: PlanDigest) -> bool {
         self.compare(term, plan) == Verdict::Unknown
     }
 
-    /// What does this term say to a follower?
+    /// Classifies a term that this follower has heard, and tracks the grace period of a rival.
     pub(super) fn classify_term(
         &mut self,
         term: ShortTerm,
@@ -95,7 +95,7 @@ impl Node {
         }
     }
 
-    /// From now on, this term is followed.
+    /// Starts to follow a higher term.
     pub(super) fn adopt(&mut self, term: Term, now: Instant) {
         self.stop_covering();
         let synced = self.session.clock.trusted(now);
@@ -104,11 +104,12 @@ impl Node {
         };
         tracing::debug!(from = %following.term, to = %term, "following a higher term");
         let old = std::mem::replace(&mut **following, Follower::new(term, now));
-        (following.quorum, following.buffer) = (old.quorum, old.buffer);
+        following.quorum = old.quorum;
+        following.buffer = old.buffer;
         following.is_bridged = old.is_bridged;
         // A new leader's first frames are right behind its first heartbeat.
         following.covers_from = now + GUARD;
-        // The station clock goes on, and its grid: the new leader's first packet may be a late one.
+        // Keep the arrival grid, since the station clock continues and the new leader's first packet may be late.
         if let Some((shown, arrives)) = synced.zip(old.frame_arrivals.clock()) {
             let arrives_us = arrives.station_us(now);
             if is_plausible(shown.station_us(now) as i64 - arrives_us as i64) {

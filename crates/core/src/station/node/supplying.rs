@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::picks::Afterwards;
+use super::picks::WhenOffAir;
 use super::resuming::Hold;
 use super::roles::Role;
 use super::{Event, Frames, Node, Output, ProposalFormat};
@@ -16,14 +16,14 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, TrackId};
 
 /// The user is warned when this node's songs have not reached the leader for this long.
-const UNHEEDED_AFTER: Duration = Duration::from_secs(2);
+const WARN_AFTER: Duration = Duration::from_secs(2);
 
-/// The warning that this node's songs cannot get into the queue.
+/// The state of the warning that this node's songs cannot get into the queue.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) enum Unheeded {
+pub(super) enum ProposalWarning {
     #[default]
-    No,
-    Since(Instant),
+    NotNeeded,
+    PendingSince(Instant),
     Reported,
 }
 
@@ -44,12 +44,12 @@ impl Node {
         self.supplier.has_room()
     }
 
-    /// Says whether more songs will come from here. The station does not end until then. A sender starts with `true`.
+    /// Sets whether more songs will come from here. The station does not end while they may. A sender starts with `true`.
     pub fn set_listing(&mut self, is_listing: bool) {
         self.timers.is_due |= self.supplier.set_listing(is_listing);
     }
 
-    /// This node's songs replace those of senders that are gone.
+    /// Makes this node's songs replace those of senders that are gone.
     pub fn replace_lists(&mut self) {
         self.supplier.replace_lists();
     }
@@ -60,7 +60,7 @@ impl Node {
         self.timers.is_due = true;
     }
 
-    /// Marks a song's file as missing, which ends its encoding, or as back.
+    /// Marks a song's file as missing, which ends its encoding, or as present again.
     pub fn set_song_missing(&mut self, song: EntryId, is_missing: bool) {
         self.supplier.set_missing(song, is_missing);
         self.timers.is_due = true;
@@ -99,22 +99,22 @@ impl Node {
         self.timers.is_due = true;
     }
 
-    /// An encoding has more packets.
+    /// Reports that an encoding has more packets.
     pub fn handle_packets(&mut self) {
         self.timers.is_due = true;
     }
 
-    /// See [`Supplier::ready_to`].
+    /// The number of frames that are ready up to the end of this encoding; see [`Supplier::ready_to`].
     pub fn ready_to(&self, encoding: TrackId, frames: &dyn Frames) -> Option<u64> {
         self.supplier.ready_to(self.supply_view(frames), encoding)
     }
 
-    /// See [`Supplier::ready_ahead`].
+    /// The number of this node's frames that are ready without a gap; see [`Supplier::ready_ahead`].
     pub fn ready_ahead(&self, frames: &dyn Frames) -> u64 {
         self.supplier.ready_ahead(self.supply_view(frames))
     }
 
-    /// See [`Supplier::lap_after`].
+    /// The song and encoding with which a loop starts again after `last`; see [`Supplier::lap_after`].
     pub fn lap_after(&self, last: TrackId) -> Option<(EntryId, TrackId)> {
         self.supplier.lap_after(&self.session.plan, last)
     }
@@ -125,18 +125,18 @@ impl Node {
             .has_to_encode(&self.session.plan, self.play_position())
     }
 
-    /// This node encodes no further song, because it is leaving and has no room for one.
+    /// Stops the encoding of further songs, because this node is leaving and has no room for them.
     pub fn stop_encoding(&mut self) {
         self.supplier.stop_encoding();
     }
 
-    /// See [`Supplier::dispensable`]. Report each encoding that is dropped with [`EncoderEvent::Dropped`].
+    /// The encodings that can be dropped; see [`Supplier::dispensable`]. Report each dropped one with [`EncoderEvent::Dropped`].
     pub fn dispensable(&self, can_encode: impl Fn(EntryId) -> bool) -> Vec<TrackId> {
         self.supplier
             .dispensable(&self.session.plan, self.play_position(), can_encode)
     }
 
-    /// Puts this leader's own proposal before its planner.
+    /// Passes this leader's own proposal to its planner.
     pub(super) fn propose_to_self(&mut self) {
         if matches!(self.role, Role::Leading(_))
             && !self.is_handing_over()
@@ -145,7 +145,8 @@ impl Node {
         {
             let weight: usize = proposal.ops.iter().map(Op::weight).sum();
             self.timers.is_due |= weight >= MAX_PROPOSED; // more may be waiting
-            let _is_repeated_if_refused = leader.planner.handle_proposal(proposal);
+            // The supplier repeats a proposal that is refused.
+            let _ = leader.planner.handle_proposal(proposal);
         }
     }
 
@@ -153,7 +154,7 @@ impl Node {
     pub(super) fn tick_supplier(&mut self) -> Option<Instant> {
         let following = match &self.role {
             Role::Waiting { .. }
-                if self.afterwards != Afterwards::Leaves
+                if self.when_off_air != WhenOffAir::Leaves
                     && (self.stays || self.supplier.has_unplayed()) =>
             {
                 return self.found_when_due();
@@ -174,16 +175,15 @@ impl Node {
             .is_in_step(&self.session.plan, following.term);
         let Some(to) = following.http.filter(|_| is_in_step) else {
             self.decide_songs();
-            return self.warn_if_unheeded(self.follows_itself());
+            return self.warn_if_stuck(self.follows_itself());
         };
         if let Some(proposal) = self.poll_proposal() {
             let plan = &self.session.plan;
-            let (format, bytes) = match plan.is_released() {
-                true => (
-                    ProposalFormat::Released,
-                    released::submission_of(&proposal, plan.queue()),
-                ),
-                false => (ProposalFormat::Current, proposal.to_bytes()),
+            let (format, bytes) = if plan.is_released() {
+                let submission = released::submission_of(&proposal, plan.queue());
+                (ProposalFormat::Released, submission)
+            } else {
+                (ProposalFormat::Current, proposal.to_bytes())
             };
             self.outputs
                 .push_back(Output::Propose { to, format, bytes });
@@ -195,13 +195,13 @@ impl Node {
             let number = self.random.bits();
             self.handle_command(number, change, self.latest);
         }
-        [self.warn_if_unheeded(true), self.supplier.poll_timeout()]
+        [self.warn_if_stuck(true), self.supplier.poll_timeout()]
             .into_iter()
             .flatten()
             .min()
     }
 
-    /// A founder has no earlier run to look for, so it can start to encode at once.
+    /// Lets a founder start to encode at once, since there is no queue in which to look for its songs from an earlier run.
     pub(super) fn decide_songs(&mut self) {
         if self.is_founding() && self.hold == Hold::Released || self.is_candidate_founder() {
             self.with_supplier(Supplier::decide);
@@ -213,11 +213,9 @@ impl Node {
     }
 
     fn with_supplier<T>(&mut self, step: impl FnOnce(&mut Supplier, Situation<'_>) -> T) -> T {
-        let (position, leader_api, leads) = (
-            self.play_position(),
-            self.leader_api(),
-            self.term().is_some(),
-        );
+        let position = self.play_position();
+        let leader_api = self.leader_api();
+        let leads = self.term().is_some();
         let peers = Peers {
             me: self.config.node,
             roster: &self.session.roster,
@@ -254,27 +252,28 @@ impl Node {
     }
 
     /// Warns once if the leader cannot be reached, or cannot copy this node's songs. Returns when that warning is due.
-    fn warn_if_unheeded(&mut self, has_plan: bool) -> Option<Instant> {
+    fn warn_if_stuck(&mut self, has_plan: bool) -> Option<Instant> {
         let is_uncopied = self.supplier.has_uncopied(&self.session.plan);
-        let is_unheeded = is_uncopied
+        let is_stuck = is_uncopied
             || !has_plan
                 && (self.stays || self.supplier.is_adding())
                 && !self.session.sync.is_loading();
-        let since = match self.unheeded {
-            Unheeded::Reported => return None,
-            _ if !is_unheeded => {
-                self.unheeded = Unheeded::No;
+        let since = match self.proposal_warning {
+            ProposalWarning::Reported => return None,
+            _ if !is_stuck => {
+                self.proposal_warning = ProposalWarning::NotNeeded;
                 return None;
             }
-            Unheeded::No => self.latest,
-            Unheeded::Since(since) => since,
+            ProposalWarning::NotNeeded => self.latest,
+            ProposalWarning::PendingSince(since) => since,
         };
-        if self.latest < since + UNHEEDED_AFTER {
-            self.unheeded = Unheeded::Since(since);
-            return Some(since + UNHEEDED_AFTER);
+        if self.latest < since + WARN_AFTER {
+            self.proposal_warning = ProposalWarning::PendingSince(since);
+            return Some(since + WARN_AFTER);
         }
-        self.unheeded = Unheeded::Reported;
-        let (leader, port) = (self.leader_name(), self.config.http_port);
+        self.proposal_warning = ProposalWarning::Reported;
+        let leader = self.leader_name();
+        let port = self.config.http_port;
         let why = match self.leader_api() {
             _ if is_uncopied => format!("{leader} cannot copy it. To play it sooner, open TCP port {port} in this computer's firewall and send it again"),
             _ if self.is_behind_bridge() => "that station reaches this network through a bridge. To play it sooner, send it on the other network".into(),

@@ -13,19 +13,19 @@ use lanradio_wire::time::Instant;
 pub(super) struct Timers {
     /// An input needs a turn at once.
     pub(super) is_due: bool,
-    /// When a follower covers or claims, unless it hears more of its leader.
+    /// When a follower covers or stands for election, unless it hears its leader before then.
     pub(super) leader_missed_at: Option<Instant>,
     /// The earliest deadline that the other steps of the last turn returned: hello, report, probe, copy, command, repair.
     pub(super) wake_at: Option<Instant>,
-    /// When the node last had a turn, or heard something. A turn long after this and after its deadline means that it stood still.
+    /// The time of the node's last turn or input. A turn long after both this and its deadline means that the node has stalled.
     pub(super) active_at: Instant,
-    /// Until then it only listens, and every other deadline waits.
+    /// Until this time the node only listens, and all other deadlines are postponed.
     pub(super) listen_until: Instant,
     /// The next hello.
     pub(super) hello_at: Instant,
     /// A listener does not found a station before this.
     pub(super) found_at: Instant,
-    /// Repetitions of messages that may get lost, the earliest first.
+    /// Delayed copies of messages that may be lost, earliest first.
     delayed: VecDeque<(Instant, Output)>,
 }
 
@@ -46,19 +46,20 @@ impl Timers {
     /// When a node of this role needs its next turn; none if it only waits for input.
     pub(super) fn next(&self, role: &Role, now: Instant) -> Option<Instant> {
         let deadlines = [
-            self.next_chore(now),
+            self.next_housekeeping(now),
             self.leader_missed_at,
             role.poll_timeout(),
         ];
         let next = deadlines.into_iter().flatten().min()?;
-        Some(match now < self.listen_until {
-            true => next.max(self.listen_until),
-            false => next,
-        })
+        if now < self.listen_until {
+            Some(next.max(self.listen_until))
+        } else {
+            Some(next)
+        }
     }
 
     /// The earliest deadline that has nothing to do with the next frame.
-    pub(super) fn next_chore(&self, now: Instant) -> Option<Instant> {
+    pub(super) fn next_housekeeping(&self, now: Instant) -> Option<Instant> {
         let deadlines = [
             self.is_due.then_some(now),
             self.delayed.front().map(|(at, _)| *at),
@@ -69,7 +70,8 @@ impl Timers {
 
     /// Forgets the deadlines of the last turn.
     pub(super) fn clear(&mut self) {
-        (self.leader_missed_at, self.wake_at) = (None, None);
+        self.leader_missed_at = None;
+        self.wake_at = None;
     }
 
     /// Holds a message back until `at`.
@@ -78,7 +80,7 @@ impl Timers {
         self.delayed.insert(place, (at, output));
     }
 
-    /// The messages that are due by `until`; without that, all.
+    /// Removes and returns the messages that are due by `until`, or all of them if it is `None`.
     pub(super) fn take_delayed(&mut self, until: Option<Instant>) -> impl Iterator<Item = Output> {
         let due = self
             .delayed

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::follower::Follower;
 use super::leader::{Leader, Lease, Phase};
-use super::picks::Afterwards;
+use super::picks::WhenOffAir;
 use super::roles::Role;
 use super::session::{Ended, Session};
 use super::{Event, HEARTBEAT, Node, Output};
@@ -19,27 +19,27 @@ use lanradio_wire::rtcp;
 use lanradio_wire::time::{Instant, is_plausible};
 use lanradio_wire::{FRAME, FrameIndex, Slot, StationId, Term};
 
-/// What a packet takes at least from one machine to the next, in microseconds: without this every takeover would move the
-/// timeline back by as much. A wired network takes 30 to 120; what is left over adds up to less than 5 ms in 100 takeovers.
+/// The minimum one-way delay between two machines, in microseconds. Without this correction, every takeover would delay the timeline by
+/// that much. A wired network takes 30 to 120 µs, so the remaining error adds up to less than 5 ms in 100 takeovers.
 const TRAVEL_US: i64 = 70;
-/// Why a successor leads, if its predecessor has named it.
+/// The reason for a takeover by a successor that the old leader has named.
 pub(super) const HANDED_OVER: &str = "handed over";
 /// How long a station stays after the last frame has played: the delay of the network and of sound devices.
 const PLAY_OUT_MARGIN: Duration = Duration::from_millis(200);
-/// How often a station says at least that it is over: each of these may be lost.
+/// The least number of heartbeats that announce a station's end, since any of them can be lost.
 const LAST_BEATS: u32 = 3;
-/// The time between these when the node is in a hurry.
+/// The interval between those heartbeats when the node is leaving.
 const LAST_BEATS_EVERY: Duration = Duration::from_millis(20);
 
 impl Node {
-    /// Whoever tuned in to the station that this node founded must hear that it is over, even if a packet is lost.
-    pub(super) fn say_goodbye(&mut self) {
+    /// Ends this node's station before it joins another. The end is announced several times, so that its listeners hear it despite loss.
+    pub(super) fn abandon_station(&mut self) {
         self.become_over(EndReason::Left);
         for n in 1..LAST_BEATS {
             self.send_heartbeat(None);
-            // Later: a full queue somewhere would drop all of a burst.
+            // The copies are spread out, because a full network queue would drop a whole burst.
             if let Some(goodbye) = self.outputs.pop_back() {
-                self.say_later(LAST_BEATS_EVERY * n, goodbye);
+                self.send_later(LAST_BEATS_EVERY * n, goodbye);
             }
         }
         if self.frames_sent > 0 {
@@ -51,19 +51,19 @@ impl Node {
         });
     }
 
-    /// Sends this after a while.
-    pub(super) fn say_later(&mut self, after: Duration, output: Output) {
+    /// Queues an output to be sent after a delay.
+    pub(super) fn send_later(&mut self, after: Duration, output: Output) {
         self.timers.delay(self.latest + after, output);
     }
 
-    /// Sends what is due by now.
-    pub(super) fn say_what_is_due(&mut self) {
+    /// Sends the delayed outputs that are due, or all of them if the node has left.
+    pub(super) fn send_delayed(&mut self) {
         let until = (!matches!(self.role, Role::Gone)).then_some(self.latest);
         self.outputs.extend(self.timers.take_delayed(until));
     }
 
-    /// Says that the programme is over, until the last frame has had time to play.
-    pub(super) fn wind_up(&mut self) {
+    /// Announces the station's end until the last frame has had time to play, and then leaves or waits for the next station.
+    pub(super) fn tick_ending(&mut self) {
         if self.is_listening() {
             return;
         }
@@ -99,12 +99,12 @@ impl Node {
         {
             // A song may have been added while the last one was playing out.
             let has_more = reason != EndReason::Stopped && self.supplier.has_unplayed();
-            let is_done = self.afterwards == Afterwards::Leaves && !has_more;
+            let is_done = self.when_off_air == WhenOffAir::Leaves && !has_more;
             if is_done || self.departs || reason == EndReason::Left {
                 return self.become_gone();
             }
-            // A listener that led is one again: it takes over the next programme as well.
-            self.say_over(reason);
+            // A listener that has led becomes a listener again, and can take over the next station too.
+            self.report_off_air(reason);
             self.supplier.give_up_missing(&self.session.plan);
             self.become_waiting(Some(self.config.station));
             if reason == EndReason::Stopped {
@@ -115,7 +115,7 @@ impl Node {
         }
     }
 
-    fn say_over(&mut self, reason: EndReason) {
+    fn report_off_air(&mut self, reason: EndReason) {
         if self.frames_sent > 0 {
             self.outputs
                 .push_back(Output::Rtcp(rtcp::bye(self.config.station, &self.cname())));
@@ -123,7 +123,7 @@ impl Node {
         self.tell(Event::OffAir { reason });
     }
 
-    /// Nobody is on air: this node is. Its clock starts now.
+    /// Goes on air as the founder, because no other station has answered. The station clock starts now.
     pub(super) fn become_leading(&mut self) {
         debug_assert!(matches!(self.role, Role::Founding { .. }));
         let first = self.config.first_frame;
@@ -137,7 +137,9 @@ impl Node {
         let planner = Planner::new(self.random.bits());
         self.session.plan.take_over(planner.author());
         let mut leader = Leader::new(term, first, clock, lease, planner, self.latest);
-        (leader.beat_due, leader.report_due, leader.is_founder) = (starts_at, starts_at, true);
+        leader.beat_due = starts_at;
+        leader.report_due = starts_at;
+        leader.is_founder = true;
         self.role = Role::Leading(Box::new(leader));
         tracing::debug!(station = %self.config.station, %term, "leading: founded");
         self.tell(Event::OnAir {
@@ -150,8 +152,8 @@ impl Node {
         });
     }
 
-    /// Nobody leads the station that this node follows, and the others agree (or there are none): it goes on from the frame
-    /// after the last one that was on air, on the grid of the leader before it.
+    /// Takes over the followed station, after an election or a handover, or as the lone survivor. The new leader continues with the frame
+    /// after the last one on air, on its predecessor's grid.
     pub(super) fn become_successor(
         &mut self,
         counter: u32,
@@ -163,10 +165,8 @@ impl Node {
         let now = self.latest;
         let founds = self.is_candidate_founder();
         let planner = Planner::new(self.random.bits());
-        let (session, followed) = (
-            &mut self.session,
-            self.role.follower_mut().map(|following| following.term),
-        );
+        let followed = self.role.follower_mut().map(|following| following.term);
+        let session = &mut self.session;
         if let Some(followed) = followed {
             session.sync.take_over(
                 &mut session.plan,
@@ -188,7 +188,7 @@ impl Node {
             .timeline
             .slot(first)
             .unwrap_or(Slot(first.0));
-        // The station clock goes on as this node knows it; before it knows, as its leader's packets have shown it.
+        // Continue the synchronised clock. If there is none, or it is implausible, use the clock estimated from the leader's packets.
         let shown = following.clock();
         let fits = |synced: &StationClock| {
             is_doubted
@@ -204,7 +204,7 @@ impl Node {
             .unwrap_or(StationClock::new(now, first_slot.due_us()));
         let timeline = &mut self.session.plan.timeline;
         if timeline.spans().is_empty() && timeline.runs().is_empty() && timeline.end() != first {
-            // Its leader was gone before its plan came: what plays now begins where that one was.
+            // The old leader died before its plan arrived, so start a new timeline at the frame where it stopped.
             *timeline = Timeline::new(first);
         }
         let term = Term {
@@ -219,7 +219,8 @@ impl Node {
             .filter(|_| reason != HANDED_OVER)
             .map_or(first, |last| last.plus(1));
         // The buffer and the quorum are the station's, not this node's.
-        (self.session.buffer, self.session.quorum) = (following.buffer, following.quorum);
+        self.session.buffer = following.buffer;
+        self.session.quorum = following.quorum;
         leader.report_due = self
             .session
             .plan
@@ -258,7 +259,7 @@ impl Node {
         self.order_heirs();
     }
 
-    /// Another node leads this station.
+    /// Joins the station of this heartbeat, as a follower.
     pub(super) fn become_following(
         &mut self,
         from: SocketAddr,
@@ -280,14 +281,14 @@ impl Node {
         self.handle_heartbeat_as_follower(from, beat, arrived);
     }
 
-    /// This waiting node joins or founds another station. Frame indices start afresh there, so nothing of the last session is kept.
+    /// Starts the session of a station that this waiting node joins or founds. Frame indices start afresh, so nothing is kept.
     pub(super) fn enter_station(&mut self, station: StationId, first: FrameIndex) {
         debug_assert!(matches!(self.role, Role::Waiting { .. }));
         self.config.station = station;
         self.session = Session::new(&self.config, first);
     }
 
-    /// This node stops following, and waits for `station`. Returns the session that has ended.
+    /// Ends the session and waits for `station`. Returns the old session.
     pub(super) fn become_waiting(&mut self, station: Option<StationId>) -> Session {
         debug_assert!(!matches!(self.role, Role::Gone));
         self.stop_covering();
@@ -302,9 +303,10 @@ impl Node {
         self.session.end(&self.config, is_playing_out)
     }
 
-    /// The followed station has ended. Unless it was cut short, repair continues until its last frame is played at `played_at`.
+    /// Waits after the followed station has ended. Unless it was cut short, repair continues until its last frame plays at `played_at`.
     pub(super) fn become_waiting_after_end(&mut self, reason: EndReason, played_at: Instant) {
-        let (view, term) = (self.repair_view(), self.followed_term());
+        let view = self.repair_view();
+        let term = self.followed_term();
         let Session {
             mut repair,
             roster,
@@ -318,14 +320,15 @@ impl Node {
         }
     }
 
-    /// The programme ends before `next`.
+    /// Ends the station after the last frame that was sent.
     pub(super) fn become_over(&mut self, reason: EndReason) {
         let now = self.latest;
         let Role::Leading(leader) = &self.role else {
             debug_assert!(false, "only what is on air can be over");
             return;
         };
-        let (leader, next) = (leader.clone(), leader.next());
+        let next = leader.next();
+        let leader = leader.clone();
         if !leader.is_idle() {
             self.session.plan.timeline.set_run_end(Some(next));
         }
@@ -346,18 +349,19 @@ impl Node {
             beats_left: LAST_BEATS,
             until,
         };
-        self.wind_up();
+        self.tick_ending();
     }
 
-    /// The end of this node; standard players are told, if they heard anything.
+    /// Ends this node. If it has just ended a station, standard players get an RTCP BYE, provided that it has sent any frames.
     pub(super) fn become_gone(&mut self) {
         let role = std::mem::replace(&mut self.role, Role::Gone);
-        self.say_what_is_due();
+        self.send_delayed();
         debug_assert!(!matches!(role, Role::Leading(_) | Role::Gone));
         self.timers.clear();
-        (self.timers.is_due, self.relieved) = (false, None);
+        self.timers.is_due = false;
+        self.relieved = None;
         if let Role::Over { reason, .. } = role {
-            self.say_over(reason);
+            self.report_off_air(reason);
         }
         self.tell(Event::Done);
     }

@@ -1,9 +1,9 @@
 //! The leader's work at each wake-up: planning and sending the frames that are due.
 //!
-//! It plans ahead, starts a run when enough is ready, sends the frames that are due, and says that it is there. Heartbeats
-//! stand on every fifth slot of the station clock: while frames are on air they cost no wake-up of their own.
+//! The leader plans ahead, starts a run when enough frames are ready, and sends the due frames and heartbeats. Heartbeats fall on every
+//! fifth slot of the station clock, so they need no wake-up of their own while frames are on air.
 //!
-//! No change to a frame, not even the end of its run, is announced less than a cover horizon ahead. So the leader looks
+//! Every change to a frame, including the end of its run, is announced at least one cover horizon ahead. The leader therefore looks
 //! [`CUSHION_FRAMES`] ahead before each frame, and a frame that is not ready by then is not part of this run.
 
 use super::leader::Phase;
@@ -21,12 +21,12 @@ use lanradio_wire::{FrameIndex, Slot};
 const REPORT_SLOTS: u64 = 5_000_000 / FRAME_MICROS;
 
 impl Node {
-    /// One wake of a leader.
+    /// Runs one turn of a leader.
     pub(super) fn lead(&mut self, frames: &dyn Frames) {
-        if self.is_listening() || !self.keep_lease() {
+        if self.is_listening() || !self.check_lease() {
             return;
         }
-        self.keep_contact();
+        self.expire_contact();
         self.propose_to_self();
         self.with_planner(frames, |planning| planning.take_proposals());
         self.carry_out_commands(frames);
@@ -36,11 +36,11 @@ impl Node {
             return;
         };
         if let Phase::Idle { next } = leader.phase
-            && self.keep_leaving(next)
+            && self.tick_handover(next)
         {
             self.start_if_ready(next, frames);
         }
-        self.look_ahead_first(frames);
+        self.prepare_first_heartbeat(frames);
         self.send_due(frames);
         if let Role::Leading(leader) = &self.role
             && leader.clock.slot(self.latest) >= leader.beat_due
@@ -99,7 +99,7 @@ impl Node {
         self.known_end().is_some_and(|end| next >= end)
     }
 
-    /// Whether a run can start at `next`: the cushion is there, or all that will ever come.
+    /// Whether a run can start at `next`: enough frames are ready, or all that will ever come.
     fn is_ready(&self, next: FrameIndex, frames: &dyn Frames) -> bool {
         let ready = self.session.plan.ready_end(next, PLANNED_FRAMES, frames);
         let all = self.known_end().is_some_and(|end| ready >= end) || !self.is_awaited(ready);
@@ -120,8 +120,9 @@ impl Node {
         let past = last_run.map_or(Slot(first.0), |run| {
             Slot(run.starts_at.0 + run.end.unwrap_or(first).since(run.first))
         });
-        // Frames are never ahead of the clock, whatever was heard of them.
-        let starts_at = (leader.clock.next_slot(self.latest).max(past)).max(Slot(first.0));
+        // The run starts in a future slot and after the last run. No frame's slot is lower than its index.
+        let earliest = leader.clock.next_slot(self.latest);
+        let starts_at = earliest.max(past).max(Slot(first.0));
         leader.report_due = starts_at;
         let run = RunInfo {
             first,
@@ -134,27 +135,27 @@ impl Node {
         if let Some(end) = self.known_end() {
             self.session.plan.timeline.set_run_end(Some(end));
         }
-        // Before the first packet: it tells how the listeners are to buffer it.
+        // The heartbeat precedes the first packet, because it tells listeners how long to buffer it.
         self.send_heartbeat(None);
     }
 
-    /// A new leader may hold less than a horizon of the run that it goes on with. Heirs cover by the first plan that they hear
-    /// of in a term: it has to say where the run ends.
-    fn look_ahead_first(&mut self, frames: &dyn Frames) {
+    /// Plans ahead before a new leader's first heartbeat. The leader may hold less than a horizon of the run that it continues. Heirs cover
+    /// from the first plan that they hear in a term, so that plan must say where the run ends.
+    fn prepare_first_heartbeat(&mut self, frames: &dyn Frames) {
         if let Role::Leading(leader) = &self.role
             && let Phase::Playing(pacer) = &leader.phase
             && leader.number == 0
         {
             let next = pacer.next();
             self.extend(next, frames);
-            self.foresee(next, frames);
-            // Before the first packet: who takes over next is known, should this node die with it.
+            self.update_run_end(next, frames);
+            // The heartbeat precedes the first packet, so that the heirs are known even if this node dies right after it.
             self.send_heartbeat(None);
         }
     }
 
-    /// Before frame `next` is sent: is the run's end in sight? It is named one horizon ahead, or not at all.
-    fn foresee(&mut self, next: FrameIndex, frames: &dyn Frames) {
+    /// Sets or clears the end of the run before frame `next` is sent. The end must be announced one horizon ahead.
+    fn update_run_end(&mut self, next: FrameIndex, frames: &dyn Frames) {
         let notice = if self.has(Flaw::ChangeFromNow) {
             0
         } else {
@@ -178,11 +179,13 @@ impl Node {
             {
                 self.session.plan.timeline.set_run_end(Some(end));
             }
-            (None, _) => _ = self.end_run_if_awaited(next, horizon, frames),
-            // Its end is known, but something before it is still to be copied.
+            (None, _) => {
+                self.end_run_if_awaited(next, horizon, frames);
+            }
+            // The run's end is known, but an earlier frame has yet to be copied.
             (Some(end), _) if end > horizon && self.end_run_if_awaited(next, horizon, frames) => {}
             (Some(end), known) if end >= horizon && known != Some(end) => {
-                // More has come in time: the run goes on.
+                // If more frames have become ready in time, the run continues.
                 if self.session.plan.ready_end(end, 1, frames) > end && self.is_ahead(end) {
                     self.session.plan.timeline.set_run_end(None);
                 }
@@ -191,7 +194,7 @@ impl Node {
         }
     }
 
-    /// Ends the run where frames are missing within the horizon that may still come.
+    /// Ends the run at the first missing frame within the horizon, if that frame may still come. Returns true if it did.
     fn end_run_if_awaited(
         &mut self,
         next: FrameIndex,
@@ -216,11 +219,13 @@ impl Node {
     fn is_ahead(&self, index: FrameIndex) -> bool {
         let run = self.session.plan.timeline.last_run();
         let slot = run.map(|run| Slot(run.starts_at.0 + index.since(run.first)));
-        (self.role.leader().zip(slot))
+        self.role
+            .leader()
+            .zip(slot)
             .is_some_and(|(leader, slot)| leader.clock.slot(self.latest) < slot)
     }
 
-    /// Sends what is due; ends the run where its end was named.
+    /// Sends the frames that are due, and ends the run at its announced end.
     fn send_due(&mut self, frames: &dyn Frames) {
         let Role::Leading(leader) = &self.role else {
             return;
@@ -228,12 +233,14 @@ impl Node {
         let Phase::Playing(pacer) = &leader.phase else {
             return;
         };
-        let (mut next, due, pacer) = (pacer.next(), pacer.due(self.latest), pacer.clone());
+        let mut next = pacer.next();
+        let due = pacer.due(self.latest);
+        let pacer = pacer.clone();
         if due.is_empty() {
             return;
         }
         self.extend(due.end, frames);
-        // A source that fell behind, too, plays on from where it is; only what is too old though its successors are there is lost.
+        // If the source has fallen behind too, it continues where it is. Overdue frames are skipped only if later ones are ready.
         let known_end = self.known_end();
         let resume = match known_end {
             _ if self.session.plan.ready_end(due.start, 1, frames) > due.start => due.start,
@@ -241,45 +248,50 @@ impl Node {
             None => next,
         };
         self.skip(next, resume);
-        // Heirs may have covered what is ready, as part of this run: it must not come again in the next one.
+        // A source that is behind ends the run here only if there are no heirs. They may have covered the ready frames as part of this run,
+        // and the next run must not repeat them.
         let is_alone = self.session.roster.heirs().is_empty();
         if known_end == Some(resume) || known_end.is_none() && resume < due.start && is_alone {
             self.session.plan.timeline.set_run_end(Some(resume));
         }
-        // No more than a horizon of it can have been covered. The rest of what a source has caught up with is a run of its own: all at
-        // once, it would be a flood.
-        let covered = (self.session.history.top()).map_or(resume, |top| resume.max(top.plus(1)));
+        // Heirs can have covered at most one horizon. The rest of a source's backlog gets a new run, because sending it at once would flood
+        // the network.
+        let covered = self
+            .session
+            .history
+            .top()
+            .map_or(resume, |top| resume.max(top.plus(1)));
         let stop = covered.plus(CUSHION_FRAMES);
         if resume < due.start && stop < due.end && self.run_end().is_none_or(|end| stop < end) {
             self.session.plan.timeline.set_run_end(Some(stop));
         }
         next = resume;
         while next < due.end && self.run_end().is_none_or(|end| next < end) {
-            if !self.keep_leaving(next) {
+            if !self.tick_handover(next) {
                 return;
             }
-            self.foresee(next, frames);
+            self.update_run_end(next, frames);
             if self.awaits_live(next, frames) || self.run_end().is_some_and(|end| next >= end) {
                 break;
             }
-            // What others sent in our place is on air already, but the frame now due always is sent (trace 3).
+            // Frames that others have covered are not sent again, except for the one that is due now (trace 3).
             let is_newest = next.plus(1) == due.end && !self.has(Flaw::CoveredLeaderIsSilent);
-            let again = self.role.leader().and_then(|leader| leader.again_from);
+            let resend_from = self.role.leader().and_then(|leader| leader.resend_from);
             let is_covered =
                 self.session.history.contains(next) && !self.session.plan.timeline.is_live_at(next);
-            if is_newest || !is_covered || again.is_some_and(|from| next >= from) {
+            if is_newest || !is_covered || resend_from.is_some_and(|from| next >= from) {
                 self.send_frame(next, &pacer, frames);
             }
             next = next.plus(1);
             if self.session.quorum > 1 {
-                break; // the lease is to be looked at before each frame, on the clock as it is then
+                break; // the lease must be checked against the current time before each frame
             }
         }
         if let Role::Leading(leader) = &mut self.role
             && let Phase::Playing(pacer) = &mut leader.phase
         {
             pacer.advance(next);
-            leader.again_from = None;
+            leader.resend_from = None;
         }
         if self.run_end().is_some_and(|end| next >= end) {
             if self.is_ended(next) {
@@ -298,7 +310,7 @@ impl Node {
             .and_then(|run| run.end)
     }
 
-    /// The source is too slow: the run is over, and indices stand still until enough is ready.
+    /// Goes idle because the source is too slow. The run ends, and frame indices do not advance until enough frames are ready.
     fn starve(&mut self, next: FrameIndex, frames: &dyn Frames) {
         let Role::Leading(leader) = &mut self.role else {
             return;
@@ -343,7 +355,8 @@ impl Node {
             return;
         };
         if self.session.reported_track.replace(song.first) != Some(song.first) {
-            let (title, artist) = (song.title.to_owned(), song.artist.to_owned());
+            let title = song.title.to_owned();
+            let artist = song.artist.to_owned();
             self.tell(Event::Track {
                 title,
                 artist,
@@ -357,7 +370,7 @@ impl Node {
             Some(payload) => self.send_own(index, pacer, &payload),
             None => {
                 self.skipped += 1;
-                if self.told.missing.replace(what) != Some(what) {
+                if self.warned.missing.replace(what) != Some(what) {
                     let track = what.id();
                     self.tell(Event::Warning(format!(
                         "part of the music is missing and was not sent: frame {k} of track {track}"
@@ -367,18 +380,19 @@ impl Node {
         }
     }
 
-    /// Sends a frame as the leader, and a sender report now and then.
+    /// Sends a frame as the leader, and a sender report if one is due.
     fn send_own(&mut self, index: FrameIndex, pacer: &Pacer, payload: &[u8]) {
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
-        let (slot, marker) = (pacer.slot(index), index == pacer.first());
+        let slot = pacer.slot(index);
+        let marker = index == pacer.first();
         let report = slot >= leader.report_due;
         if report {
             leader.report_due = Slot(slot.0 + REPORT_SLOTS);
         }
         let term = leader.term.short();
-        self.send_payload(index, slot, marker, (term, Flags::default()), payload);
+        self.send_payload(index, slot, marker, term, Flags::default(), payload);
         self.frames_sent += 1;
         if report {
             self.report_as_sender(slot);
@@ -391,7 +405,8 @@ impl Node {
         index: FrameIndex,
         slot: Slot,
         marker: bool,
-        (term, flags): (ShortTerm, Flags),
+        term: ShortTerm,
+        flags: Flags,
         payload: &[u8],
     ) {
         self.publish();
@@ -410,16 +425,20 @@ impl Node {
             .push_back(Output::Media(StreamPacket::of(&packet)));
     }
 
-    /// Whether what is not ready at `ready` may still come: a growing song, or a queue that is not exhausted.
+    /// Whether the first frame that is not ready, `ready`, may still come: its song is growing, or the queue is not exhausted.
     fn is_awaited(&self, ready: FrameIndex) -> bool {
         let plan = &self.session.plan;
         match plan.timeline.span_at(ready) {
             Some(span) => {
                 let entry = span.asset().and_then(|asset| plan.entry_of(asset));
                 self.session.copier.may_continue(plan, self.peers(), span)
-                    || (self.role.leader().zip(entry)).is_some_and(|(leader, entry)| {
-                        leader.planner.awaits_adoption(entry, self.latest)
-                    })
+                    || self
+                        .role
+                        .leader()
+                        .zip(entry)
+                        .is_some_and(|(leader, entry)| {
+                            leader.planner.awaits_adoption(entry, self.latest)
+                        })
             }
             None => self.stays || !plan.is_exhausted(),
         }

@@ -405,7 +405,7 @@ fn answers_that_nobody_asked_for_are_refused_and_little_is_remembered() {
     for number in 100..10_000 {
         let now = sync.poll_timeout().expect("a leader");
         assert!(sync.handle_timeout(number, 3, now));
-        assert!(sync.asked.len() <= MAX_ASKED);
+        assert!(sync.asked.len() <= MAX_PENDING);
     }
 }
 
