@@ -21,10 +21,10 @@ const OBJECT_ALS: u32 = 36;
 const OBJECT_ELD: u32 = 39;
 const OBJECT_USAC: u32 = 42;
 
-/// Frames of a track that are looked at, and how many there must be to judge by.
+/// The minimum number of frames needed for a verdict, and the maximum that are examined.
 const JUDGED_FRAMES: std::ops::RangeInclusive<usize> = 4..=16;
 
-/// The kind's name, unless it is one that can be decoded.
+/// The name of the track's AAC profile, if it cannot be decoded.
 pub(super) fn unsupported(params: &AudioCodecParameters) -> Option<String> {
     let Some(config) = params.extra_data.as_deref().and_then(Config::read) else {
         let channels = params.channels.as_ref().map_or(0, Channels::count);
@@ -58,20 +58,20 @@ pub(super) fn may_hide_sbr(params: &AudioCodecParameters) -> bool {
         && !config.is_some_and(|config| config.has_extension)
 }
 
-/// Leaves of a configuration what a decoder of AAC-LC needs. symphonia 0.6 refuses some that say more: that of files which depend
-/// on a core coder, as an audiobook shop's claim to, and those whose channels are named elsewhere.
+/// Reduces the configuration to what an AAC-LC decoder needs. symphonia 0.6 rejects configurations that declare a core coder, as one
+/// audiobook shop's files do, and those whose channels are declared elsewhere.
 pub(super) fn simplify(params: &mut AudioCodecParameters) {
     let Some(config) = &params.extra_data else {
         return;
     };
-    // Five bits of the kind, four of the rate, with 24 more for an odd one, four of the channels, three flags.
-    let has_odd_rate = bits_at(config, 5, 4) == Some(15);
-    let length = if has_odd_rate { 5 } else { 2 };
+    // Object type (5 bits), rate index (4 bits, plus 24 for an explicit rate), channels (4 bits) and three flags.
+    let has_explicit_rate = bits_at(config, 5, 4) == Some(15);
+    let length = if has_explicit_rate { 5 } else { 2 };
     let Some(mut plain) = config.get(..length).map(<[u8]>::to_vec) else {
         return;
     };
     let last = &mut plain[length - 1];
-    // The first flag says how long a frame is.
+    // Keep only the first flag, which gives the frame length.
     *last &= 0b1111_1100;
     if *last & 0b0111_1000 == 0 {
         let channels = params.channels.as_ref().map_or(0, Channels::count);
@@ -88,7 +88,7 @@ fn with_channels(count: usize) -> String {
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Config {
     object: u32,
-    /// 0 if the stream itself says.
+    /// 0 if the channels are declared in the stream.
     channels: usize,
     sbr: bool,
     ps: bool,
@@ -120,13 +120,13 @@ impl Config {
             has_extension: false,
         };
         if object == OBJECT_LC && !sbr {
-            // Nothing announced openly: it may still follow.
+            // SBR is not signalled explicitly, but an extension may still declare it.
             let _ = config.read_extension(&mut bits);
         }
         Some(config)
     }
 
-    /// What an old decoder does not read: 1.6.6.2, backward compatible signalling.
+    /// Reads the extension that old decoders ignore (1.6.6.2, backward compatible signalling).
     fn read_extension(&mut self, bits: &mut Bits<'_>) -> Option<()> {
         bits.take(1)?;
         if bits.take(1)? == 1 {
@@ -143,7 +143,7 @@ impl Config {
     }
 }
 
-/// Bits from the most significant on.
+/// A bit reader, most significant bit first.
 struct Bits<'a> {
     bytes: &'a [u8],
     at: usize,
@@ -180,32 +180,32 @@ fn bits_at(bytes: &[u8], at: usize, count: usize) -> Option<u32> {
     Some(value)
 }
 
-/// Looks at a track's first frames: those of HE-AAC end in a sketch of the treble. A frame without one looks so by accident once
-/// in fifty times, so three quarters of them must.
+/// Detects HE-AAC from a track's first frames, which end in SBR data. One plain frame in fifty matches by accident, so three quarters of
+/// the frames must match.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct FirstFrames {
-    looked_at: usize,
-    sketches: usize,
+    examined: usize,
+    with_sbr: usize,
 }
 
 impl FirstFrames {
-    /// Looks at the next one; whether more are needed. A plain track is known after a few, so that a pipe need not wait.
-    pub(super) fn look(&mut self, payload: &[u8]) -> bool {
-        self.looked_at += 1;
-        self.sketches += usize::from(ends_in_sketch(payload));
+    /// Examines the next frame, and returns true if more are needed. Plain AAC is recognised after a few, so a pipe need not wait.
+    pub(super) fn examine(&mut self, payload: &[u8]) -> bool {
+        self.examined += 1;
+        self.with_sbr += usize::from(ends_in_sbr(payload));
         let most = *JUDGED_FRAMES.end();
-        let left = most.saturating_sub(self.looked_at);
-        left > 0 && 4 * (self.sketches + left) >= 3 * most
+        let left = most.saturating_sub(self.examined);
+        left > 0 && 4 * (self.with_sbr + left) >= 3 * most
     }
 
-    /// Whether it is HE-AAC, by what was seen so far.
+    /// True if the frames examined so far are HE-AAC.
     pub(super) fn are_he_aac(self) -> bool {
-        self.looked_at >= *JUDGED_FRAMES.start() && 4 * self.sketches >= 3 * self.looked_at
+        self.examined >= *JUDGED_FRAMES.start() && 4 * self.with_sbr >= 3 * self.examined
     }
 }
 
 /// Whether the last element before the end mark is a fill element with SBR data (ISO 14496-3, 4.4.2.7).
-fn ends_in_sketch(payload: &[u8]) -> bool {
+fn ends_in_sbr(payload: &[u8]) -> bool {
     const END: u32 = 0b111;
     const FILL: u32 = 0b110;
     let Some(last) = payload.iter().rposition(|byte| *byte != 0) else {
@@ -219,18 +219,18 @@ fn ends_in_sketch(payload: &[u8]) -> bool {
     if bits_at(payload, end, 3) != Some(END) {
         return false;
     }
-    let is_sketch = |count: usize| {
+    let is_sbr_fill = |count: usize| {
         let escape = if count < 15 { 0 } else { 8 };
         let start = end.checked_sub(8 * count + escape + 7)?;
-        let told = match bits_at(payload, start + 3, 4)? {
+        let declared = match bits_at(payload, start + 3, 4)? {
             15 => 14 + bits_at(payload, start + 7, 8)? as usize,
             count => count as usize,
         };
         let kind = bits_at(payload, end - 8 * count, 4)?;
-        (bits_at(payload, start, 3)? == FILL && told == count && matches!(kind, 0xD | 0xE))
+        (bits_at(payload, start, 3)? == FILL && declared == count && matches!(kind, 0xD | 0xE))
             .then_some(())
     };
-    (1..=269).any(|count| is_sketch(count).is_some())
+    (1..=269).any(|count| is_sbr_fill(count).is_some())
 }
 
 #[cfg(test)]
@@ -315,11 +315,11 @@ mod tests {
     fn judged(frames: impl Iterator<Item = Vec<u8>>) -> (usize, bool) {
         let mut first = FirstFrames::default();
         for frame in frames {
-            if !first.look(&frame) {
+            if !first.examine(&frame) {
                 break;
             }
         }
-        (first.looked_at, first.are_he_aac())
+        (first.examined, first.are_he_aac())
     }
 
     #[test]
@@ -331,8 +331,8 @@ mod tests {
                 assert_eq!(judged(he_aac().take(4)), (4, true), "just enough");
                 assert_eq!(judged(he_aac().take(3)), (3, false), "too few to judge");
             }
-            let (looked_at, is_he_aac) = judged(frames(0, count));
-            assert!(!is_he_aac && looked_at <= 8, "{count} bytes of padding");
+            let (examined, is_he_aac) = judged(frames(0, count));
+            assert!(!is_he_aac && examined <= 8, "{count} bytes of padding");
         }
         assert_eq!(judged(std::iter::repeat_n(vec![], 20)), (5, false));
         assert_eq!(judged(std::iter::repeat_n(vec![0xFF; 99], 20)), (5, false));
@@ -352,7 +352,7 @@ mod tests {
             &[0x00, 0xC8, 0x00, 0x80, 0x23, 0x80],
         ];
         for silence in silences {
-            assert!(!ends_in_sketch(silence), "{silence:02x?}");
+            assert!(!ends_in_sbr(silence), "{silence:02x?}");
         }
     }
 }

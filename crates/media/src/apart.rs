@@ -8,53 +8,53 @@
 
 use super::SAMPLE_RATE;
 
-/// What is compared at a time: a second.
+/// The number of samples compared at a time: one second.
 pub const WINDOW: usize = SAMPLE_RATE as usize;
-/// How far apart the sides may be, in samples: 100 ms, which is an echo to anybody.
+/// The largest delay that can be measured, in samples: 100 ms, which anybody hears as an echo.
 pub const REACH: usize = SAMPLE_RATE as usize / 10;
 
-/// Every so many samples are one in the wide search; must divide [`WINDOW`] and [`REACH`].
-const THIN: usize = 4;
-/// Around the best place of the wide search, in samples.
-const NEAR: i64 = 2 * THIN as i64;
-/// Below this the two sides are not the same sound.
-const ALIKE: f64 = 0.5;
-/// Another place that explains as much of it as this leaves it open which is meant.
-const AMBIGUOUS: f64 = 0.9;
-/// Places nearer than this, in thinned samples, are the same one: 1 ms.
-const SAME: usize = SAMPLE_RATE as usize / 1_000 / THIN;
-/// Below this (mean square of the differences) there is no sound.
-const SILENT: f64 = 1e-10;
+/// The decimation factor of the coarse search. It must divide [`WINDOW`] and [`REACH`].
+const DECIMATION: usize = 4;
+/// The fine search covers this many samples on each side of the coarse result.
+const FINE_RANGE: i64 = 2 * DECIMATION as i64;
+/// Below this correlation, the two channels do not carry the same sound.
+const MIN_CORRELATION: f64 = 0.5;
+/// The result is ambiguous if a second peak reaches this fraction of the highest one.
+const AMBIGUITY_RATIO: f64 = 0.9;
+/// Delays within this many decimated samples (1 ms) belong to the same peak.
+const PEAK_WIDTH: usize = SAMPLE_RATE as usize / 1_000 / DECIMATION;
+/// Audio is silent if the mean square of its differences is below this.
+const SILENCE_POWER: f64 = 1e-10;
 
-/// How far apart two sides are in one window.
+/// The delay between the two channels in one window.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Apart {
-    /// How far the right side is behind the left one, in microseconds.
+    /// How far the right channel lags behind the left one, in microseconds.
     pub behind_us: f64,
-    /// How much of the sound that explains: 1 is all of it.
+    /// The normalised correlation at that delay: 1 is a perfect match.
     pub likeness: f64,
 }
 
 impl Apart {
-    /// For each whole window of a recording, how far apart its sides are, if that can be said. The first and the last 100 ms have
-    /// no neighbours to be compared with, and belong to no window.
+    /// Measures the delay in each complete window of a recording; `None` marks a window without a clear result. The first and last 100 ms
+    /// are margins for the search, and belong to no window.
     #[must_use]
     pub fn of(left: &[f32], right: &[f32]) -> Vec<Option<Apart>> {
         let (left, right) = (differences(left), differences(right));
-        let (left_thin, right_thin) = (thinned(&left), thinned(&right));
+        let (left_decimated, right_decimated) = (decimated(&left), decimated(&right));
         let end = left.len().min(right.len()).saturating_sub(REACH);
         let starts = (REACH..)
             .step_by(WINDOW)
             .take_while(|start| start + WINDOW <= end);
         let measure = |start: usize| {
-            let coarse = wide(&left_thin, &right_thin, start / THIN)?;
-            near(&left, &right, start, coarse)
+            let coarse = coarse_delay(&left_decimated, &right_decimated, start / DECIMATION)?;
+            fine_delay(&left, &right, start, coarse)
         };
         starts.map(measure).collect()
     }
 }
 
-/// Half of the windows, 95 of 100, and all of them are not further apart than this, in microseconds; none if nothing could be said.
+/// The median, 95th percentile and maximum of the absolute delays, in microseconds. `None` if no window has a result.
 #[must_use]
 pub fn summary(windows: &[Option<Apart>]) -> Option<[f64; 3]> {
     let mut sizes: Vec<f64> = windows
@@ -74,48 +74,50 @@ fn differences(sound: &[f32]) -> Vec<f32> {
     sound.windows(2).map(|pair| pair[1] - pair[0]).collect()
 }
 
-/// Means of neighbours: a low pass that is good enough to find a place.
-fn thinned(sound: &[f32]) -> Vec<f32> {
+/// Decimates by summing neighbouring samples, a low-pass filter that is good enough for the coarse search.
+fn decimated(sound: &[f32]) -> Vec<f32> {
     sound
-        .chunks_exact(THIN)
+        .chunks_exact(DECIMATION)
         .map(|group| group.iter().sum())
         .collect()
 }
 
-/// The delay of the right side in samples, to the nearest few; none if it is open.
-fn wide(left: &[f32], right: &[f32], start: usize) -> Option<i64> {
-    let reach = REACH / THIN;
-    let window = left.get(start..start + WINDOW / THIN)?;
-    let likenesses: Vec<f64> = (0..=2 * reach)
+/// The right channel's delay, to within a few samples. `None` if there is no clear peak.
+fn coarse_delay(left: &[f32], right: &[f32], start: usize) -> Option<i64> {
+    let reach = REACH / DECIMATION;
+    let window = left.get(start..start + WINDOW / DECIMATION)?;
+    let correlations: Vec<f64> = (0..=2 * reach)
         .map(|shift| likeness(window, right, start + shift - reach))
         .collect();
-    let best = (0..likenesses.len()).max_by(|a, b| likenesses[*a].total_cmp(&likenesses[*b]))?;
-    let rival = likenesses
+    let best =
+        (0..correlations.len()).max_by(|a, b| correlations[*a].total_cmp(&correlations[*b]))?;
+    let rival = correlations
         .iter()
         .enumerate()
-        .filter(|(place, _)| place.abs_diff(best) > SAME);
+        .filter(|(place, _)| place.abs_diff(best) > PEAK_WIDTH);
     let rival = rival.map(|(_, likeness)| *likeness).fold(0.0, f64::max);
-    let is_clear = likenesses[best] >= ALIKE && rival < AMBIGUOUS * likenesses[best];
-    is_clear.then_some((best as i64 - reach as i64) * THIN as i64)
+    let is_clear =
+        correlations[best] >= MIN_CORRELATION && rival < AMBIGUITY_RATIO * correlations[best];
+    is_clear.then_some((best as i64 - reach as i64) * DECIMATION as i64)
 }
 
-/// The delay around `coarse`, between samples.
-fn near(left: &[f32], right: &[f32], start: usize, coarse: i64) -> Option<Apart> {
+/// Refines the delay `coarse` to a fraction of a sample.
+fn fine_delay(left: &[f32], right: &[f32], start: usize, coarse: i64) -> Option<Apart> {
     let window = left.get(start..start + WINDOW)?;
-    let delays: Vec<i64> = (coarse - NEAR..=coarse + NEAR).collect();
+    let delays: Vec<i64> = (coarse - FINE_RANGE..=coarse + FINE_RANGE).collect();
     let at = |delay: &i64| match usize::try_from(start as i64 + delay) {
         Ok(place) => likeness(window, right, place),
         Err(_) => 0.0,
     };
     let values: Vec<f64> = delays.iter().map(at).collect();
     let best = (0..values.len()).max_by(|a, b| values[*a].total_cmp(&values[*b]))?;
-    if values[best] < ALIKE || best == 0 || best + 1 == values.len() {
+    if values[best] < MIN_CORRELATION || best == 0 || best + 1 == values.len() {
         return None;
     }
     let (before, after) = (values[best - 1], values[best + 1]);
-    let bend = before - 2.0 * values[best] + after;
-    let between = if bend < 0.0 {
-        0.5 * (before - after) / bend
+    let curvature = before - 2.0 * values[best] + after;
+    let between = if curvature < 0.0 {
+        0.5 * (before - after) / curvature
     } else {
         0.0
     };
@@ -125,25 +127,25 @@ fn near(left: &[f32], right: &[f32], start: usize, coarse: i64) -> Option<Apart>
     })
 }
 
-/// The correlation of `window` with what `sound` has at `place`, between −1 and 1.
+/// The normalised correlation of `window` with `sound` at offset `place`, from −1 to 1.
 fn likeness(window: &[f32], sound: &[f32], place: usize) -> f64 {
     let Some(part) = sound.get(place..place + window.len()) else {
         return 0.0;
     };
-    let (mut product, mut ours, mut theirs) = (0.0_f64, 0.0_f64, 0.0_f64);
-    // Sums of many small numbers: in single precision by blocks, in double over them.
+    let (mut product, mut window_energy, mut part_energy) = (0.0_f64, 0.0_f64, 0.0_f64);
+    // To limit rounding errors, sum each block in single precision and add up the blocks in double precision.
     for (a, b) in window.chunks(64).zip(part.chunks(64)) {
         let sum = |terms: &dyn Fn(f32, f32) -> f32| -> f64 {
             f64::from(a.iter().zip(b).map(|(a, b)| terms(*a, *b)).sum::<f32>())
         };
         product += sum(&|a, b| a * b);
-        ours += sum(&|a, _| a * a);
-        theirs += sum(&|_, b| b * b);
+        window_energy += sum(&|a, _| a * a);
+        part_energy += sum(&|_, b| b * b);
     }
-    if ours.min(theirs) < SILENT * window.len() as f64 {
+    if window_energy.min(part_energy) < SILENCE_POWER * window.len() as f64 {
         return 0.0;
     }
-    product / (ours * theirs).sqrt()
+    product / (window_energy * part_energy).sqrt()
 }
 
 #[cfg(test)]

@@ -4,11 +4,11 @@
 
 use std::io::{Read, Seek, SeekFrom};
 
-/// Boxes looked at on one level; a film with chapters has about ten.
+/// The maximum number of boxes read on one level. A video with chapters has about ten.
 const MAX_BOXES: usize = 256;
-/// Boxes of a recording that are passed to find its end: two a second for ten hours.
+/// The maximum number of boxes skipped to find the end of a recording: two a second for ten hours.
 const MAX_RECORDED_BOXES: usize = 72_000;
-/// The longest box that is read as a whole, in bytes; the ones that matter here have less than a hundred.
+/// The maximum number of bytes read from one box. The boxes that matter here have fewer than a hundred.
 const MAX_BOX_BYTES: u64 = 4096;
 
 /// A box: its name, and where its content begins and ends.
@@ -19,7 +19,7 @@ pub(super) struct Atom {
     pub(super) to: u64,
 }
 
-/// The boxes of a whole file; its position is lost.
+/// The top-level boxes of a file. Moves the file position.
 pub(super) fn top(file: &mut (impl Read + Seek)) -> Vec<Atom> {
     let Ok(end) = file.seek(SeekFrom::End(0)) else {
         return Vec::new();
@@ -36,8 +36,8 @@ pub(super) fn find(level: &[Atom], name: &[u8; 4]) -> Option<Atom> {
     level.iter().find(|atom| &atom.name == name).copied()
 }
 
-/// The name of the box in which a file was cut off, if it was.
-pub(super) fn cut_off(file: &mut (impl Read + Seek)) -> Option<[u8; 4]> {
+/// The name of the box in which the file is truncated, if any.
+pub(super) fn truncated_box(file: &mut (impl Read + Seek)) -> Option<[u8; 4]> {
     let end = file.seek(SeekFrom::End(0)).ok()?;
     let mut at = 0;
     for _ in 0..MAX_RECORDED_BOXES {
@@ -53,7 +53,7 @@ pub(super) fn cut_off(file: &mut (impl Read + Seek)) -> Option<[u8; 4]> {
     is_longer.then_some([header[4], header[5], header[6], header[7]])
 }
 
-/// The boxes inside of one.
+/// The children of `parent`.
 pub(super) fn atoms(file: &mut (impl Read + Seek), parent: Atom) -> Vec<Atom> {
     let mut found = Vec::new();
     let mut at = parent.from;
@@ -72,7 +72,7 @@ fn atom_at(file: &mut (impl Read + Seek), at: u64, end: u64) -> Option<Atom> {
     file.seek(SeekFrom::Start(at)).ok()?;
     file.read_exact(&mut header[..8]).ok()?;
     let (from, length) = match u32_at(&header, 0)? {
-        // To the end of what it is in.
+        // The box extends to the end of its parent.
         0 => (at + 8, end.checked_sub(at)?),
         1 => {
             file.read_exact(&mut header[8..]).ok()?;

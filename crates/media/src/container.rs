@@ -20,46 +20,46 @@ use super::source_error::SourceError;
 /// The longest packet of a CAF, in samples: ALAC's.
 const MAX_CAF_PACKET: u64 = 4096;
 
-/// A source that is at most this much shorter than its header promises has ended, not been cut off.
+/// A source counts as truncated only if it falls short of its declared length by more than this.
 const TRUNCATION_SLACK_SECONDS: f64 = 0.05;
 
 // symphonia reports both of these as `Unsupported`, and only the text tells them apart. A test pins the texts to the locked version.
 const NO_FORMAT_FOUND: &str = "core (probe): no suitable format reader found";
 const NO_MP4_INDEX: &str = "isomp4: missing moov atom";
 
-/// What the container says about the track's length, in samples at the track's rate.
+/// The track's length as the container declares it, in samples at the track's rate.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct Length {
-    /// Never 0: that stands for "unknown" in several formats.
+    /// The length, if known. Never 0, which means "unknown" in several formats.
     pub(super) known: Option<u64>,
-    /// Whether it is a promise, or an estimate from the bitrate.
+    /// True if the length is declared, false if it is estimated from the bitrate.
     pub(super) exact: bool,
-    /// By how much a promise may be too large.
+    /// How much a declared length may exceed the real one.
     pub(super) slack: u64,
-    /// Whether a file that broke off shows it by a damaged end. A piece that was cut out of a FLAC has the header of the whole.
-    pub(super) cut_shows: bool,
+    /// True if an intact last packet proves that the file is complete. An excerpt of a FLAC file keeps the original's header.
+    pub(super) trusts_intact_end: bool,
 }
 
 /// A track that can be played.
 pub(super) struct Chosen {
     pub(super) track_id: u32,
     pub(super) decoder: PacketDecoder,
-    /// The container's word on the rate, in Hz.
+    /// The sample rate that the container declares, in Hz.
     pub(super) nominal_rate: Option<u32>,
     pub(super) length: Length,
     /// The unit of a packet's time and duration: often a sample, in Matroska 1 ms.
     pub(super) time_base: Option<TimeBase>,
     /// Samples at the start that the decoder drops by itself.
     pub(super) hidden: u64,
-    /// The unit of the first packet's time in Matroska, until that packet was read.
+    /// For Matroska, the time base of the first packet. `None` once that packet has been read.
     pub(super) begins: Option<TimeBase>,
-    /// Whether a packet's duration says how many of its samples are meant to be heard.
+    /// True if decoded packets must be trimmed to their declared duration.
     pub(super) cut_to_duration: bool,
     /// True if it may be HE-AAC that plays without its treble, or if it replaces a default track that cannot be decoded.
     pub(super) is_approximate: bool,
 }
 
-/// Recognises the format by its content; the extension only helps to guess. `tags` come before those of the media.
+/// Detects the format from the content, with the extension as a hint. `tags` are placed before the media's own tags.
 ///
 /// # Errors
 /// `NotAudio`, `IndexAtEnd`, `IndexMissing`, `NeedsFile` or `Unreadable`.
@@ -75,7 +75,8 @@ pub(super) fn probe(
         hint.with_extension(extension);
     }
     let stream = MediaSourceStream::new(media, Default::default());
-    let (mut format, metadata) = (FormatOptions::default(), MetadataOptions::default());
+    let mut format = FormatOptions::default();
+    let metadata = MetadataOptions::default();
     if let Some(tags) = tags {
         let log = format.external_data.metadata.get_or_insert_default();
         log.push(tags);
@@ -88,7 +89,7 @@ pub(super) fn probe(
 fn unrecognised(error: SymphoniaError, head: &[u8], seekable: bool) -> SourceError {
     let (what, no_index) = match error {
         SymphoniaError::IoError(error) if error.kind() != ErrorKind::UnexpectedEof => {
-            // symphonia's own readers use this kind for what they cannot parse; the system's have a number.
+            // symphonia's readers also report parse failures as I/O errors. Only errors from the system have an OS error code.
             if error.raw_os_error().is_some() {
                 return SourceError::Unreadable(error);
             }
@@ -103,17 +104,19 @@ fn unrecognised(error: SymphoniaError, head: &[u8], seekable: bool) -> SourceErr
         return SourceError::NeedsFile;
     }
     if begins_like_mp4(head) && (no_index || !seekable) {
-        return match seekable {
-            true => SourceError::IndexMissing,
-            false => SourceError::IndexAtEnd,
+        return if seekable {
+            SourceError::IndexMissing
+        } else {
+            SourceError::IndexAtEnd
         };
     }
     SourceError::NotAudio { what }
 }
 
 impl Chosen {
-    /// Takes note of when the first packet is. Before time 0 it is the encoder's run-up, rounded to 1 ms: how many samples are not to be
-    /// heard (Opus tells its own). After it, this is a piece of something longer, whose length is when it ends.
+    /// Handles the first packet's timestamp, and returns the number of samples to skip. A negative timestamp is the encoder delay, rounded
+    /// to 1 ms (Opus declares its own). A positive one marks an excerpt of a longer recording: the declared length is then the end time, so
+    /// the start is subtracted from it.
     pub(super) fn begin(&mut self, start: Timestamp, rate: u32) -> Option<u64> {
         let base = self.begins.take()?;
         let late = samples_before_zero(Timestamp::new(start.get().saturating_neg()), base, rate);
@@ -123,23 +126,23 @@ impl Chosen {
         (!is_opus).then(|| samples_before_zero(start, base, rate))
     }
 
-    /// How many seconds were promised, if it is more than `seconds`, after which the source ended with a packet that `is_whole`. A file
-    /// that was cut off before its first packet has no `rate` but the container's.
-    pub(super) fn promised_beyond(&self, seconds: f64, rate: u32, is_whole: bool) -> Option<f64> {
+    /// The declared length in seconds, if the source ended early, after `seconds`. `is_whole` is true if its last packet was intact. A
+    /// `rate` of 0 means that the file ended before its first packet, and selects the container's rate.
+    pub(super) fn declared_beyond(&self, seconds: f64, rate: u32, is_whole: bool) -> Option<f64> {
         let length = self.length;
         let samples = length.known.filter(|_| length.exact)?;
         let rate = if rate == 0 { self.nominal_rate? } else { rate };
         let in_seconds = |samples: u64| samples as f64 / f64::from(rate);
         let accounted = seconds + in_seconds(length.slack);
         let is_less = in_seconds(samples) > accounted + TRUNCATION_SLACK_SECONDS;
-        (is_less && !(length.cut_shows && is_whole)).then(|| in_seconds(samples))
+        (is_less && !(length.trusts_intact_end && is_whole)).then(|| in_seconds(samples))
     }
 }
 
 /// The default audio track if it can be decoded, else the first that can.
 ///
 /// # Errors
-/// What is wrong with the default one: `SampleRate` or `Codec`; or `NoAudioTrack`.
+/// `NoAudioTrack`, or the reason why the default track was rejected: `SampleRate` or `Codec`.
 pub(super) fn choose(format: &dyn FormatReader) -> Result<Chosen, SourceError> {
     let mut refused = None;
     let default = format.default_track(TrackType::Audio);
@@ -164,7 +167,8 @@ pub(super) fn choose(format: &dyn FormatReader) -> Result<Chosen, SourceError> {
                     length,
                     time_base: track.time_base,
                     hidden,
-                    begins: (track.time_base)
+                    begins: track
+                        .time_base
                         .filter(|_| format.format_info().format == FORMAT_ID_MKV),
                     cut_to_duration: durations_are_samples(format, track, params),
                     is_approximate: refused.is_some() || super::aac::may_hide_sbr(params),
@@ -176,7 +180,7 @@ pub(super) fn choose(format: &dyn FormatReader) -> Result<Chosen, SourceError> {
     Err(refused.unwrap_or(SourceError::NoAudioTrack))
 }
 
-/// An MP4's entry has no room for rates above 65,535 Hz and says 0 then; its timescale is the rate.
+/// Fills in a missing MP4 sample rate from the timescale. The sample entry cannot hold rates above 65,535 Hz, and then contains 0.
 fn with_rate(
     format: &dyn FormatReader,
     track: &Track,
@@ -197,9 +201,10 @@ fn ticks_per_second(track: &Track) -> Option<u32> {
 /// # Errors
 /// `SampleRate`, if no recording can have this rate.
 pub(super) fn check_rate(rate: u32) -> Result<(), SourceError> {
-    match RATES.contains(&rate) {
-        true => Ok(()),
-        false => Err(SourceError::SampleRate(rate)),
+    if RATES.contains(&rate) {
+        Ok(())
+    } else {
+        Err(SourceError::SampleRate(rate))
     }
 }
 
@@ -220,7 +225,7 @@ pub(super) fn length_of(
     let Some(samples) = known else {
         return Length::default();
     };
-    // What was recorded from a radio begins at the hour at which one tuned in.
+    // A recording of an Ogg radio stream starts at the stream position at which the recorder tuned in.
     let begin = match kind {
         FORMAT_ID_OGG => u64::try_from(track.start_ts.get()).unwrap_or(0),
         _ => 0,
@@ -229,7 +234,7 @@ pub(super) fn length_of(
         // Without the encoder's own header the reader estimates from the bitrate.
         _ if is_mpeg(format) => track.delay.is_some(),
         FORMAT_ID_ADTS => false,
-        // The duration of the longest track, which may be a film.
+        // Matroska declares the duration of the longest track, which may be the video.
         FORMAT_ID_MKV => format.tracks().len() == 1,
         _ => true,
     };
@@ -242,7 +247,7 @@ pub(super) fn length_of(
         } else {
             0
         },
-        cut_shows: kind == FORMAT_ID_FLAC,
+        trusts_intact_end: kind == FORMAT_ID_FLAC,
     }
 }
 
@@ -266,7 +271,7 @@ fn samples_of(
     (samples >= 1.0).then_some(samples as u64)
 }
 
-/// Samples at `rate` before time 0 in what begins at `start`.
+/// The number of samples at `rate` between `start` and time 0, or 0 if `start` is not negative.
 pub(super) fn samples_before_zero(start: Timestamp, base: TimeBase, rate: u32) -> u64 {
     let ticks = u128::from(start.get().min(0).unsigned_abs());
     let scaled = ticks * u128::from(base.numer.get()) * u128::from(rate);

@@ -18,18 +18,18 @@ const BLOCK: u64 = BLOCK_PACKETS as u64;
 pub struct CopiedTrack {
     id: TrackId,
     blocks: BTreeMap<u64, Block>,
-    /// Runs of held frames, first frame to one past the last: they neither overlap nor touch.
+    /// Runs of consecutive frames, as first frame to one past the last. Runs neither overlap nor touch.
     runs: BTreeMap<u64, u64>,
-    /// Frames of which packets are held.
+    /// The number of frames held.
     held: u64,
     bytes: usize,
 }
 
 #[derive(Debug)]
 enum Block {
-    /// With holes: packets one by one.
+    /// An incomplete block, whose packets are stored separately.
     Partial(Vec<Option<Box<[u8]>>>),
-    /// All there: put together, with the end of each packet, and the hash.
+    /// A complete block: its concatenated packets, the end offset of each, and their hash.
     Full {
         bytes: Box<[u8]>,
         ends: Box<[u16]>,
@@ -38,7 +38,7 @@ enum Block {
 }
 
 impl CopiedTrack {
-    /// Nothing of it yet.
+    /// Creates a track that holds no frames.
     pub fn new(id: TrackId) -> CopiedTrack {
         CopiedTrack {
             id,
@@ -49,12 +49,12 @@ impl CopiedTrack {
         }
     }
 
-    /// The track's name.
+    /// The track's ID.
     pub fn id(&self) -> TrackId {
         self.id
     }
 
-    /// The same frames under another name.
+    /// Gives the track another ID, and keeps its frames.
     pub(crate) fn renamed(self, id: TrackId) -> CopiedTrack {
         CopiedTrack { id, ..self }
     }
@@ -62,7 +62,7 @@ impl CopiedTrack {
     /// Keeps a frame; `false` if it is held already.
     ///
     /// # Errors
-    /// No frame has such a length or number; nothing was kept.
+    /// The packet's length or the frame number is out of range. Nothing is stored.
     pub fn insert(&mut self, k: u64, packet: &[u8]) -> Result<bool, PushError> {
         if packet.is_empty() || packet.len() > MAX_PAYLOAD_BYTES {
             return Err(PushError::PacketLength(packet.len()));
@@ -70,33 +70,37 @@ impl CopiedTrack {
         if k >= super::track::MAX_FRAMES {
             return Err(PushError::Full);
         }
-        let block = (self.blocks.entry(k / BLOCK))
+        let block = self
+            .blocks
+            .entry(k / BLOCK)
             .or_insert_with(|| Block::Partial(vec![None; BLOCK_PACKETS]));
         let Block::Partial(packets) = block else {
             return Ok(false);
         };
-        let place = &mut packets[(k % BLOCK) as usize];
-        if place.is_some() {
+        let slot = &mut packets[(k % BLOCK) as usize];
+        if slot.is_some() {
             return Ok(false);
         }
-        *place = Some(packet.into());
+        *slot = Some(packet.into());
         self.held += 1;
         self.bytes += packet.len() + 2;
         if packets.iter().all(Option::is_some) {
-            *block = put_together(packets);
+            *block = pack(packets);
             self.bytes += size_of::<Digest>();
         }
         self.join_runs(k);
         Ok(true)
     }
 
-    /// Frame `k` is held now: alone, at one end of a run, or between two.
+    /// Adds frame `k` to the runs, merging it with adjacent ones.
     fn join_runs(&mut self, k: u64) {
         let end = self.runs.remove(&(k + 1)).unwrap_or(k + 1);
         let before = self.runs.range_mut(..k).next_back();
         match before.filter(|(_, before_end)| **before_end == k) {
             Some((_, before_end)) => *before_end = end,
-            None => drop(self.runs.insert(k, end)),
+            None => {
+                self.runs.insert(k, end);
+            }
         }
     }
 
@@ -109,7 +113,7 @@ impl CopiedTrack {
         }
     }
 
-    /// How many frames are held without a hole, from frame `k` on.
+    /// The number of consecutive frames held, starting at frame `k`.
     pub fn held_from(&self, k: u64) -> u64 {
         let run = self.runs.range(..=k).next_back();
         run.map_or(0, |(_, end)| end.saturating_sub(k))
@@ -130,7 +134,7 @@ impl CopiedTrack {
         self.bytes
     }
 
-    /// The hash of the whole track, if all of its `frames` are held: as the one who encoded it names it.
+    /// The track's hash, if all of its `frames` are held. It equals the hash that the encoding node computes.
     pub fn digest(&self, frames: u64) -> Option<Digest> {
         if self.held_from(0) < frames {
             return None;
@@ -175,7 +179,7 @@ impl CopiedTrack {
     }
 }
 
-fn put_together(packets: &[Option<Box<[u8]>>]) -> Block {
+fn pack(packets: &[Option<Box<[u8]>>]) -> Block {
     let packets: Vec<&[u8]> = packets.iter().flatten().map(|packet| &**packet).collect();
     let mut end = 0;
     let ends = packets.iter().map(|packet| {

@@ -11,10 +11,10 @@ use lanradio_wire::TrackId;
 use lanradio_wire::cover::{COVER, Cover, MAX_COVER_BYTES, packets};
 use lanradio_wire::media::MAX_PAYLOAD_BYTES;
 
-/// The part of the budget that covers may take.
+/// Artwork may use the budget divided by this.
 const SHARE: u64 = 4;
 
-/// Pictures, whole or as far as they were copied.
+/// Complete and partly copied pictures.
 #[derive(Debug)]
 pub(super) struct Covers {
     held: Shelf<Arc<Vec<u8>>>,
@@ -22,7 +22,7 @@ pub(super) struct Covers {
 }
 
 impl Covers {
-    /// None yet, beside music within this budget.
+    /// Creates an empty store. `budget_bytes` is the budget that it shares with the music.
     pub(super) fn new(budget_bytes: u64) -> Covers {
         Covers {
             held: Shelf::new(),
@@ -37,7 +37,7 @@ impl Covers {
         self.bytes_held() + missing * MAX_PAYLOAD_BYTES as u64 <= self.limit_bytes
     }
 
-    /// Keeps a picture that was found here; none if there is no room.
+    /// Stores a picture from a local file. Returns `None` if there is no room.
     pub(super) fn keep_picture(&mut self, picture: &Picture) -> Option<Cover> {
         let cover = Cover::of(picture.as_ref()).filter(|cover| self.has_room_for(*cover))?;
         self.held.insert(cover.id, Arc::clone(picture.bytes()));
@@ -51,7 +51,7 @@ impl Covers {
             return false;
         }
         self.held.edit_or(id, Arc::default, |picture| {
-            // Only the last packet is shorter than others, and whole pictures are shared.
+            // A short packet is the last one, and a picture that is shared is complete. Neither can be extended.
             let can_grow =
                 picture.len().is_multiple_of(MAX_PAYLOAD_BYTES) && picture.len() < MAX_COVER_BYTES;
             let picture = Arc::get_mut(picture).filter(|_| can_grow);
@@ -62,20 +62,20 @@ impl Covers {
         })
     }
 
-    /// The packet of number `k`.
+    /// Packet `k` of a picture.
     pub(super) fn get(&self, id: TrackId, k: u64) -> Option<&[u8]> {
         let at = usize::try_from(k.checked_sub(COVER)?).ok()?;
         packets(self.held.get(id)?).nth(at)
     }
 
-    /// How many packets are here from number `k` on.
+    /// The number of packets held, starting at packet `k`.
     pub(super) fn held_from(&self, id: TrackId, k: u64) -> u64 {
         let held = self.held.get(id);
         let held = held.map_or(0, |held| packets(held).len() as u64);
         (COVER + held).saturating_sub(k)
     }
 
-    /// A picture, if all of it is here.
+    /// The picture, if it is complete.
     pub(super) fn whole(&self, cover: Cover) -> Option<Picture> {
         let numbers = cover.numbers();
         let is_whole = self.held_from(cover.id, numbers.start) >= numbers.end - numbers.start;

@@ -38,7 +38,7 @@ pub(super) enum PacketDecoder {
     Pcm16(AudioSpec),
 }
 
-/// Why a packet gave no samples. The next one may: symphonia calls some errors final that a single wrong bit can cause.
+/// Why a packet could not be decoded. Later packets may still decode: symphonia treats some errors as fatal that one wrong bit can cause.
 pub(super) type DecodeFailure = String;
 
 impl PacketDecoder {
@@ -90,12 +90,12 @@ impl PacketDecoder {
         }
     }
 
-    /// Whether each packet decodes to the same samples without those before it, as in PCM and the lossless codecs.
+    /// True if packets decode independently of earlier ones, as in PCM and the lossless codecs.
     pub(super) fn has_independent_packets(&self) -> bool {
         matches!(self, PacketDecoder::Pcm16(_) | PacketDecoder::Symphonia(_)) && !self.is_aac()
     }
 
-    /// Samples at the start that the container counts and nobody is meant to hear.
+    /// Leading samples that count towards the container's length but are not played.
     pub(super) fn hidden_samples(&self) -> u64 {
         match self {
             PacketDecoder::Opus(opus) => opus.to_skip as u64,
@@ -103,8 +103,8 @@ impl PacketDecoder {
         }
     }
 
-    /// Decodes one packet into one plane per channel. `spec` becomes the rate and the channels of these samples, and is
-    /// not written to if it is so already. Encoder delay and padding are cut off as far as the container names them.
+    /// Decodes one packet into one plane per channel. `spec` is updated if the rate or channels have changed. Encoder delay and padding are
+    /// trimmed if the container declares them.
     pub(super) fn decode(
         &mut self,
         packet: &Packet,
@@ -140,7 +140,7 @@ impl PacketDecoder {
     }
 }
 
-/// Cuts off what the container does not want to be heard.
+/// Removes the samples that the container marks as delay or padding.
 pub(super) fn trim(packet: &Packet, planes: &mut [Vec<f32>]) {
     let samples = planes.first().map_or(0, Vec::len);
     let count = |samples: u64| usize::try_from(samples).unwrap_or(usize::MAX);
@@ -167,7 +167,7 @@ fn unpack_pcm16(data: &[u8], channels: usize, planes: &mut Vec<Vec<f32>>) {
     const SCALE: f32 = 1.0 / 32_768.0;
     let value = |bytes: &[u8]| f32::from(i16::from_le_bytes([bytes[0], bytes[1]])) * SCALE;
     planes.resize_with(channels, Vec::new);
-    // What a cut-off file has of its last frame is dropped.
+    // An incomplete last frame of a truncated file is dropped.
     let frames = data.chunks_exact(2 * channels);
     for (channel, plane) in planes.iter_mut().enumerate() {
         plane.clear();
@@ -175,7 +175,7 @@ fn unpack_pcm16(data: &[u8], channels: usize, planes: &mut Vec<Vec<f32>>) {
     }
 }
 
-/// An Opus track in somebody else's container: any frame duration, one or two channels.
+/// Decoder for a file's Opus track, with any frame duration and one or two channels.
 pub(super) struct OpusTrack {
     inner: libopus::Decoder,
     channels: usize,
@@ -185,7 +185,7 @@ pub(super) struct OpusTrack {
     buffer: Vec<f32>,
 }
 
-/// What the identification header says (RFC 7845, section 5.1; in MP4 the same fields are big-endian).
+/// Fields of the identification header (RFC 7845, section 5.1). MP4 stores the same fields big-endian.
 struct OpusHead {
     channels: usize,
     pre_skip: u16,
@@ -199,7 +199,7 @@ impl OpusHead {
         let [version, channels, s0, s1, _, _, _, _, g0, g1, ..] = *fields else {
             return None;
         };
-        // MP4 has version 0 and network byte order; everybody else 1 and little-endian.
+        // MP4 uses version 0 and big-endian fields. Other containers use version 1 and little-endian fields.
         let (pre_skip, gain) = match version {
             0 => (u16::from_be_bytes([s0, s1]), i16::from_be_bytes([g0, g1])),
             _ => (u16::from_le_bytes([s0, s1]), i16::from_le_bytes([g0, g1])),

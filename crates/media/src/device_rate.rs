@@ -16,14 +16,14 @@ use super::SAMPLE_RATE;
 use super::opus::{FRAME_SAMPLES, FRAME_VALUES};
 use filter::{Filter, SPAN};
 
-/// What goes in comes out so much later: half of the longest filter.
+/// The resampler's delay: half of the longest filter.
 pub const DELAY: Duration =
     Duration::from_nanos(SPAN as u64 / 2 * 1_000_000_000 / SAMPLE_RATE as u64);
 
-/// The rates of devices that are served, in Hz.
+/// The supported device rates, in Hz.
 pub const DEVICE_RATES: std::ops::RangeInclusive<u32> = 8_000..=384_000;
 
-/// The rate may leave the nominal one by 1 %.
+/// The maximum deviation from the nominal rate: 1 %.
 const MAX_PPM: f64 = 10_000.0;
 /// Positions in the input are fixed-point numbers of samples, with this many fractional bits.
 const FRACTION_BITS: u32 = 40;
@@ -40,7 +40,7 @@ pub struct DeviceRate {
     input: Box<[Channel; 2]>,
     out: Vec<f32>,
     rate: u32,
-    /// Where in the next block its first output sample lies.
+    /// The position of the first output sample within the next block.
     position: i64,
     /// The distance between output samples at the end of the last block. `None` while the filter is empty.
     step: Option<i64>,
@@ -50,7 +50,7 @@ impl DeviceRate {
     /// A converter to `rate` Hz.
     ///
     /// # Errors
-    /// The rate as text, if it is outside [`DEVICE_RATES`].
+    /// Returns the rate as text if it is outside [`DEVICE_RATES`].
     pub fn new(rate: u32) -> Result<DeviceRate, String> {
         if !DEVICE_RATES.contains(&rate) {
             return Err(format!("{rate} Hz"));
@@ -67,7 +67,7 @@ impl DeviceRate {
         })
     }
 
-    /// Converts one block, used up `ppm` faster than nominal; stereo samples, interleaved.
+    /// Converts one block of interleaved stereo samples, consuming it `ppm` faster than nominal.
     pub fn process(&mut self, block: &[f32; FRAME_VALUES], ppm: f64) -> &[f32] {
         let [left, right] = &mut *self.input;
         left.copy_within(FRAME_SAMPLES.., 0);
@@ -83,7 +83,7 @@ impl DeviceRate {
         &self.out[..2 * frames]
     }
 
-    /// What is left in the filter, as if silence followed. The next block starts afresh. Empty if the filter is.
+    /// Drains the filter as if silence followed, and resets it. Returns no samples if the filter is empty.
     pub fn flush(&mut self) -> &[f32] {
         if self.step.is_none() {
             return &[];
@@ -94,22 +94,27 @@ impl DeviceRate {
         &self.out[..made.min(2 * tail)]
     }
 
-    /// Forgets what is left in the filter.
+    /// Discards the filter's contents.
     pub fn reset(&mut self) {
         self.input.as_flattened_mut().fill(0.0);
-        (self.position, self.step) = (0, None);
+        self.position = 0;
+        self.step = None;
     }
 
     /// Fills `out` from the current block, and returns the number of frames.
     #[inline(always)]
     fn resample<S: Simd>(&mut self, simd: S, mut step: i64, last_step: i64) -> usize {
         let ramp = (last_step - step) / (BLOCK_END / step.min(last_step) + 1);
-        let ([left, right], mut position, mut frames) = (&*self.input, self.position, 0);
+        let [left, right] = &*self.input;
+        let mut position = self.position;
+        let mut frames = 0;
         let pairs = self.out.as_chunks_mut().0;
         while position < BLOCK_END {
             let first = (position >> FRACTION_BITS) as usize + 1;
             let fraction = (position >> (FRACTION_BITS - u32::BITS)) as u32;
-            pairs[frames] = (self.filter).apply(simd, [&left[first..], &right[first..]], fraction);
+            pairs[frames] = self
+                .filter
+                .apply(simd, [&left[first..], &right[first..]], fraction);
             step += ramp;
             position += step;
             frames += 1;

@@ -10,13 +10,13 @@ use symphonia::core::audio::{Channels, Position};
 
 use super::source_error::SourceError;
 
-/// The most channels of an unknown layout that are guessed at.
+/// The maximum number of channels that can be mixed down.
 pub const MAX_CHANNELS: usize = 8;
 
 /// −3 dB.
-const HALF: f32 = FRAC_1_SQRT_2;
+const MINUS_3_DB: f32 = FRAC_1_SQRT_2;
 
-/// What each channel of a source adds to left and right.
+/// The gains with which each source channel contributes to left and right.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Downmix {
     gains: Vec<[f32; 2]>,
@@ -26,14 +26,14 @@ impl Downmix {
     /// The mix for a layout of channels.
     ///
     /// # Errors
-    /// No channel, more than [`MAX_CHANNELS`], or nothing but low-frequency channels.
+    /// There are no channels, more than [`MAX_CHANNELS`], or only low-frequency channels.
     pub fn new(channels: &Channels) -> Result<Downmix, SourceError> {
         let count = channels.count();
         let gains: Vec<[f32; 2]> = match (channels, count) {
             (_, 1) => vec![[1.0, 1.0]],
             (_, 2) => vec![[1.0, 0.0], [0.0, 1.0]],
             (_, n) if !(1..=MAX_CHANNELS).contains(&n) => return Err(SourceError::Channels(n)),
-            // The first component of an ambisonic set is the sound from everywhere.
+            // The first ambisonic component is omnidirectional.
             (Channels::Ambisonic(_), n) => (0..n)
                 .map(|i| if i == 0 { [1.0, 1.0] } else { [0.0, 0.0] })
                 .collect(),
@@ -50,17 +50,19 @@ impl Downmix {
             return None;
         }
         if largest > 1.0 {
-            gains.iter_mut().flatten().for_each(|gain| *gain /= largest);
+            for gain in gains.iter_mut().flatten() {
+                *gain /= largest;
+            }
         }
         Some(Downmix { gains })
     }
 
-    /// Channels that it mixes.
+    /// The number of input channels.
     pub fn channels(&self) -> usize {
         self.gains.len()
     }
 
-    /// Whether the channels are left and right as they are.
+    /// True if the input is already stereo and passes through unchanged.
     pub fn is_identity(&self) -> bool {
         self.gains == [[1.0, 0.0], [0.0, 1.0]]
     }
@@ -82,9 +84,9 @@ impl Downmix {
             }
             for (plane, gain) in rest {
                 let gain = gain[side];
-                out.iter_mut()
-                    .zip(plane)
-                    .for_each(|(sum, x)| *sum += gain * x);
+                for (sum, x) in out.iter_mut().zip(plane) {
+                    *sum += gain * x;
+                }
             }
         }
     }
@@ -94,7 +96,7 @@ fn gains_of(position: Position) -> [f32; 2] {
     match position {
         Position::FRONT_LEFT | Position::FRONT_LEFT_WIDE => [1.0, 0.0],
         Position::FRONT_RIGHT | Position::FRONT_RIGHT_WIDE => [0.0, 1.0],
-        Position::FRONT_CENTER => [HALF, HALF],
+        Position::FRONT_CENTER => [MINUS_3_DB, MINUS_3_DB],
         Position::LFE1 | Position::LFE2 => [0.0, 0.0],
         Position::REAR_LEFT
         | Position::SIDE_LEFT
@@ -102,16 +104,16 @@ fn gains_of(position: Position) -> [f32; 2] {
         | Position::TOP_FRONT_LEFT
         | Position::TOP_REAR_LEFT
         | Position::TOP_SIDE_LEFT
-        | Position::BOTTOM_FRONT_LEFT => [HALF, 0.0],
+        | Position::BOTTOM_FRONT_LEFT => [MINUS_3_DB, 0.0],
         Position::REAR_RIGHT
         | Position::SIDE_RIGHT
         | Position::FRONT_RIGHT_CENTER
         | Position::TOP_FRONT_RIGHT
         | Position::TOP_REAR_RIGHT
         | Position::TOP_SIDE_RIGHT
-        | Position::BOTTOM_FRONT_RIGHT => [0.0, HALF],
+        | Position::BOTTOM_FRONT_RIGHT => [0.0, MINUS_3_DB],
         // A single surround is shared by both sides (BS.775, table 2: 0.5).
-        _ => [HALF * HALF, HALF * HALF],
+        _ => [MINUS_3_DB * MINUS_3_DB, MINUS_3_DB * MINUS_3_DB],
     }
 }
 
@@ -169,10 +171,13 @@ mod tests {
         let table: &[([f32; 6], [f32; 2])] = &[
             ([1.0, 0.0, 0.0, 0.0, 0.0, 0.0], [scale, 0.0]),
             ([0.0, 1.0, 0.0, 0.0, 0.0, 0.0], [0.0, scale]),
-            ([0.0, 0.0, 1.0, 0.0, 0.0, 0.0], [scale * HALF, scale * HALF]),
+            (
+                [0.0, 0.0, 1.0, 0.0, 0.0, 0.0],
+                [scale * MINUS_3_DB, scale * MINUS_3_DB],
+            ),
             ([0.0, 0.0, 0.0, 1.0, 0.0, 0.0], [0.0, 0.0]),
-            ([0.0, 0.0, 0.0, 0.0, 1.0, 0.0], [scale * HALF, 0.0]),
-            ([0.0, 0.0, 0.0, 0.0, 0.0, 1.0], [0.0, scale * HALF]),
+            ([0.0, 0.0, 0.0, 0.0, 1.0, 0.0], [scale * MINUS_3_DB, 0.0]),
+            ([0.0, 0.0, 0.0, 0.0, 0.0, 1.0], [0.0, scale * MINUS_3_DB]),
         ];
         for (frame, expected) in table {
             for layout in [five_one(), Channels::Discrete(6)] {

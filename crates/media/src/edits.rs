@@ -10,21 +10,21 @@ use symphonia::core::meta::{RawValue, Tag};
 
 use super::atoms::{Atom, atoms, content, find, top, u32_at, u64_at};
 
-/// What is to be heard of a track, in samples at its rate or in its timescale.
+/// The part of a track that is played, in samples or in the track's timescale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Edit {
-    /// The track; `None` if it is of the only one.
+    /// The track that this applies to. `None` means the file's only track.
     pub(super) track_id: Option<u32>,
-    /// Dropped at the start.
+    /// The length to drop at the start.
     pub(super) skip: u64,
-    /// Heard after that; `None` for all.
+    /// The length to play after that. `None` plays the rest.
     pub(super) keep: Option<u64>,
-    /// How many of these make a second; `None` for samples.
+    /// The timescale of `skip` and `keep`, in units per second. `None` means samples.
     pub(super) per_second: Option<u32>,
 }
 
 impl Edit {
-    /// The same in samples at `rate`.
+    /// Converts the edit to samples at `rate`.
     pub(super) fn at_rate(self, rate: u32) -> Edit {
         let Some(per_second) = self.per_second else {
             return self;
@@ -42,7 +42,7 @@ impl Edit {
     }
 }
 
-/// What is still to be dropped, and then to be heard, of a track that is being decoded, in samples at its rate.
+/// The samples that remain to be skipped, and then to be played, while a track is decoded. Both are at the track's rate.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Window {
     pub(super) skip: u64,
@@ -50,13 +50,13 @@ pub(super) struct Window {
 }
 
 impl Window {
-    /// All of it.
+    /// The whole track.
     pub(super) const ALL: Window = Window {
         skip: 0,
         keep: u64::MAX,
     };
 
-    /// Which of the next `samples` are heard.
+    /// Advances by `samples`, and returns the range of them that is played.
     pub(super) fn cut(&mut self, samples: usize) -> std::ops::Range<usize> {
         let within = |count: u64| usize::try_from(count).unwrap_or(usize::MAX).min(samples);
         let first = within(self.skip);
@@ -69,7 +69,7 @@ impl Window {
     }
 }
 
-/// The edits of all tracks of an MP4 file that have one; the file's position is lost.
+/// Reads the edit of each track of an MP4 file that has one. Moves the file position.
 pub(super) fn read(file: &mut (impl Read + Seek)) -> Vec<Edit> {
     let level = top(file);
     if level.first().is_none_or(|first| &first.name != b"ftyp") {
@@ -79,7 +79,7 @@ pub(super) fn read(file: &mut (impl Read + Seek)) -> Vec<Edit> {
         return Vec::new();
     };
     let level = atoms(file, movie);
-    // A film in fragments does not know how long it will be.
+    // The header of a fragmented file does not give its final duration.
     let fragmented = level.iter().any(|atom| &atom.name == b"mvex");
     let per_second = find(&level, b"mvhd").and_then(|header| timescale(file, header));
     let tracks = level.iter().filter(|atom| &atom.name == b"trak");
@@ -88,7 +88,7 @@ pub(super) fn read(file: &mut (impl Read + Seek)) -> Vec<Edit> {
         .collect()
 }
 
-/// The edit of one track; `movie_per_second` is the unit of how long it is heard.
+/// The edit of one track. `movie_per_second` is the movie's timescale, in which the edit's duration is given.
 fn edit_of(
     file: &mut (impl Read + Seek),
     track: Atom,
@@ -103,17 +103,17 @@ fn edit_of(
     let edits = atoms(file, find(&level, b"edts")?);
     let list = content(file, find(&edits, b"elst")?)?;
     let parts: Vec<(u64, i64)> = parts(&list)
-        // An empty edit delays the track against the picture; nobody sees one here.
+        // An empty edit only delays the audio relative to the video, which is not shown.
         .filter(|&(_, start)| start >= 0)
         .collect();
     let &[(duration, start), ref more @ ..] = parts.as_slice() else {
         return None;
     };
-    // A cut-up film is heard as it is stored, from its first part on.
+    // With several edits, the track plays as stored from the start of the first one.
     let movie_per_second =
         movie_per_second.filter(|&unit| unit > 0 && more.is_empty() && duration > 0);
     let keep = movie_per_second.map(|unit| {
-        // Rounded to the movie's unit, often 1 ms, so one more of them: the exact end is in the durations of the packets.
+        // The duration is rounded to the movie's unit, often 1 ms, so add one unit. The packet durations give the exact end.
         let kept = (u128::from(duration) + 1) * u128::from(per_second) / u128::from(unit);
         u64::try_from(kept).unwrap_or(u64::MAX)
     });
@@ -131,16 +131,19 @@ fn parts(list: &[u8]) -> impl Iterator<Item = (u64, i64)> {
     let count = u32_at(list, 4).unwrap_or(0) as usize;
     let entries = list.get(8..).unwrap_or_default();
     let entries = entries.chunks_exact(if wide { 20 } else { 12 }).take(count);
-    entries.filter_map(move |entry| match wide {
-        true => Some((known(u64_at(entry, 0)?, u64::MAX), u64_at(entry, 8)? as i64)),
-        false => Some((
-            known(u32_at(entry, 0)?.into(), u32::MAX.into()),
-            i64::from(u32_at(entry, 4)? as i32),
-        )),
+    entries.filter_map(move |entry| {
+        if wide {
+            Some((known(u64_at(entry, 0)?, u64::MAX), u64_at(entry, 8)? as i64))
+        } else {
+            Some((
+                known(u32_at(entry, 0)?.into(), u32::MAX.into()),
+                i64::from(u32_at(entry, 4)? as i32),
+            ))
+        }
     })
 }
 
-/// A duration, all of whose bits are set if it is unknown (ISO 14496-12, 8.3.2).
+/// Maps an unknown duration, which has all bits set (ISO 14496-12, 8.3.2), to 0.
 fn known(duration: u64, all_ones: u64) -> u64 {
     if duration == all_ones { 0 } else { duration }
 }
@@ -159,7 +162,9 @@ pub(super) fn of_tag(tag: &Tag) -> Option<Edit> {
     let named = tag.raw.key.ends_with("iTunSMPB");
     let mut fields = text.split_whitespace().skip(1);
     let mut number = || u64::from_str_radix(fields.next()?, 16).ok();
-    let (skip, _padding, samples) = (number()?, number()?, number()?);
+    let skip = number()?;
+    let _padding = number()?;
+    let samples = number()?;
     (named && samples > 0).then_some(Edit {
         track_id: None,
         skip,

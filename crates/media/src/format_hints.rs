@@ -8,9 +8,9 @@ use symphonia::core::codecs::audio::well_known::*;
 use super::atoms::{find, top};
 use super::source_error::SourceError;
 
-/// Bytes at the start of a pipe that `describe` wants to see: three packets of an MPEG transport stream.
+/// The number of leading bytes that `describe` needs from a pipe: three packets of an MPEG transport stream.
 pub const HEAD_BYTES: usize = 512;
-/// The same of a file, where looking costs no time: to the codecs of a Matroska file.
+/// The number of leading bytes examined in a file, where reading more causes no delay. It reaches the codecs of a Matroska file.
 pub(super) const FILE_HEAD_BYTES: usize = 8192;
 
 /// The first bytes and the names of the audio formats that only another decoder reads.
@@ -65,7 +65,7 @@ pub fn has_signature(head: &[u8]) -> bool {
         || begins_like_mp4(head)
 }
 
-/// What a file is, if its first bytes show that no decoder will find audio in it.
+/// Names the file's type, if its first bytes show that it contains no audio.
 pub fn describe_non_audio(head: &[u8]) -> Option<&'static str> {
     let is_text = || is_text(head) && describe(head).is_none();
     non_audio_by_magic(head).or_else(|| is_text().then_some("text"))
@@ -124,10 +124,10 @@ pub fn first_adts_frame(bytes: &[u8]) -> Option<usize> {
     (0..bytes.len()).find(|&at| (0..4).try_fold(at, |at, _| next(at)).is_some())
 }
 
-/// Reads the first bytes of a file or pipe, at most `limit`, and looks at them.
+/// Reads at most `limit` leading bytes of a file or pipe, and rejects formats that are known to be unplayable.
 ///
 /// # Errors
-/// `Unreadable`, `Empty`, or `NotAudio` for what is known by its first bytes.
+/// `Unreadable`, `Empty`, or `NotAudio` for such a format.
 pub(super) fn read_head(reader: &mut dyn Read, limit: usize) -> Result<Vec<u8>, SourceError> {
     let mut head = Vec::with_capacity(limit);
     let read = reader.take(limit as u64).read_to_end(&mut head);
@@ -145,8 +145,8 @@ pub(super) fn begins_like_mp4(head: &[u8]) -> bool {
     head.get(4..8) == Some(b"ftyp")
 }
 
-/// What a file of a kind that cannot be played is, by its first bytes. To be asked first: symphonia looks for what it knows
-/// further on in a file, and finds pieces of MP2 in a film.
+/// Names an unplayable format by its first bytes. This must run before symphonia's probe, which scans further into the file and would find
+/// fragments of MP2 in a video.
 fn describe(head: &[u8]) -> Option<&'static str> {
     name_by(FOREIGN_FORMATS, head)
         .or_else(|| non_audio_by_magic(head))
@@ -158,7 +158,7 @@ fn name_by(magics: &[(&[u8], &'static str)], head: &[u8]) -> Option<&'static str
     found.map(|&(_, name)| name)
 }
 
-/// The same for containers, some of whose contents can be played.
+/// Names an unplayable container, or an unplayable codec in a supported container.
 fn describe_container(head: &[u8]) -> Option<&'static str> {
     let at = |at: usize, word: &[u8]| head.get(at..).is_some_and(|rest| rest.starts_with(word));
     if at(0, b"RIFF") && at(8, b"WAVEfmt ") {
@@ -172,9 +172,9 @@ fn describe_container(head: &[u8]) -> Option<&'static str> {
     if at(0, b"OggS") && at(28, b"Speex   ") {
         return Some("Speex");
     }
-    let in_step =
+    let has_sync_bytes =
         |first: usize, step: usize| (0..3).all(|n| head.get(first + n * step) == Some(&0x47));
-    (in_step(0, 188) || in_step(4, 192)).then_some("an MPEG transport stream")
+    (has_sync_bytes(0, 188) || has_sync_bytes(4, 192)).then_some("an MPEG transport stream")
 }
 
 /// Finds surround sound that is stored as if it were 16-bit PCM, as on a DTS CD or in a recording of S/PDIF. As PCM it is loud noise.
@@ -190,7 +190,7 @@ fn describe_bitstream(head: &[u8]) -> Option<&'static str> {
     })
 }
 
-/// What is in a WAV by its format tag (mmreg.h), unless it can be played.
+/// Names the codec of a WAV format tag (mmreg.h). `None` if it can be played.
 pub(super) fn wave_codec(tag: u16) -> Option<&'static str> {
     Some(match tag {
         0x0001..=0x0003 | 0x0006 | 0x0007 | 0x0011 | 0x0050 | 0x0055 | 0xFFFE => return None,
@@ -205,12 +205,12 @@ pub(super) fn wave_codec(tag: u16) -> Option<&'static str> {
     })
 }
 
-/// What a Matroska file with a codec of Windows carries, found without parsing: its format tag follows the name.
+/// Names the Windows (ACM) codec in a Matroska file. It searches for the format tag near the codec ID instead of parsing the file.
 pub(super) fn describe_windows_codec(head: &[u8]) -> Option<&'static str> {
     const NAME: &[u8] = b"A_MS/ACM";
     const PRIVATE: &[u8] = &[0x63, 0xA2];
     let named = head.windows(NAME.len()).position(|word| word == NAME)?;
-    // In the same entry, before or after the name; its length has one to eight bytes.
+    // CodecPrivate is in the same track entry, before or after the codec ID. Its length field has one to eight bytes.
     let near = head.get(named.saturating_sub(200)..)?;
     let at = near.windows(2).position(|word| word == PRIVATE)? + 2;
     let width = near.get(at)?.leading_zeros() as usize + 1;

@@ -16,14 +16,14 @@ thread_local! {
     static GUARDED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Runs `work`; `Err` says that it panicked.
+/// Runs `work`, and returns `Err` if it panics.
 pub(super) fn guarded<T>(work: impl FnOnce() -> T) -> Result<T, String> {
-    static QUIET: Once = Once::new();
-    QUIET.call_once(|| {
-        let loud = take_hook();
+    static INSTALL_HOOK: Once = Once::new();
+    INSTALL_HOOK.call_once(|| {
+        let previous_hook = take_hook();
         set_hook(Box::new(move |panic| {
             if !GUARDED.get() {
-                loud(panic);
+                previous_hook(panic);
             }
         }));
     });

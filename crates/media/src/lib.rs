@@ -52,5 +52,5 @@ pub mod text;
 #[doc(hidden)]
 pub mod voice;
 
-/// The sample rate of everything behind a `Source`, in Hz.
+/// The sample rate of a `Source`'s output and of all later stages, in Hz.
 pub const SAMPLE_RATE: u32 = 48_000;

@@ -19,35 +19,35 @@ use lanradio_wire::frames::Frames;
 use lanradio_wire::frames::Replica;
 pub use whole::WholeTrack;
 
-/// Tracks that are copied at a time; a list has no more.
+/// The maximum number of copied tracks, which is the maximum length of a playlist.
 const MAX_COPIES: usize = lanradio_wire::frames::MAX_TRACKS;
 
 /// All tracks of a node.
 #[derive(Debug)]
 pub struct Library {
-    /// Encoded here.
+    /// Tracks that this node encoded.
     own: Shelf<Track>,
     copies: Shelf<CopiedTrack>,
-    /// What tracks of both kinds need to sound right alone, by its own name; there are a few frames for each.
-    alone: Shelf<CopiedTrack>,
+    /// The few extra frames that let a track start or end without its gapless neighbour, keyed by `pieces_of(track)`.
+    pieces: Shelf<CopiedTrack>,
     covers: Covers,
     budget_bytes: u64,
-    /// The tracks of both kinds, in the order in which they came.
+    /// Own and copied tracks, in order of arrival.
     order: Vec<TrackId>,
-    /// Frames that were encoded here have made room for others.
+    /// True once frames that this node encoded have been dropped.
     dropped_any: bool,
 }
 
-/// What became of a frame that was to be kept.
+/// The result of storing a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kept {
-    /// It is held now.
+    /// The frame was stored.
     New,
-    /// It was held already.
+    /// The frame was already stored.
     Known,
-    /// There is no room for it.
+    /// There is no room for the frame.
     Full,
-    /// It is no frame.
+    /// The frame is invalid.
     Refused(PushError),
 }
 
@@ -62,12 +62,12 @@ impl Kept {
 }
 
 impl Library {
-    /// Nothing yet, and room for `budget_bytes`.
+    /// Creates an empty library that may hold `budget_bytes`.
     pub fn new(budget_bytes: u64) -> Library {
         Library {
             own: Shelf::new(),
             copies: Shelf::new(),
-            alone: Shelf::new(),
+            pieces: Shelf::new(),
             covers: Covers::new(budget_bytes),
             budget_bytes,
             order: Vec::new(),
@@ -82,15 +82,16 @@ impl Library {
         self.order.push(id);
     }
 
-    /// Keeps the picture of a track that is encoded here; none if there is no room for it.
+    /// Stores the artwork of a track that is encoded here. Returns `None` if there is no room.
     pub fn keep_picture(&mut self, picture: &Picture) -> Option<Cover> {
-        match self.is_full() {
-            true => None,
-            false => self.covers.keep_picture(picture),
+        if self.is_full() {
+            None
+        } else {
+            self.covers.keep_picture(picture)
         }
     }
 
-    /// A picture, if all of it is here.
+    /// The picture, if it is complete.
     pub fn picture(&self, cover: Cover) -> Option<Picture> {
         self.covers.whole(cover)
     }
@@ -100,12 +101,13 @@ impl Library {
         self.covers.retain(is_needed);
     }
 
-    /// Appends a frame to a track that is encoded here; answers how long it is now.
+    /// Appends a frame to a track that is encoded here, and returns the track's new length.
     pub fn push_to(&mut self, id: TrackId, packet: &[u8]) -> Option<u64> {
-        (self.own).edit(id, |track| track.push(packet).ok().map(|_| track.len()))?
+        self.own
+            .edit(id, |track| track.push(packet).ok().map(|_| track.len()))?
     }
 
-    /// Ends a track that is encoded here; answers how long it is, and its hash.
+    /// Ends a track that is encoded here, and returns its length and hash.
     pub fn finish_track(&mut self, id: TrackId) -> Option<(u64, Digest)> {
         self.own.edit(id, |track| {
             let digest = track.finish();
@@ -113,38 +115,39 @@ impl Library {
         })
     }
 
-    /// Keeps what two tracks that were encoded here need to sound right one without the other.
+    /// Stores the alternative ending and beginning that let each of two gapless tracks play without the other.
     pub fn keep_apart(&mut self, [first, second]: [TrackId; 2], apart: &Apart) {
         for (k, packet) in (ENDING..).zip(&apart.ending) {
-            self.keep_alone(pieces_of(first), k, packet);
+            self.keep_piece(pieces_of(first), k, packet);
         }
         for (k, packet) in (BEGINNING..).zip(&apart.beginning) {
-            self.keep_alone(pieces_of(second), k, packet);
+            self.keep_piece(pieces_of(second), k, packet);
         }
     }
 
-    /// Keeps what leads from the last track of a loop to the first one.
+    /// Stores the frames that join the last track of a loop to the first.
     pub fn keep_lap(&mut self, last: TrackId, lap: &Apart) {
         let ending = (ENDING..).zip(&lap.ending);
         for (k, packet) in ending.chain((LAP..).zip(&lap.beginning)) {
-            self.keep_alone(pieces_of(last), k, packet);
+            self.keep_piece(pieces_of(last), k, packet);
         }
     }
 
-    fn keep_alone(&mut self, track: TrackId, k: u64, packet: &[u8]) -> Kept {
+    fn keep_piece(&mut self, track: TrackId, k: u64, packet: &[u8]) -> Kept {
         let new = || CopiedTrack::new(track);
         Kept::of(
-            self.alone
-                .edit_or(track, new, |alone| alone.insert(k, packet)),
+            self.pieces
+                .edit_or(track, new, |pieces| pieces.insert(k, packet)),
         )
     }
 
     /// Keeps frame `k` of a track that another node encodes.
     pub fn keep(&mut self, track: TrackId, k: u64, packet: &[u8]) -> Kept {
         if k >= COVER {
-            return match !self.is_full() && self.covers.keep(track, k, packet) {
-                true => Kept::New,
-                false => Kept::Known,
+            return if !self.is_full() && self.covers.keep(track, k, packet) {
+                Kept::New
+            } else {
+                Kept::Known
             };
         }
         if self.own.contains(track) {
@@ -154,10 +157,11 @@ impl Library {
             return Kept::Full;
         }
         if k >= ENDING {
-            let is_known = self.alone.contains(track);
-            return match self.alone.len() < MAX_COPIES || is_known {
-                true => self.keep_alone(track, k, packet),
-                false => Kept::Full,
+            let is_known = self.pieces.contains(track);
+            return if self.pieces.len() < MAX_COPIES || is_known {
+                self.keep_piece(track, k, packet)
+            } else {
+                Kept::Full
             };
         }
         if self.copies.len() >= MAX_COPIES && !self.copies.contains(track) {
@@ -173,19 +177,19 @@ impl Library {
         )
     }
 
-    /// Whether a copy is what its owner encoded, once all `frames` are here; a copy that is not is dropped.
+    /// Checks a copy against its owner's hash, and drops it on a mismatch. Returns true if it matches or does not have all `frames` yet.
     pub fn verify(&mut self, track: TrackId, frames: u64, digest: [u8; 32]) -> bool {
-        let held = (self.copies.get(track)).and_then(|copy| copy.digest(frames));
-        let right = held.is_none_or(|held| held.0 == digest);
-        if !right {
+        let held = self.copies.get(track).and_then(|copy| copy.digest(frames));
+        let is_valid = held.is_none_or(|held| held.0 == digest);
+        if !is_valid {
             self.copies.remove(track);
             self.order.retain(|other| *other != track);
         }
-        right
+        is_valid
     }
 
-    /// Blocks of a track from frame `first` on, as far as they are held without a hole, of at least one block and at most about
-    /// `max_bytes`; and the frame after them.
+    /// Serialises consecutive frames from `first` on as blocks, and returns them with the number of the next frame. It stops at a gap or
+    /// after about `max_bytes`, but always includes the first block.
     pub fn blocks(&self, track: TrackId, first: u64, max_bytes: usize) -> (Vec<u8>, u64) {
         let mut out = Vec::new();
         let end = first + self.held_from(track, first);
@@ -204,12 +208,12 @@ impl Library {
         (out, at)
     }
 
-    /// Whether there is no room for another frame.
+    /// True if the memory budget is used up.
     pub fn is_full(&self) -> bool {
         self.bytes_held() >= self.budget_bytes
     }
 
-    /// Drops tracks, one after the other, until no more than `kept_bytes` are held. Answers which.
+    /// Drops tracks in the given order until at most `kept_bytes` are held, and returns the dropped tracks.
     pub fn drop_tracks(
         &mut self,
         tracks: impl IntoIterator<Item = TrackId>,
@@ -222,7 +226,7 @@ impl Library {
             }
             let own = self.own.remove(track);
             if own | self.copies.remove(track) {
-                self.alone.remove(pieces_of(track));
+                self.pieces.remove(pieces_of(track));
                 self.order.retain(|other| *other != track);
                 self.dropped_any |= own;
                 dropped.push(track);
@@ -237,15 +241,15 @@ impl Library {
         let own = &self.own;
         self.order
             .retain(|track| own.contains(*track) || is_needed(*track));
-        (self.alone).retain(|pieces| {
-            let track = pieces_of(pieces);
-            is_needed(pieces) || is_needed(track) || own.contains(track)
+        self.pieces.retain(|pieces_id| {
+            let track = pieces_of(pieces_id);
+            is_needed(pieces_id) || is_needed(track) || own.contains(track)
         });
     }
 
-    /// Drops what comes before frame `k` of a track.
+    /// Drops the frames of a track before frame `k`.
     pub fn forget_before(&mut self, track: TrackId, k: u64) {
-        let (track, k) = of_track((track, k));
+        let (track, k) = position_in_track(track, k);
         self.own.edit(track, |own| {
             own.drop_before(k);
             self.dropped_any |= own.first_held() > 0;
@@ -253,7 +257,7 @@ impl Library {
         self.copies.edit(track, |copy| copy.drop_before(k));
     }
 
-    /// Whether anything of a track is here, or is being encoded.
+    /// True if the track is stored, in whole or in part, or is being encoded.
     pub fn has(&self, track: TrackId) -> bool {
         self.own.contains(track) || self.copies.contains(track)
     }
@@ -270,12 +274,12 @@ impl Library {
     pub fn bytes(&self, track: TrackId) -> u64 {
         let bytes = match self.own.get(track) {
             Some(own) => own.bytes_held(),
-            None => (self.copies.get(track)).map_or(0, CopiedTrack::bytes_held),
+            None => self.copies.get(track).map_or(0, CopiedTrack::bytes_held),
         };
         bytes as u64
     }
 
-    /// How much may be held.
+    /// The memory budget, in bytes.
     pub fn budget_bytes(&self) -> u64 {
         self.budget_bytes
     }
@@ -284,7 +288,7 @@ impl Library {
     pub fn bytes_held(&self) -> u64 {
         self.own.bytes_held()
             + self.copies.bytes_held()
-            + self.alone.bytes_held()
+            + self.pieces.bytes_held()
             + self.covers.bytes_held()
     }
 }
@@ -301,8 +305,8 @@ impl Held for CopiedTrack {
     }
 }
 
-/// Which frame of its track is as far as this one, if that is a piece.
-fn of_track((track, k): (TrackId, u64)) -> (TrackId, u64) {
+/// Maps a frame of an alternative beginning or ending to the matching position in its track. Other frames map to themselves.
+fn position_in_track(track: TrackId, k: u64) -> (TrackId, u64) {
     match k {
         ..ENDING => (track, k),
         ENDING..BEGINNING => (pieces_of(track), k),
@@ -312,8 +316,8 @@ fn of_track((track, k): (TrackId, u64)) -> (TrackId, u64) {
 
 impl Replica for Library {
     fn store(&mut self, track: TrackId, k: u64, packet: &[u8]) {
-        // What has no room is copied later, or never: the music goes on.
-        let _kept = self.keep(track, k, packet);
+        // A frame that does not fit is copied later or not at all. Playback does not depend on it.
+        let _ = self.keep(track, k, packet);
     }
 }
 
@@ -323,7 +327,7 @@ impl Frames for Library {
             return self.covers.get(track, k);
         }
         if k >= ENDING {
-            return self.alone.get(track)?.get(k);
+            return self.pieces.get(track)?.get(k);
         }
         match self.own.get(track) {
             Some(own) => own.get(k),
@@ -336,12 +340,15 @@ impl Frames for Library {
             return self.covers.held_from(track, k);
         }
         if k >= ENDING {
-            return self.alone.get(track).map_or(0, |alone| alone.held_from(k));
+            return self
+                .pieces
+                .get(track)
+                .map_or(0, |pieces| pieces.held_from(k));
         }
         match self.own.get(track) {
             Some(own) if k >= own.first_held() => own.len().saturating_sub(k),
             Some(_) => 0,
-            None => (self.copies.get(track)).map_or(0, |copy| copy.held_from(k)),
+            None => self.copies.get(track).map_or(0, |copy| copy.held_from(k)),
         }
     }
 

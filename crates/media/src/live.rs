@@ -20,7 +20,7 @@ use lanradio_wire::fade::{fade_in_5ms, linear_ramp};
 use lanradio_wire::time::Instant;
 use pace::{Pace, Pacing, Step};
 
-/// Live sound on its way to the encoder.
+/// Buffers and resamples live audio for the encoder.
 pub struct LiveBuffer {
     /// The timing of the source.
     pub pace: Pace,
@@ -32,7 +32,7 @@ pub struct LiveBuffer {
 }
 
 impl LiveBuffer {
-    /// For a source of `rate` Hz.
+    /// Creates a buffer for a source of `rate` Hz.
     ///
     /// # Errors
     /// If the rate is outside [`DEVICE_RATES`].
@@ -67,7 +67,7 @@ impl LiveBuffer {
         self.samples.clear();
     }
 
-    /// Whether the source flows, but the samples for the next frame are incomplete.
+    /// True if the source is running, but the samples for the next frame have not all arrived.
     pub fn is_late(&self) -> bool {
         self.pace.is_late(self.resampler.input_frames_next())
     }
@@ -85,7 +85,9 @@ impl LiveBuffer {
             Step::Begin { skip, pad } => {
                 self.samples.drain(..2 * skip);
                 fade_in_5ms(self.samples.make_contiguous());
-                (0..2 * pad).for_each(|_| self.samples.push_front(0.0));
+                for _ in 0..2 * pad {
+                    self.samples.push_front(0.0);
+                }
                 let tail = fade_out(self.last).into_iter().chain(repeat(0.0));
                 let samples = self.samples.drain(..2 * needed);
                 samples.zip(tail).map(|(new, old)| new + old).collect()
@@ -99,18 +101,21 @@ impl LiveBuffer {
         };
         input.resize(2 * needed, 0.0);
         self.last = input.last_chunk().copied().unwrap_or_default();
-        // The buffers have two channels and the lengths asked for, and the rate is within its limits: nothing here can fail.
+        // Nothing here can fail: the buffers have two channels and the required lengths, and the ratio is within its limits.
         if let (Ok(input), Ok(mut output)) = (
             InterleavedSlice::new(&input[..], 2, needed),
             InterleavedSlice::new_mut(&mut out[..], 2, FRAME_SAMPLES),
         ) {
-            let made = self
+            let processed = self
                 .resampler
                 .process_into_buffer(&input, &mut output, None);
-            let set = self
+            let adjusted = self
                 .resampler
                 .set_resample_ratio_relative(1.0 / self.pace.speed(), false);
-            debug_assert!(made.is_ok() && set.is_ok(), "{made:?} {set:?}");
+            debug_assert!(
+                processed.is_ok() && adjusted.is_ok(),
+                "{processed:?} {adjusted:?}"
+            );
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Video sites store the title outside the tags, where symphonia 0.6 parses it but does not expose it.
 
-/// The elements on the way to it (RFC 9559, section 5.1).
+/// The IDs of the elements that lead to the title (RFC 9559, section 5.1).
 const HEADER: u32 = 0x1A45_DFA3;
 const SEGMENT: u32 = 0x1853_8067;
 const INFO: u32 = 0x1549_A966;
@@ -18,24 +18,22 @@ pub(super) fn title(head: &[u8]) -> Option<&str> {
     std::str::from_utf8(title).ok()
 }
 
-/// The content of the first element of this kind.
-fn find(kind: u32, mut level: &[u8]) -> Option<&[u8]> {
+/// The content of the first element with this ID.
+fn find(id: u32, mut level: &[u8]) -> Option<&[u8]> {
     loop {
         let (found, content, rest) = element(level)?;
-        if found == kind {
+        if found == id {
             return Some(content);
         }
         level = rest;
     }
 }
 
-/// The first element: its kind, its content as far as it is here, and what comes after it.
+/// Splits off the first element. Returns its ID, as much of its content as is present, and the bytes after it.
 fn element(bytes: &[u8]) -> Option<(u32, &[u8], &[u8])> {
-    // The number of leading zeros says how many bytes a number has; in a kind they belong to it, in a length not.
-    let kind_bytes = bytes.first()?.leading_zeros() as usize + 1;
-    let (kind, bytes) = bytes
-        .split_at_checked(kind_bytes)
-        .filter(|_| kind_bytes <= 4)?;
+    // The leading zeros of a number give its size in bytes. The marker bit after them is part of an ID, but not of a length.
+    let id_bytes = bytes.first()?.leading_zeros() as usize + 1;
+    let (id, bytes) = bytes.split_at_checked(id_bytes).filter(|_| id_bytes <= 4)?;
     let length_bytes = bytes.first()?.leading_zeros() as usize + 1;
     let (length, bytes) = bytes
         .split_at_checked(length_bytes)
@@ -46,12 +44,12 @@ fn element(bytes: &[u8]) -> Option<(u32, &[u8], &[u8])> {
             .fold(0, |sum, byte| sum << 8 | u64::from(*byte))
     };
     let length = number(length) & ((1 << (7 * length_bytes)) - 1);
-    // One that is not known yet has all bits set, and goes on to the end.
-    let here = usize::try_from(length)
+    // An unknown length has all bits set, so the element extends to the end of the input.
+    let available = usize::try_from(length)
         .unwrap_or(usize::MAX)
         .min(bytes.len());
-    let (content, rest) = bytes.split_at(here);
-    Some((number(kind) as u32, content, rest))
+    let (content, rest) = bytes.split_at(available);
+    Some((number(id) as u32, content, rest))
 }
 
 #[cfg(test)]

@@ -28,7 +28,7 @@ type Block = [f32; FRAME_VALUES];
 pub struct Mixer {
     /// The encoder's settings.
     pub config: EncoderConfig,
-    /// The live sound of this node.
+    /// This node's live input.
     pub live: Option<LiveBuffer>,
     codecs: Option<Box<Codecs>>,
 }
@@ -38,13 +38,13 @@ struct Codecs {
     voice: Decoder,
     encoder: Encoder,
     ducking: Ducking,
-    /// The frame that they are ready for, and its decoded block.
+    /// The next frame to encode, and its decoded block.
     next: FrameIndex,
     block: Block,
 }
 
 impl Mixer {
-    /// As [`Frames::mix`]; none if libopus fails.
+    /// Implements [`Frames::mix`]. Returns `None` if libopus fails.
     pub fn mix(
         &mut self,
         index: FrameIndex,
@@ -86,11 +86,9 @@ impl Codecs {
         config: EncoderConfig,
         frames: &dyn Frames,
     ) -> Option<Box<Codecs>> {
-        let (music, voice, encoder) = (
-            Decoder::new().ok()?,
-            Decoder::new().ok()?,
-            Encoder::new(config).ok()?,
-        );
+        let music = Decoder::new().ok()?;
+        let voice = Decoder::new().ok()?;
+        let encoder = Encoder::new(config).ok()?;
         let mut codecs = Box::new(Codecs {
             music,
             voice,
@@ -117,24 +115,21 @@ impl Codecs {
             Sound::Live(_) | Sound::Silence => None,
         };
         let voice = recipe.voice.and_then(|(track, k)| frames.packet(track, k));
-        let (mut block, spoken) = (
-            decode(&mut self.music, music),
-            decode(&mut self.voice, voice),
-        );
+        let mut block = decode(&mut self.music, music);
+        let spoken = decode(&mut self.voice, voice);
         if music.is_some() {
             self.ducking.add_music(&block);
         }
         self.ducking
             .advance(recipe.gain, voice.map(|_| &spoken[..]));
         linear_ramp(&mut block, self.ducking.deepen(recipe.gain));
-        block
-            .iter_mut()
-            .zip(spoken)
-            .for_each(|(sum, voice)| *sum += voice);
+        for (sum, voice) in block.iter_mut().zip(spoken) {
+            *sum += voice;
+        }
         block
     }
 
-    /// The next packet, with `sum` added to it. `after` is the recipe of the one after it.
+    /// Adds the next frame's audio to `sum`, and encodes the result. `after` is the recipe of the frame that follows.
     fn encode(&mut self, mut sum: Block, after: Recipe, frames: &dyn Frames) -> Option<Vec<u8>> {
         let after = self.decode(after, frames);
         for (sum, decoded) in sum
@@ -143,14 +138,15 @@ impl Codecs {
         {
             *sum = (*sum + decoded).clamp(-1.0, 1.0);
         }
-        (self.next, self.block) = (self.next.plus(1), after);
+        self.next = self.next.plus(1);
+        self.block = after;
         let mut packet = [0; MAX_PACKET_BYTES];
         let length = self.encoder.encode(&sum, &mut packet).ok()?;
         Some(packet[..length].to_vec())
     }
 }
 
-/// A library with a mixer: all frames that a node can send.
+/// A library together with a mixer, which supply every frame that a node can send.
 pub struct Desk<'a>(pub &'a Library, pub &'a RefCell<Mixer>);
 
 impl Frames for Desk<'_> {

@@ -14,7 +14,7 @@ const SAMPLE_RATE: u32 = 48_000;
 const FRAME: u64 = 960;
 /// Frames on one page: a second.
 const PAGE_FRAMES: u64 = 50;
-/// Names the one logical stream of the file.
+/// The serial number of the file's only logical stream.
 const SERIAL: u32 = 1;
 
 /// An Ogg Opus file that is written packet by packet. The caller takes finished pages, so the whole file is never in memory.
@@ -60,7 +60,9 @@ impl OggOpus {
             PacketWriteEndInfo::NormalPacket
         };
         let position = self.written * FRAME;
-        let _ = (self.writer).write_packet(packet.to_vec(), SERIAL, info, position);
+        let _ = self
+            .writer
+            .write_packet(packet.to_vec(), SERIAL, info, position);
     }
 
     /// Takes the pages that were finished since the last call.
@@ -78,7 +80,7 @@ pub struct OggChain {
     /// Title and artist; none before the first packet.
     title: Option<(String, String)>,
     written: u64,
-    /// The newest packet waits, since it may be the one that ends its stream.
+    /// The newest packet, which is held back because it may have to end its logical stream.
     last: Option<Vec<u8>>,
     padder: Padder,
 }
@@ -101,7 +103,8 @@ impl OggChain {
         let title = title.or_else(|| self.title.clone()).unwrap_or_default();
         if !packets.is_empty() && self.title.as_ref() != Some(&title) {
             self.write_last(PacketWriteEndInfo::EndStream);
-            (self.serial, self.written) = (self.serial.wrapping_add(1), 0);
+            self.serial = self.serial.wrapping_add(1);
+            self.written = 0;
             for header in [head(0), tags(&title.0, &title.1)] {
                 let _ =
                     self.writer
@@ -130,7 +133,7 @@ impl OggChain {
     }
 }
 
-/// RFC 7845 section 5.1.
+/// The identification header (RFC 7845 section 5.1).
 fn head(pre_skip: u16) -> Vec<u8> {
     let mut head = b"OpusHead".to_vec();
     head.extend([1, CHANNELS]);
@@ -141,7 +144,7 @@ fn head(pre_skip: u16) -> Vec<u8> {
     head
 }
 
-/// RFC 7845 section 5.2.
+/// The comment header (RFC 7845 section 5.2).
 fn tags(title: &str, artist: &str) -> Vec<u8> {
     let mut tags = b"OpusTags".to_vec();
     let mut put = |text: &str| {

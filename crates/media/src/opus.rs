@@ -15,7 +15,7 @@ pub const FRAME_SAMPLES: usize = 960;
 pub const FRAME_VALUES: usize = 2 * FRAME_SAMPLES;
 /// The largest packet of one 20 ms frame, in bytes (RFC 6716, section 3.4, R2).
 pub const MAX_PACKET_BYTES: usize = MAX_PAYLOAD_BYTES;
-/// Values of the longest packet of anybody: 120 ms.
+/// Values of the longest packet that any Opus encoder produces: 120 ms.
 pub const LONGEST_VALUES: usize = 6 * FRAME_VALUES;
 /// Samples per channel of the shortest frame, 2.5 ms: libopus conceals multiples of it.
 const GRAIN_SAMPLES: usize = 120;
@@ -30,7 +30,7 @@ pub const MAX_COMPLEXITY: u8 = 10;
 /// Higher values add a tonality analysis and a second stereo search, which cost much and gain nothing audible (`docs/performance.md`).
 const DEFAULT_COMPLEXITY: u8 = 6;
 
-/// What can go wrong in libopus or on the way to it.
+/// An error from libopus, or an argument that was rejected before reaching it.
 #[derive(Debug, thiserror::Error)]
 pub enum OpusError {
     /// A bitrate outside [`BITRATE_KBPS`].
@@ -42,21 +42,21 @@ pub enum OpusError {
     /// A frame to encode that is not [`FRAME_VALUES`] long.
     #[error("cannot encode a frame of {0} values: expected 1920")]
     FrameLength(usize),
-    /// A packet without a byte; concealment is asked for with [`Decoder::conceal`].
+    /// An empty packet. Use [`Decoder::conceal`] for a missing one.
     #[error("cannot decode an empty packet")]
     Empty,
-    /// A packet of another duration than 20 ms.
+    /// A packet whose duration is not 20 ms.
     #[error("cannot decode a packet of {0} samples: expected 960")]
     PacketDuration(usize),
-    /// An encoder of another look-ahead: the arithmetic of track lengths would be wrong.
+    /// The encoder has an unexpected look-ahead, which would make track lengths wrong.
     #[error("libopus has a look-ahead of {0} samples, but lanradio requires 312")]
     Lookahead(i32),
-    /// libopus refused.
+    /// libopus returned an error.
     #[error("{action}: {cause}")]
     Library {
-        /// What was being done.
+        /// The operation that failed.
         action: &'static str,
-        /// libopus's own words.
+        /// libopus's description of the error.
         cause: &'static str,
     },
 }
@@ -70,7 +70,7 @@ impl OpusError {
     }
 }
 
-/// What a user may choose about the encoding.
+/// The encoder settings that a user can choose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EncoderConfig {
     /// Mean bitrate (VBR), 6 to 510 kbit/s.
@@ -89,7 +89,7 @@ impl Default for EncoderConfig {
 }
 
 impl EncoderConfig {
-    /// Refuses what libopus would refuse, with the limits in the text.
+    /// Rejects settings that libopus would reject, with an error that states the limits.
     pub fn check(&self) -> Result<(), OpusError> {
         if !BITRATE_KBPS.contains(&self.bitrate_kbps) {
             return Err(OpusError::Bitrate(self.bitrate_kbps));
@@ -101,7 +101,7 @@ impl EncoderConfig {
     }
 }
 
-/// Makes packets of 20 ms from interleaved stereo at 48 kHz.
+/// Encodes interleaved stereo at 48 kHz as 20 ms packets.
 pub struct Encoder {
     inner: libopus::Encoder,
 }
@@ -110,36 +110,36 @@ impl Encoder {
     /// An encoder at the start of a track.
     ///
     /// # Errors
-    /// A config outside its limits, no memory, or a libopus with another look-ahead.
+    /// The config is out of range, memory is exhausted, or libopus has an unexpected look-ahead.
     pub fn new(config: EncoderConfig) -> Result<Encoder, OpusError> {
         config.check()?;
-        let make = OpusError::during("creating an Opus encoder");
+        let failed = OpusError::during("creating an Opus encoder");
         let mut inner = libopus::Encoder::new(
             super::SAMPLE_RATE,
             libopus::Channels::Stereo,
             libopus::Application::Audio,
         )
-        .map_err(&make)?;
+        .map_err(&failed)?;
         let bits = libopus::Bitrate::Bits(config.bitrate_kbps as i32 * 1000);
-        inner.set_bitrate(bits).map_err(&make)?;
+        inner.set_bitrate(bits).map_err(&failed)?;
         inner
             .set_complexity(i32::from(config.complexity))
-            .map_err(&make)?;
-        inner.set_prediction_disabled(true).map_err(&make)?;
-        inner.set_inband_fec(false).map_err(&make)?;
-        inner.set_packet_loss_perc(0).map_err(&make)?;
-        let lookahead = inner.get_lookahead().map_err(&make)?;
+            .map_err(&failed)?;
+        inner.set_prediction_disabled(true).map_err(&failed)?;
+        inner.set_inband_fec(false).map_err(&failed)?;
+        inner.set_packet_loss_perc(0).map_err(&failed)?;
+        let lookahead = inner.get_lookahead().map_err(&failed)?;
         if lookahead != LOOKAHEAD as i32 {
             return Err(OpusError::Lookahead(lookahead));
         }
         Ok(Encoder { inner })
     }
 
-    /// Encodes [`FRAME_VALUES`] values into `out` and says how many bytes the packet has: at most
-    /// [`MAX_PACKET_BYTES`], however long `out` is.
+    /// Encodes [`FRAME_VALUES`] values into `out`, and returns the packet's length. It is at most [`MAX_PACKET_BYTES`], even if `out` is
+    /// longer.
     ///
     /// # Errors
-    /// A frame of another length, or an `out` too small for libopus.
+    /// The frame has the wrong length, or `out` is too small for libopus.
     pub fn encode(&mut self, frame: &[f32], out: &mut [u8]) -> Result<usize, OpusError> {
         if frame.len() != FRAME_VALUES {
             return Err(OpusError::FrameLength(frame.len()));
@@ -151,7 +151,7 @@ impl Encoder {
     }
 }
 
-/// Makes interleaved stereo at 48 kHz from packets of 20 ms.
+/// Decodes 20 ms packets to interleaved stereo at 48 kHz.
 pub struct Decoder {
     inner: libopus::Decoder,
 }
@@ -170,8 +170,8 @@ impl Decoder {
     /// Decodes one packet. The output may exceed ±1.
     ///
     /// # Errors
-    /// A packet that is empty, of another duration than 20 ms (found before the decoder's state is touched), or that
-    /// libopus cannot decode. `out` is then unspecified.
+    /// The packet is empty, does not last 20 ms (which leaves the decoder's state untouched), or cannot be decoded. `out` is then
+    /// unspecified.
     pub fn decode(
         &mut self,
         packet: &[u8],
@@ -192,7 +192,7 @@ impl Decoder {
         }
     }
 
-    /// Writes what libopus guesses for one missing frame. It does not fade out over a long hole: the caller does.
+    /// Conceals one missing frame. libopus does not fade out over a long gap, so the caller must.
     ///
     /// # Errors
     /// Only on a fault inside libopus.
@@ -205,7 +205,7 @@ impl Decoder {
         }
     }
 
-    /// Decodes a packet of any duration, mono or stereo, and says how many values it made. The output may exceed ±1.
+    /// Decodes a mono or stereo packet of any duration, and returns the number of values written. The output may exceed ±1.
     ///
     /// # Errors
     /// A packet that is empty or that libopus cannot decode. `out` is then unspecified.
@@ -223,7 +223,7 @@ impl Decoder {
             .map_err(OpusError::during("decoding an Opus packet"))
     }
 
-    /// Writes what libopus guesses for `samples` missing samples, at most [`FRAME_SAMPLES`], and says how many values that are.
+    /// Conceals `samples` missing samples, at most [`FRAME_SAMPLES`], and returns the number of values written.
     ///
     /// # Errors
     /// Only on a fault inside libopus.
@@ -233,15 +233,15 @@ impl Decoder {
         out: &mut [f32; LONGEST_VALUES],
     ) -> Result<usize, OpusError> {
         let samples = samples.min(FRAME_SAMPLES);
-        let guessed = samples.next_multiple_of(GRAIN_SAMPLES);
-        let made = self
+        let rounded_up = samples.next_multiple_of(GRAIN_SAMPLES);
+        let concealed = self
             .inner
-            .decode_float(&[], &mut out[..2 * guessed], false)
+            .decode_float(&[], &mut out[..2 * rounded_up], false)
             .map_err(OpusError::during("concealing samples"))?;
-        Ok(2 * made.min(samples))
+        Ok(2 * concealed.min(samples))
     }
 
-    /// Forgets everything: the next packet is the first of a track.
+    /// Resets the decoder for the start of a track.
     pub fn reset(&mut self) {
         // OPUS_RESET_STATE cannot fail on a decoder that exists.
         let _ = self.inner.reset_state();

@@ -11,39 +11,43 @@ use super::atoms::{Atom, atoms, content, find, top, u32_at, u64_at};
 use super::tags::{AllTags, Field};
 use super::text::{code_page, decode};
 
-/// Chunks of a CAF that are looked at; there are rarely more than ten.
+/// The maximum number of CAF chunks examined. There are rarely more than ten.
 const MAX_CHUNKS: usize = 256;
-/// The longest chunk of texts of a CAF that is read, in bytes.
+/// The maximum number of bytes read from a CAF `info` chunk.
 const MAX_CHUNK_BYTES: u64 = 64 * 1024;
 
-/// Title, artists and album that are passed over; the file's position is lost.
+/// Reads the title, artists and album that symphonia skips. Moves the file position.
 pub(super) fn read(file: &mut (impl Read + Seek)) -> AllTags {
     let fields = match caf_texts(file) {
         Some(fields) => fields,
-        None => film_texts(file),
+        None => quicktime_texts(file),
     };
     AllTags::of(fields)
 }
 
-fn film_texts(file: &mut (impl Read + Seek)) -> Vec<(Field, String)> {
+fn quicktime_texts(file: &mut (impl Read + Seek)) -> Vec<(Field, String)> {
     let level = top(file);
-    let Some(film) = find(&level, b"moov") else {
+    let Some(movie) = find(&level, b"moov") else {
         return Vec::new();
     };
-    let mut level = atoms(file, film);
+    let mut level = atoms(file, movie);
     if let Some(user) = find(&level, b"udta") {
         level.extend(atoms(file, user));
     }
     let mut found = Vec::new();
     for atom in level {
         if &atom.name == b"meta" {
-            found.extend(listed_texts(file, atom));
+            found.extend(meta_texts(file, atom));
         } else if let Some(field) = field_of(&atom.name) {
-            // Its length, its language, and the text; languages below 0x400 are the Macintosh's, with its letters.
+            // The box holds a length, a language code and the text. Codes below 0x400 are Macintosh languages, and imply its encoding.
             let text = content(file, atom).unwrap_or_default();
             if let [_, _, l0, l1, text @ ..] = &text[..] {
-                let is_old = u16::from_be_bytes([*l0, *l1]) < 0x400;
-                let page = if is_old { MACINTOSH } else { code_page([text]) };
+                let is_mac_language = u16::from_be_bytes([*l0, *l1]) < 0x400;
+                let page = if is_mac_language {
+                    MACINTOSH
+                } else {
+                    code_page([text])
+                };
                 found.push((field, decode(text, page)));
             }
         }
@@ -51,9 +55,9 @@ fn film_texts(file: &mut (impl Read + Seek)) -> Vec<(Field, String)> {
     found
 }
 
-/// The texts in a `meta` box: each is called by a name, or by its number in a list of keys.
-fn listed_texts(file: &mut (impl Read + Seek), mut meta: Atom) -> Vec<(Field, String)> {
-    // Four bytes that QuickTime's lacks.
+/// The texts in a `meta` box. Each is identified by a name, or by its index in a list of keys.
+fn meta_texts(file: &mut (impl Read + Seek), mut meta: Atom) -> Vec<(Field, String)> {
+    // In MP4 the box starts with four bytes of version and flags, which QuickTime omits.
     let begin = content(file, meta).unwrap_or_default();
     if begin.get(4..8) != Some(b"hdlr") {
         meta.from += 4;
@@ -108,7 +112,7 @@ fn fields_of_keys(keys: &[u8]) -> Vec<Option<Field>> {
     fields
 }
 
-/// The texts of a CAF; none if it is no CAF.
+/// The tags of a CAF file. `None` for any other format.
 fn caf_texts(file: &mut (impl Read + Seek)) -> Option<Vec<(Field, String)>> {
     let mut begin = [0; 8];
     file.seek(SeekFrom::Start(0)).ok()?;
@@ -129,14 +133,14 @@ fn caf_texts(file: &mut (impl Read + Seek)) -> Option<Vec<(Field, String)>> {
                 .ok()?;
             return Some(pairs(texts.get(4..).unwrap_or_default()));
         }
-        // The last one may have a length of -1.
+        // The last chunk may have a length of -1.
         file.seek(SeekFrom::Current(i64::try_from(length).ok()?))
             .ok()?;
     }
     Some(Vec::new())
 }
 
-/// Names and texts in turn, with a zero after each.
+/// Parses alternating keys and values, each terminated by a zero byte.
 fn pairs(texts: &[u8]) -> Vec<(Field, String)> {
     let words: Vec<&[u8]> = texts.split(|byte| *byte == 0).collect();
     let pairs = words.chunks_exact(2).filter_map(|pair| {

@@ -14,19 +14,19 @@ pub struct Picture {
 }
 
 impl Picture {
-    /// A copy of these bytes, if they are one.
+    /// Copies `bytes`, if they are an acceptable picture.
     pub fn of(bytes: &[u8]) -> Option<Picture> {
         media_type(bytes)?;
         Picture::shared(Arc::new(bytes.to_vec()))
     }
 
-    /// These bytes themselves.
+    /// Wraps `bytes` without copying them, if they are an acceptable picture.
     pub(super) fn shared(bytes: Arc<Vec<u8>>) -> Option<Picture> {
         let media_type = media_type(&bytes)?;
         Some(Picture { bytes, media_type })
     }
 
-    /// Such as `image/png`.
+    /// The media type, such as `image/png`.
     pub fn media_type(&self) -> &'static str {
         self.media_type
     }

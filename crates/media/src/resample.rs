@@ -15,15 +15,16 @@ use rubato::{
 
 use super::SAMPLE_RATE;
 
-/// Output samples made at a time: 10 ms.
+/// Output samples produced at a time: 10 ms.
 const CHUNK: usize = 480;
-/// Length of the filter in samples of the lower of both rates: 133 dB, flat to 18 kHz at 44.1 kHz.
+/// The filter's length, in samples of the lower of the two rates. It attenuates by 133 dB, and is flat to 18 kHz at 44.1 kHz.
 const SINC_LENGTH: usize = 128;
-/// The longest filter, in input samples: the sharpness of 128 output samples up to 384 kHz, somewhat less above.
+/// The maximum filter length, in input samples. It equals 128 output samples at 384 kHz, so higher rates get a less sharp filter.
 const MAX_SINC_LENGTH: usize = 1024;
-/// Places between two input samples for which the filter is computed, at least and at most (11,025 Hz needs 640).
-const PLACES: std::ops::RangeInclusive<usize> = 128..=640;
-/// The most zeros fed in front to make the delay whole; odder rates keep an error of less than one output sample.
+/// The minimum and maximum number of filter phases between two input samples (11,025 Hz needs 640).
+const PHASES: std::ops::RangeInclusive<usize> = 128..=640;
+/// The most zeros that are prepended to make the delay a whole number of output samples. Rates that would need more keep an error of less
+/// than one output sample.
 const MAX_LEAD: u64 = 8192;
 
 /// The rates that can be converted, in Hz.
@@ -37,33 +38,33 @@ pub struct Resampler {
     pending: [Vec<f32>; 2],
     /// One chunk of output, left and right.
     chunk: Vec<Vec<f32>>,
-    /// Track samples taken in.
-    taken: u64,
+    /// The number of input samples received.
+    samples_in: u64,
     /// Output samples still to be dropped at the front.
     to_trim: usize,
-    /// Output samples given away.
-    given: u64,
+    /// The number of output samples returned.
+    samples_out: u64,
 }
 
 impl Resampler {
     /// A resampler at the start of a track of `rate` Hz.
     ///
     /// # Errors
-    /// The library's words, for a rate outside [`RATES`].
+    /// Returns a description if the rate is outside [`RATES`], or rubato rejects it.
     pub fn new(rate: u32) -> Result<Resampler, String> {
         if !RATES.contains(&rate) {
             return Err(format!("{rate} Hz"));
         }
         let ratio = f64::from(SAMPLE_RATE) / f64::from(rate);
-        // Going down, the filter must be as sharp in terms of the output rate as it is otherwise of the input rate.
+        // When downsampling, lengthen the filter so that it is equally sharp relative to the output rate.
         let length = (SINC_LENGTH as f64 / ratio).ceil() as usize;
         let length = length
             .clamp(SINC_LENGTH, MAX_SINC_LENGTH)
             .next_multiple_of(8);
-        let places = places(rate);
+        let phases = phases(rate);
         let parameters = SincInterpolationParameters::new(length, WindowFunction::BlackmanHarris2)
-            .oversampling_factor(places.unwrap_or(*PLACES.start()))
-            .interpolation(match places {
+            .oversampling_factor(phases.unwrap_or(*PHASES.start()))
+            .interpolation(match phases {
                 Some(_) => SincInterpolationType::Nearest,
                 None => SincInterpolationType::Cubic,
             });
@@ -76,27 +77,27 @@ impl Resampler {
             rate,
             pending,
             chunk: vec![vec![0.0; CHUNK]; 2],
-            taken: 0,
+            samples_in: 0,
             to_trim,
-            given: 0,
+            samples_out: 0,
         })
     }
 
-    /// Takes `stereo` (left and right, equally long) and appends what can be made of it to `out`, interleaved.
+    /// Resamples `stereo` (left and right, equally long), and appends the available output to `out`, interleaved.
     pub fn push(&mut self, stereo: [&[f32]; 2], out: &mut Vec<f32>) {
-        self.taken += stereo[0].len() as u64;
+        self.samples_in += stereo[0].len() as u64;
         for (pending, new) in self.pending.iter_mut().zip(stereo) {
             pending.extend_from_slice(new);
         }
         self.convert(out);
     }
 
-    /// How many output samples of what was taken are still to come.
+    /// The number of output samples still owed for the input so far.
     pub fn held(&self) -> u64 {
-        samples_at_48k(self.taken, self.rate).saturating_sub(self.given)
+        samples_at_48k(self.samples_in, self.rate).saturating_sub(self.samples_out)
     }
 
-    /// Appends the tail: after it, exactly round(n · 48000 / rate) samples were given for n taken.
+    /// Appends the tail, after which n input samples have produced exactly round(n · 48000 / rate) output samples.
     pub fn finish(&mut self, out: &mut Vec<f32>) {
         let start = out.len();
         let missing = self.held() as usize;
@@ -109,7 +110,7 @@ impl Resampler {
             self.convert(out);
         }
         out.truncate(start + 2 * missing);
-        self.given = samples_at_48k(self.taken, self.rate);
+        self.samples_out = samples_at_48k(self.samples_in, self.rate);
     }
 
     fn convert(&mut self, out: &mut Vec<f32>) {
@@ -137,7 +138,7 @@ impl Resampler {
             used += consumed;
             let skip = self.to_trim.min(made);
             self.to_trim -= skip;
-            self.given += (made - skip) as u64;
+            self.samples_out += (made - skip) as u64;
             let [left, right] = [&self.chunk[0][skip..made], &self.chunk[1][skip..made]];
             interleave(left, right, out);
         }
@@ -147,19 +148,19 @@ impl Resampler {
     }
 }
 
-/// Appends left and right as pairs. All sound goes through here, and whatever a decoder says, nothing is louder than full scale; what is
-/// no number is silence.
+/// Appends left and right as pairs. All decoded audio passes through here, so this also clamps it to full scale and replaces NaN with
+/// silence.
 pub(super) fn interleave(left: &[f32], right: &[f32], out: &mut Vec<f32>) {
     let start = out.len();
     out.resize(start + 2 * left.len(), 0.0);
     let pairs = out[start..].chunks_exact_mut(2);
     for (pair, (l, r)) in pairs.zip(left.iter().zip(right)) {
-        pair[0] = full_scale(*l);
-        pair[1] = full_scale(*r);
+        pair[0] = clamp_to_full_scale(*l);
+        pair[1] = clamp_to_full_scale(*r);
     }
 }
 
-fn full_scale(sample: f32) -> f32 {
+fn clamp_to_full_scale(sample: f32) -> f32 {
     if sample.is_nan() {
         0.0
     } else {
@@ -167,14 +168,14 @@ fn full_scale(sample: f32) -> f32 {
     }
 }
 
-/// How many samples at 48 kHz are as long as `samples` at `rate`: rounded to the nearest, halves up.
+/// Converts a number of samples at `rate` to 48 kHz, rounding to the nearest and halves up.
 pub fn samples_at_48k(samples: u64, rate: u32) -> u64 {
     let rate = u128::from(rate.max(1));
     let scaled = u128::from(samples) * u128::from(SAMPLE_RATE);
     u64::try_from((scaled + rate / 2) / rate).unwrap_or(u64::MAX)
 }
 
-/// Zeros to feed in front, and output samples to drop, so that the delay of `delay` input samples is cut off exactly.
+/// The number of zeros to prepend and of output samples to drop, so that a delay of `delay` input samples is removed exactly.
 fn lead_and_trim(rate: u32, delay: u64) -> (usize, usize) {
     let (rate, target) = (u64::from(rate), u64::from(SAMPLE_RATE));
     let step = rate / greatest_common_divisor(rate, target);
@@ -184,17 +185,17 @@ fn lead_and_trim(rate: u32, delay: u64) -> (usize, usize) {
     } else {
         delay
     };
-    // The resampler steps before it makes a sample: its first one is that of step 1.
+    // The resampler advances before it produces a sample, so its first output is at step 1.
     let to_trim = (total * target / rate).saturating_sub(1);
     ((total - delay) as usize, to_trim as usize)
 }
 
-/// A number of places between two input samples that every output sample of this rate falls on, if there is a small one.
-fn places(rate: u32) -> Option<usize> {
+/// A number of filter phases such that every output sample falls exactly on one. `None` if that would take too many.
+fn phases(rate: u32) -> Option<usize> {
     let target = u64::from(SAMPLE_RATE);
     let exact = (target / greatest_common_divisor(u64::from(rate), target)) as usize;
-    let enough = PLACES.start().next_multiple_of(exact);
-    PLACES.contains(&enough).then_some(enough)
+    let enough = PHASES.start().next_multiple_of(exact);
+    PHASES.contains(&enough).then_some(enough)
 }
 
 fn greatest_common_divisor(a: u64, b: u64) -> u64 {
@@ -230,8 +231,8 @@ mod tests {
     /// In dB, against the ideal sine at the same time. rubato's table of filters is centred one of its places between
     /// two input samples off (0.2 µs); any other shift would be seen.
     fn snr(out: &[f32], rate: u32, wave: impl Fn(f64) -> f64) -> f64 {
-        let places = places(rate).unwrap_or(*PLACES.start());
-        let shift = 1.0 / places as f64 / f64::from(rate);
+        let phases = phases(rate).unwrap_or(*PHASES.start());
+        let shift = 1.0 / phases as f64 / f64::from(rate);
         let frames = out.len() / 2;
         let (mut signal, mut noise) = (0.0, 0.0);
         for i in 2000..frames - 2000 {

@@ -1,6 +1,6 @@
 //! A map of tracks that keeps a running total of their memory.
 //!
-//! The total is asked for with every frame that is stored, so it must not depend on the number of tracks.
+//! The total is needed for every frame that is stored, so computing it must not take longer with more tracks.
 
 use std::collections::BTreeMap;
 

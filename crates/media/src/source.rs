@@ -38,54 +38,56 @@ pub use external::Description;
 use external::External;
 pub use survey::Survey;
 
-/// Packets in a row that cannot be decoded before a source counts as broken; single ones are skipped.
+/// A source counts as broken after this many consecutive packets that cannot be decoded. Fewer are skipped.
 pub const MAX_BAD_PACKETS: u32 = 50;
 
 /// A file or a pipe, decoded as it is read.
 pub struct Source {
     format: Box<dyn FormatReader>,
-    /// What was read of it to look at, and is still to be decoded: a few packets.
+    /// A few packets that were read ahead for inspection, and have not been decoded yet.
     ahead: VecDeque<Next>,
     chosen: Chosen,
     tags: AllTags,
-    /// What a tag says of which part is to be heard, and what is left of that.
+    /// The part to play according to iTunes's gapless tag.
     edit: Option<Edit>,
+    /// The samples that remain to be skipped and played.
     window: Window,
-    /// The last decoded packet: a plane for each channel, and what they are.
+    /// The last decoded packet, with one plane for each channel.
     planes: Vec<Vec<f32>>,
+    /// The rate and channels of `planes`.
     spec: AudioSpec,
-    /// What the three below are made for.
+    /// The rate and channels that `downmix` and `resampler` are set up for.
     playing: AudioSpec,
     downmix: Option<Downmix>,
     /// The last packet mixed to left and right.
     stereo: [Vec<f32>; 2],
     /// `None` at 48 kHz.
     resampler: Option<Resampler>,
-    /// What the resampler still holds at the end is kept for what comes after it.
+    /// True if the resampler is not flushed at the end, so that the next source can continue with it.
     keeps_tail: bool,
     /// Seconds decoded, and seconds lost in packets that were skipped.
     delivered_seconds: f64,
     skipped_seconds: f64,
-    /// Packets in a row that could not be decoded.
+    /// The number of consecutive packets that could not be decoded.
     bad_packets: u32,
     leveller: Option<Box<Leveller>>,
     external: External,
     state: State,
 }
 
-/// What a reader answered; the outer error is a panic.
+/// The result of reading a packet. The outer error is a panic.
 type Next = Result<Result<Option<Packet>, SymphoniaError>, String>;
 
 enum State {
     /// The first packet is decoded and waits in `planes`.
     Primed,
     Running,
-    /// Everything was delivered; the error is still to be told.
+    /// All samples were delivered, and the error has yet to be returned.
     Failed(SourceError),
     Ended,
 }
 
-/// Where decoding got to.
+/// The outcome of one decoding step.
 enum Step {
     Decoded,
     End,
@@ -95,20 +97,20 @@ impl Source {
     /// Opens a file and decodes its first packet.
     ///
     /// # Errors
-    /// Whatever [`SourceError`] names, except `Broken` and `Truncated`.
+    /// Any [`SourceError`] except `Broken` and `Truncated`.
     pub fn open(path: &Path) -> Result<Source, SourceError> {
         let metadata = std::fs::metadata(path).map_err(SourceError::of_opening)?;
         if metadata.is_dir() {
             return Err(SourceError::Directory);
         }
-        // Before opening: that of a named pipe would wait for a writer.
+        // Check this first, because opening a named pipe would wait for a writer.
         if !metadata.is_file() {
             return Err(SourceError::NotAFile);
         }
         let mut file = File::open(path).map_err(SourceError::of_opening)?;
         let head = read_head(&mut file, FILE_HEAD_BYTES)?;
         let edits = guarded(|| super::edits::read(&mut file)).unwrap_or_default();
-        let more = guarded(|| super::passed_over::read(&mut file)).unwrap_or_default();
+        let extra_tags = guarded(|| super::passed_over::read(&mut file)).unwrap_or_default();
         let extension = path.extension().and_then(|extension| extension.to_str());
         file.rewind().map_err(SourceError::Unreadable)?;
         let opened = Source::new(Box::new(file), &head, extension);
@@ -116,26 +118,26 @@ impl Source {
             Err(error @ (SourceError::NotAudio { .. } | SourceError::IndexMissing)) => {
                 Source::open_as_pipe(path, &head, extension).ok_or(error)?
             }
-            Err(SourceError::NoAudioTrack) => return Err(super::silent::why_silent(path, &head)),
+            Err(SourceError::NoAudioTrack) => return Err(super::silent::diagnose(path, &head)),
             opened => opened?,
         };
         source.apply(&edits);
-        source.tags = std::mem::take(&mut source.tags).or(more);
+        source.tags = std::mem::take(&mut source.tags).or(extra_tags);
         Ok(source)
     }
 
-    /// Opens a file as if it were a pipe. Several readers look for the end of a file first and refuse one that was cut
-    /// off, which as a pipe plays up to there.
+    /// Opens a file as if it were a pipe. Several readers seek to the end first and reject a truncated file, but play what there is of a
+    /// pipe.
     fn open_as_pipe(path: &Path, head: &[u8], extension: Option<&str>) -> Option<Source> {
         let media = ReadOnlySource::new(File::open(path).ok()?);
         Source::new(Box::new(media), head, extension).ok()
     }
 
-    /// Decodes what comes out of `reader`, from its beginning and without jumping. `name` may end in an extension that
-    /// helps to guess the format. Waits until the first packet is there.
+    /// Decodes `reader` from its beginning, without seeking. `name` may end in an extension that helps to guess the format. Blocks until
+    /// the first packet has arrived.
     ///
     /// # Errors
-    /// As [`Source::open`], [`SourceError::IndexAtEnd`] and [`SourceError::NeedsFile`].
+    /// The errors of [`Source::open`], and also [`SourceError::IndexAtEnd`] and [`SourceError::NeedsFile`].
     pub fn from_reader(
         mut reader: Box<dyn Read + Send + Sync>,
         name: &str,
@@ -146,26 +148,26 @@ impl Source {
         Source::new(Box::new(ReadOnlySource::new(whole)), &head, extension)
     }
 
-    /// Title, artist, album and cover.
+    /// The title and artist.
     pub fn tags(&self) -> &Tags {
         &self.tags.names
     }
 
-    /// The same with album and cover.
+    /// All tags, including the album and artwork.
     pub fn all_tags(&self) -> &AllTags {
         &self.tags
     }
 
-    /// The track's length in samples at 48 kHz, if the container says (it may estimate it from the bitrate).
+    /// The track's length in samples at 48 kHz, if the container declares it. It may be an estimate from the bitrate.
     pub fn known_samples(&self) -> Option<u64> {
         let known = self.chosen.length.known?;
         (self.playing.rate() > 0).then(|| samples_at_48k(known, self.playing.rate()))
     }
 
-    /// Whether there is any sound in it, as far as its first packet tells.
+    /// True if the source contains audio, judging by its first packet.
     ///
     /// # Errors
-    /// `Truncated`, for a file that was cut off before; then the source is at its end.
+    /// `Truncated`, if the file ends before its first packet. The source is then at its end.
     pub fn has_sound(&mut self) -> Result<bool, SourceError> {
         match std::mem::replace(&mut self.state, State::Ended) {
             State::Failed(error) => Err(error),
@@ -176,8 +178,8 @@ impl Source {
         }
     }
 
-    /// Appends the next samples, left and right in turn, and says how many pairs; 0 at the end. Returns as soon as
-    /// there is something, so that a slow pipe is heard while it flows.
+    /// Appends the next interleaved stereo samples, and returns the number of pairs, or 0 at the end. It returns as soon as it has any
+    /// samples, so that a slow pipe plays while it is being written.
     ///
     /// # Errors
     /// `Broken`, `Truncated` or, if an external decoder fails, `Unreadable`. The error comes once, after everything before it was
@@ -198,21 +200,21 @@ impl Source {
         Ok(self.level(&mut out[start..]))
     }
 
-    /// From now on [`Source::read`] keeps back at the end what may depend on a sound that comes next: nothing at 48 kHz, else the
-    /// last samples, up to 20 ms.
+    /// Makes [`Source::read`] hold back the final samples, which depend on the audio that follows. That is up to 20 ms when resampling, and
+    /// nothing at 48 kHz.
     pub fn keep_tail(&mut self) {
         self.keeps_tail = true;
     }
 
-    /// Appends what was kept back, for a source after which nothing comes, and says how many pairs that were.
+    /// Appends the samples that were held back, if no source follows, and returns the number of pairs.
     pub fn read_tail(&mut self, out: &mut Vec<f32>) -> usize {
         let start = out.len();
         self.flush(out);
         self.level(&mut out[start..])
     }
 
-    /// Goes on, before its first sample is read, where `before` has ended, as if both were one file. Says how many pairs of
-    /// `before` are still to come; where the rates differ, they are appended to `out` instead.
+    /// Continues from the end of `before`, as if both were one file. Call it before the first read. Returns the number of pairs of `before`
+    /// that this source will still deliver. If the rates differ, those are appended to `out` instead.
     pub fn follow(&mut self, mut before: Source, out: &mut Vec<f32>) -> u64 {
         if let (Some(leveller), Some(before)) = (&mut self.leveller, before.leveller.take()) {
             leveller.follow(*before);
@@ -243,8 +245,8 @@ impl Source {
         let recognised = guarded(|| {
             let mut format = probe(media, head, extension, tags)?;
             let chosen = choose(format.as_ref())?;
-            let film = super::matroska::title(head);
-            let (tags, edit) = super::tags::read(format.as_mut(), chosen.track_id, film);
+            let segment_title = super::matroska::title(head);
+            let (tags, edit) = super::tags::read(format.as_mut(), chosen.track_id, segment_title);
             let edit = edit.filter(|_| is_mp4(format.as_ref()));
             Ok((format, chosen, tags, edit))
         });
@@ -276,7 +278,7 @@ impl Source {
         Ok(source)
     }
 
-    /// Does `work`; if it panics, the source ends there.
+    /// Runs `work`. If it panics, the source fails at the current position.
     fn guard(&mut self, out: &mut Vec<f32>, work: fn(&mut Source, &mut Vec<f32>)) {
         if let Err(cause) = guarded(|| work(self, out)) {
             self.state = State::Failed(self.broken(cause));
@@ -335,7 +337,7 @@ impl Source {
                     chosen?;
                     continue;
                 }
-                // What a copy or a recorder left behind the sound.
+                // Junk that a copy or a recorder left after the audio.
                 Err(SymphoniaError::DecodeError(_))
                     if self.chosen.length.exact && self.truncation().is_none() =>
                 {
@@ -347,7 +349,8 @@ impl Source {
                 continue;
             }
             let decoder = &mut self.chosen.decoder;
-            let (planes, spec) = (&mut self.planes, &mut self.spec);
+            let planes = &mut self.planes;
+            let spec = &mut self.spec;
             let decoded = guarded(|| decoder.decode(&packet, planes, spec));
             match decoded.and_then(|outcome| outcome) {
                 Ok(()) => {
@@ -356,8 +359,10 @@ impl Source {
                         self.window.skip = skip;
                     }
                     if self.chosen.cut_to_duration && !packet.dur.is_zero() {
-                        let heard = usize::try_from(packet.dur.get()).unwrap_or(usize::MAX);
-                        self.planes.iter_mut().for_each(|p| p.truncate(heard));
+                        let length = usize::try_from(packet.dur.get()).unwrap_or(usize::MAX);
+                        for plane in &mut self.planes {
+                            plane.truncate(length);
+                        }
                     }
                     if self.planes.first().is_some_and(|plane| !plane.is_empty()) {
                         return Ok(Step::Decoded);
@@ -374,7 +379,7 @@ impl Source {
         }
     }
 
-    /// How long a packet of this duration sounds; if its container does not say (Matroska may not), as long as the last one.
+    /// Converts a packet's duration to seconds. A duration of zero, which Matroska may give, stands for that of the last decoded packet.
     fn seconds_of(&self, duration: Duration) -> f64 {
         let samples = |count: u64| count as f64 / f64::from(self.spec.rate().max(1));
         if duration.is_zero() {
@@ -386,7 +391,7 @@ impl Source {
         }
     }
 
-    /// Another stream begins in the same file (a chained Ogg): its tracks are new, its length is nobody's promise.
+    /// Chooses a track again when another stream begins in the same file, as in chained Ogg. The length is then only an estimate.
     fn choose_again(&mut self) -> Result<(), SourceError> {
         let length = self.chosen.length;
         self.chosen = choose(self.format.as_ref())?;
@@ -398,18 +403,18 @@ impl Source {
         Ok(())
     }
 
-    /// Makes ready for another rate or other channels than before.
+    /// Sets up the downmix and resampler after the rate or channels have changed.
     fn adapt(&mut self, out: &mut Vec<f32>) -> Result<(), SourceError> {
         let rate = self.spec.rate();
         check_rate(rate)?;
         self.downmix = Some(Downmix::new(self.spec.channels())?);
         if rate != self.playing.rate() {
             self.flush(out);
-            // A length in samples of another rate says nothing any more.
+            // After a change of rate, the declared length in samples is no longer reliable.
             self.chosen.length.exact &= self.playing.rate() == 0;
             if rate != SAMPLE_RATE {
-                let made = Resampler::new(rate).map_err(|cause| self.broken(cause))?;
-                self.resampler = Some(made);
+                let resampler = Resampler::new(rate).map_err(|cause| self.broken(cause))?;
+                self.resampler = Some(resampler);
             }
         }
         self.playing.clone_from(&self.spec);
@@ -428,8 +433,8 @@ impl Source {
                 [&self.stereo[0], &self.stereo[1]]
             }
         };
-        let heard = self.window.cut(stereo[0].len());
-        let stereo = stereo.map(|side| &side[heard.clone()]);
+        let played = self.window.cut(stereo[0].len());
+        let stereo = stereo.map(|side| &side[played.clone()]);
         self.delivered_seconds += stereo[0].len() as f64 / f64::from(self.playing.rate());
         match &mut self.resampler {
             Some(resampler) => resampler.push(stereo, out),
@@ -449,12 +454,12 @@ impl Source {
         }
     }
 
-    /// The error for a source that ended now, if it promised more than it gave.
+    /// The `Truncated` error for a source that has just ended, if it is shorter than it declared.
     fn truncation(&self) -> Option<SourceError> {
         let accounted = self.delivered_seconds + self.skipped_seconds;
         let is_whole = self.bad_packets == 0 && accounted > 0.0;
         let rate = self.playing.rate();
-        let promised_seconds = self.chosen.promised_beyond(accounted, rate, is_whole)?;
+        let promised_seconds = self.chosen.declared_beyond(accounted, rate, is_whole)?;
         Some(SourceError::Truncated {
             at_seconds: self.delivered_seconds,
             promised_seconds,

@@ -6,13 +6,13 @@ use std::io;
 
 use super::opus::OpusError;
 
-/// Why a source cannot be opened, or ended before its end.
+/// Why a source cannot be opened, or ended early.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
-    /// Nothing is at that path.
+    /// The path does not exist.
     #[error("no such file: check the name and the folder")]
     Missing,
-    /// A directory was named.
+    /// The path is a directory.
     #[error("is a directory: name the files in it, as in FOLDER/*")]
     Directory,
     /// A device, a socket or a named pipe.
@@ -21,43 +21,43 @@ pub enum SourceError {
     /// The operating system refused to open or read the file's beginning.
     #[error("cannot be read: {0}")]
     Unreadable(#[source] io::Error),
-    /// Not a single byte.
+    /// The input is empty.
     #[error("is empty (0 bytes): copy or download it again")]
     Empty,
-    /// No decoder recognises it, or none finds a sound in it; `what` says what it looks like.
+    /// The format is not recognised, or contains nothing that can be decoded.
     #[error(
         "is not audio that lanradio can play ({what}): convert it, as in `ffmpeg -i IN OUT.flac`"
     )]
     NotAudio {
-        /// What it looks like instead, or what the parser found wrong.
+        /// The detected file type, or the parser's error.
         what: String,
     },
-    /// An MP4 on a pipe whose index comes after the sound.
+    /// An MP4 on a pipe has its index after the audio.
     #[error(
         "has its index (moov) at the end, which cannot be reached through a pipe: pass the file by name, or move the index \
          with `ffmpeg -i IN.m4a -c copy -movflags +faststart OUT.m4a`"
     )]
     IndexAtEnd,
-    /// A CAF on a pipe: its reader goes to the end first.
+    /// A CAF file on a pipe needs a reader that seeks to the end first.
     #[error(
         "is a CAF file, which cannot be played from a pipe: pass the file by name, or convert it, as in \
          `ffmpeg -i IN.caf OUT.flac`"
     )]
     NeedsFile,
-    /// An MP4 that never got its index.
+    /// An MP4 has no index.
     #[error(
         "has no index (moov): the recording or the copy was not finished; copy or download it again"
     )]
     IndexMissing,
-    /// A container without sound.
+    /// The container has no audio track.
     #[error("has no audio track: choose a file that contains audio")]
     NoAudioTrack,
-    /// An MP4 that was sold with a lock.
+    /// An MP4 is protected by DRM.
     #[error(
         "is copy-protected (DRM) and plays only in the seller's own apps: ask the seller for an unprotected copy"
     )]
     Protected,
-    /// A rate that no recording has: a damaged header.
+    /// The sample rate is implausible, so the header is damaged.
     #[error(
         "claims a sample rate of {0} Hz, outside the supported 1000 to 768000 Hz: its header is damaged"
     )]
@@ -72,15 +72,15 @@ pub enum SourceError {
         "has {0} channels, but at most 8 can be mixed to stereo: convert it, as in `ffmpeg -i IN -ac 2 OUT.flac`"
     )]
     Channels(usize),
-    /// The middle of the file cannot be decoded. Everything before was delivered.
+    /// Decoding failed partway through. All earlier audio was delivered.
     #[error("is damaged after {at_seconds:.1} s ({cause}): copy or download it again")]
     Broken {
-        /// How much sound was delivered before, in seconds.
+        /// The audio delivered before the error, in seconds.
         at_seconds: f64,
-        /// The decoder's or the operating system's words.
+        /// The decoder's or the operating system's error message.
         cause: String,
     },
-    /// The file holds less sound than its header promises. All of it was delivered.
+    /// The file holds less audio than its header declares. All of it was delivered.
     #[error(
         "has only {at_seconds:.1} s of the {promised_seconds:.1} s stated in its header, so it is truncated or damaged: copy or \
          download it again"
@@ -88,16 +88,16 @@ pub enum SourceError {
     Truncated {
         /// How much sound was delivered, in seconds.
         at_seconds: f64,
-        /// How much the header promises, in seconds.
+        /// The declared length, in seconds.
         promised_seconds: f64,
     },
-    /// The encoder behind the source failed.
+    /// Encoding the source failed.
     #[error(transparent)]
     Opus(#[from] OpusError),
 }
 
 impl SourceError {
-    /// Why a file could not be opened.
+    /// Converts an error from opening a file.
     pub(super) fn of_opening(error: io::Error) -> SourceError {
         match error.kind() {
             io::ErrorKind::NotFound => SourceError::Missing,

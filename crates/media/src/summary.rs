@@ -27,7 +27,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Reads the headers of a file. That it succeeds does not prove that the sound can be decoded.
+    /// Reads the headers of a file. Success does not prove that the audio can be decoded.
     ///
     /// # Errors
     /// If the file cannot be read, or its headers do not describe an audio track. [`Source::open`] or ffmpeg may still play it.
@@ -45,7 +45,7 @@ impl Summary {
         summary.unwrap_or_else(|what| Err(SourceError::NotAudio { what }))
     }
 
-    /// The same for a source that is open already.
+    /// The summary of a source that is already open.
     pub fn of(source: &Source) -> Summary {
         let mut tags = source.all_tags().clone();
         tags.cover = source.artwork();
@@ -57,9 +57,10 @@ impl Summary {
 
     fn of_file(mut file: File, extension: Option<&str>) -> Result<Summary, SourceError> {
         let head = read_head(&mut file, FILE_HEAD_BYTES)?;
-        let more = match begins_like_mp4(&head) || head.starts_with(b"caff") {
-            true => super::passed_over::read(&mut file),
-            false => AllTags::default(),
+        let extra_tags = if begins_like_mp4(&head) || head.starts_with(b"caff") {
+            super::passed_over::read(&mut file)
+        } else {
+            AllTags::default()
         };
         file.rewind().map_err(SourceError::Unreadable)?;
         let mut format = probe(Box::new(file), &head, extension, None)?;
@@ -68,13 +69,14 @@ impl Summary {
         let Some(CodecParameters::Audio(params)) = &track.codec_params else {
             return Err(SourceError::NoAudioTrack);
         };
-        let (track_id, rate) = (track.id, params.sample_rate.unwrap_or(0));
+        let track_id = track.id;
+        let rate = params.sample_rate.unwrap_or(0);
         check_rate(rate)?;
         let samples = length_of(format.as_ref(), track, params).known;
-        let film = super::matroska::title(&head);
-        let (tags, _) = super::tags::read(format.as_mut(), track_id, film);
+        let segment_title = super::matroska::title(&head);
+        let (tags, _) = super::tags::read(format.as_mut(), track_id, segment_title);
         Ok(Summary {
-            tags: tags.or(more),
+            tags: tags.or(extra_tags),
             length: samples.and_then(|samples| duration(samples, rate)),
         })
     }

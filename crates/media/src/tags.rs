@@ -15,15 +15,15 @@ use super::edits::Edit;
 use super::loudness::gain_tags::GainTags;
 use super::picture::Picture;
 
-/// The most bytes of one tag that are kept: a line on a screen, and a part of a 1,200-byte datagram.
+/// The maximum length of a tag's text, in bytes. It fits a line on a screen, and a part of a 1,200-byte datagram.
 pub const MAX_TAG_BYTES: usize = 128;
 
-/// What a file says about itself: texts without control characters, each at most [`MAX_TAG_BYTES`] long, never empty.
+/// A file's title and artist. Each is non-empty, has no control characters, and is at most [`MAX_TAG_BYTES`] long.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tags {
     /// The track's title.
     pub title: Option<String>,
-    /// The track's artists, joined by commas; the album's, if only those are named.
+    /// The track's artists, joined by commas. Falls back to the album's artists.
     pub artist: Option<String>,
 }
 
@@ -51,8 +51,8 @@ pub struct AllTags {
     pub(crate) gains: GainTags,
 }
 
-/// A text as it may be shown or sent: control characters (and the marks that turn the direction of writing) removed,
-/// cut to [`MAX_TAG_BYTES`] at a character's boundary; `None` if nothing is left.
+/// Sanitises text for display or transmission. It removes control characters and bidirectional marks, and truncates to [`MAX_TAG_BYTES`] at
+/// a character boundary. Returns `None` if nothing is left.
 pub fn clean(text: &str) -> Option<String> {
     let mut kept = String::new();
     for c in text.trim().chars() {
@@ -103,10 +103,10 @@ impl AllTags {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Field {
     Title,
-    /// The title of what the track is a part of.
+    /// The title of the album or video that the track is part of.
     WholeTitle,
     Artist,
-    /// The artist of that whole. ffmpeg writes the track's artist there in Matroska.
+    /// The artist of that album or video. In Matroska, ffmpeg writes the track's artist there.
     WholeArtist,
     AlbumArtist,
     Album,
@@ -126,7 +126,8 @@ pub(super) fn revision(
 ) -> MetadataRevision {
     let mut builder = MetadataBuilder::new(info);
     for (field, text) in fields {
-        let (text, name) = (Arc::new(text), format!("{field:?}"));
+        let text = Arc::new(text);
+        let name = format!("{field:?}");
         let standard = match field {
             Field::Other => {
                 let (name, value) = text.split_once('=').unwrap_or_default();
@@ -154,14 +155,16 @@ pub(super) fn revision(
     builder.build()
 }
 
-/// Collects the tags that the reader has met so far; `film` is what a Matroska file is called as a whole. One of the tags may say
-/// which part of the sound is to be heard.
+/// Collects the tags that the reader has found so far, and the edit from iTunes's gapless tag if there is one. `segment_title` is the title
+/// of a Matroska file as a whole.
 pub(super) fn read(
     format: &mut dyn FormatReader,
     track_id: u32,
-    film: Option<&str>,
+    segment_title: Option<&str>,
 ) -> (AllTags, Option<Edit>) {
-    let (mut all, mut cover, mut edit) = (Names::default(), None, None);
+    let mut all = Names::default();
+    let mut cover = None;
+    let mut edit = None;
     let mut kinds = Vec::new();
     let mut log = format.metadata();
     loop {
@@ -172,14 +175,14 @@ pub(super) fn read(
                 edit = super::edits::of_tag(tag).or(edit);
                 names.add(tag);
             }
-            // A second tag of a kind is what a program left behind.
+            // A second tag of the same kind is a stale leftover, and is ignored.
             let kind = revision.info.metadata;
             if !kinds.contains(&kind) {
-                // ID3v1 cuts names after 30 bytes, so any other tag knows better.
+                // ID3v1 truncates names to 30 bytes, so any other tag takes precedence.
                 if kind == METADATA_ID_ID3V1 {
                     std::mem::swap(&mut all, &mut names);
                 }
-                all.replace_by(names);
+                all.override_with(names);
                 cover = cover_of(revision, track_id).or(cover);
                 kinds.push(kind);
             }
@@ -189,11 +192,11 @@ pub(super) fn read(
         }
         log.pop();
     }
-    let names = all.into_tags(film);
+    let names = all.into_tags(segment_title);
     (AllTags { cover, ..names }, edit)
 }
 
-/// All names of each kind that a tag has.
+/// All values that a tag has for each field.
 #[derive(Default)]
 struct Names {
     titles: Vec<String>,
@@ -235,7 +238,7 @@ impl Names {
             (Some(StandardTag::TrackNumber(number)), _) => {
                 return self.add_text(Field::TrackNumber, &number.to_string());
             }
-            // In Matroska a title belongs to a track, to an album or film (after whose kind there is an @), or to nothing named.
+            // A Matroska title belongs to a track, to an album or video (the key then starts with its type and an @), or has no target.
             (_, RawValue::String(text)) if key == "TITLE" => (Field::Title, text),
             (_, RawValue::String(text)) if key.ends_with("@TITLE") => (Field::WholeTitle, text),
             (_, RawValue::String(text)) if key.ends_with("@ALBUM") => (Field::Album, text),
@@ -262,7 +265,7 @@ impl Names {
         }
     }
 
-    /// An APE tag has several artists in one field, which symphonia 0.6 takes for none.
+    /// Reads a field with several values, such as the artists in an APE tag, which symphonia 0.6 does not recognise.
     fn add_list(&mut self, key: &str, texts: &[String]) {
         let field = match &*key.to_ascii_lowercase() {
             "title" => Field::Title,
@@ -271,7 +274,9 @@ impl Names {
             "album" => Field::Album,
             _ => return,
         };
-        texts.iter().for_each(|text| self.add_text(field, text));
+        for text in texts {
+            self.add_text(field, text);
+        }
     }
 
     fn add_text(&mut self, field: Field, mut text: &str) {
@@ -287,8 +292,14 @@ impl Names {
                 &mut self.genres
             }
             Field::Date => &mut self.dates,
-            Field::DiscNumber => return self.disc = self.disc.or(number(text)),
-            Field::TrackNumber => return self.track = self.track.or(number(text)),
+            Field::DiscNumber => {
+                self.disc = self.disc.or(number(text));
+                return;
+            }
+            Field::TrackNumber => {
+                self.track = self.track.or(number(text));
+                return;
+            }
             Field::Other => {
                 let (key, value) = text.split_once('=').unwrap_or_default();
                 return self.add_other(key, value);
@@ -297,7 +308,7 @@ impl Names {
         names.extend(clean(text).filter(|text| !names.contains(text)));
     }
 
-    fn replace_by(&mut self, later: Names) {
+    fn override_with(&mut self, later: Names) {
         self.disc = later.disc.or(self.disc);
         self.track = later.track.or(self.track);
         self.gains = later.gains.or(self.gains);
@@ -318,9 +329,9 @@ impl Names {
         }
     }
 
-    /// `film` is what a file is called as a whole, beside its tags.
-    fn into_tags(self, film: Option<&str>) -> AllTags {
-        let film = film.and_then(clean);
+    /// Chooses among the values. `segment_title` is the title of a Matroska file as a whole, which is stored outside its tags.
+    fn into_tags(self, segment_title: Option<&str>) -> AllTags {
+        let segment_title = segment_title.and_then(clean);
         let title = self.titles.into_iter().next();
         let whole = self.whole_titles.into_iter().next();
         let album = self.albums.into_iter().next();
@@ -330,7 +341,7 @@ impl Names {
         AllTags {
             album: album.or_else(|| whole.clone().filter(|_| title.is_some())),
             names: Tags {
-                title: title.or(film).or(whole),
+                title: title.or(segment_title).or(whole),
                 artist: artist.or(whole_artist).or(album_artist.clone()),
             },
             album_artist,
@@ -359,7 +370,7 @@ fn tags_of(revision: &MetadataRevision, track_id: u32) -> impl Iterator<Item = &
     revision.media.tags.iter().chain(of_track)
 }
 
-/// The front cover before other pictures, and icons last.
+/// Chooses the artwork. The front cover is preferred, and icons come last.
 fn cover_of(revision: &MetadataRevision, track_id: u32) -> Option<Picture> {
     let of_track = of_track(revision, track_id).flat_map(|track| &track.metadata.visuals);
     let mut pictures: Vec<&Visual> = revision.media.visuals.iter().chain(of_track).collect();
@@ -379,7 +390,7 @@ fn of_track(revision: &MetadataRevision, track_id: u32) -> impl Iterator<Item = 
     tracks.filter(move |track| track.track_id == id)
 }
 
-/// A picture in a tag, of which `kind` says what it shows: the same numbers in ID3 and in FLAC.
+/// Wraps a picture from a tag. `kind` is the picture type, which ID3 and FLAC number in the same way.
 pub(super) fn visual(kind: u32, data: &[u8]) -> Visual {
     let usage = match kind {
         1 => StandardVisualKey::FileIcon,

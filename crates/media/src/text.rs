@@ -9,7 +9,7 @@ use encoding_rs::{
     WINDOWS_1257,
 };
 
-/// The code page that all `texts` of a tag are most likely in. Those that are UTF-8 say nothing about it.
+/// Guesses the code page of a tag from all of its `texts`. Texts that are valid UTF-8 are ignored.
 pub fn code_page<'a, T>(texts: T) -> &'static Encoding
 where
     T: IntoIterator<Item = &'a [u8], IntoIter: Clone>,
@@ -22,35 +22,35 @@ where
     for text in texts.clone() {
         if utf_8(text).is_none() {
             detector.feed(text, false);
-            // Or the end of one and the beginning of the next would make a word.
+            // Separate the texts, so that the end of one and the start of the next do not form a word.
             detector.feed(b".\n", false);
         }
     }
     detector.feed(b"", true);
     let guess = detector.guess(None, Utf8Detection::Deny);
-    let is_near = [WINDOWS_1250, WINDOWS_1257, ISO_8859_2, ISO_8859_4].contains(&guess);
-    if is_near && is_western(texts) {
+    let resembles_western = [WINDOWS_1250, WINDOWS_1257, ISO_8859_2, ISO_8859_4].contains(&guess);
+    if resembles_western && is_western(texts) {
         WINDOWS_1252
     } else {
         guess
     }
 }
 
-/// Whether the texts are Shift-JIS with Japanese syllables in them, which no other code page has at their places. The detector, made
-/// for whole pages, takes a short title for Cyrillic.
+/// True if the texts are Shift-JIS and contain kana, whose byte values no other code page uses in this way. The detector is designed for
+/// whole pages, and mistakes a short title for Cyrillic.
 fn is_japanese<'a>(texts: impl Iterator<Item = &'a [u8]>) -> bool {
-    let mut syllables = 0;
+    let mut kana = 0;
     for text in texts.filter(|text| utf_8(text).is_none()) {
         let Some(text) = SHIFT_JIS.decode_without_bom_handling_and_without_replacement(text) else {
             return false;
         };
-        syllables += text.chars().filter(|c| matches!(c, 'ぁ'..='ヿ')).count();
+        kana += text.chars().filter(|c| matches!(c, 'ぁ'..='ヿ')).count();
     }
-    syllables > 1
+    kana > 1
 }
 
-/// The letters beyond ASCII of languages that Windows-1252 is made for: Spanish, French, German, Portuguese, Italian, Norwegian,
-/// Swedish, Icelandic.
+/// The non-ASCII letters of each language that Windows-1252 covers: Spanish, French, German, Portuguese, Italian, Norwegian, Swedish and
+/// Icelandic.
 const WESTERN: [&str; 8] = [
     "áéíóúüñ",
     "àâæçéèêëîïôœùûüÿ",
@@ -62,7 +62,8 @@ const WESTERN: [&str; 8] = [
     "áðéíóúýþæö",
 ];
 
-/// Whether all texts are of one such language. A few letters say little, and "El niño" must not become "El nińo".
+/// True if the letters of all texts fit one of the `WESTERN` languages. The detector is unreliable on a few letters, and would turn "El
+/// niño" into "El nińo".
 fn is_western<'a>(texts: impl Iterator<Item = &'a [u8]>) -> bool {
     let mut letters = Vec::new();
     for text in texts.filter(|text| utf_8(text).is_none()) {
@@ -76,7 +77,7 @@ fn is_western<'a>(texts: impl Iterator<Item = &'a [u8]>) -> bool {
     WESTERN.iter().any(is_of)
 }
 
-/// A text in UTF-8, else in `code_page`; what that does not know is replaced by U+FFFD.
+/// Decodes `bytes` as UTF-8 if they are valid, and otherwise with `code_page`. Invalid sequences become U+FFFD.
 pub fn decode(bytes: &[u8], code_page: &'static Encoding) -> String {
     let bytes = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes);
     match utf_8(bytes) {
@@ -85,8 +86,8 @@ pub fn decode(bytes: &[u8], code_page: &'static Encoding) -> String {
     }
 }
 
-/// A text that is UTF-8. Its last letter may be cut in two, as in the 30 bytes of an ID3v1 tag, if there is another one that is not
-/// ASCII: "Caf\xE9" is of a code page.
+/// The text, if it is UTF-8. A truncated last character, as in the 30-byte fields of ID3v1, is dropped if the text has another non-ASCII
+/// character. Without one, it is more likely in a code page, like "Caf\xE9".
 fn utf_8(bytes: &[u8]) -> Option<&str> {
     std::str::from_utf8(bytes).ok().or_else(|| {
         let last = bytes.iter().rposition(|byte| *byte >= 0xC0)?;
@@ -97,8 +98,8 @@ fn utf_8(bytes: &[u8]) -> Option<&str> {
     })
 }
 
-/// A text in UTF-16, by its byte order mark. Without one, the order is that in which neighbouring letters are of one script: the
-/// upper halves differ less. `usual` counts where that says nothing.
+/// Decodes UTF-16 according to its byte order mark. Without one, the bytes that vary less are taken as the high bytes, since letters of one
+/// script share them. `usual` breaks a tie.
 pub fn utf_16(bytes: &[u8], usual: &'static Encoding) -> String {
     let (order, bytes) = match bytes {
         [0xFF, 0xFE, rest @ ..] => (UTF_16LE, rest),
@@ -111,24 +112,28 @@ pub fn utf_16(bytes: &[u8], usual: &'static Encoding) -> String {
 }
 
 fn order_of(bytes: &[u8]) -> Option<&'static Encoding> {
-    let kinds = |first: usize| {
+    let distinct_bytes = |first: usize| {
         let mut seen = [false; 256];
         let halves = bytes.iter().skip(first).step_by(2);
-        halves.for_each(|half| seen[usize::from(*half)] = true);
+        for half in halves {
+            seen[usize::from(*half)] = true;
+        }
         seen.iter().filter(|seen| **seen).count()
     };
-    match kinds(0).cmp(&kinds(1)) {
+    match distinct_bytes(0).cmp(&distinct_bytes(1)) {
         std::cmp::Ordering::Less => Some(UTF_16BE),
         std::cmp::Ordering::Greater => Some(UTF_16LE),
         std::cmp::Ordering::Equal => None,
     }
 }
 
-/// The text of a file, whichever editor has saved it. Lines end with `\n`.
+/// Decodes a text file in any common encoding, and normalises its line endings to `\n`.
 pub fn as_text(bytes: &[u8]) -> String {
-    let text = match bytes.contains(&0) {
-        true => utf_16(bytes, encoding_rs::UTF_16LE), // what PowerShell's `>` writes
-        false => decode(bytes, code_page([bytes])),
+    let text = if bytes.contains(&0) {
+        // PowerShell's `>` writes UTF-16.
+        utf_16(bytes, encoding_rs::UTF_16LE)
+    } else {
+        decode(bytes, code_page([bytes]))
     };
     let text = text.trim_start_matches('\u{feff}');
     text.replace("\r\n", "\n").replace('\r', "\n")

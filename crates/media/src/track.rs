@@ -15,7 +15,7 @@ pub const BLOCK_PACKETS: usize = block::BLOCK_FRAMES as usize;
 /// The most frames a track may have: 2³² (994 days), so that an index within a track always fits 32 bits.
 pub const MAX_FRAMES: u64 = block::MAX_TRACK_FRAMES;
 
-/// Hashes of dropped blocks that are kept at least.
+/// The minimum number of hashes of dropped blocks that are kept: eight hours.
 const KEPT_DIGESTS: usize = 8 * 3_600;
 
 /// A BLAKE3 hash.
@@ -34,16 +34,16 @@ impl fmt::Debug for Digest {
     }
 }
 
-/// Why a packet was not taken.
+/// Why a packet was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PushError {
-    /// The track has its last packet already.
+    /// The track is already finished.
     #[error("cannot add a packet to a finished track")]
     Finished,
     /// An empty packet, or one over [`MAX_PAYLOAD_BYTES`].
     #[error("cannot add a packet of {0} bytes: expected 1 to 1275")]
     PacketLength(usize),
-    /// [`MAX_FRAMES`] are there.
+    /// The track already has [`MAX_FRAMES`].
     #[error("cannot add a packet: the track has reached its limit of 2^32 frames")]
     Full,
 }
@@ -58,11 +58,12 @@ pub struct Track {
     block_bytes: usize,
     /// Blocks dropped from the front.
     dropped: usize,
-    /// The block that grows; its buffers are used again for the next one.
-    open: Building,
+    /// The block being filled. Its buffers are reused for the next one.
+    open: OpenBlock,
     /// Hash of every finished block, dropped ones included: 32 bytes for a second of music.
     block_digests: Vec<Digest>,
-    /// How many of the first of these were hashed and let go, and their hash so far: a radio plays for months.
+    /// The number of early block hashes that were discarded, and a running hash of them. This bounds the memory of a radio stream that
+    /// plays for months.
     folded: Option<Box<(usize, blake3::Hasher)>>,
     digest: Option<Digest>,
 }
@@ -82,7 +83,7 @@ impl Block {
 }
 
 #[derive(Debug, Default)]
-struct Building {
+struct OpenBlock {
     bytes: Vec<u8>,
     ends: Vec<u16>,
 }
@@ -90,21 +91,21 @@ struct Building {
 const _: () = assert!(BLOCK_PACKETS * MAX_PAYLOAD_BYTES <= u16::MAX as usize);
 
 impl Track {
-    /// An empty track that grows.
+    /// Creates an empty track.
     pub fn new(id: TrackId) -> Track {
         Track {
             id,
             blocks: VecDeque::new(),
             block_bytes: 0,
             dropped: 0,
-            open: Building::default(),
+            open: OpenBlock::default(),
             block_digests: Vec::new(),
             folded: None,
             digest: None,
         }
     }
 
-    /// The track's name.
+    /// The track's ID.
     pub fn id(&self) -> TrackId {
         self.id
     }
@@ -112,7 +113,7 @@ impl Track {
     /// Appends the next packet.
     ///
     /// # Errors
-    /// The track is finished or full, or no frame has such a length; nothing was appended.
+    /// The track is finished or full, or the packet's length is invalid. Nothing is appended.
     pub fn push(&mut self, packet: &[u8]) -> Result<(), PushError> {
         if self.is_finished() {
             return Err(PushError::Finished);
@@ -139,7 +140,7 @@ impl Track {
         if !self.open.ends.is_empty() {
             self.close_block();
         }
-        self.open = Building::default();
+        self.open = OpenBlock::default();
         let mut hasher = self
             .folded
             .as_ref()
@@ -153,7 +154,7 @@ impl Track {
         digest
     }
 
-    /// Whether the last packet is there.
+    /// True once the track is finished.
     pub fn is_finished(&self) -> bool {
         self.digest.is_some()
     }
@@ -211,9 +212,9 @@ impl Track {
         }
         if self.block_digests.len() >= self.blocks.len() + 2 * KEPT_DIGESTS {
             let (count, hasher) = &mut **self.folded.get_or_insert_default();
-            self.block_digests
-                .drain(..KEPT_DIGESTS)
-                .for_each(|block| _ = hasher.update(&block.0));
+            for block in self.block_digests.drain(..KEPT_DIGESTS) {
+                hasher.update(&block.0);
+            }
             *count += KEPT_DIGESTS;
         }
     }
@@ -223,7 +224,8 @@ impl Track {
         (self.dropped * BLOCK_PACKETS) as u64
     }
 
-    /// The hash of block `k` (frames 50·k to 50·k + 49), once it is finished; of dropped blocks, for eight hours at least.
+    /// The hash of block `k` (frames 50·k to 50·k + 49), once it is finished. Hashes of dropped blocks are kept for at least eight hours of
+    /// audio.
     pub fn block_digest(&self, k: usize) -> Option<Digest> {
         self.block_digests
             .get(k.checked_sub(self.folded.as_ref().map_or(0, |folded| folded.0))?)
@@ -250,14 +252,14 @@ impl Track {
     }
 }
 
-/// Packet `i` of those that lie in `bytes` and end at `ends`.
+/// Packet `i` of the packets that are concatenated in `bytes`, given their end offsets.
 pub(super) fn packet<'a>(bytes: &'a [u8], ends: &[u16], i: usize) -> Option<&'a [u8]> {
     let end = usize::from(*ends.get(i)?);
     let start = i.checked_sub(1).map_or(0, |j| usize::from(ends[j]));
     Some(&bytes[start..end])
 }
 
-/// Each packet's length (u16, big-endian) and bytes: without the lengths two cuts of the same bytes would be alike.
+/// Hashes each packet's length (u16, big-endian) and bytes. Without the lengths, different splits of the same bytes would hash alike.
 pub(super) fn hash_of<'a>(packets: impl Iterator<Item = &'a [u8]>) -> Digest {
     let mut hasher = blake3::Hasher::new();
     for packet in packets {

@@ -17,12 +17,12 @@ use super::source::{Source, SourceError};
 use super::tags::Tags;
 use lanradio_wire::apart::{Apart, BEGINNING_FRAMES, LAP_FRAMES};
 
-/// How many packets at the beginning of a track are made a second time, for when it does not follow its neighbour.
+/// The number of packets at the start of a track that are encoded a second time, for use when it does not follow its predecessor.
 const FRESH_FRAMES: usize = BEGINNING_FRAMES as usize;
-/// Packets that a new encoder makes for nothing, to be where the old one was.
+/// Packets that a new encoder produces and discards, to reach the state of the running one.
 const RUN_UP: usize = 8;
 
-/// Packets of a source with `samples` samples at 48 kHz.
+/// The number of packets for a source of `samples` samples at 48 kHz.
 pub fn frames_of(samples: u64) -> u64 {
     match samples {
         0 => 0,
@@ -36,40 +36,41 @@ pub fn frames_of(samples: u64) -> u64 {
 /// Bytes that `samples` samples at 48 kHz need once encoded, offsets and hashes included. VBR keeps the mean bitrate
 /// within a few per cent over a track.
 pub fn encoded_bytes_estimate(samples: u64, config: EncoderConfig) -> u64 {
-    // 50 frames a second; 2 bytes of offset a frame, and a hash of 32 for 50 frames.
+    // There are 50 frames a second. Each adds a 2-byte offset, and its share of a 32-byte hash for 50 frames.
     let per_frame = u64::from(config.bitrate_kbps) * 1000 / 8 / 50 + 3;
     frames_of(samples).saturating_mul(per_frame)
 }
 
-/// Encodes a source from its beginning to its end, and others after it.
+/// Encodes a source from start to end, and then any sources that follow it gaplessly.
 pub struct TrackEncoder {
     source: Source,
     encoder: Encoder,
     config: EncoderConfig,
-    /// Decoded samples, interleaved: from `used` on not yet encoded; of those before, as many as [`Apart`] needs.
+    /// Decoded samples, interleaved. Those from `used` on have yet to be encoded. Earlier ones are kept as far as [`Apart`] needs them.
     samples: Vec<f32>,
     used: usize,
     packet: Box<[u8; MAX_PACKET_BYTES]>,
-    /// Samples per channel read so far, and packets made, of all sources.
+    /// Samples per channel read so far, from all sources.
     read: u64,
-    made: u64,
+    /// Packets encoded so far, from all sources.
+    encoded: u64,
     input: Input,
-    /// Where the source that is read now began, until it has been taken apart from the one before it.
+    /// The join with the previous source, until `take_apart` has used it.
     joint: Option<Joint>,
 }
 
 enum Input {
     Open,
-    /// No more samples will come; what was wrong is told after the last packet.
+    /// No more samples will come. The error, if any, is returned after the last packet.
     Ended(Option<SourceError>),
 }
 
 /// Where two sources meet.
 #[derive(Clone, Copy)]
 struct Joint {
-    /// Packets made before.
+    /// The number of packets encoded before the join.
     frame: u64,
-    /// Samples of the first source in the packets from there on.
+    /// The number of samples of the first source that spill into later packets.
     rest: usize,
 }
 
@@ -88,7 +89,7 @@ impl TrackEncoder {
             used: 0,
             packet: Box::new([0; MAX_PACKET_BYTES]),
             read: 0,
-            made: 0,
+            encoded: 0,
             input: Input::Open,
             joint: None,
         })
@@ -99,15 +100,15 @@ impl TrackEncoder {
         self.source.tags()
     }
 
-    /// How many packets there will be, if the container knows (see [`Source::known_samples`]).
+    /// The total number of packets, if the container declares a length (see [`Source::known_samples`]).
     pub fn known_frames(&self) -> Option<u64> {
         self.source.known_samples().map(frames_of)
     }
 
-    /// The next packet; `None` at the end. Waits for a slow reader.
+    /// The next packet, or `None` at the end. Blocks while the source has no samples.
     ///
     /// # Errors
-    /// What the source says, once, after the packets of everything before, tail included; then `None`.
+    /// The source's error is returned once, after all earlier packets including the tail. Later calls return `None`.
     pub fn next_packet(&mut self) -> Result<Option<&[u8]>, SourceError> {
         self.read_frame();
         if !self.has_frame() {
@@ -116,17 +117,17 @@ impl TrackEncoder {
         self.encode()
     }
 
-    /// The next packet that needs nothing of what comes after this source; `None` at the end. Then either another source is to
-    /// [follow](TrackEncoder::follow), or [`TrackEncoder::next_packet`] has the last one or two.
+    /// The next packet that does not depend on what follows this source, or `None` if there are no more. After that, either
+    /// [follow](TrackEncoder::follow) with another source, or get the last one or two packets from [`TrackEncoder::next_packet`].
     ///
     /// # Errors
-    /// What the source says, once, after these packets; then `None`.
+    /// The source's error is returned once, after these packets. Later calls return `None`.
     pub fn next_full_packet(&mut self) -> Result<Option<&[u8]>, SourceError> {
         self.read_frame();
         self.encode()
     }
 
-    /// Goes on with `next` where this source has ended, as if both were one. The next packet is the first one of a new track.
+    /// Continues with `next` where this source has ended, without a gap. The next packet is the first of a new track.
     pub fn follow(&mut self, mut next: Source) {
         next.keep_tail();
         let before = std::mem::replace(&mut self.source, next);
@@ -134,34 +135,35 @@ impl TrackEncoder {
         let held = self.source.follow(before, &mut self.samples);
         self.read += ((self.samples.len() - read) / 2) as u64;
         self.joint = Some(Joint {
-            frame: self.made,
+            frame: self.encoded,
             rest: (self.samples.len() - self.used) / 2 + held as usize,
         });
         self.input = Input::Open;
     }
 
-    /// The track that is encoded now and the one before it, for when they do not follow each other: to be asked for after each
-    /// packet, and there once, after the first [`BEGINNING_FRAMES`]. What is shorter keeps the sound of its neighbours.
+    /// The frames that the current track and its predecessor need to play separately. Call it after each packet. It returns them once,
+    /// after the track's first [`BEGINNING_FRAMES`]. A shorter track gets none, and keeps the overlap with its neighbours.
     ///
     /// # Errors
     /// If libopus fails.
     pub fn take_apart(&mut self) -> Result<Option<Apart>, OpusError> {
-        let is_time = |joint: &mut Joint| self.made == joint.frame + FRESH_FRAMES as u64;
-        let Some(joint) = self.joint.take_if(is_time) else {
+        let is_due = |joint: &mut Joint| self.encoded == joint.frame + FRESH_FRAMES as u64;
+        let Some(joint) = self.joint.take_if(is_due) else {
             return Ok(None);
         };
         let fresh = self.used - FRESH_FRAMES * FRAME_VALUES;
-        let meet = fresh + 2 * joint.rest;
-        let mut second = vec![0.0; meet - fresh];
-        second.extend_from_slice(&self.samples[meet..self.used]);
+        let boundary = fresh + 2 * joint.rest;
+        let mut second = vec![0.0; boundary - fresh];
+        second.extend_from_slice(&self.samples[boundary..self.used]);
         Ok(Some(Apart {
             ending: self.ending(fresh, joint.rest)?,
             beginning: encode(&second, 0, self.config)?,
         }))
     }
 
-    /// This source is the last one of a loop, and `first` the one with which it began, anew: what leads from here into its packets,
-    /// which lie on another grid. Its `beginning` replaces [`LAP_FRAMES`] of them; there is none if it is too short.
+    /// Encodes the transition from this source, the last of a loop, back to `first`, the reopened first source. The existing packets of
+    /// `first` lie on a different frame grid, so the transition is stretched to meet them. Its `beginning` replaces [`LAP_FRAMES`] of those
+    /// packets, and is empty if `first` is too short.
     ///
     /// # Errors
     /// If libopus fails.
@@ -169,9 +171,9 @@ impl TrackEncoder {
         self.follow(first);
         let rest = self.joint.map_or(0, |joint| joint.rest);
         let needed = self.used + 2 * (LAP_FRAMES as usize * FRAME_SAMPLES + rest + stretch::REACH);
-        let mut more = true;
-        while more && self.samples.len() < needed {
-            more = self
+        let mut has_more = true;
+        while has_more && self.samples.len() < needed {
+            has_more = self
                 .source
                 .read(&mut self.samples)
                 .is_ok_and(|read| read > 0);
@@ -185,9 +187,9 @@ impl TrackEncoder {
                 beginning: Vec::new(),
             });
         }
-        let more = (rest + FRAME_SAMPLES / 2) / FRAME_SAMPLES;
-        let shift = rest as f64 - (more * FRAME_SAMPLES) as f64;
-        let length = (LAP_FRAMES as usize + more) * FRAME_SAMPLES;
+        let extra_frames = (rest + FRAME_SAMPLES / 2) / FRAME_SAMPLES;
+        let shift = rest as f64 - (extra_frames * FRAME_SAMPLES) as f64;
+        let length = (LAP_FRAMES as usize + extra_frames) * FRAME_SAMPLES;
         let mut sound = self.samples[start..self.used].to_vec();
         sound.extend(stretch::stretch(
             &self.samples,
@@ -199,7 +201,7 @@ impl TrackEncoder {
         Ok(Apart { ending, beginning })
     }
 
-    /// The packets of a sound of which the last `rest` samples come from `fresh` on, and of nothing after it.
+    /// Encodes the end of a track as if silence followed. Its last `rest` samples start at index `fresh` of the buffer.
     fn ending(&self, fresh: usize, rest: usize) -> Result<Vec<Vec<u8>>, OpusError> {
         let run_up = (fresh / FRAME_VALUES).min(RUN_UP);
         let end = self.samples.len().min(fresh + 2 * rest);
@@ -216,9 +218,9 @@ impl TrackEncoder {
     fn read_frame(&mut self) {
         while !self.has_frame() && matches!(self.input, Input::Open) {
             let kept = (RUN_UP + FRESH_FRAMES) * FRAME_VALUES;
-            let gone = self.used.saturating_sub(kept);
-            self.samples.drain(..gone);
-            self.used -= gone;
+            let dropped = self.used.saturating_sub(kept);
+            self.samples.drain(..dropped);
+            self.used -= dropped;
             match self.source.read(&mut self.samples) {
                 Ok(0) => self.input = Input::Ended(None),
                 Ok(read) => self.read += read as u64,
@@ -227,10 +229,10 @@ impl TrackEncoder {
         }
     }
 
-    /// Nothing comes after this source: its last frame is completed with silence, or one of silence added for the look-ahead.
+    /// Ends the last source. Pads its last frame with silence, or adds a silent frame to flush the look-ahead.
     fn complete(&mut self) {
         self.read += self.source.read_tail(&mut self.samples) as u64;
-        if !self.has_frame() && self.made < frames_of(self.read) {
+        if !self.has_frame() && self.encoded < frames_of(self.read) {
             self.samples.resize(self.used + FRAME_VALUES, 0.0);
         }
     }
@@ -245,12 +247,12 @@ impl TrackEncoder {
         let frame = &self.samples[self.used..self.used + FRAME_VALUES];
         let length = self.encoder.encode(frame, &mut self.packet[..])?;
         self.used += FRAME_VALUES;
-        self.made += 1;
+        self.encoded += 1;
         Ok(Some(&self.packet[..length]))
     }
 }
 
-/// The packets of a new encoder, without the first `run_up`.
+/// Encodes `samples` with a new encoder, and drops the first `run_up` packets.
 fn encode(
     samples: &[f32],
     run_up: usize,

@@ -65,11 +65,11 @@ fn chime() -> Vec<f32> {
         .collect()
 }
 
-/// Encodes a voice as it comes.
+/// Encodes a voice incrementally.
 pub struct VoiceEncoder {
     encoder: Encoder,
     samples: Vec<f32>,
-    /// Values of the voice so far.
+    /// The number of voice values pushed so far.
     spoken: usize,
 }
 
@@ -77,7 +77,7 @@ impl VoiceEncoder {
     /// An encoder at the start of an announcement, which begins with a chime if `chimes` is set.
     ///
     /// # Errors
-    /// If libopus fails, as in the other methods.
+    /// If libopus fails. The other methods fail for the same reason.
     pub fn new(config: EncoderConfig, chimes: bool) -> Result<VoiceEncoder, OpusError> {
         Ok(VoiceEncoder {
             encoder: Encoder::new(config)?,
@@ -88,11 +88,11 @@ impl VoiceEncoder {
 
     /// Adds interleaved stereo at 48 kHz, and returns the completed packets. The last samples are held back for the fade-out.
     pub fn push(&mut self, samples: &[f32]) -> Result<Vec<Vec<u8>>, OpusError> {
-        let risen = samples
+        let faded_in = samples
             .iter()
             .zip(self.spoken..)
             .map(|(value, n)| value * (n as f32 / EDGE as f32).min(1.0));
-        self.samples.extend(risen);
+        self.samples.extend(faded_in);
         self.spoken += samples.len();
         self.encode(self.samples.len().saturating_sub(EDGE))
     }

@@ -16,9 +16,9 @@ use symphonia::core::packet::Packet;
 use symphonia::core::units::{Duration, Timestamp};
 
 use super::{DecodeFailure, trim};
-use crate::readers::{Beginning, MpegHeader};
+use crate::readers::{MpegHeader, SyncHeader};
 
-/// The most bytes of frames before that a frame may begin in.
+/// The size of the bit reservoir, in bytes: how far back in earlier frames a frame's data may begin.
 const MAX_RESERVOIR: usize = 511;
 
 /// Decodes a track of layer 1, 2 or 3, whose rate and channels may change.
@@ -26,16 +26,16 @@ const MAX_RESERVOIR: usize = 511;
 pub(crate) struct MpegTrack {
     layer_3: Mp3Decode,
     filters: TransformState,
-    /// Bytes that the next frame may begin in.
+    /// Bytes in the bit reservoir that the next frame may refer to.
     reservoir: usize,
-    /// For the other layers, and for this header only.
+    /// The decoder for layers 1 and 2, and the header that it was created for.
     other: Option<(MpegHeader, Box<dyn AudioDecoder>)>,
-    /// Where a packet is decoded to: what a damaged one leaves is not taken for sound.
+    /// Scratch planes, so that the partial output of a damaged packet never reaches the caller.
     decoded: Vec<Vec<f32>>,
 }
 
 impl MpegTrack {
-    /// Decodes a packet: one frame, in some containers several.
+    /// Decodes a packet, which holds one frame or, in some containers, several.
     pub(crate) fn decode(
         &mut self,
         packet: &Packet,
@@ -43,7 +43,9 @@ impl MpegTrack {
         spec: &mut AudioSpec,
     ) -> Result<(), DecodeFailure> {
         let mut decoded = std::mem::take(&mut self.decoded);
-        decoded.iter_mut().for_each(Vec::clear);
+        for plane in &mut decoded {
+            plane.clear();
+        }
         let mut rest = &packet.data[..];
         while let Some(header) = MpegHeader::read(rest) {
             let Some((frame, after)) = rest.split_at_checked(header.bytes) else {
@@ -73,7 +75,7 @@ impl MpegTrack {
         frame: &[u8],
         planes: &mut [Vec<f32>],
     ) -> Result<(), DecodeFailure> {
-        // After a frame that cannot be read, the next one finds nothing of it: what was before would be noise.
+        // If this frame is unreadable, the reservoir stays empty. Older data would decode as noise in the next frame.
         let reservoir = std::mem::take(&mut self.reservoir);
         let header = frame.first_chunk().ok_or("a frame has no header")?;
         let header = FrameHeader::parse(*header).map_err(|error| error.to_string())?;
@@ -82,17 +84,18 @@ impl MpegTrack {
             .get(start..)
             .and_then(|frame| frame.split_at_checked(header.side_info_len()));
         let (side, data) = parts.ok_or("a frame is too short")?;
-        // How far before this frame its data begin: nine bits in version 1, else eight.
+        // `main_data_begin`, the distance back to this frame's data, has nine bits in MPEG-1 and eight otherwise.
         let is_version_1 = header.version.granules() == 2;
-        let begin = match is_version_1 {
-            true => usize::from(side[0]) << 1 | usize::from(side[1] >> 7),
-            false => usize::from(side[0]),
+        let begin = if is_version_1 {
+            usize::from(side[0]) << 1 | usize::from(side[1] >> 7)
+        } else {
+            usize::from(side[0])
         };
         let silence;
         let (side, begin) = if begin > reservoir {
-            // A file that was cut begins with frames that need the ones before them: time passes, and nothing is heard. This one's
-            // data are kept for the next.
-            silence = silent_side(side.len(), reservoir, is_version_1);
+            // A file that was cut starts with frames that refer to missing data. Decode such a frame as silence, and keep its data for the
+            // next one.
+            silence = silent_side_info(side.len(), reservoir, is_version_1);
             (&silence[..], reservoir)
         } else {
             (side, begin)
@@ -100,9 +103,10 @@ impl MpegTrack {
         let granules = self.layer_3.decode_frame_entropy(&header, side, data);
         let granules = granules.map_err(|error| error.to_string())?;
         self.reservoir = (begin + data.len()).min(MAX_RESERVOIR);
-        let (channels, mut samples) = (planes.len(), Vec::new());
+        let channels = planes.len();
+        let mut samples = Vec::new();
         for mut granule in granules {
-            separate_as_written(&header, &mut granule);
+            correct_mid_side(&header, &mut granule);
             let GranuleWork { side, spectrum } = &mut granule;
             self.filters
                 .granule_to_pcm(side, spectrum, channels, &mut samples);
@@ -120,7 +124,7 @@ impl MpegTrack {
         planes: &mut [Vec<f32>],
     ) -> Result<(), DecodeFailure> {
         let suits = |(made_for, _): &(MpegHeader, _)| {
-            made_for.is_like(header) && made_for.channels() == header.channels()
+            made_for.is_same_stream(header) && made_for.channels() == header.channels()
         };
         if !self.other.as_ref().is_some_and(suits) {
             let mut params = AudioCodecParameters::new();
@@ -139,17 +143,16 @@ impl MpegTrack {
         let samples = decoder.decode(&packet).map_err(|error| error.to_string())?;
         let mut new: Vec<Vec<f32>> = Vec::new();
         samples.copy_to_vecs_planar(&mut new);
-        planes
-            .iter_mut()
-            .zip(new)
-            .for_each(|(plane, new)| plane.extend(new));
+        for (plane, new) in planes.iter_mut().zip(new) {
+            plane.extend(new);
+        }
         Ok(())
     }
 }
 
-/// Sum and difference become left and right in the order in which a frame has its lines, and then those of short blocks are put in
-/// order (ISO 11172-3, 2.4.3.4). rusty_mp3 1.0 does it the other way round, which is the same unless only one side's blocks are short.
-fn separate_as_written(header: &FrameHeader, granule: &mut GranuleWork) {
+/// Corrects mid/side decoding. The standard applies it to the lines in bitstream order, and reorders short blocks afterwards (ISO 11172-3,
+/// 2.4.3.4). rusty_mp3 1.0 reorders first, which gives a different result if only one channel has short blocks.
+fn correct_mid_side(header: &FrameHeader, granule: &mut GranuleWork) {
     let is_short = |side: &GranuleSideInfo| side.block_type == BlockType::Short;
     let [first, second] = &granule.side;
     let joint = ChannelMode::JointStereo {
@@ -160,7 +163,7 @@ fn separate_as_written(header: &FrameHeader, granule: &mut GranuleWork) {
         return;
     }
     let short = usize::from(is_short(second));
-    let order = order_of_short(header.sample_rate, granule.side[short].mixed_block);
+    let order = short_block_order(header.sample_rate, granule.side[short].mixed_block);
     let [left, right] = &mut granule.spectrum.lines;
     sum_and_difference(left, right);
     let in_order = granule.spectrum.lines[short];
@@ -169,13 +172,13 @@ fn separate_as_written(header: &FrameHeader, granule: &mut GranuleWork) {
     }
     let [left, right] = &mut granule.spectrum.lines;
     sum_and_difference(left, right);
-    let as_written = granule.spectrum.lines[short];
+    let in_bitstream_order = granule.spectrum.lines[short];
     for (written, place) in order.iter().enumerate() {
-        granule.spectrum.lines[short][*place] = as_written[written];
+        granule.spectrum.lines[short][*place] = in_bitstream_order[written];
     }
 }
 
-/// Done twice, it changes nothing.
+/// Converts between mid/side and left/right. The transform is its own inverse.
 fn sum_and_difference(left: &mut [f32], right: &mut [f32]) {
     for (left, right) in left.iter_mut().zip(right) {
         (*left, *right) = (
@@ -185,10 +188,11 @@ fn sum_and_difference(left: &mut [f32], right: &mut [f32]) {
     }
 }
 
-/// Where each line of a short block belongs: the three blocks of a band follow each other, and lie between each other then.
-fn order_of_short(rate: u32, mixed: bool) -> Vec<usize> {
+/// The position of each line of a short block after reordering. A band's three windows are consecutive in the bitstream, and interleaved
+/// afterwards.
+fn short_block_order(rate: u32, mixed: bool) -> Vec<usize> {
     let bands = sfb_short_offsets(rate).map(usize::from);
-    // The first bands of mixed ones are long.
+    // The first bands of a mixed block are long.
     let first = if mixed { 3 } else { 0 };
     let mut order: Vec<usize> = (0..3 * bands[first]).collect();
     for band in bands[first..].windows(2) {
@@ -199,8 +203,8 @@ fn order_of_short(rate: u32, mixed: bool) -> Vec<usize> {
     order
 }
 
-/// What a frame of silence says of itself: that its data begin `reservoir` bytes before it, and that there are none.
-fn silent_side(length: usize, reservoir: usize, is_version_1: bool) -> Vec<u8> {
+/// Side information for a silent frame, whose data begin `reservoir` bytes earlier and are empty.
+fn silent_side_info(length: usize, reservoir: usize, is_version_1: bool) -> Vec<u8> {
     let begin = if is_version_1 {
         reservoir << 7
     } else {

@@ -14,14 +14,14 @@ use super::{DecodeFailure, trim};
 use crate::format_hints::codec_name;
 use crate::source_error::SourceError;
 
-/// The length of the first of the headers that a decoder needs.
+/// The length of the identification header, which comes first.
 const IDENTIFICATION_BYTES: usize = 30;
 
-/// A track of Vorbis.
+/// Decoder for a Vorbis track.
 pub(crate) struct VorbisTrack {
     identification: IdentHeader,
     setup: SetupHeader,
-    /// What the last packet has in common with the next one.
+    /// The part of the previous window that overlaps the next one.
     overlap: PreviousWindowRight,
 }
 
@@ -30,9 +30,11 @@ impl VorbisTrack {
     /// `Codec`, if its headers cannot be read.
     pub(crate) fn new(params: &AudioCodecParameters) -> Result<VorbisTrack, SourceError> {
         let headers = params.extra_data.as_deref().unwrap_or_default();
-        let sound =
+        let validated =
             symphonia::default::get_codecs().make_audio_decoder(params, &Default::default());
-        let track = sound.ok().and_then(|_| VorbisTrack::of_headers(headers));
+        let track = validated
+            .ok()
+            .and_then(|_| VorbisTrack::of_headers(headers));
         track.ok_or_else(|| SourceError::Codec(codec_name(params.codec)))
     }
 
@@ -48,7 +50,7 @@ impl VorbisTrack {
         })
     }
 
-    /// Decodes a packet; the first one gives no samples, only its half of the next one's.
+    /// Decodes a packet. The first packet yields no samples, and only fills the overlap.
     pub(crate) fn decode(
         &mut self,
         packet: &Packet,
@@ -60,10 +62,11 @@ impl VorbisTrack {
         let decoded: Vec<Vec<f32>> =
             read_audio_packet_generic(identification, setup, &packet.data, overlap)
                 .map_err(|error| error.to_string())?;
-        let (count, rate) = (decoded.len(), identification.audio_sample_rate);
+        let count = decoded.len();
+        let rate = identification.audio_sample_rate;
         planes.resize_with(count, Vec::new);
         for (channel, plane) in decoded.into_iter().enumerate() {
-            planes[place(channel, count)] = plane;
+            planes[wave_position(channel, count)] = plane;
         }
         trim(packet, planes);
         if spec.rate() != rate || spec.channels().count() != count {
@@ -73,8 +76,8 @@ impl VorbisTrack {
     }
 }
 
-/// Where a channel is among `count` in the order of everybody else (Vorbis I, 4.3.9).
-fn place(channel: usize, count: usize) -> usize {
+/// Maps one of `count` channels from Vorbis order (Vorbis I, 4.3.9) to the WAVE order that other codecs use.
+fn wave_position(channel: usize, count: usize) -> usize {
     let order: &[usize] = match count {
         3 => &[0, 2, 1],
         5 => &[0, 2, 1, 3, 4],

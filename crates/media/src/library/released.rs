@@ -5,23 +5,23 @@ use crate::track::Digest;
 use lanradio_wire::TrackId;
 
 impl Library {
-    /// Appends a frame to the track that was begun last; answers which that is and how many frames it has now.
+    /// Appends a frame to the most recently begun track, and returns its ID and new length.
     pub fn push(&mut self, packet: &[u8]) -> Option<(TrackId, u64)> {
         let id = self.newest()?;
         Some((id, self.push_to(id, packet)?))
     }
 
-    /// Ends the track that was begun last; answers which that is, its frames, and its hash.
+    /// Ends the most recently begun track, and returns its ID, length and hash.
     pub fn finish(&mut self) -> Option<(TrackId, u64, Digest)> {
         let id = self.newest()?;
         let (frames, digest) = self.finish_track(id)?;
         Some((id, frames, digest))
     }
 
-    /// Whether another packet fits; makes room by dropping what came before this frame of this track.
+    /// Returns true if another packet fits. If necessary, it first drops frames before `played_to`, the current track and frame.
     pub fn has_room(&mut self, played_to: Option<(TrackId, u64)>) -> bool {
         if let Some((playing, frame)) = played_to {
-            // While another node's track plays, what was encoded here is still to come.
+            // While another node's track plays, this node's own tracks have yet to be played.
             let is_own = |track: &TrackId| self.own.contains(*track);
             let before = self.order.iter().take_while(|track| **track != playing);
             let played = before.filter(|track| is_own(&playing) || !is_own(track));
@@ -34,7 +34,7 @@ impl Library {
         !self.is_full()
     }
 
-    /// Whether frames that were encoded here are gone, so that the list cannot be played again from memory.
+    /// True if frames that were encoded here have been dropped, so that the playlist cannot be repeated from memory.
     pub fn dropped_any(&self) -> bool {
         self.dropped_any
     }

@@ -5,12 +5,12 @@ use crate::copied_track::CopiedTrack;
 use lanradio_wire::TrackId;
 use lanradio_wire::asset::{Asset, Joint};
 
-/// All frames of a track, checked against its hash. Building it takes long, and keeping it does not.
+/// All frames of a track, checked against its hash. Building it is slow, but adding it to the library is fast.
 #[derive(Debug)]
 pub struct WholeTrack(CopiedTrack);
 
 impl WholeTrack {
-    /// The track of these packets. None unless they are `frames` valid packets with this `hash`.
+    /// Builds a track from its packets. Returns `None` unless there are `frames` valid packets with this `hash`.
     pub fn verified<'a>(
         packets: impl Iterator<Item = &'a [u8]>,
         frames: u64,
@@ -30,7 +30,7 @@ impl WholeTrack {
 }
 
 impl Library {
-    /// Keeps a track in place of whatever has this id. It may exceed the budget, so the caller makes room first.
+    /// Stores a track, replacing any with the same ID. This may exceed the budget, so the caller makes room first.
     pub fn keep_whole(&mut self, id: TrackId, track: WholeTrack) {
         self.drop_tracks([id], 0);
         self.copies.insert(id, track.0.renamed(id));
@@ -46,7 +46,7 @@ impl Library {
     ) {
         for (k, packet) in (0..).zip(packets) {
             let (pieces, k) = Asset::Joint(id, joint).address(k);
-            self.keep_alone(pieces, k, packet);
+            self.keep_piece(pieces, k, packet);
         }
     }
 }

@@ -13,33 +13,35 @@ use std::time::Duration;
 use lanradio_wire::FRAME;
 use lanradio_wire::time::Instant;
 
-/// The age of a frame's first sample when it is due, in seconds: the frame, a period of the card, and as much for jitter.
+/// The target age of a frame's first sample when the frame is due, in seconds. It covers the frame, one period of the sound card, and as
+/// much again for jitter.
 const AGE_S: f64 = 0.04;
-/// If samples arrive in larger pieces, their age exceeds the time between two pieces by this much.
-const BEYOND_GAP_S: f64 = 0.02;
-/// Arrivals that are closer than this are one piece.
-const SAME_PIECE: Duration = Duration::from_millis(2);
-/// Times between pieces that are remembered.
+/// If samples arrive in large chunks, the target age is the interval between chunks plus this margin, in seconds.
+const GAP_MARGIN_S: f64 = 0.02;
+/// Arrivals that are closer together than this count as one chunk.
+const SAME_CHUNK: Duration = Duration::from_millis(2);
+/// The number of intervals between chunks that are remembered.
 const GAPS: usize = 16;
-/// An error of the age beyond this, in seconds, is too large for the controller.
+/// An age error above this, in seconds, is too large for the controller.
 const JUMP_S: f64 = 0.03;
-/// The same while the source [`SETTLES`] after a stall: the first pieces may have been late.
+/// The lower threshold that applies for [`SETTLING_TIME`] after a stall, because the first chunks may have been late.
 const EARLY_JUMP_S: f64 = 0.002;
 /// The controller's natural frequency in rad/s. It is critically damped: 300 ppm move the age by 1.1 ms at most.
 const OMEGA: f64 = 0.1;
-/// The largest change of speed: 3.5 cents of pitch.
+/// The largest relative change of speed: 3.5 cents of pitch.
 const MAX_CHANGE: f64 = 0.002;
-/// The earliest arrival is remembered for one to two of these.
+/// The earliest arrival is remembered for between one and two windows of this length.
 const WINDOW: Duration = Duration::from_secs(1);
 /// A source has no clock if it is this many seconds further ahead than drift explains.
 const AHEAD_S: f64 = 1.0;
 /// A source is steady once it has delivered for this long without a burst.
-const SETTLES: Duration = Duration::from_millis(200);
-/// Seconds that are buffered of a source without a clock.
+const SETTLING_TIME: Duration = Duration::from_millis(200);
+/// Seconds of audio buffered for a source without a clock.
 const HELD_S: f64 = 0.2;
-/// The most seconds that are buffered of a source with a clock.
+/// The maximum seconds of audio buffered for a source with a clock.
 const MAX_HELD_S: f64 = 6.0;
-/// The most extra delay of a steady [`Pacing::Pipe`], in seconds. Getting on air takes far less; waiting for another source may not.
+/// The maximum extra delay of a steady [`Pacing::Pipe`], in seconds. Going on air takes far less, but waiting for another source may take
+/// longer.
 const MAX_EXTRA_S: f64 = 5.0;
 
 /// What happens to samples that are older than necessary, for example because they waited for the music to fade out.
@@ -84,13 +86,13 @@ pub struct Pace {
     /// When the first and the last samples arrived.
     span: Option<(Instant, Instant)>,
     gaps: VecDeque<Duration>,
-    /// When sample 0 was made, in seconds, according to this window and the previous one; and when this window began.
+    /// Estimates of when sample 0 was produced, in seconds, from the current and the previous window, and the current window's start.
     origins: Option<([f64; 2], Instant)>,
     /// The origin after the latest burst or stall, and when that was.
     burst: (f64, Instant),
     /// The target age, and when the last frame was due; `None` while nothing flows.
     flow: Option<(f64, Instant)>,
-    /// The target age was accepted in order to drop nothing.
+    /// True if a higher target age was accepted to avoid dropping samples.
     has_extra_delay: bool,
     /// When the origins were last reset.
     resumed: Instant,
@@ -103,7 +105,7 @@ fn seconds(at: Instant) -> f64 {
 }
 
 impl Pace {
-    /// For a source of `rate` Hz.
+    /// Creates the pacer for a source of `rate` Hz.
     pub fn new(rate: u32, pacing: Pacing) -> Pace {
         Pace {
             rate: f64::from(rate),
@@ -116,7 +118,7 @@ impl Pace {
     pub fn handle_arrival(&mut self, pairs: usize, at: Instant) -> usize {
         let (first, last) = self.span.unwrap_or((at, at));
         self.span = Some((first, at));
-        if at.since(last) > SAME_PIECE {
+        if at.since(last) > SAME_CHUNK {
             self.gaps.truncate(GAPS - 1);
             self.gaps.push_front(at.since(last).min(WINDOW));
         }
@@ -129,7 +131,8 @@ impl Pace {
             }
             Some(([this, _], _)) if at.since(last) < WINDOW => ([origin, this], at),
             _ => {
-                (self.resumed, self.burst) = (at, (origin, at));
+                self.resumed = at;
+                self.burst = (origin, at);
                 ([origin; 2], at)
             }
         });
@@ -145,20 +148,21 @@ impl Pace {
         stale
     }
 
-    /// No more samples will arrive.
+    /// Records that no more samples will arrive.
     pub fn handle_end(&mut self) {
-        (self.has_ended, self.has_no_clock) = (true, true);
+        self.has_ended = true;
+        self.has_no_clock = true;
     }
 
-    /// Like [`Pace::handle_end`], and the buffered samples were dropped.
+    /// Like [`Pace::handle_end`], and also records that the buffered samples were dropped.
     pub fn handle_clear(&mut self) {
         self.handle_end();
         self.held = 0;
     }
 
-    /// Whether playback can begin. The shortest delay can be chosen only once the size of the source's pieces is known.
+    /// Whether playback can begin. The shortest delay can be chosen only once the source's chunk size is known.
     pub fn is_ready(&self, now: Instant) -> bool {
-        let has_settled = |(first, _)| now.since(first) >= SETTLES;
+        let has_settled = |(first, _)| now.since(first) >= SETTLING_TIME;
         self.has_no_clock || self.pacing == Pacing::Pipe || self.span.is_some_and(has_settled)
     }
 
@@ -167,17 +171,17 @@ impl Pace {
         !self.has_no_clock || self.held().as_secs_f64() < HELD_S
     }
 
-    /// The length of the samples that have arrived and were not taken.
+    /// The duration of the buffered samples.
     pub fn held(&self) -> Duration {
         Duration::from_secs_f64(self.held as f64 / self.rate)
     }
 
-    /// Whether the source flows, but fewer than `needed` pairs are here.
+    /// True if the source is running, but fewer than `needed` pairs are buffered.
     pub fn is_late(&self, needed: usize) -> bool {
         self.flow.is_some() && !self.has_ended && self.held < needed
     }
 
-    /// The factor by which samples are to be used up faster than nominal.
+    /// The speed at which to consume samples, relative to nominal.
     pub fn speed(&self) -> f64 {
         1.0 + self.change
     }
@@ -185,15 +189,16 @@ impl Pace {
     /// Decides on the frame that is `due`, which takes `needed` pairs.
     pub fn take(&mut self, needed: usize, due: Instant) -> Step {
         let flow = self.flow.take();
-        let goal = flow.and_then(|(goal, last)| (due.since(last) < 2 * FRAME).then_some(goal));
+        let target_age =
+            flow.and_then(|(target_age, last)| (due.since(last) < 2 * FRAME).then_some(target_age));
         let Some(([this, before], _)) = self.origins else {
             return Step::Silence;
         };
         let age =
             seconds(due) - this.min(before) - (self.arrived as f64 - self.held as f64) / self.rate;
-        let (goal, step) = match goal {
-            _ if !self.has_no_clock => self.follow_clock(goal, age, due),
-            Some(goal) => (goal, Step::Continue),
+        let (target_age, step) = match target_age {
+            _ if !self.has_no_clock => self.follow_clock(target_age, age, due),
+            Some(target_age) => (target_age, Step::Continue),
             None if self.has_room() && !self.has_ended && self.is_delivering(due) => {
                 return Step::Silence;
             }
@@ -208,38 +213,38 @@ impl Pace {
             return self.underrun(needed);
         }
         self.held -= used;
-        self.flow = Some((goal, due));
+        self.flow = Some((target_age, due));
         step
     }
 
     /// The target age and the step for a source with a clock, whose oldest sample has this `age`.
-    fn follow_clock(&mut self, goal: Option<f64>, age: f64, due: Instant) -> (f64, Step) {
-        let least = AGE_S.max(self.usual_gap().as_secs_f64() + BEYOND_GAP_S);
+    fn follow_clock(&mut self, target_age: Option<f64>, age: f64, due: Instant) -> (f64, Step) {
+        let min_age = AGE_S.max(self.usual_gap().as_secs_f64() + GAP_MARGIN_S);
         let keeps_all = match self.pacing {
             Pacing::Device => false,
             Pacing::LowDelayPipe => !self.is_steady(due),
-            Pacing::Pipe => !self.is_steady(due) || age - least <= MAX_EXTRA_S,
+            Pacing::Pipe => !self.is_steady(due) || age - min_age <= MAX_EXTRA_S,
         };
-        let jump = if due.since(self.resumed) < SETTLES {
+        let jump = if due.since(self.resumed) < SETTLING_TIME {
             EARLY_JUMP_S
         } else {
             JUMP_S
         };
-        if let Some(goal) = goal
-            && (age - goal).abs() < jump
+        if let Some(target_age) = target_age
+            && (age - target_age).abs() < jump
             && (keeps_all || !self.has_extra_delay)
         {
-            self.steer(age - goal);
-            return (goal, Step::Continue);
+            self.steer(age - target_age);
+            return (target_age, Step::Continue);
         }
-        self.has_extra_delay = keeps_all && (goal.is_some() || age >= least);
-        match (self.has_extra_delay, goal) {
+        self.has_extra_delay = keeps_all && (target_age.is_some() || age >= min_age);
+        match (self.has_extra_delay, target_age) {
             (true, Some(_)) => (age, Step::Continue),
             (true, None) => (age, Step::Begin { skip: 0, pad: 0 }),
             (false, _) => {
-                let off = (age - least) * self.rate;
+                let off = (age - min_age) * self.rate;
                 let (skip, pad) = (off as usize, -off as usize);
-                (least, Step::Begin { skip, pad })
+                (min_age, Step::Begin { skip, pad })
             }
         }
     }
@@ -248,7 +253,8 @@ impl Pace {
     fn underrun(&mut self, needed: usize) -> Step {
         let mut step = Step::Silence;
         if self.is_pipe() && (1..needed).contains(&self.held) {
-            (step, self.held) = (Step::Remainder, 0);
+            step = Step::Remainder;
+            self.held = 0;
         }
         if !self.has_no_clock && (self.held == 0 || !self.is_pipe()) {
             self.origins = None;
@@ -261,12 +267,13 @@ impl Pace {
     }
 
     fn is_delivering(&self, now: Instant) -> bool {
-        self.span.is_some_and(|(_, last)| now.since(last) < SETTLES)
+        self.span
+            .is_some_and(|(_, last)| now.since(last) < SETTLING_TIME)
     }
 
     /// Whether the source is delivering in real time.
     fn is_steady(&self, now: Instant) -> bool {
-        let has_settled = |(_, last): (_, Instant)| last.since(self.burst.1) >= SETTLES;
+        let has_settled = |(_, last): (_, Instant)| last.since(self.burst.1) >= SETTLING_TIME;
         self.is_delivering(now) && self.span.is_some_and(has_settled)
     }
 
@@ -276,7 +283,7 @@ impl Pace {
         self.change = (self.drift + 2.0 * OMEGA * error_s).clamp(-MAX_CHANGE, MAX_CHANGE);
     }
 
-    /// The upper quartile of the times between pieces, which ignores a stall.
+    /// The upper quartile of the intervals between chunks, which a single stall does not affect.
     fn usual_gap(&self) -> Duration {
         let mut gaps = Vec::from(self.gaps.clone());
         gaps.sort_unstable();

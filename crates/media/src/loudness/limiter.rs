@@ -12,12 +12,12 @@ const STEP_VALUES: usize = 96;
 const ATTACK: f32 = std::f32::consts::SQRT_2;
 /// Steps for which the gain stays down after a peak. This bridges the crests of a 35 Hz wave, which would otherwise be distorted.
 const HOLD_STEPS: u32 = 15;
-/// The share of the distance to a higher gain that is covered in one step. The syllable after a click is back at its level.
+/// The share of the distance to a higher gain that is covered in one step. It restores the level by the first syllable after a click.
 const RISE: f32 = 1.0 / 30.0;
-/// The same for a lower gain, when no peak forces it.
+/// The share of the distance to a lower gain that is covered in one step, unless a peak forces a faster fall.
 const FALL: f32 = 1.0 / 5.0;
 /// Gains within this ratio count as equal: 0.01 dB.
-const SAME: f32 = 1.001;
+const EQUAL_RATIO: f32 = 1.001;
 /// A change of the gain by this share needs no glide: 0.04 dB.
 const INAUDIBLE_STEP: f32 = 0.005;
 /// The share of a swing by which Opus may overshoot, as measured with noise and clicks at 128 kbit/s.
@@ -49,8 +49,11 @@ impl Limiter {
         // Most slices need no limiting, and their gain hardly changes.
         let is_near = (self.gain - target).abs() <= INAUDIBLE_STEP * target;
         if is_near && coded_peak(samples) * target <= self.ceiling {
-            (self.gain, self.hold) = (target, 0);
-            samples.iter_mut().for_each(|value| *value *= target);
+            self.gain = target;
+            self.hold = 0;
+            for value in samples.iter_mut() {
+                *value *= target;
+            }
             return;
         }
         // The highest gain for each step, which leaves time to reach the gains of the steps after it.
@@ -71,13 +74,14 @@ impl Limiter {
 
     /// The gain one step after `gain`.
     fn advance(&mut self, gain: f32, target: f32, limit: f32) -> f32 {
-        self.hold = match limit < gain * SAME {
-            true => HOLD_STEPS,
-            false => self.hold.saturating_sub(1),
+        self.hold = if limit < gain * EQUAL_RATIO {
+            HOLD_STEPS
+        } else {
+            self.hold.saturating_sub(1)
         };
-        let next = if gain > target * SAME {
+        let next = if gain > target * EQUAL_RATIO {
             gain + (target - gain) * FALL
-        } else if gain * SAME >= target {
+        } else if gain * EQUAL_RATIO >= target {
             target
         } else if self.hold == 0 {
             gain + (target - gain) * RISE

@@ -63,14 +63,17 @@ impl BlockMeter {
         let values = |ms: u32| (2 * SAMPLE_RATE / 1_000 * ms) as usize;
         let (block, interval) = (values(self.block_ms), values(self.interval_ms));
         let mut blocks = Vec::new();
-        while let (Some(filter), false) = (&mut self.filter, samples.is_empty()) {
+        while let Some(filter) = &mut self.filter
+            && !samples.is_empty()
+        {
             let is_measured = self.position < block;
             let left = if is_measured { block } else { interval } - self.position;
             let (part, rest) = samples.split_at(samples.len().min(left));
             if is_measured && filter.add_frames_f32(part).is_ok() && part.len() == left {
                 blocks.extend(filter.loudness_window(self.block_ms));
             }
-            (samples, self.position) = (rest, (self.position + part.len()) % interval);
+            samples = rest;
+            self.position = (self.position + part.len()) % interval;
         }
         blocks
     }

@@ -11,8 +11,8 @@ use super::meter::{BlockMeter, mean_loudness};
 
 /// The length of a measured block.
 const BLOCK_MS: u32 = 10;
-/// What counts as speech, in order of preference: sound that fills most of a window of so many blocks, at more than so many LUFS. That is
-/// a phrase, a word, a syllable, a very faint syllable, and finally any sound. The floors keep a room's noise from passing for a phrase.
+/// What counts as speech, in order of preference, as (window in blocks, floor in LUFS): sound above the floor must fill most of the window.
+/// The entries match a phrase, a word, a syllable, a very faint syllable, and any sound. The floors exclude room noise.
 const KINDS: [(usize, f64); 5] = [
     (101, -42.0),
     (25, -50.0),
@@ -40,7 +40,9 @@ pub(crate) fn gain(samples: &[f32]) -> f32 {
 /// The loudness of the speech, if some sound above `floor` is steady for most of a `window`.
 fn speech_loudness(blocks: &[f64], window: usize, floor: f64) -> Option<f64> {
     let around = surroundings(blocks, window);
-    let steady = (around.iter()).filter(|around| around.high < around.median + STEADY_LU);
+    let steady = around
+        .iter()
+        .filter(|around| around.high < around.median + STEADY_LU);
     let level = steady.map(|around| around.median).reduce(f64::max);
     let level = level.filter(|level| *level > floor)?;
     let speech = blocks.iter().zip(around).filter(|(lufs, around)| {
@@ -56,7 +58,7 @@ struct Surroundings {
     high: f64,
 }
 
-/// Looks at the `window` blocks around each block. There is silence before and after the recording.
+/// Summarises the `window` blocks around each block, assuming silence before and after the recording.
 fn surroundings(blocks: &[f64], window: usize) -> Vec<Surroundings> {
     let silence = vec![f64::NEG_INFINITY; window / 2];
     let padded = [&silence, blocks, &silence].concat();

@@ -21,11 +21,12 @@ const AVERAGE_BLOCKS: usize = 200;
 const OUTLIER_LU: f64 = 10.0;
 /// The blocks that are searched for a louder passage.
 const RECENT_BLOCKS: usize = 31;
-/// A louder passage has begun when most of the last so many blocks are so many LU above the average. A larger jump needs less proof.
+/// Pairs of (blocks, margin in LU). A louder passage has begun when most of that many recent blocks exceed the average by the margin. A
+/// larger jump needs fewer blocks.
 const JUMPS: [(usize, f64); 2] = [(5, 10.0), (RECENT_BLOCKS, 3.0)];
-/// For its first blocks of sound, a stream has no gain worth keeping, and the gain rises quickly.
+/// During this many initial blocks of sound, the gain is only a guess and may rise quickly.
 const SETTLING_BLOCKS: usize = 20;
-/// The rate at which it rises then, in dB a second.
+/// The rate at which the gain may rise while settling, in dB a second.
 const SETTLING_RISE_DB: f64 = 40.0;
 /// The rate at which the gain falls, in dB a second.
 const FALL_DB: f64 = 100.0;

@@ -47,9 +47,10 @@ impl Ducking {
         }
         let allowed = self.voice.power.max(NORMAL_POWER) / MARGIN;
         let needed_gain = (allowed / self.music.power).sqrt();
-        let wanted = match needed_gain < gain[1] && gain[1] < 1.0 {
-            true => needed_gain.ln() / gain[1].ln() - 1.0,
-            false => 0.0,
+        let wanted = if needed_gain < gain[1] && gain[1] < 1.0 {
+            needed_gain.ln() / gain[1].ln() - 1.0
+        } else {
+            0.0
         };
         self.extra[1] = wanted.clamp(before - RELAX, before + DEEPEN);
     }

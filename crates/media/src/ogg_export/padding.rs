@@ -3,7 +3,7 @@
 //! Players and Icecast buffer by bytes. A silent packet has three, so a buffer that holds seconds of music would hold minutes of silence,
 //! and the listener would stay that far behind. Decoders skip the padding.
 
-/// The largest minimum size: 100 kbit/s, at which Icecast's burst of 64 KB lasts five seconds.
+/// The upper limit of the padded size: 100 kbit/s, at which Icecast's burst of 64 KB lasts five seconds.
 const MAX_FLOOR_BYTES: usize = 250;
 /// A smaller packet is silence. Sound at the lowest bitrate averages 15 bytes.
 const MIN_SOUND_BYTES: usize = 10;
@@ -46,7 +46,8 @@ impl Padder {
         }
         if self.block_packets == BLOCK_PACKETS {
             self.peak_block_bytes = self.peak_block_bytes.max(Some(self.block_bytes));
-            (self.block_bytes, self.block_packets) = (0, 0);
+            self.block_bytes = 0;
+            self.block_packets = 0;
         }
     }
 }

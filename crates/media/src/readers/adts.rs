@@ -13,7 +13,7 @@ use symphonia::core::io::{MediaSourceStream, ScopedStream};
 use symphonia::core::packet::Packet;
 use symphonia::core::units::{Duration, Timestamp};
 
-use super::frames::{Beginning, Frame, Frames};
+use super::frames::{Frame, Frames, SyncHeader};
 use super::{Container, Input, Opened, track};
 
 const ADTS: FormatInfo = FormatInfo {
@@ -24,31 +24,33 @@ const ADTS: FormatInfo = FormatInfo {
 
 /// Samples of each channel in a frame.
 const SAMPLES: u64 = 1_024;
-/// By their number in a header, in Hz.
+/// Sample rates in Hz, by their index in a header.
 const RATES: [u32; 13] = [
     96_000, 88_200, 64_000, 48_000, 44_100, 32_000, 24_000, 22_050, 16_000, 12_000, 11_025, 8_000,
     7_350,
 ];
 
-/// The beginning of a frame (ISO 14496-3, 1.A.2.2).
+/// A frame header (ISO 14496-3, 1.A.2.2).
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Header {
-    /// What a decoder needs, as an MP4 has it (AudioSpecificConfig).
+    /// The decoder's configuration, in the form that MP4 stores (AudioSpecificConfig).
     config: [u8; 2],
     rate: u32,
-    /// The length of the frame, and of the header in it.
+    /// The length of the frame, including its header.
     bytes: usize,
     header_bytes: usize,
 }
 
-impl Beginning for Header {
+impl SyncHeader for Header {
     const BYTES: usize = 7;
 
     fn read(bytes: &[u8]) -> Option<Header> {
         let &[0xFF, mark, a, b, c, d, _, ..] = bytes else {
             return None;
         };
-        let (kind, rate, channels) = ((a >> 6) + 1, a >> 2 & 0x0F, (a & 1) << 2 | b >> 6);
+        let kind = (a >> 6) + 1;
+        let rate = a >> 2 & 0x0F;
+        let channels = (a & 1) << 2 | b >> 6;
         let bytes = usize::from(b & 3) << 11 | usize::from(c) << 3 | usize::from(d >> 5);
         // A checksum of two bytes may follow.
         let header_bytes = if mark & 1 == 1 { 7 } else { 9 };
@@ -67,7 +69,7 @@ impl Beginning for Header {
         self.bytes
     }
 
-    fn is_like(self, other: Header) -> bool {
+    fn is_same_stream(self, other: Header) -> bool {
         self.config == other.config
     }
 }
@@ -86,7 +88,7 @@ impl Header {
 /// AAC without a container.
 pub(super) struct Adts {
     frames: Frames<Header>,
-    /// What the track is made for.
+    /// The header that the track's parameters were taken from.
     playing: Header,
     next: Option<Frame<Header>>,
 }
@@ -106,7 +108,7 @@ impl Container for Adts {
     }
 
     fn open(input: &mut Input<'_>) -> Result<Opened<Adts>> {
-        let left = Frames::<Header>::left(input)?;
+        let left = Frames::<Header>::estimate_remaining(input)?;
         let mut frames = Frames::<Header>::new();
         let Some(first) = frames.next(input)? else {
             return decode_error("no audio frames follow the first bytes");
@@ -136,7 +138,7 @@ impl Container for Adts {
         let Some(frame) = next else {
             return Ok(None);
         };
-        if !frame.header.is_like(self.playing) {
+        if !frame.header.is_same_stream(self.playing) {
             self.playing = frame.header;
             *track = frame.header.track();
             self.next = Some(frame);

@@ -20,12 +20,13 @@ const CAF: FormatInfo = FormatInfo {
     long_name: "Core Audio Format",
 };
 
-/// Chunks looked at before giving up; there are rarely more than ten.
+/// The maximum number of chunks examined. There are rarely more than ten.
 const MAX_CHUNKS: usize = 1_000;
-/// Name and version, and then a name and a length of 64 bits.
+/// The file header holds a name and a version.
 const FILE_HEADER_BYTES: usize = 8;
+/// A chunk header holds a name and a 64-bit length.
 const HEADER_BYTES: usize = 12;
-/// The first chunk, which says what the samples are.
+/// The length of the first chunk, which describes the sample format.
 const DESCRIPTION_BYTES: usize = 32;
 
 /// The samples of a CAF.
@@ -58,7 +59,7 @@ impl Container for Caf {
             };
             let size = u64::from_be_bytes(*size);
             if header.starts_with(b"data") {
-                // How often it was edited comes first. A length of -1 is not known yet.
+                // The chunk starts with an edit count. A length of -1 means unknown.
                 input.skip(4)?;
                 let opened = Riff::of_samples(coding, size.saturating_sub(4), CAF, input);
                 return Ok(Opened {

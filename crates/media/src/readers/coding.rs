@@ -7,7 +7,7 @@ use symphonia::core::errors::{Result, decode_error, unsupported_error};
 
 use super::super::format_hints::wave_codec;
 
-/// What a file says of its samples.
+/// The sample format that a file declares.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Coding {
     pub(super) codec: AudioCodecId,
@@ -17,12 +17,12 @@ pub(super) struct Coding {
     pub(super) blocks: Blocks,
 }
 
-/// How they lie in it: one by one, or as blocks of compressed ones. Neither number is 0.
+/// The layout of the samples in the file: singly, or in compressed blocks. Neither number is 0.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Blocks {
     /// The length of a block, all channels together.
     pub(super) bytes: u64,
-    /// Samples of each channel in it.
+    /// Samples per channel in a block.
     pub(super) samples: u64,
 }
 
@@ -42,16 +42,16 @@ fn quicktime(channels: u16) -> Blocks {
     }
 }
 
-/// What follows the two bytes of a format's number, where it is a GUID (ksmedia.h).
+/// The bytes that follow the two-byte format tag in a subformat GUID (ksmedia.h).
 const GUID: &[u8] = b"\0\0\0\0\x10\0\x80\0\0\xAA\0\x38\x9B\x71";
-/// The same of sound from all around.
+/// The bytes that follow the format tag in an ambisonic subformat GUID.
 const AMBISONIC_GUID: &[u8] = b"\0\0\x21\x07\xD3\x11\x86\x44\xC8\xC1\xCA\0\0\0";
 
 impl Coding {
-    /// By the chunk `fmt ` of a WAV (mmreg.h).
+    /// Parses the `fmt ` chunk of a WAV file (mmreg.h).
     ///
     /// # Errors
-    /// `Unsupported` with the codec's name, or a header that makes no sense.
+    /// `Unsupported` with the codec's name, or a decode error for an invalid header.
     pub(super) fn of_wave(format: &[u8]) -> Result<Coding> {
         let number = |at: usize| {
             let bytes = format.get(at..at + 2).unwrap_or_default();
@@ -59,7 +59,10 @@ impl Coding {
                 .first_chunk()
                 .map_or(0, |bytes| u16::from_le_bytes(*bytes))
         };
-        let (mut tag, count, block, bits) = (number(0), number(2), number(12), number(14));
+        let mut tag = number(0);
+        let count = number(2);
+        let block = number(12);
+        let bits = number(14);
         let rate = u32::from(number(4)) | u32::from(number(6)) << 16;
         let mut channels = Channels::Discrete(count);
         if tag == 0xFFFE {
@@ -85,7 +88,7 @@ impl Coding {
             0 => block / count,
             bits => bits.div_ceil(8),
         };
-        // ADPCM: each channel's first samples lie at the beginning of a block, the others have four bits each.
+        // An ADPCM block starts with a header that holds each channel's first samples. The other samples have four bits each.
         let packed = |header: u16, first: u64| {
             let rest = u64::from(block).checked_sub(u64::from(header) * u64::from(count));
             let samples = rest.map(|rest| rest * 2 / u64::from(count) + first);
@@ -97,7 +100,7 @@ impl Coding {
         let (codec, blocks) = match (tag, bytes) {
             (1, 1) => (CODEC_ID_PCM_U8, Some(plain(1, count))),
             (1, 2) => (CODEC_ID_PCM_S16LE, Some(plain(2, count))),
-            // Four bytes for 24 bits are an old editor's own floats.
+            // 24 bits in four bytes are an old editor's own float format.
             (1, 3) if block != count.saturating_mul(4) => {
                 (CODEC_ID_PCM_S24LE, Some(plain(3, count)))
             }
@@ -121,15 +124,16 @@ impl Coding {
         }
     }
 
-    /// By the chunk `COMM` of an AIFF, which in the compressed kind ends in the codec's name.
+    /// Parses the `COMM` chunk of an AIFF file. In the compressed variant, AIFC, the chunk ends with the codec's name.
     ///
     /// # Errors
-    /// As [`Coding::of_wave`].
+    /// `Unsupported` for an unknown codec, or a decode error for an invalid header.
     pub(super) fn of_aiff(common: &[u8], compressed: bool) -> Result<Coding> {
         let Some((&[c0, c1, _, _, _, _, b0, b1], rest)) = common.split_first_chunk() else {
             return decode_error("the header is too short");
         };
-        let (count, bits) = (u16::from_be_bytes([c0, c1]), u16::from_be_bytes([b0, b1]));
+        let count = u16::from_be_bytes([c0, c1]);
+        let bits = u16::from_be_bytes([b0, b1]);
         let Some(rate) = rest.first_chunk().map(|rate| extended(*rate)) else {
             return decode_error("the header is too short");
         };
@@ -162,8 +166,8 @@ impl Coding {
         })
     }
 
-    /// By the chunk `desc` of a CAF, if that says everything: its samples are equally long, and how more than two channels are to be
-    /// heard would be in another chunk.
+    /// Parses the `desc` chunk of a CAF file. Returns `None` if other chunks are needed too, as for packets of variable size or the layout
+    /// of more than two channels.
     pub(super) fn of_caf(description: &[u8]) -> Option<Coding> {
         let word = |at: usize| Some(u32::from_be_bytes(*description.get(at..)?.first_chunk()?));
         let rate = f64::from_be_bytes(*description.first_chunk()?);
@@ -196,7 +200,7 @@ impl Coding {
     }
 }
 
-/// A whole number, written as a float of 80 bits; 0 if it is none that a rate can be.
+/// Converts an 80-bit extended float to an integer. Returns 0 if it is out of range for a sample rate.
 fn extended(bytes: [u8; 10]) -> u32 {
     let [e0, e1, mantissa @ ..] = bytes;
     let shift = (16_383 + 63u32).checked_sub(u32::from(u16::from_be_bytes([e0, e1])));

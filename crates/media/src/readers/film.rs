@@ -21,26 +21,26 @@ use symphonia::core::meta::Metadata;
 use symphonia::core::packet::Packet;
 use symphonia::default::formats::IsoMp4Reader;
 
-use super::super::atoms::{Atom, atoms, content, cut_off, find, top, u32_at};
+use super::super::atoms::{Atom, atoms, content, find, top, truncated_box, u32_at};
 
-/// Bytes before the name by which a film is found, where symphonia's reader begins.
+/// The size of a box's length field. It precedes the name that the probe finds, at which symphonia's reader expects to start.
 const LENGTH_BYTES: u64 = 4;
-/// Bytes of an entry before its boxes, without its name and length, by its version.
+/// The bytes of a sample entry between its header and its child boxes, for each version of the entry.
 const ENTRY_BYTES: [u64; 3] = [28, 28 + 16, 28 + 36];
 
-/// A film or a song in MP4 or QuickTime.
-pub(super) struct Film<'s> {
+/// Reader for MP4 and QuickTime files, with or without video.
+pub(super) struct Mp4<'s> {
     reader: IsoMp4Reader<'s>,
     tracks: Vec<Track>,
 }
 
-impl Scoreable for Film<'_> {
+impl Scoreable for Mp4<'_> {
     fn score(input: ScopedStream<&mut MediaSourceStream<'_>>) -> Result<Score> {
         IsoMp4Reader::score(input)
     }
 }
 
-impl ProbeableFormat<'_> for Film<'_> {
+impl ProbeableFormat<'_> for Mp4<'_> {
     fn try_probe_new(
         mut stream: MediaSourceStream<'_>,
         options: FormatOptions,
@@ -64,10 +64,10 @@ impl ProbeableFormat<'_> for Film<'_> {
             if let (Some(CodecParameters::Audio(params)), Some(entry)) =
                 (&mut track.codec_params, entry)
             {
-                entry.put_right(params);
+                entry.correct(params);
             }
         }
-        Ok(Box::new(Film { reader, tracks }))
+        Ok(Box::new(Mp4 { reader, tracks }))
     }
 
     fn probe_data() -> &'static [ProbeFormatData] {
@@ -75,7 +75,7 @@ impl ProbeableFormat<'_> for Film<'_> {
     }
 }
 
-impl FormatReader for Film<'_> {
+impl FormatReader for Mp4<'_> {
     fn format_info(&self) -> &FormatInfo {
         self.reader.format_info()
     }
@@ -108,26 +108,26 @@ impl FormatReader for Film<'_> {
     }
 }
 
-/// Whether a recording was cut off in the middle of a fragment: symphonia plays what is there of it only if it does not know where the
-/// file ends.
+/// True if the file is truncated in the middle of a fragment. symphonia plays a partial fragment only if it does not know the file's
+/// length.
 fn is_cut_in_fragment(file: &mut (impl Read + Seek)) -> bool {
-    let film = find(&top(file), b"moov");
-    let is_fragmented = film.is_some_and(|film| find(&atoms(file, film), b"mvex").is_some());
-    is_fragmented && cut_off(file).is_some_and(|name| &name == b"mdat")
+    let movie = find(&top(file), b"moov");
+    let is_fragmented = movie.is_some_and(|movie| find(&atoms(file, movie), b"mvex").is_some());
+    is_fragmented && truncated_box(file).is_some_and(|name| &name == b"mdat")
 }
 
-/// What a film says of a track's samples.
+/// The sample format in a track's sample entry.
 #[derive(Debug, PartialEq)]
 struct Entry {
     track_id: u32,
     codec: AudioCodecId,
     channels: u16,
-    /// What a decoder of ALAC needs.
+    /// The ALAC decoder's configuration.
     cookie: Option<Vec<u8>>,
 }
 
 impl Entry {
-    fn put_right(&self, params: &mut AudioCodecParameters) {
+    fn correct(&self, params: &mut AudioCodecParameters) {
         params.for_codec(self.codec);
         if let Some(cookie) = &self.cookie {
             params.with_extra_data(cookie.clone().into());
@@ -137,12 +137,12 @@ impl Entry {
     }
 }
 
-/// The entries that symphonia does not understand; the file's position is lost.
+/// The sample entries that symphonia misreads. Moves the file position.
 fn entries(file: &mut (impl Read + Seek)) -> Vec<Entry> {
-    let Some(film) = find(&top(file), b"moov") else {
+    let Some(movie) = find(&top(file), b"moov") else {
         return Vec::new();
     };
-    let tracks = atoms(file, film).into_iter();
+    let tracks = atoms(file, movie).into_iter();
     let tracks = tracks.filter(|atom| &atom.name == b"trak");
     tracks.filter_map(|track| entry_of(file, track)).collect()
 }
@@ -155,7 +155,7 @@ fn entry_of(file: &mut (impl Read + Seek), track: Atom) -> Option<Entry> {
         level = atoms(file, find(&level, name)?);
     }
     let mut list = find(&level, b"stsd")?;
-    // A version and the number of entries.
+    // Skip the version and the number of entries.
     list.from += 8;
     let mut entry = *atoms(file, list).first()?;
     let fields = content(file, entry)?;
@@ -165,7 +165,7 @@ fn entry_of(file: &mut (impl Read + Seek), track: Atom) -> Option<Entry> {
     let &[_, version] = fields.get(8..10)? else {
         return None;
     };
-    // In version 2 the fields say everything of PCM.
+    // The fields of a version 2 entry describe PCM completely.
     if version == 2 && &entry.name != b"alac" {
         return None;
     }
@@ -183,7 +183,7 @@ fn entry_of(file: &mut (impl Read + Seek), track: Atom) -> Option<Entry> {
         (b"alaw", _) => CODEC_ID_PCM_ALAW,
         (b"ulaw", _) => CODEC_ID_PCM_MULAW,
         (b"alac", _) => {
-            // Behind a version.
+            // The cookie follows a four-byte version.
             cookie = Some(read(b"alac")?.get(4..)?.to_vec());
             CODEC_ID_ALAC
         }

@@ -37,18 +37,18 @@ const COMMENTS: MetadataInfo = MetadataInfo {
 };
 
 const MARK: &[u8] = b"fLaC";
-/// The longest header of a frame, in bytes.
+/// The maximum length of a frame header, in bytes.
 const MAX_HEADER_BYTES: usize = 16;
-/// Bytes that are read at a time to look for a frame's end.
+/// Bytes read at a time while searching for the end of a frame.
 const STEP: usize = 1024;
-/// What a frame may have besides its samples, in bytes.
-const MIN_LIMIT: u64 = 1024;
-/// The longest block of samples.
+/// An allowance for the bytes of a frame that are not samples.
+const FRAME_OVERHEAD_BYTES: u64 = 1024;
+/// The largest block size, in samples.
 const MAX_BLOCK: u16 = u16::MAX;
 
 /// FLAC without a container.
 pub(super) struct Flac {
-    /// More bytes than all channels of a sample can have, packed badly.
+    /// An upper bound on the encoded bytes of one sample of all channels.
     sample_bytes: u64,
 }
 
@@ -68,7 +68,9 @@ impl Container for Flac {
 
     fn open(input: &mut Input<'_>) -> Result<Opened<Flac>> {
         input.skip(MARK.len() as u64)?;
-        let (mut stream, mut comments, mut pictures) = (None, Vec::new(), Vec::new());
+        let mut stream = None;
+        let mut comments = Vec::new();
+        let mut pictures = Vec::new();
         loop {
             let header = input.take(4)?;
             let &[kind, a, b, c] = &header[..] else {
@@ -115,15 +117,15 @@ impl Container for Flac {
         let Some(header) = next_header(input)? else {
             return Ok(None);
         };
-        let limit = header.samples * self.sample_bytes + MIN_LIMIT;
-        // Without bytes it cannot be decoded, and counts as damaged.
+        let limit = header.samples * self.sample_bytes + FRAME_OVERHEAD_BYTES;
+        // A damaged frame becomes an empty packet, which fails to decode and is counted as damaged.
         let frame = frame(input, limit as usize)?.unwrap_or_default();
         let samples = Duration::new(header.samples);
         Ok(Some(Packet::new(0, Timestamp::ZERO, samples, frame)))
     }
 }
 
-/// Goes to the next frame.
+/// Skips to the next frame header.
 fn next_header(input: &mut Input<'_>) -> io::Result<Option<Header>> {
     loop {
         let bytes = input.peek(MAX_HEADER_BYTES)?;
@@ -134,15 +136,16 @@ fn next_header(input: &mut Input<'_>) -> io::Result<Option<Header>> {
             return Ok(None);
         }
         let next = bytes[1..].iter().position(|byte| *byte == 0xFF);
-        let rubbish = next.map_or(bytes.len(), |next| next + 1);
-        input.skip(rubbish as u64)?;
+        let junk = next.map_or(bytes.len(), |next| next + 1);
+        input.skip(junk as u64)?;
     }
 }
 
-/// The frame that begins here and is at most `limit` bytes long, unless it is damaged; goes on behind it.
+/// Consumes the frame at the current position, which has at most `limit` bytes. A damaged frame is skipped, and gives `None`.
 fn frame(input: &mut Input<'_>, limit: usize) -> io::Result<Option<Vec<u8>>> {
     let mut sum = Crc16Ansi::new(0);
-    let (mut summed, mut damaged_end) = (0, None);
+    let mut summed = 0;
+    let mut damaged_end = None;
     let mut from = 1;
     loop {
         let wanted = from + STEP + MAX_HEADER_BYTES;
@@ -156,7 +159,7 @@ fn frame(input: &mut Input<'_>, limit: usize) -> io::Result<Option<Vec<u8>>> {
             }
             sum.process_buf_bytes(&bytes[summed..at]);
             summed = at;
-            // The sum over a frame and its own checksum is 0.
+            // The CRC of a frame including its checksum is 0.
             if sum.crc() == 0 {
                 return input.take(at).map(Some);
             }
@@ -164,7 +167,7 @@ fn frame(input: &mut Input<'_>, limit: usize) -> io::Result<Option<Vec<u8>>> {
         }
         from = to;
         if is_last || from > limit {
-            // Behind the last frame there may be a tag with pictures, and nothing that looks like a frame.
+            // The last frame may be followed by a tag with pictures instead of another frame header.
             if damaged_end.is_none()
                 && let Some(end) = last_end(sum.crc(), &bytes[summed..])
             {
@@ -176,7 +179,7 @@ fn frame(input: &mut Input<'_>, limit: usize) -> io::Result<Option<Vec<u8>>> {
     }
 }
 
-/// Whether a frame may begin in these bytes. Mostly none does, and without an early exit the search is vectorised.
+/// True if these bytes contain a frame's sync code. Most do not, and the search vectorises because it has no early exit.
 fn has_sync_code(bytes: &[u8]) -> bool {
     let pairs = bytes.iter().zip(bytes.get(1..).unwrap_or_default());
     pairs.fold(false, |found, (first, second)| {
@@ -184,8 +187,8 @@ fn has_sync_code(bytes: &[u8]) -> bool {
     })
 }
 
-/// Where the last frame ends: at the end of the file, or before a tag. (In a damaged one this may be found by accident, and behind a
-/// whole one a second time: a decoder does not mind bytes that are too many.)
+/// Finds the end of the last frame, at the end of the file or before a tag, as the last position where the CRC is 0. The CRC can also be 0
+/// by accident, in a damaged frame or after an intact one. The decoder ignores surplus bytes.
 fn last_end(sum: u16, bytes: &[u8]) -> Option<usize> {
     let mut sum = Crc16Ansi::new(sum);
     let mut is_end = |byte: &u8| {
@@ -196,7 +199,7 @@ fn last_end(sum: u16, bytes: &[u8]) -> Option<usize> {
     ends.last().map(|(at, _)| at + 1)
 }
 
-/// The beginning of a frame (RFC 9639, section 9.1).
+/// A frame header (RFC 9639, section 9.1).
 struct Header {
     samples: u64,
 }
@@ -207,8 +210,8 @@ impl Header {
             return None;
         };
         let (block, rate) = (sizes >> 4, sizes & 0x0F);
-        let is_possible = block != 0 && rate != 15 && kinds >> 4 <= 10 && kinds & 1 == 0;
-        // As long as in UTF-8.
+        let is_valid = block != 0 && rate != 15 && kinds >> 4 <= 10 && kinds & 1 == 0;
+        // The frame number is coded like UTF-8.
         let number_bytes = match number.leading_ones() {
             0 => 1,
             length @ 2..=7 => length as usize,
@@ -228,7 +231,7 @@ impl Header {
         let end = block_at + block_bytes + rate_bytes;
         let mut sum = Crc8Ccitt::new(0);
         sum.process_buf_bytes(bytes.get(..end)?);
-        if !is_possible || sum.crc() != *bytes.get(end)? {
+        if !is_valid || sum.crc() != *bytes.get(end)? {
             return None;
         }
         let samples = match block {
@@ -242,14 +245,14 @@ impl Header {
     }
 }
 
-/// What the block STREAMINFO says (RFC 9639, section 8.2).
+/// The STREAMINFO block (RFC 9639, section 8.2).
 struct Stream {
     rate: u32,
     channels: u16,
     bits: u32,
     /// 0 if unknown.
     samples: u64,
-    /// The block itself, as decoders want it.
+    /// The raw block, which the decoder takes as its configuration.
     header: Vec<u8>,
 }
 
@@ -258,7 +261,7 @@ impl Stream {
 
     fn read(block: &[u8]) -> Option<Stream> {
         let mut header = block.get(..Stream::BYTES)?.to_vec();
-        // What old encoders say of their blocks is often wrong, and of no use: each frame says how long it is.
+        // Old encoders often declare wrong block sizes. They are not needed, because each frame states its own.
         header[..2].copy_from_slice(&16u16.to_be_bytes());
         header[2..4].copy_from_slice(&MAX_BLOCK.to_be_bytes());
         header[4..10].fill(0);
@@ -273,31 +276,31 @@ impl Stream {
     }
 }
 
-/// What a block PICTURE holds (RFC 9639, section 8.8): what it shows, media type and description with their lengths, four numbers on its
-/// size, and the picture with its length.
+/// Parses a PICTURE block (RFC 9639, section 8.8). It holds the picture type, the length-prefixed media type and description, four numbers
+/// for the dimensions and colours, and the length-prefixed picture.
 fn picture(block: &[u8]) -> Option<Visual> {
-    let (shows, mut rest) = block.split_first_chunk()?;
+    let (picture_type, mut rest) = block.split_first_chunk()?;
     for _ in 0..2 {
         let (length, text) = rest.split_first_chunk()?;
         rest = text.get(u32::from_be_bytes(*length) as usize..)?;
     }
     let (length, picture) = rest.get(16..)?.split_first_chunk()?;
     let picture = picture.get(..u32::from_be_bytes(*length) as usize)?;
-    Some(visual(u32::from_be_bytes(*shows), picture))
+    Some(visual(u32::from_be_bytes(*picture_type), picture))
 }
 
 /// The Vorbis comments that lanradio uses.
 fn texts(comments: &[u8]) -> Vec<(Field, String)> {
     let mut rest = comments;
-    // The program that wrote them, and their number.
-    let _ = word(&mut rest);
+    // Skip the vendor string and the number of comments.
+    let _ = take_string(&mut rest);
     rest = rest.get(4..).unwrap_or_default();
     let mut found = Vec::new();
-    while let Some(comment) = word(&mut rest) {
-        let Some(is) = comment.iter().position(|byte| *byte == b'=') else {
+    while let Some(comment) = take_string(&mut rest) {
+        let Some(equals) = comment.iter().position(|byte| *byte == b'=') else {
             continue;
         };
-        let field = match &comment[..is].to_ascii_uppercase()[..] {
+        let field = match &comment[..equals].to_ascii_uppercase()[..] {
             b"TITLE" => Field::Title,
             b"ARTIST" => Field::Artist,
             b"ALBUMARTIST" | b"ALBUM ARTIST" | b"ALBUM_ARTIST" => Field::AlbumArtist,
@@ -312,7 +315,7 @@ fn texts(comments: &[u8]) -> Vec<(Field, String)> {
             }
             _ => continue,
         };
-        found.push((field, &comment[is + 1..]));
+        found.push((field, &comment[equals + 1..]));
     }
     let page = code_page(found.iter().map(|(_, text)| *text));
     let texts = found.into_iter();
@@ -321,10 +324,10 @@ fn texts(comments: &[u8]) -> Vec<(Field, String)> {
         .collect()
 }
 
-/// The next of some texts with their lengths before them.
-fn word<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+/// Takes the next length-prefixed string from `rest`.
+fn take_string<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
     let (length, after) = rest.split_first_chunk::<4>()?;
-    let (word, after) = after.split_at_checked(u32::from_le_bytes(*length) as usize)?;
+    let (string, after) = after.split_at_checked(u32::from_le_bytes(*length) as usize)?;
     *rest = after;
-    Some(word)
+    Some(string)
 }

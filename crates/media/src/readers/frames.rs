@@ -10,16 +10,16 @@ use symphonia::core::io::{MediaSourceStream, ReadBytes, ScopedStream};
 
 use super::{Input, id3};
 
-/// Frames in a row by which a file is recognised, unless it ends before that.
+/// The number of consecutive frames that identify a file's format.
 const FRAMES: usize = 4;
-/// The fewest that do.
+/// The number of frames that suffice if the file ends sooner.
 const MIN_FRAMES: usize = 2;
-/// Bytes by which the number of frames in a file is estimated.
-const JUDGED_BYTES: usize = 64 * 1024;
+/// The number of bytes examined to estimate how many frames a file has.
+const ESTIMATE_BYTES: usize = 64 * 1024;
 
-/// The beginning of a frame.
-pub(crate) trait Beginning: Copy {
-    /// Bytes that say everything.
+/// A frame header by which the reader can synchronise.
+pub(crate) trait SyncHeader: Copy {
+    /// The number of bytes needed to parse a header.
     const BYTES: usize;
 
     fn read(bytes: &[u8]) -> Option<Self>;
@@ -27,42 +27,42 @@ pub(crate) trait Beginning: Copy {
     /// The length of the frame, header included.
     fn bytes(self) -> usize;
 
-    /// Whether both can be of one stream.
-    fn is_like(self, other: Self) -> bool;
+    /// True if both headers can belong to the same stream.
+    fn is_same_stream(self, other: Self) -> bool;
 }
 
-/// A frame as it is in the file.
+/// A frame as stored in the file.
 pub(super) struct Frame<H> {
     pub(super) header: H,
-    /// Header included.
+    /// The frame's bytes, including the header.
     pub(super) data: Vec<u8>,
-    /// Whether it lies right behind the one before.
+    /// True if the frame directly follows the previous one.
     pub(super) follows: bool,
 }
 
-/// Goes from frame to frame.
+/// Steps through a stream frame by frame.
 pub(super) struct Frames<H> {
-    /// The last one, if the next is expected right behind it.
+    /// The previous frame's header, if the next frame is expected directly after it.
     last: Option<H>,
 }
 
-impl<H: Beginning> Frames<H> {
+impl<H: SyncHeader> Frames<H> {
     pub(super) fn new() -> Frames<H> {
         Frames { last: None }
     }
 
-    /// Whether what begins like a frame is followed by others.
+    /// True if the input starts with several consecutive frames of one stream.
     pub(super) fn recognise(input: &mut ScopedStream<&mut MediaSourceStream<'_>>) -> bool {
         let mut first = None;
         for frames in 0..FRAMES {
             let mut bytes = vec![0; H::BYTES];
-            // An ID3v1 tag is the end, too.
+            // An ID3v1 tag also marks the end of the file.
             if input.read_buf_exact(&mut bytes).is_err() || bytes.starts_with(b"TAG") {
                 return frames >= MIN_FRAMES;
             }
             let header = H::read(&bytes);
             let Some(header) =
-                header.filter(|header| header.is_like(*first.get_or_insert(*header)))
+                header.filter(|header| header.is_same_stream(*first.get_or_insert(*header)))
             else {
                 return false;
             };
@@ -81,7 +81,7 @@ impl<H: Beginning> Frames<H> {
             if bytes.len() < H::BYTES {
                 return Ok(None);
             }
-            if let Some(length) = id3::length_behind(bytes) {
+            if let Some(length) = id3::body_length(bytes) {
                 self.last = None;
                 input.skip(id3::HEADER_BYTES as u64 + length)?;
                 continue;
@@ -98,30 +98,32 @@ impl<H: Beginning> Frames<H> {
             self.last = None;
             let rest = &input.peek(0)?[1..];
             let next = rest.iter().position(|byte| matches!(byte, 0xFF | b'I'));
-            let rubbish = 1 + next.unwrap_or(rest.len());
-            input.skip(rubbish as u64)?;
+            let junk = 1 + next.unwrap_or(rest.len());
+            input.skip(junk as u64)?;
         }
     }
 
-    /// Whether a whole frame begins here. One that is like the last one is believed; otherwise another one has to follow it.
+    /// True if a complete frame starts here. A header that matches the previous one is trusted. Any other must be followed by a matching
+    /// header, or by the end of the file.
     fn is_frame(&self, header: H, input: &mut Input<'_>) -> Result<bool> {
         let length = header.bytes();
-        if self.last.is_some_and(|last| last.is_like(header)) {
+        if self.last.is_some_and(|last| last.is_same_stream(header)) {
             return Ok(input.peek(length)?.len() >= length);
         }
         let bytes = input.peek(length + H::BYTES)?;
         let next = bytes.get(length..).and_then(H::read);
-        Ok(next.is_some_and(|next| next.is_like(header)) || bytes.len() == length)
+        Ok(next.is_some_and(|next| next.is_same_stream(header)) || bytes.len() == length)
     }
 
-    /// About how many frames are left: as many as there would be if all were like the next ones. None in a pipe.
-    pub(super) fn left(input: &mut Input<'_>) -> io::Result<Option<u64>> {
+    /// Estimates the number of remaining frames from the sizes of the next ones. Returns `None` for a pipe.
+    pub(super) fn estimate_remaining(input: &mut Input<'_>) -> io::Result<Option<u64>> {
         let Some(length) = input.length() else {
             return Ok(None);
         };
         let left = length.saturating_sub(input.position());
-        let bytes = input.peek(JUDGED_BYTES)?;
-        let (mut at, mut frames) = (0, 0);
+        let bytes = input.peek(ESTIMATE_BYTES)?;
+        let mut at = 0;
+        let mut frames = 0;
         while let Some(header) = bytes.get(at..).and_then(H::read) {
             at += header.bytes();
             frames += 1;

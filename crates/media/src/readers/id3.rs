@@ -21,13 +21,13 @@ use super::super::loudness::gain_tags::GainTags;
 use super::super::tags::{Field, revision, visual};
 use super::super::text::{code_page, decode, utf_16};
 
-/// Bytes before the fields of an ID3v2 tag.
+/// The length of an ID3v2 header.
 pub(super) const HEADER_BYTES: usize = 10;
-/// An ID3v1 tag, always.
+/// The fixed length of an ID3v1 tag.
 pub(super) const VERSION_1_BYTES: usize = 128;
-/// The flag of a frame in version 4 with zeros behind each 0xFF.
+/// The ID3v2.4 frame flag for unsynchronisation, which inserts a zero after each 0xFF.
 const UNSYNCHRONISED: u8 = 0x02;
-/// What is read of a tag, in bytes; more than this is pictures.
+/// The maximum number of bytes read from a tag. Only pictures make a tag larger.
 const MAX_TAG_BYTES: u64 = 16 << 20;
 
 const VERSION_1: MetadataInfo = MetadataInfo {
@@ -41,8 +41,8 @@ const VERSION_2: MetadataInfo = MetadataInfo {
     long_name: "ID3v2",
 };
 
-/// How long an ID3v2 tag is after its header, if `header` is one.
-pub(super) fn length_behind(header: &[u8]) -> Option<u64> {
+/// The length of an ID3v2 tag without its header. `None` if `header` is not an ID3v2 header.
+pub(super) fn body_length(header: &[u8]) -> Option<u64> {
     let &[b'I', b'D', b'3', 2..=4, _, flags, a, b, c, d, ..] = header else {
         return None;
     };
@@ -51,22 +51,23 @@ pub(super) fn length_behind(header: &[u8]) -> Option<u64> {
     Some(u64::from(size) + footer as u64)
 }
 
-/// A number of four times seven bits, none of which can be taken for the beginning of sound.
+/// Decodes a synchsafe integer. It has seven bits in each of four bytes, so that it cannot resemble an MPEG sync word.
 fn synchsafe(bytes: [u8; 4]) -> Option<u32> {
-    let whole = bytes.iter().all(|byte| byte & 0x80 == 0);
-    whole.then(|| {
+    let is_valid = bytes.iter().all(|byte| byte & 0x80 == 0);
+    is_valid.then(|| {
         bytes
             .iter()
             .fold(0, |sum, byte| sum << 7 | u32::from(*byte))
     })
 }
 
-/// The texts of a whole ID3v2 tag, its header included.
+/// Parses a complete ID3v2 tag, including its header.
 pub(super) fn read(tag: &[u8]) -> MetadataRevision {
     let fields = tag.split_at_checked(HEADER_BYTES).map(|(header, body)| {
-        let (version, flags) = (header[3], header[5]);
+        let version = header[3];
+        let flags = header[5];
         let unsynchronised = flags & 0x80 != 0;
-        // Version 4 does so for each frame, and not every program says it there again.
+        // Version 4 unsynchronises each frame separately, and some programs set the flag only in the tag's header.
         let frame_flags = if unsynchronised { UNSYNCHRONISED } else { 0 };
         let body = if unsynchronised && version < 4 {
             resynchronised(body)
@@ -97,7 +98,7 @@ fn extended_header(body: &[u8], version: u8) -> usize {
     }
 }
 
-/// Without the zeros that were put behind each 0xFF.
+/// Reverses unsynchronisation by removing the zero after each 0xFF.
 fn resynchronised(bytes: &[u8]) -> Cow<'_, [u8]> {
     let mut before = 0;
     let kept = bytes.iter().copied().filter(|&byte| {
@@ -108,7 +109,7 @@ fn resynchronised(bytes: &[u8]) -> Cow<'_, [u8]> {
     kept.collect()
 }
 
-/// All frames that can be read: their names and contents. `frame_flags` hold for all of them, whatever each says.
+/// The name and content of each readable frame. `frame_flags` are added to every frame's own flags.
 fn frames_of(
     mut body: &[u8],
     version: u8,
@@ -122,21 +123,24 @@ fn frames_of(
     std::iter::from_fn(next).flatten()
 }
 
-/// The picture in a frame: its encoding's number, its media type, what it shows, a description, and then itself.
+/// Parses a picture frame, which holds the text encoding, the media type, the picture type, a description, and the picture.
 fn picture((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<Visual> {
     let (encoding, rest) = content.split_first()?;
-    let behind_type = match name {
+    let after_type = match name {
         b"APIC" => rest.iter().position(|byte| *byte == 0)? + 1,
         b"PIC" => 3,
         _ => return None,
     };
-    let (shows, rest) = rest.get(behind_type..)?.split_first()?;
-    // In UTF-16 a letter, and the end, has two bytes.
-    let letter = if matches!(encoding, 1 | 2) { 2 } else { 1 };
+    let (picture_type, rest) = rest.get(after_type..)?.split_first()?;
+    // In UTF-16, each code unit has two bytes, and so has the terminator.
+    let unit = if matches!(encoding, 1 | 2) { 2 } else { 1 };
     let end = rest
-        .chunks(letter)
-        .position(|letter| letter.iter().all(|byte| *byte == 0))?;
-    Some(visual(u32::from(*shows), rest.get((end + 1) * letter..)?))
+        .chunks(unit)
+        .position(|unit| unit.iter().all(|byte| *byte == 0))?;
+    Some(visual(
+        u32::from(*picture_type),
+        rest.get((end + 1) * unit..)?,
+    ))
 }
 
 /// A user-defined text, if it is a gain tag.
@@ -150,7 +154,7 @@ fn user_text((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<(Field, String)>
     GainTags::is_key(&text).then_some((Field::Other, text))
 }
 
-/// A field's content: its encoding's number, then the text.
+/// A field and its frame's content, which is an encoding byte followed by the text.
 type Text<'a> = (Field, Cow<'a, [u8]>);
 
 fn texts<'a>(frames: impl Iterator<Item = (&'a [u8], Cow<'a, [u8]>)>) -> Vec<(Field, String)> {
@@ -169,8 +173,8 @@ fn texts<'a>(frames: impl Iterator<Item = (&'a [u8], Cow<'a, [u8]>)>) -> Vec<(Fi
         Some((field, content))
     });
     let found: Vec<Text<'_>> = found.collect();
-    let single = |text: &&Text<'_>| !matches!(text.1.first(), Some(1 | 2));
-    let page = code_page(found.iter().filter(single).map(|(_, text)| &text[..]));
+    let is_8_bit = |text: &&Text<'_>| !matches!(text.1.first(), Some(1 | 2));
+    let page = code_page(found.iter().filter(is_8_bit).map(|(_, text)| &text[..]));
     let values = found.iter().flat_map(|(field, content)| {
         let text = content
             .split_first()
@@ -193,14 +197,14 @@ fn read_text(kind: u8, text: &[u8], page: &'static Encoding) -> String {
     }
 }
 
-/// The first frame: its name, its content unless that cannot be read, and what comes after it.
+/// A parsed frame: its name, its content if that is readable, and the bytes after it.
 type Frame<'a> = (&'a [u8], Option<Cow<'a, [u8]>>, &'a [u8]);
 
 fn frame(body: &[u8], version: u8, frame_flags: u8) -> Option<Frame<'_>> {
     let (name_bytes, header_bytes) = if version == 2 { (3, 6) } else { (4, 10) };
     let (header, rest) = body.split_at_checked(header_bytes)?;
     let (name, numbers) = header.split_at(name_bytes);
-    // iTunes wrote names of version 2 into tags of version 3, with a zero behind them.
+    // iTunes wrote version 2 names, padded with a zero, into version 3 tags.
     let name = name.strip_suffix(b"\0").unwrap_or(name);
     if !name
         .iter()
@@ -214,31 +218,32 @@ fn frame(body: &[u8], version: u8, frame_flags: u8) -> Option<Frame<'_>> {
         _ => return None,
     };
     let (content, rest) = rest.split_at_checked(size as usize)?;
-    Some((name, plain(content, flags | frame_flags, version), rest))
+    Some((name, unpack(content, flags | frame_flags, version), rest))
 }
 
-/// Version 4 has synchsafe sizes, which iTunes did not know for years: then the plain number leads to the next frame.
+/// A frame's size. Version 4 requires synchsafe sizes, but iTunes wrote plain ones for years. The plain size is used if only it leads to
+/// another frame.
 fn size_of(bytes: [u8; 4], rest: &[u8], version: u8) -> u32 {
     let plain = u32::from_be_bytes(bytes);
     let Some(synchsafe) = synchsafe(bytes).filter(|_| version == 4) else {
         return plain;
     };
-    let leads_on = |size: u32| {
+    let reaches_frame = |size: u32| {
         rest.get(size as usize..).is_some_and(|next| {
             let name = &next[..next.len().min(4)];
             name.iter().all(|byte| *byte == 0) || name.iter().all(u8::is_ascii_alphanumeric)
         })
     };
-    if !leads_on(synchsafe) && leads_on(plain) {
+    if !reaches_frame(synchsafe) && reaches_frame(plain) {
         plain
     } else {
         synchsafe
     }
 }
 
-/// A frame's content, unless it is packed or encrypted: nobody does that to a title.
-fn plain(content: &[u8], flags: u8, version: u8) -> Option<Cow<'_, [u8]>> {
-    let (unreadable, grouped, unsynchronised, measured) = match version {
+/// A frame's content without the additions that its flags declare. `None` if it is compressed or encrypted, which titles never are.
+fn unpack(content: &[u8], flags: u8, version: u8) -> Option<Cow<'_, [u8]>> {
+    let (unreadable, grouped, unsynchronised, has_length) = match version {
         4 => (
             flags & 0x0C,
             flags & 0x40,
@@ -250,7 +255,7 @@ fn plain(content: &[u8], flags: u8, version: u8) -> Option<Cow<'_, [u8]>> {
     if unreadable != 0 {
         return None;
     }
-    let before = usize::from(grouped != 0) + if measured != 0 { 4 } else { 0 };
+    let before = usize::from(grouped != 0) + if has_length != 0 { 4 } else { 0 };
     let content = content.get(before..)?;
     Some(if unsynchronised != 0 {
         resynchronised(content)
@@ -267,7 +272,7 @@ fn read_version_1(tag: &[u8; VERSION_1_BYTES]) -> MetadataRevision {
         (Field::Album, &tag[63..93]),
         (Field::Date, &tag[93..97]),
     ];
-    // Padded with zeros, or with blanks, which are cut off where texts are shown.
+    // Fields are padded with zeros or spaces. Spaces are trimmed later, for display.
     let texts =
         fields.map(|(field, text)| (field, text.split(|byte| *byte == 0).next().unwrap_or(text)));
     let page = code_page(texts.iter().map(|(_, text)| *text));
@@ -278,14 +283,14 @@ fn read_version_1(tag: &[u8; VERSION_1_BYTES]) -> MetadataRevision {
     revision(VERSION_1, texts.into_iter().chain(track).chain([genre]))
 }
 
-/// What symphonia's probe finds before the sound.
+/// Reader for an ID3v2 tag that symphonia's probe finds before the audio.
 pub(super) struct Version2<'s>(MediaSourceStream<'s>);
 
 impl Scoreable for Version2<'_> {
     fn score(mut input: ScopedStream<&mut MediaSourceStream<'_>>) -> Result<Score> {
         let mut header = [0; HEADER_BYTES];
         input.read_buf_exact(&mut header)?;
-        Ok(match length_behind(&header) {
+        Ok(match body_length(&header) {
             Some(_) => Score::Supported(u8::MAX),
             None => Score::Unsupported,
         })
@@ -313,7 +318,7 @@ impl MetadataReader for Version2<'_> {
     fn read_all(&mut self) -> Result<MetadataBuffer> {
         let mut tag = vec![0; HEADER_BYTES];
         self.0.read_buf_exact(&mut tag)?;
-        let Some(length) = length_behind(&tag) else {
+        let Some(length) = body_length(&tag) else {
             return decode_error("id3v2: no header");
         };
         let read = length.min(MAX_TAG_BYTES);
@@ -330,7 +335,7 @@ impl MetadataReader for Version2<'_> {
     }
 }
 
-/// What symphonia's probe finds in the last 128 bytes of a file.
+/// Reader for an ID3v1 tag that symphonia's probe finds in the last 128 bytes of a file.
 pub(super) struct Version1<'s>(MediaSourceStream<'s>);
 
 impl Scoreable for Version1<'_> {
@@ -477,9 +482,9 @@ mod tests {
 
     #[test]
     fn length_is_read_from_headers_only() {
-        assert_eq!(length_behind(b"ID3\x03\0\0\0\0\x01\x7F"), Some(255));
+        assert_eq!(body_length(b"ID3\x03\0\0\0\0\x01\x7F"), Some(255));
         assert_eq!(
-            length_behind(b"ID3\x04\0\x10\0\0\0\x01"),
+            body_length(b"ID3\x04\0\x10\0\0\0\x01"),
             Some(11),
             "with a footer"
         );
@@ -489,7 +494,7 @@ mod tests {
             b"ID3 is a tag",
             b"ID3",
         ] {
-            assert_eq!(length_behind(other), None, "{other:?}");
+            assert_eq!(body_length(other), None, "{other:?}");
         }
     }
 }

@@ -6,14 +6,14 @@ use std::io::{self, Read, Seek, SeekFrom};
 
 use symphonia::core::io::{MediaSource, MediaSourceStream, ReadBytes};
 
-/// Used bytes that are kept before the rest moves to the front.
+/// The buffer is compacted once more than this many of its bytes have been consumed.
 const MAX_USED: usize = 64 * 1024;
 
-/// A stream, and what was read of it ahead.
+/// A stream with a look-ahead buffer.
 pub(super) struct Input<'s> {
     stream: MediaSourceStream<'s>,
     ahead: Vec<u8>,
-    /// Bytes of `ahead` that were used.
+    /// The number of bytes in `ahead` that have been consumed.
     used: usize,
 }
 
@@ -45,7 +45,7 @@ impl<'s> Input<'s> {
         Ok(&self.ahead[self.used..])
     }
 
-    /// Goes on behind the next `count` bytes, or to the end.
+    /// Skips `count` bytes, or to the end of the stream.
     pub(super) fn skip(&mut self, count: u64) -> io::Result<()> {
         let held = (self.ahead.len() - self.used) as u64;
         self.used += held.min(count) as usize;
@@ -55,7 +55,7 @@ impl<'s> Input<'s> {
         }
     }
 
-    /// The next `count` bytes, fewer only at the end.
+    /// Consumes the next `count` bytes, or fewer at the end of the stream.
     pub(super) fn take(&mut self, count: usize) -> io::Result<Vec<u8>> {
         let held = self.peek(count)?;
         let taken = held[..count.min(held.len())].to_vec();
@@ -63,18 +63,18 @@ impl<'s> Input<'s> {
         Ok(taken)
     }
 
-    /// Where the next byte is, from the stream's beginning.
+    /// The offset of the next byte from the start of the stream.
     pub(super) fn position(&self) -> u64 {
         self.stream.pos() - (self.ahead.len() - self.used) as u64
     }
 
-    /// The length of the whole, in bytes; none for a pipe.
+    /// The stream's total length in bytes. `None` for a pipe.
     pub(super) fn length(&self) -> Option<u64> {
         let length = self.stream.byte_len();
         length.filter(|_| self.stream.is_seekable())
     }
 
-    /// Goes to a place; only where there is a [`Self::length`].
+    /// Seeks to `position`. This works only if the stream has a [`Self::length`].
     pub(super) fn seek(&mut self, position: u64) -> io::Result<()> {
         self.stream.seek(SeekFrom::Start(position))?;
         self.ahead.clear();

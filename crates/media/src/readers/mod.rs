@@ -30,11 +30,11 @@ use symphonia::core::packet::Packet;
 use symphonia::default::formats;
 use symphonia::default::meta::ApeReader;
 
-pub(super) use frames::Beginning;
+pub(super) use frames::SyncHeader;
 use input::Input;
 pub(super) use mpeg::Header as MpegHeader;
 
-/// All formats that can be taken apart.
+/// The probe for all supported container and tag formats.
 pub(super) fn probe() -> &'static Probe {
     static PROBE: LazyLock<Probe> = LazyLock::new(|| {
         let mut probe = Probe::new();
@@ -46,7 +46,7 @@ pub(super) fn probe() -> &'static Probe {
         probe.register_metadata::<id3::Version2<'_>>();
         probe.register_format::<Reader<'_, caf::Caf>>();
         probe.register_format::<formats::CafReader<'_>>();
-        probe.register_format::<film::Film<'_>>();
+        probe.register_format::<film::Mp4<'_>>();
         probe.register_format::<formats::MkvReader<'_>>();
         probe.register_format::<formats::OggReader<'_>>();
         probe.register_metadata::<ApeReader<'_>>();
@@ -55,39 +55,38 @@ pub(super) fn probe() -> &'static Probe {
     &PROBE
 }
 
-/// A format of a single track.
+/// A container format that holds a single track.
 trait Container: Send + Sync + Sized + 'static {
-    /// What it is called and how it begins.
+    /// The format's names and signatures.
     const KINDS: &'static [ProbeFormatData];
 
-    /// Whether what begins like it goes on like it.
+    /// Confirms the format, once its signature has matched.
     fn recognise(input: &mut ScopedStream<&mut MediaSourceStream<'_>>) -> bool;
 
-    /// Reads up to the sound.
+    /// Reads the headers, up to the start of the audio.
     fn open(input: &mut Input<'_>) -> Result<Opened<Self>>;
 
-    /// The next packet; none at the end. Where another kind of sound begins, the track becomes what that needs, and the answer is
-    /// `ResetRequired`.
+    /// The next packet, or `None` at the end. If the audio format changes, this updates `track` and returns `ResetRequired`.
     fn next_packet(&mut self, input: &mut Input<'_>, track: &mut Track) -> Result<Option<Packet>>;
 }
 
-/// What was found before the sound.
+/// A container whose headers have been read.
 struct Opened<C> {
     container: C,
     info: FormatInfo,
     track: Track,
-    /// From the least to the best.
+    /// The tags, from least to most preferred.
     tags: Vec<MetadataRevision>,
 }
 
-/// A track of the only codec in a file.
+/// Creates the only track of a file.
 fn track(params: AudioCodecParameters) -> Track {
     let mut track = Track::new(0);
     track.with_codec_params(CodecParameters::Audio(params));
     track
 }
 
-/// A container as symphonia knows them.
+/// Adapts a `Container` to symphonia's `FormatReader`.
 struct Reader<'s, C> {
     input: Input<'s>,
     container: C,
@@ -99,9 +98,10 @@ struct Reader<'s, C> {
 
 impl<C: Container> Scoreable for Reader<'_, C> {
     fn score(mut input: ScopedStream<&mut MediaSourceStream<'_>>) -> Result<Score> {
-        Ok(match C::recognise(&mut input) {
-            true => Score::Supported(u8::MAX),
-            false => Score::Unsupported,
+        Ok(if C::recognise(&mut input) {
+            Score::Supported(u8::MAX)
+        } else {
+            Score::Unsupported
         })
     }
 }
@@ -114,7 +114,9 @@ impl<C: Container> ProbeableFormat<'_> for Reader<'_, C> {
         let mut input = Input::new(stream);
         let opened = C::open(&mut input)?;
         let mut metadata = options.external_data.metadata.unwrap_or_default();
-        opened.tags.into_iter().for_each(|tags| metadata.push(tags));
+        for tags in opened.tags {
+            metadata.push(tags);
+        }
         Ok(Box::new(Reader {
             input,
             container: opened.container,
@@ -152,7 +154,7 @@ impl<C: Container> FormatReader for Reader<'_, C> {
             .next_packet(&mut self.input, &mut self.tracks[0])
     }
 
-    /// Nobody jumps in a radio programme.
+    /// Seeking is unsupported, because tracks are always decoded from start to end.
     fn seek(&mut self, _mode: SeekMode, _to: SeekTo) -> Result<SeekedTo> {
         seek_error(SeekErrorKind::Unseekable)
     }

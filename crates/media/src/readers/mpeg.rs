@@ -19,10 +19,10 @@ use symphonia::core::io::{MediaSourceStream, ScopedStream};
 use symphonia::core::packet::Packet;
 use symphonia::core::units::{Duration, Timestamp};
 
-use super::frames::{Beginning, Frame, Frames};
+use super::frames::{Frame, Frames, SyncHeader};
 use super::{Container, Input, Opened, track};
 
-/// Samples by which any decoder is behind its encoder, besides what the encoder names.
+/// The delay of every MP3 decoder, in samples. It adds to the delay that the encoder declares.
 const DECODER_DELAY: u64 = 529;
 
 const LAYERS: [FormatInfo; 3] = [
@@ -43,7 +43,7 @@ const LAYERS: [FormatInfo; 3] = [
     },
 ];
 
-/// The beginning of a frame (ISO 11172-3, 2.4.1.3).
+/// A frame header (ISO 11172-3, 2.4.1.3).
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Header {
     bits: u32,
@@ -55,14 +55,15 @@ pub(crate) struct Header {
     pub(crate) samples: u64,
 }
 
-impl Beginning for Header {
+impl SyncHeader for Header {
     const BYTES: usize = 4;
 
     fn read(bytes: &[u8]) -> Option<Header> {
         let bits = u32::from_be_bytes(*bytes.first_chunk()?);
         let field = |low: u32, width: u32| (bits >> low & ((1 << width) - 1)) as usize;
-        // Version 2.5, none, 2 and 1; layers none, 3, 2 and 1.
-        let (version, layer) = (field(19, 2), 4 - field(17, 2));
+        // The version bits 0 to 3 mean MPEG-2.5, reserved, MPEG-2 and MPEG-1. The layer bits mean reserved, 3, 2 and 1.
+        let version = field(19, 2);
+        let layer = 4 - field(17, 2);
         if field(21, 11) != 0x7FF || version == 1 || layer == 4 {
             return None;
         }
@@ -110,14 +111,14 @@ impl Beginning for Header {
         self.bytes
     }
 
-    fn is_like(self, other: Header) -> bool {
-        (self.bits ^ other.bits) & Header::LASTING == 0
+    fn is_same_stream(self, other: Header) -> bool {
+        (self.bits ^ other.bits) & Header::CONSTANT_BITS == 0
     }
 }
 
 impl Header {
-    /// What does not change within a stream: version, layer and rate.
-    const LASTING: u32 = 0xFFFE_0C00;
+    /// The header bits that are constant within a stream: sync word, version, layer and rate.
+    const CONSTANT_BITS: u32 = 0xFFFE_0C00;
 
     pub(crate) fn channels(self) -> u16 {
         if self.bits >> 6 & 3 == 3 { 1 } else { 2 }
@@ -128,20 +129,21 @@ impl Header {
     }
 }
 
-/// What an encoder puts into the first frame of a file, instead of sound.
+/// The Xing, Info or VBRI header that an encoder writes into the first frame instead of audio.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 struct Summary {
-    /// Frames after this one, and bytes of all of them.
+    /// The number of frames after this one.
     frames: Option<u32>,
+    /// The total size of the frames, in bytes.
     bytes: Option<u32>,
-    /// Samples of run-up and of padding that LAME and its relatives name.
-    gap: Option<(u64, u64)>,
+    /// The encoder delay and padding in samples, as declared by LAME or ffmpeg.
+    delay_and_padding: Option<(u64, u64)>,
 }
 
 impl Summary {
     fn read(header: Header, frame: &[u8]) -> Option<Summary> {
         let word = |at: usize| Some(u32::from_be_bytes(*frame.get(at..)?.first_chunk()?));
-        // Behind the side information, which has 9, 17 or 32 bytes.
+        // The Xing header follows the side information, which has 9, 17 or 32 bytes.
         let is_version_1 = header.bits >> 19 & 3 == 3;
         let at = Header::BYTES
             + match (is_version_1, header.channels()) {
@@ -153,7 +155,7 @@ impl Summary {
             return Some(Summary {
                 frames: word(50),
                 bytes: word(46),
-                gap: None,
+                delay_and_padding: None,
             });
         }
         if header.layer != 3 || !matches!(frame.get(at..at + 4)?, b"Xing" | b"Info") {
@@ -171,22 +173,24 @@ impl Summary {
         field(4, 100);
         field(8, 4);
         let encoder = frame.get(next..next + 4);
-        let gap = word(next + 21).filter(|_| matches!(encoder, Some(b"LAME" | b"Lavf" | b"Lavc")));
+        let packed =
+            word(next + 21).filter(|_| matches!(encoder, Some(b"LAME" | b"Lavf" | b"Lavc")));
         Some(Summary {
             frames: frames.and_then(word),
             bytes: bytes.and_then(word),
-            // Twelve bits each.
-            gap: gap.map(|gap| (u64::from(gap >> 20), u64::from(gap >> 8 & 0xFFF))),
+            // The delay and the padding have twelve bits each.
+            delay_and_padding: packed
+                .map(|bits| (u64::from(bits >> 20), u64::from(bits >> 8 & 0xFFF))),
         })
     }
 
-    /// Frames in a file that has so many `bytes` from this frame on, and whether they are a promise. They are none where all bytes are
-    /// there: then the file was joined, cut by a program that left the header, or never counted well.
+    /// The number of frames in a file that has `bytes` from this frame on, and whether that number is exact. It is only an estimate if no
+    /// bytes are missing, because the file may have been joined, cut by a program that kept the header, or miscounted.
     fn frames_in(self, bytes: Option<u64>) -> Option<(u64, bool)> {
         let frames = u64::from(self.frames?);
         let counted = self.bytes.map(u64::from).filter(|counted| *counted > 0);
         Some(match bytes.zip(counted) {
-            // Tags may lie behind the sound.
+            // Allow 5 % for tags after the audio.
             Some((bytes, counted)) if bytes / 21 > counted / 20 => {
                 (frames.saturating_mul(bytes) / counted, false)
             }
@@ -199,13 +203,14 @@ impl Summary {
 /// MPEG audio without a container.
 pub(super) struct Mpeg {
     frames: Frames<Header>,
-    /// Frames that may be the last ones of their part, and samples in them.
+    /// Frames that are held back because they may be the last of their part.
     held: VecDeque<Packet>,
     held_samples: u64,
-    /// Samples that are still to be cut off: from the next frames, and before the part ends.
-    run_up: u64,
+    /// Samples of encoder delay still to be trimmed from the next frames.
+    delay: u64,
+    /// Samples of padding to be trimmed from the end of the current part.
     padding: u64,
-    /// Samples of the first part that the file's header counts and that were not read yet. A file that was cut off has no padding.
+    /// Samples of the first part that the header declares but that have not been read yet. A truncated file has no padding to trim.
     counted: u64,
     samples: u64,
 }
@@ -234,7 +239,7 @@ impl Container for Mpeg {
             frames: Frames::new(),
             held: VecDeque::new(),
             held_samples: 0,
-            run_up: 0,
+            delay: 0,
             padding: 0,
             counted: 0,
             samples: 0,
@@ -251,22 +256,22 @@ impl Container for Mpeg {
         let mut track = track(params);
         let bytes = input.length().map(|length| length.saturating_sub(start));
         let summary = Summary::read(header, &data);
-        if let Some((run_up, padding)) = summary.and_then(|summary| summary.gap) {
-            mpeg.run_up = run_up + DECODER_DELAY;
+        if let Some((delay, padding)) = summary.and_then(|summary| summary.delay_and_padding) {
+            mpeg.delay = delay + DECODER_DELAY;
             mpeg.padding = padding.saturating_sub(DECODER_DELAY);
         }
-        let cut = mpeg.run_up + mpeg.padding;
-        if let Some((frames, is_promise)) = summary.and_then(|summary| summary.frames_in(bytes)) {
+        let cut = mpeg.delay + mpeg.padding;
+        if let Some((frames, is_exact)) = summary.and_then(|summary| summary.frames_in(bytes)) {
             let samples = frames.saturating_mul(header.samples);
             track.with_num_frames(samples.saturating_sub(cut));
-            if is_promise {
+            if is_exact {
                 mpeg.counted = samples;
-                // Only who names its run-up counts exactly.
+                // The count is exact only if the encoder also declares its delay.
                 if cut > 0 {
-                    track.with_delay(mpeg.run_up as u32);
+                    track.with_delay(mpeg.delay as u32);
                 }
             }
-        } else if let Some(left) = Frames::<Header>::left(input)? {
+        } else if let Some(left) = Frames::<Header>::estimate_remaining(input)? {
             track.with_num_frames((1 + left) * header.samples);
         }
         if summary.is_none() {
@@ -282,7 +287,7 @@ impl Container for Mpeg {
 
     fn next_packet(&mut self, input: &mut Input<'_>, _: &mut Track) -> Result<Option<Packet>> {
         loop {
-            // What is held beyond the padding is sound whatever follows.
+            // Frames before the possible padding are audio, whatever follows.
             if let Some(first) = self.held.front() {
                 let samples = first.block_dur().get();
                 if self.held_samples - samples >= self.padding {
@@ -311,10 +316,10 @@ impl Container for Mpeg {
 }
 
 impl Mpeg {
-    /// Keeps a frame until it is known whether its part goes on.
+    /// Holds a frame back until it is known whether its part continues.
     fn hold(&mut self, header: Header, frame: Vec<u8>) {
-        let cut = self.run_up.min(header.samples);
-        self.run_up -= cut;
+        let cut = self.delay.min(header.samples);
+        self.delay -= cut;
         let start = Timestamp::new(i64::try_from(self.samples).unwrap_or(i64::MAX));
         let mut packet = Packet::new(0, start, Duration::new(header.samples - cut), frame);
         packet.trim_start = Duration::new(cut);
@@ -324,7 +329,7 @@ impl Mpeg {
         self.held.push_back(packet);
     }
 
-    /// The part ends with what is held.
+    /// Trims the padding from the held frames, which end their part.
     fn cut_padding(&mut self) {
         let mut padding = std::mem::take(&mut self.padding);
         if self.counted > 0 {

@@ -29,11 +29,11 @@ use super::{Container, Input, Opened, id3, track};
 /// A declared size of at least this many bytes is the placeholder of a program that wrote into a pipe, unless the file is that long. SoX
 /// uses this value for AIFF, and other placeholders are larger.
 const PLACEHOLDER_BYTES: u64 = 0x7F00_0000;
-/// Chunks looked at before giving up; there are rarely more than ten.
+/// The maximum number of chunks examined. There are rarely more than ten.
 const MAX_CHUNKS: usize = 1_000;
-/// The longest chunk of texts that is read, in bytes: with room for a picture.
+/// The maximum number of bytes read from a chunk of tags. It leaves room for a picture.
 const MAX_TEXT_BYTES: u64 = 16 << 20;
-/// Samples of each channel in a packet, about.
+/// The approximate number of samples per channel in a packet.
 const PACKET_SAMPLES: u64 = 1_152;
 /// The bytes that identify a file or a list: a name, a size and a type.
 const HEADER_BYTES: usize = 12;
@@ -54,19 +54,19 @@ const INFO: MetadataInfo = MetadataInfo {
     long_name: "Texts in chunks",
 };
 
-/// The sound of a WAV or an AIFF.
+/// The audio data of a WAV or AIFF file.
 pub(super) enum Riff {
-    /// Samples, or blocks of compressed ones, all alike.
+    /// PCM samples, or compressed blocks of equal size.
     Blocks {
         blocks: Blocks,
         /// The byte order of the chunks after them.
         form: Form,
-        /// Bytes that are left, as far as that is known.
+        /// The remaining bytes, if known.
         left: Option<u64>,
-        /// Samples that were read.
+        /// The number of samples read so far.
         samples: u64,
     },
-    /// An MP3 that was put into a WAV.
+    /// MPEG audio in a WAV container.
     Mpeg(Mpeg),
 }
 
@@ -139,9 +139,10 @@ impl Container for Riff {
         let wanted = blocks.bytes * per_packet(blocks);
         let within = |bytes: u64| left.unwrap_or(u64::MAX).min(bytes) as usize;
         let packet = input.peek(within(wanted))?;
-        let reach = match may_end_in_header(&packet[..within(wanted).min(packet.len())]) {
-            true => within(wanted + HEADER_BYTES as u64 - 1),
-            false => within(wanted),
+        let reach = if may_end_in_header(&packet[..within(wanted).min(packet.len())]) {
+            within(wanted + HEADER_BYTES as u64 - 1)
+        } else {
+            within(wanted)
         };
         let ahead = input.peek(reach)?;
         let ahead = &ahead[..reach.min(ahead.len())];
@@ -152,7 +153,8 @@ impl Container for Riff {
                 return Ok(None);
             }
             let part = Riff::open_part(input, false)?;
-            (*self, *track) = (part.container, part.track);
+            *self = part.container;
+            *track = part.track;
             return Err(Error::ResetRequired);
         }
         let bytes = input.take((whole * blocks.bytes) as usize)?;
@@ -172,7 +174,7 @@ impl Riff {
         };
         let mut chunks = Chunks::read(form, input, wants_tags)?;
         let tags = chunks.tags();
-        let Some((position, size)) = chunks.sound else {
+        let Some((position, size)) = chunks.audio else {
             return decode_error("the file has a header but no audio");
         };
         if input.position() != position {
@@ -195,7 +197,7 @@ impl Riff {
         Ok(Opened { tags, ..opened })
     }
 
-    /// The samples that begin here and claim to have `size` bytes.
+    /// Opens the samples at the current position, whose declared size is `size` bytes.
     pub(super) fn of_samples(
         coding: Coding,
         size: u64,
@@ -248,7 +250,9 @@ fn may_end_in_header(bytes: &[u8]) -> bool {
     let names: [&[u8]; 4] = [b"RIFF", b"RF64", b"FORM", b"LIST"];
     (bytes.len().saturating_sub(HEADER_BYTES - 1)..bytes.len()).any(|at| {
         let tail = &bytes[at..];
-        (names.iter()).any(|name| tail.starts_with(name) || name.starts_with(tail))
+        names
+            .iter()
+            .any(|name| tail.starts_with(name) || name.starts_with(tail))
     })
 }
 
@@ -280,11 +284,11 @@ fn per_packet(blocks: Blocks) -> u64 {
 #[derive(Default)]
 struct Chunks {
     coding: Option<Coding>,
-    /// Whether the sound is no samples, but frames of MPEG audio.
+    /// True if the audio is MPEG frames instead of samples.
     is_mpeg: bool,
-    /// Where the sound begins, and how long it claims to be, in bytes.
-    sound: Option<(u64, u64)>,
-    /// The length of the sound in a file whose sizes have 64 bits, for more than 4 GiB.
+    /// The offset and declared size of the audio, in bytes.
+    audio: Option<(u64, u64)>,
+    /// The 64-bit size of the audio, from the `ds64` chunk of a file that may exceed 4 GiB.
     long_size: Option<u64>,
     texts: Vec<(Field, Vec<u8>)>,
     id3: Option<MetadataRevision>,
@@ -294,7 +298,7 @@ impl Chunks {
     fn read(form: Form, input: &mut Input<'_>, wants_tags: bool) -> Result<Chunks> {
         let mut chunks = Chunks::default();
         for _ in 0..MAX_CHUNKS {
-            if chunks.sound.is_some() && Form::of(input.peek(HEADER_BYTES)?).is_some() {
+            if chunks.audio.is_some() && Form::of(input.peek(HEADER_BYTES)?).is_some() {
                 break;
             }
             let header = input.take(8)?;
@@ -311,14 +315,14 @@ impl Chunks {
             let end = input.position().saturating_add(size);
             match &name {
                 b"data" | b"SSND" => {
-                    chunks.find_sound(form, size, input)?;
+                    chunks.locate_audio(form, size, input)?;
                     // Tags may follow the samples. They are out of reach in a pipe, and if the size is unknown.
                     let has_more = input.length().is_some_and(|length| end < length) && size > 0;
                     if !(wants_tags && has_more) && (chunks.coding.is_some() || chunks.is_mpeg) {
                         break;
                     }
                 }
-                _ => chunks.look_into(form, &name, size, input)?,
+                _ => chunks.read_chunk(form, &name, size, input)?,
             }
             input.skip(end.saturating_sub(input.position()))?;
             let padding = padding(size, input.peek(4)?);
@@ -327,7 +331,7 @@ impl Chunks {
         Ok(chunks)
     }
 
-    /// The texts by themselves, and then a whole tag.
+    /// The tags from the text chunks, followed by the ID3 tag, which takes precedence.
     fn tags(&mut self) -> Vec<MetadataRevision> {
         let page = code_page(self.texts.iter().map(|(_, text)| &text[..]));
         let texts = self.texts.iter();
@@ -336,19 +340,19 @@ impl Chunks {
         [texts].into_iter().chain(self.id3.take()).collect()
     }
 
-    fn find_sound(&mut self, form: Form, mut size: u64, input: &mut Input<'_>) -> io::Result<()> {
+    fn locate_audio(&mut self, form: Form, mut size: u64, input: &mut Input<'_>) -> io::Result<()> {
         if form != Form::Wave {
-            // How far behind this the first sample is, and a block size that nobody uses.
+            // AIFF starts with the offset of the first sample, and a block size that is unused in practice.
             let numbers = input.take(8)?;
             let offset = numbers.first_chunk().map_or(0, |bytes| form.size(*bytes));
             input.skip(offset)?;
             size = size.saturating_sub(8 + offset);
         }
-        self.sound = self.sound.or(Some((input.position(), size)));
+        self.audio = self.audio.or(Some((input.position(), size)));
         Ok(())
     }
 
-    fn look_into(
+    fn read_chunk(
         &mut self,
         form: Form,
         name: &[u8; 4],
@@ -370,7 +374,7 @@ impl Chunks {
                     form == Form::AiffCompressed,
                 )?)
             }
-            // The size of the whole, and then that of the sound.
+            // The chunk holds the size of the file, and then that of the audio.
             b"ds64" => {
                 let sizes = content(16)?;
                 self.long_size = sizes.last_chunk().map(|size| u64::from_le_bytes(*size));
@@ -397,8 +401,8 @@ impl Chunks {
     }
 }
 
-/// Bytes between a chunk and what comes `next`: one after an odd length, mostly a zero. Some programs forget it, and the next chunk's
-/// name is there.
+/// The padding between a chunk of `size` bytes and the `next` bytes. An odd size is followed by one byte, usually zero. Some programs omit
+/// it, and the next chunk's name follows directly.
 fn padding(size: u64, next: &[u8]) -> usize {
     usize::from(size % 2 == 1 && !next.is_empty() && !starts_with_name(next))
 }
@@ -507,12 +511,12 @@ mod tests {
     }
 
     /// Three bytes of sound, the title behind them, and zeros after odd lengths or not.
-    fn titled(whole: &[u8], sound: &[u8], zero: &[u8]) -> Vec<u8> {
+    fn titled(whole: &[u8], audio: &[u8], zero: &[u8]) -> Vec<u8> {
         let size = |length: usize| (length as u32).to_le_bytes();
         let texts = [b"INFOISFT\x03\0\0\0abc", zero, b"INAM\x04\0\0\0Air\0"].concat();
         let format = b"fmt \x10\0\0\0\x01\0\x01\0\x80\xBB\0\0\x80\x32\x02\0\x03\0\x18\0";
         let list = [b"LIST", &size(texts.len())[..], &texts].concat();
-        [whole, format, b"data", sound, b"\x01\x02\x03", zero, &list].concat()
+        [whole, format, b"data", audio, b"\x01\x02\x03", zero, &list].concat()
     }
 
     #[test]

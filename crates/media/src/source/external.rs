@@ -30,9 +30,9 @@ pub struct Description {
 /// The part of a [`Source`] that concerns an external decoder.
 #[derive(Default)]
 pub(super) struct External {
-    /// True if the samples come from one, so that a read error is no sign of damage.
+    /// True if the samples come from an external decoder. A read error then does not mean that the file is damaged.
     pub(super) is_decoding: bool,
-    /// See [`Description::start`].
+    /// The position in the input at which the decoder begins.
     pub(super) start: Duration,
     artwork: Option<Box<dyn Fn() -> Option<Picture> + Send + Sync>>,
     successor: Option<Box<dyn FnOnce(Duration) -> Option<Source> + Send + Sync>>,
@@ -53,17 +53,20 @@ impl Source {
         let media = Box::new(ReadOnlySource::new(wav));
         let tags = revision_of(description.tags);
         let mut source = Source::with_tags(media, &[], Some("wav"), Some(tags))?;
-        (source.external.is_decoding, source.external.start) = (true, description.start);
+        source.external.is_decoding = true;
+        source.external.start = description.start;
         let rate = u64::from(source.playing.rate());
         let samples = |length: Duration| (length.as_secs_f64() * rate as f64).round() as u64;
-        let rest = (description.length).map(|length| length.saturating_sub(description.start));
+        let rest = description
+            .length
+            .map(|length| length.saturating_sub(description.start));
         let known = rest.map(samples).filter(|known| *known > 0);
         source.chosen.length = Length {
             known,
             exact: description.is_length_declared,
             // Containers count the encoder's delay and padding in different ways.
             slack: rate + known.unwrap_or(0) / 100,
-            cut_shows: false,
+            trusts_intact_end: false,
         };
         Ok(source)
     }
@@ -79,8 +82,8 @@ impl Source {
         self.format.format_info().format == FORMAT_ID_ADTS
     }
 
-    /// Sets what takes over if the source changes to something that cannot be fully decoded here. `successor` is given the time played so
-    /// far, and returns the rest.
+    /// Sets the fallback for a source that changes to a format that cannot be fully decoded here. `successor` is given the time played so
+    /// far, and returns a source for the rest.
     pub fn set_successor(
         &mut self,
         successor: impl FnOnce(Duration) -> Option<Source> + Send + Sync + 'static,
@@ -107,8 +110,11 @@ impl Source {
             return false;
         };
         next.chosen.length = Length::default();
-        (self.format, self.chosen, self.ahead) = (next.format, next.chosen, next.ahead);
-        (self.planes, self.spec) = (next.planes, next.spec);
+        self.format = next.format;
+        self.chosen = next.chosen;
+        self.ahead = next.ahead;
+        self.planes = next.planes;
+        self.spec = next.spec;
         self.external.is_decoding = true;
         true
     }

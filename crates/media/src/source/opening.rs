@@ -6,7 +6,7 @@ use crate::edits::{Edit, Window};
 use crate::guard::guarded;
 
 impl Source {
-    /// Leaves out what an MP4's edit list, or iTunes's tag, leaves out.
+    /// Restricts playback to the part that an MP4's edit list, or iTunes's tag, selects.
     pub(super) fn apply(&mut self, edits: &[Edit]) {
         let of_track = |edit: &&Edit| edit.track_id == Some(self.chosen.track_id);
         let edit = self.edit.as_ref().or(edits.iter().find(of_track));
@@ -14,28 +14,28 @@ impl Source {
             return;
         };
         let edit = edit.at_rate(rate);
-        // Opus skips its run-up by itself.
+        // The Opus decoder drops its own pre-skip.
         let skip = edit.skip.saturating_sub(self.chosen.hidden);
         let keep = edit.keep.unwrap_or(u64::MAX);
         let length = &mut self.chosen.length;
-        // A damaged list would leave out everything.
+        // Ignore a damaged list that would skip the whole track.
         if length.known.is_none_or(|samples| skip < samples) {
             self.window = Window { skip, keep };
             length.known = length.known.map(|samples| (samples - skip).min(keep));
         }
     }
 
-    /// Looks at the first packets of an AAC track, and keeps what the reader answered, errors included, for when it is due.
+    /// Examines the first packets of an AAC track. They are queued for decoding, along with any read error.
     ///
     /// # Errors
-    /// `Codec`, for HE-AAC that only its frames give away.
+    /// `Codec`, if the frames show that the track is HE-AAC.
     fn refuse_he_aac(&mut self) -> Result<(), SourceError> {
         let mut first = FirstFrames::default();
         while self.chosen.decoder.is_aac() {
             let next = guarded(|| self.format.next_packet());
             let more = match &next {
                 Ok(Ok(Some(packet))) if packet.track_id != self.chosen.track_id => continue,
-                Ok(Ok(Some(packet))) => first.look(&packet.data),
+                Ok(Ok(Some(packet))) => first.examine(&packet.data),
                 _ => false,
             };
             self.ahead.push_back(next);
@@ -43,14 +43,15 @@ impl Source {
                 break;
             }
         }
-        match first.are_he_aac() {
-            true => Err(SourceError::Codec("HE-AAC".to_owned())),
-            false => Ok(()),
+        if first.are_he_aac() {
+            Err(SourceError::Codec("HE-AAC".to_owned()))
+        } else {
+            Ok(())
         }
     }
 
-    /// Decodes the first packet; a file in which there are packets and not a good one among them is not audio. A file
-    /// with a header and no sound is left to `read`.
+    /// Decodes the first packet. A file that has packets, but none that can be decoded, is not audio. A file with a header and no packets
+    /// is left for `read` to report.
     pub(super) fn prime(&mut self) -> Result<(), SourceError> {
         self.refuse_he_aac()?;
         self.state = match self.step() {

@@ -31,7 +31,8 @@ impl Source {
         if !matches!(self.state, State::Primed) || primed > self.window.skip {
             return;
         }
-        (self.state, self.window.skip) = (State::Running, self.window.skip - primed);
+        self.state = State::Running;
+        self.window.skip -= primed;
         loop {
             let next = self.ahead.pop_front();
             let next = next.unwrap_or_else(|| guarded(|| self.format.next_packet()));

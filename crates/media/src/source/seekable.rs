@@ -1,4 +1,4 @@
-//! Decoding of a file that is not on this computer, but in which a reader can seek.
+//! Decoding of a remote file through a seekable reader.
 
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
@@ -16,7 +16,7 @@ impl Source {
     /// Opens a file like [`Source::open`], without trying it as a pipe. `name` may end in an extension that helps to guess the format.
     ///
     /// # Errors
-    /// As [`Source::open`].
+    /// The same errors as [`Source::open`].
     pub fn from_seekable(
         mut file: impl Read + Seek + Send + Sync + 'static,
         name: &str,

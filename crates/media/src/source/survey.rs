@@ -9,16 +9,16 @@ use crate::loudness::Leveller;
 use crate::loudness::level::Level;
 use crate::loudness::meter::Meter;
 
-/// Seconds that are measured at a spot: a gating block of ITU-R BS.1770.
-const SPOT_S: f64 = 0.4;
-/// Seconds that are decoded and discarded before a spot, because a packet may depend on earlier ones.
+/// The length of a measured excerpt, in seconds: one gating block of ITU-R BS.1770.
+const EXCERPT_S: f64 = 0.4;
+/// Seconds that are decoded and discarded before an excerpt, because a packet may depend on earlier ones.
 const RUN_UP_S: f64 = 0.07;
-/// Seconds from one spot to the next, unless that makes too few of them.
-const APART_S: f64 = 6.0;
-const LEAST_SPOTS: f64 = 24.0;
+/// Seconds from one excerpt to the next. Short tracks use less, so that they have `MIN_EXCERPTS`.
+const INTERVAL_S: f64 = 6.0;
+const MIN_EXCERPTS: f64 = 24.0;
 /// Only this many seconds are surveyed, because the music waits while they are read.
-const MOST_S: f64 = 600.0;
-/// Spots are spread by the golden ratio, so that no beat is always hit or always missed.
+const MAX_SURVEY_S: f64 = 600.0;
+/// Excerpts are offset by multiples of the golden ratio, so that no beat is always hit or always missed.
 const SPREAD: f64 = 0.618_033_988_75;
 /// A survey that is this close to a tag, in LU, confirms it.
 const AGREEMENT_LU: f64 = 1.0;
@@ -37,11 +37,13 @@ impl Source {
         self.even_out_by(true, || again()?.surveyed());
     }
 
-    /// Does either with a `survey` that may come from the computer that has the file. It is called only if the tags are not enough.
+    /// Normalises the loudness by track or by album. `survey` may come from the computer that has the file, and is called only if the tags
+    /// are not enough.
     pub fn even_out_by(&mut self, as_album: bool, survey: impl FnOnce() -> Option<Survey>) {
-        match as_album {
-            true => self.level_album(survey),
-            false => self.level_track(survey),
+        if as_album {
+            self.level_album(survey)
+        } else {
+            self.level_track(survey)
         }
     }
 
@@ -52,7 +54,8 @@ impl Source {
     }
 
     fn level_track(&mut self, survey: impl FnOnce() -> Option<Survey>) {
-        let (tagged, downmix_db) = (self.tags.gains.track(), self.downmix_db());
+        let tagged = self.tags.gains.track();
+        let downmix_db = self.downmix_db();
         let is_complete = tagged.lufs.is_some() && tagged.peak.is_some() && downmix_db == 0.0;
         let measured = if is_complete {
             Level::default()
@@ -66,7 +69,7 @@ impl Source {
                 .is_some_and(|played| (played - lufs).abs() < AGREEMENT_LU)
         };
         let level = Level {
-            lufs: (tagged.lufs).map(|lufs| {
+            lufs: tagged.lufs.map(|lufs| {
                 if is_as_played(lufs) {
                     lufs
                 } else {
@@ -115,18 +118,21 @@ impl Source {
     }
 
     fn survey(mut self) -> Level {
-        let seconds = self.known_samples().map_or(MOST_S / 10.0, |samples| {
+        let seconds = self.known_samples().map_or(MAX_SURVEY_S / 10.0, |samples| {
             samples as f64 / f64::from(SAMPLE_RATE)
         });
-        let apart = APART_S.min(seconds / LEAST_SPOTS);
-        let (mut meter, mut samples) = (Meter::new(self.playing.rate()), Vec::new());
+        let interval = INTERVAL_S.min(seconds / MIN_EXCERPTS);
+        let mut meter = Meter::new(self.playing.rate());
+        let mut samples = Vec::new();
         self.resampler = None;
-        let (mut at, mut spot) = (0.0, 0.0);
-        while at < MOST_S {
-            let from = (spot + spot * SPREAD % 1.0 * (1.0 - SPOT_S / APART_S)) * apart;
-            at += self.pass_over(from - RUN_UP_S - at);
+        let mut at = 0.0;
+        let mut excerpt = 0.0;
+        while at < MAX_SURVEY_S {
+            let from =
+                (excerpt + excerpt * SPREAD % 1.0 * (1.0 - EXCERPT_S / INTERVAL_S)) * interval;
+            at += self.skip_packets(from - RUN_UP_S - at);
             let from = from.max(at);
-            while at < from + SPOT_S {
+            while at < from + EXCERPT_S {
                 if !matches!(self.step(), Ok(Step::Decoded)) || self.spec != self.playing {
                     return meter.level();
                 }
@@ -137,14 +143,14 @@ impl Source {
                 }
                 at += self.seconds_of(Default::default());
             }
-            spot += 1.0;
+            excerpt += 1.0;
         }
         meter.level()
     }
 
     /// Skips packets for at most `seconds` without decoding them, and returns the seconds skipped.
-    fn pass_over(&mut self, seconds: f64) -> f64 {
-        let mut passed = 0.0;
+    fn skip_packets(&mut self, seconds: f64) -> f64 {
+        let mut skipped = 0.0;
         loop {
             match self
                 .ahead
@@ -152,19 +158,19 @@ impl Source {
                 .unwrap_or_else(|| guarded(|| self.format.next_packet()))
             {
                 Ok(Ok(Some(packet))) if packet.track_id != self.chosen.track_id => {}
-                Ok(Ok(Some(packet))) if passed + self.seconds_of(packet.dur) < seconds => {
-                    passed += self.seconds_of(packet.dur)
+                Ok(Ok(Some(packet))) if skipped + self.seconds_of(packet.dur) < seconds => {
+                    skipped += self.seconds_of(packet.dur)
                 }
                 next => {
                     self.ahead.push_front(next);
-                    return passed;
+                    return skipped;
                 }
             }
         }
     }
 }
 
-/// The level that a survey finds. It is unknown if there is none, or its figures are impossible.
+/// Runs the survey. The level is unknown if the survey fails or its figures are impossible.
 fn measure(survey: impl FnOnce() -> Option<Survey>) -> Level {
     let (lufs, peak) = survey().unwrap_or_default();
     Level {

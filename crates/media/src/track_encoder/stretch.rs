@@ -5,57 +5,57 @@
 
 use std::f64::consts::PI;
 
-/// Samples on each side from which one between them is made. 32 keep what is below 20 kHz.
+/// The interpolation filter's reach on each side, in samples. 32 preserve everything below 20 kHz.
 pub(super) const REACH: usize = 32;
 
-/// `length` pairs of samples that begin as `sound` does from its pair `from` on, and end `shift` pairs further in it than they would
-/// (before, if it is negative). What lies beyond the sound is silence.
+/// Produces `length` stereo pairs from `sound`, starting at pair `from`. The read position drifts until it is `shift` pairs ahead at the
+/// end, or behind if `shift` is negative. Positions outside `sound` are silent.
 pub(super) fn stretch(sound: &[f32], from: usize, length: usize, shift: f64) -> Vec<f32> {
     let mut out = Vec::with_capacity(2 * length);
     for at in 0..length {
         let moved = shift * progress(at as f64 / length as f64);
-        out.extend(between(sound, (from + at) as f64 + moved));
+        out.extend(interpolate(sound, (from + at) as f64 + moved));
     }
     out
 }
 
-/// How much of the way is behind, at a steady pace that is reached and left in a tenth of the time.
+/// The fraction of the shift that is applied at `time`, from 0 to 1. Its rate is constant, except for ramps in the first and last tenth.
 fn progress(time: f64) -> f64 {
     const RAMP: f64 = 0.1;
-    let begun = |time: f64| time.min(RAMP).powi(2) / (2.0 * RAMP) + (time - RAMP).max(0.0);
-    let way = match time {
-        ..0.5 => begun(time),
-        _ => 1.0 - RAMP - begun(1.0 - time),
+    let distance_at = |time: f64| time.min(RAMP).powi(2) / (2.0 * RAMP) + (time - RAMP).max(0.0);
+    let distance = match time {
+        ..0.5 => distance_at(time),
+        _ => 1.0 - RAMP - distance_at(1.0 - time),
     };
-    way / (1.0 - RAMP)
+    distance / (1.0 - RAMP)
 }
 
-/// Left and right at a place between two samples.
-fn between(sound: &[f32], place: f64) -> [f32; 2] {
-    let first = place.floor();
-    let part = place - first;
+/// Interpolates left and right at a fractional position.
+fn interpolate(sound: &[f32], position: f64) -> [f32; 2] {
+    let first = position.floor();
+    let fraction = position - first;
     let at = |pair: f64, side: usize| {
-        let known = pair >= 0.0 && 2 * (pair as usize) + 1 < sound.len();
-        if known {
+        let is_inside = pair >= 0.0 && 2 * (pair as usize) + 1 < sound.len();
+        if is_inside {
             f64::from(sound[2 * pair as usize + side])
         } else {
             0.0
         }
     };
-    if part < 1e-9 {
+    if fraction < 1e-9 {
         return [0, 1].map(|side| at(first, side) as f32);
     }
-    let sine = (PI * part).sin() / PI;
+    let sine = (PI * fraction).sin() / PI;
     let mut sums = [0.0; 2];
     for step in 0..2 * REACH {
         let offset = step as f64 - (REACH - 1) as f64;
-        let distance = part - offset;
+        let distance = fraction - offset;
         let sign = if step % 2 == (REACH - 1) % 2 {
             1.0
         } else {
             -1.0
         };
-        // Hann's window.
+        // Hann window.
         let window = 0.5 + 0.5 * (PI * distance / REACH as f64).cos();
         let weight = sign * sine / distance * window;
         for (side, sum) in sums.iter_mut().enumerate() {
@@ -73,7 +73,7 @@ mod tests {
     fn a_tone_is_shifted_without_a_jump_and_hardly_changes_its_pitch() {
         const PITCH_HZ: f64 = 1_000.0;
         const LENGTH: usize = 190 * 960;
-        let tone = |place: f64| 0.5 * (2.0 * PI * PITCH_HZ * place / 48_000.0).sin();
+        let tone = |position: f64| 0.5 * (2.0 * PI * PITCH_HZ * position / 48_000.0).sin();
         let sound: Vec<f32> = (0..LENGTH + 2_000)
             .flat_map(|at| [tone(at as f64) as f32; 2])
             .collect();
