@@ -1,7 +1,7 @@
 //! The alarm, and its timing in one room.
 //!
-//! The site's document has each raise of the alarm, with the site's time at which its sound first began. Each room works out from that
-//! where in the sound the others are, so no node has to stay alive for it, and the time only has to be common, not right.
+//! The site's document lists each raise of the alarm, with the site time at which its sound began. From that, each room computes the
+//! current position in the sound. No particular node has to stay alive, and the time only has to be shared, not correct.
 //!
 //! A [`Watch`] decides which raise a node sounds.
 
@@ -24,21 +24,21 @@ const PAUSE_FRAMES: u64 = 25;
 /// The timing of the alarm that one node sounds.
 #[derive(Debug, Default)]
 pub struct RoomAlarm {
-    /// With the site's clock when it was last known. Until then, one by which the alarm has just been raised.
+    /// The alarm being sounded, and the last known site clock. Until that is known, a substitute clock treats the alarm as just raised.
     sounded: Option<(Alarm, ClockMap)>,
 }
 
 /// What a room plays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Repeats {
-    /// Shows the position that is to be heard, which runs on from repeat to repeat. It is negative before the first one.
+    /// Gives the playback position, which keeps counting across repeats. It is negative before the first one.
     pub clock: ClockMap,
     /// The frames from the beginning of one repeat to that of the next.
     pub period_frames: u64,
 }
 
 impl RoomAlarm {
-    /// Follows the alarm that the node is to sound, and the site's clock. Returns whether [`RoomAlarm::current`] has changed.
+    /// Updates the alarm that the node should sound, and the site's clock. Returns whether [`RoomAlarm::current`] has changed.
     pub fn follow(
         &mut self,
         wanted: Option<&Alarm>,
@@ -87,7 +87,7 @@ pub fn volume_in_room(alarm: &Alarm, own_limit: Option<u16>) -> u16 {
     alarm.volume.min(own_limit.unwrap_or(MAX_VOLUME))
 }
 
-/// Any node may have written any start. This limit, in the year 2255, keeps it exact as a float.
+/// The alarm's start, capped at the year 2255 so that it is exact as a float. Another node may have written any value.
 fn start_us(alarm: &Alarm) -> i64 {
     alarm.start_us.min(1 << 53) as i64
 }

@@ -1,6 +1,6 @@
-//! Serde for the types that are written as their text.
+//! Serde support for types that are serialised as strings.
 
-/// Implements serde by `Display` and `FromStr`.
+/// Implements `Serialize` and `Deserialize` through `Display` and `FromStr`.
 macro_rules! serde_as_text {
     ($name:ty) => {
         impl serde::Serialize for $name {

@@ -15,7 +15,7 @@ pub struct SpecialDay {
     /// Their type.
     #[serde(rename = "type")]
     pub day_type: DayType,
-    /// What people call it, such as "Easter holidays"; may be empty.
+    /// A name for people, such as "Easter holidays". It may be empty.
     #[serde(default)]
     pub label: String,
 }

@@ -3,7 +3,7 @@
 //! Every node holds the time on its own local clock. The node with the highest rank is the *keeper*: it steers the time by the median of
 //! the best system clocks. The others *follow* it by probes. No election is needed, because a new keeper already has the same time.
 //!
-//! * `machine`: [`SiteClock`], which chooses the role; `peers`: what beacons say, and the ranks
+//! * `machine`: [`SiteClock`], which chooses the role; `peers`: the beacons' contents, and the ranks
 //! * `follower`; `keeper`, with its `round` of readings and the `electorate` of clocks
 //! * `next_bell`: when the time must be precise and steady
 //! * `time`, `problems`: the results

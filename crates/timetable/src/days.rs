@@ -82,7 +82,7 @@ impl DayType {
         DayType("holiday".into())
     }
 
-    /// Whether it is [`DayType::normal`].
+    /// True for [`DayType::normal`].
     pub fn is_normal(&self) -> bool {
         self.0 == "normal"
     }
@@ -108,12 +108,13 @@ impl FromStr for DayType {
         let is_taken = RESERVED.contains(&name.as_str())
             || name.parse::<Weekdays>().is_ok()
             || name.split('-').next().and_then(weekday).is_some();
-        match is_word && !is_taken {
-            true => Ok(DayType(name)),
-            false => Err(Refusal::Invalid(format!(
+        if is_word && !is_taken {
+            Ok(DayType(name))
+        } else {
+            Err(Refusal::Invalid(format!(
                 "{} cannot name a day type; use one word of up to {MAX_TYPE_BYTES} bytes, such as short, exam or holiday",
                 quoted(text)
-            ))),
+            )))
         }
     }
 }
@@ -125,7 +126,7 @@ impl fmt::Display for DayType {
 }
 
 impl Days {
-    /// Whether a date is one of them.
+    /// True if these days include `date`.
     pub fn contains(&self, date: Date) -> bool {
         match *self {
             Days::Weekdays(weekdays) => weekdays.contains(date.weekday()),
@@ -179,15 +180,15 @@ impl fmt::Display for Days {
 }
 
 impl Weekdays {
-    /// All seven.
+    /// All seven days.
     pub const DAILY: Weekdays = Weekdays(0x7f);
 
-    /// Whether a weekday is one of them.
+    /// True if the set includes `weekday`.
     pub fn contains(self, weekday: Weekday) -> bool {
         self.has(weekday.to_monday_zero_offset() as usize)
     }
 
-    /// How many they are.
+    /// The number of days in the set.
     pub fn count(self) -> u32 {
         self.0.count_ones()
     }
@@ -225,7 +226,9 @@ impl FromStr for Weekdays {
             let days = first..=first + (7 + last - first) % 7;
             Some(days.fold(0, |bits, day| bits | 1 << (day % 7)))
         };
-        let all = (tidy(text).split([',', ' '])).try_fold(0, |all, part| Some(all | bits(part)?));
+        let all = tidy(text)
+            .split([',', ' '])
+            .try_fold(0, |all, part| Some(all | bits(part)?));
         all.map(Weekdays).ok_or_else(|| {
             Refusal::Invalid(format!(
                 "cannot read the days {}; write them like mon-fri, sat,sun, daily or 2027-12-24",

@@ -23,35 +23,35 @@ use lanradio_core::site::{Changes, Document};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Key, Value};
 
-/// A change of the timetable. It is made as a whole, or refused as a whole.
+/// A change to the timetable. It is applied or refused as a whole.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Edit {
     /// Adds rules, except those that the timetable has already. Their day types and sounds need not exist.
     AddRules {
-        /// Their ids and `since` are ignored.
+        /// The rules to add. Their IDs and `since` are ignored.
         rules: Vec<Rule>,
-        /// All other rules are removed. One with the action, place and start of a new rule passes its id on to that.
+        /// If true, all other rules are removed. A removed rule passes its ID on to a new rule with the same action, place and start.
         replaces: bool,
-        /// Is assumed to be the site's zone if that has none.
+        /// The time zone to assume if the site has none.
         zone: Option<TimeZone>,
     },
-    /// Replaces the rule that has this one's id.
+    /// Replaces the rule that has the same ID.
     ChangeRule(Rule),
     /// Removes rules.
     RemoveRules(Vec<RuleId>),
     /// Enables or disables rules.
     EnableRules(Vec<RuleId>, bool),
-    /// Makes the rules that address the first room name address the second.
+    /// Renames a room, from the first name to the second, in all rules that address it.
     RenameRoom(String, String),
     /// Sets the site's time zone.
     Zone(TimeZone),
-    /// Assigns day types, in place of those of the same days.
+    /// Assigns day types, replacing existing assignments for the same days.
     AssignDays(Vec<SpecialDay>),
     /// Removes the assignment for these days.
     UnassignDays(Days),
-    /// Silences the bells on a date, or ends that.
+    /// Silences the bells on a date, or restores them.
     Silence(Date, bool),
-    /// Lists a sound, in place of any that has its name.
+    /// Adds a sound, replacing any with the same name.
     PutSound(Sound),
     /// Removes a sound that no rule and no alarm uses.
     RemoveSound(String),
@@ -64,9 +64,9 @@ pub enum Edit {
 pub struct Effect {
     /// What has to be written to the document.
     pub changes: Changes,
-    /// The defaults that have to be written with it, and that lose to whatever anybody has chosen.
+    /// Defaults to write along with the changes. They lose to any value that somebody has chosen.
     pub assumed: Changes,
-    /// The ids of the rules of an [`Edit::AddRules`], in its order, including those that existed.
+    /// The IDs of the rules of an [`Edit::AddRules`], in the order given, including rules that already existed.
     pub rules: Vec<RuleId>,
     /// How many rules or special days are new.
     pub added: usize,
@@ -141,11 +141,13 @@ impl Edit {
             Edit::RemoveSound(name) => editor.remove_sound(&name)?,
             Edit::Alarm(alarm) => {
                 alarm.iter().try_for_each(Alarm::check)?;
-                (editor.changes).extend(raises::replace(document, alarm.as_ref(), seed));
+                editor
+                    .changes
+                    .extend(raises::replace(document, alarm.as_ref(), seed));
             }
         }
         let mut changes = Changes::from_iter(editor.changes);
-        // Only the beginning of a large edit is broadcast. A bell too many is the worse error.
+        // Only the start of a large edit is broadcast, so removals of rules go before additions. An extra bell is worse than a missing one.
         changes.sort_by_key(|(key, value)| (key.table == RULES.table, value.is_some()));
         Ok(Effect {
             changes,
@@ -168,7 +170,9 @@ impl<'a> Editor<'a> {
     fn add_rules(&mut self, rules: &[Rule], replaces: bool) -> Result<(), Refusal> {
         rules.iter().try_for_each(Rule::check)?;
         let known = BTreeMap::from_iter(self.table.rules.iter().map(|rule| (identity(rule), rule)));
-        let (mut ids, mut seen, mut new) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        let mut ids = BTreeMap::new();
+        let mut seen = BTreeSet::new();
+        let mut new = Vec::new();
         for rule in rules.iter().filter(|rule| seen.insert(identity(rule))) {
             let Some(&old) = known.get(&identity(rule)) else {
                 new.push(rule);
@@ -184,16 +188,17 @@ impl<'a> Editor<'a> {
         } else {
             self.table.rules.len()
         };
-        // Simultaneous edits can exceed the limit, so whatever adds nothing is always allowed.
+        // Simultaneous edits can exceed the limit, so an edit that adds nothing is always allowed.
         if !new.is_empty() && staying + new.len() > MAX_RULES {
             return Err(Refusal::Full(format!(
                 "a site can have {MAX_RULES} rules, and this would make {}; remove some, or combine them with weekdays or \"every\"",
                 staying + new.len()
             )));
         }
-        match replaces {
-            true => check_stations([], rules)?,
-            false => check_stations(&self.table.rules, rules)?,
+        if replaces {
+            check_stations([], rules)?;
+        } else {
+            check_stations(&self.table.rules, rules)?;
         }
         self.effect.added = new.len();
         let mut freed = Vec::new();
@@ -212,7 +217,9 @@ impl<'a> Editor<'a> {
             }
             let rows = RULES.texts(self.document).into_iter().map(|(row, _)| row);
             freed.extend(rows.filter(|row| !kept.contains(row)));
-            freed.iter().for_each(|row| self.remove(RULES.key(*row)));
+            for row in &freed {
+                self.remove(RULES.key(*row));
+            }
         }
         let rows = RULES.take(self.document, new.len(), &freed, self.seed)?;
         for (rule, row) in new.into_iter().zip(rows) {
@@ -273,7 +280,9 @@ impl<'a> Editor<'a> {
         self.set_zone(zone)?;
         // A default would not replace a tombstone or an invalid name.
         if self.document.field(&table::zone_key()).is_none() {
-            (self.effect.assumed).extend(self.changes.remove_entry(&table::zone_key()));
+            self.effect
+                .assumed
+                .extend(self.changes.remove_entry(&table::zone_key()));
         }
         Ok(())
     }
@@ -294,7 +303,8 @@ impl<'a> Editor<'a> {
             check_label(&day.label)?;
             wanted.insert(day.days.to_string().parse::<Days>()?, day);
         }
-        let (mut rows, mut freed) = (BTreeMap::new(), Vec::new());
+        let mut rows = BTreeMap::new();
+        let mut freed = Vec::new();
         for (row, day) in table::special_days(self.document) {
             freed.extend(rows.insert(day.days, row));
         }
@@ -315,7 +325,9 @@ impl<'a> Editor<'a> {
             }
             freed.extend(past);
         }
-        freed.iter().for_each(|row| self.remove(DAYS.key(*row)));
+        for row in &freed {
+            self.remove(DAYS.key(*row));
+        }
         let mut taken = DAYS.take(self.document, new, &freed, self.seed)?;
         for (days, day) in wanted {
             if let Some(row) = rows.get(&days).copied().or_else(|| taken.pop()) {
@@ -330,12 +342,12 @@ impl<'a> Editor<'a> {
         for (row, _) in table::special_days(self.document).filter(|(_, day)| day.days == days) {
             self.remove(DAYS.key(row));
         }
-        match self.changes.is_empty() {
-            false => Ok(()),
-            true => Err(Refusal::NotFound(format!(
+        if self.changes.is_empty() {
+            return Err(Refusal::NotFound(format!(
                 "no day type is assigned to exactly {days}; lanradio schedule day lists the special days"
-            ))),
+            )));
         }
+        Ok(())
     }
 
     fn silence(&mut self, date: Date, is_on: bool) -> Result<(), Refusal> {
@@ -346,10 +358,8 @@ impl<'a> Editor<'a> {
             .silent
             .iter()
             .filter(|other| **other != date);
-        match (
-            others.find(|other| table::silent_key(**other) == key),
-            is_on,
-        ) {
+        let conflicting = others.find(|other| table::silent_key(**other) == key);
+        match (conflicting, is_on) {
             (Some(other), true) if self.now.is_some() && !self.is_past(*other) => {
                 return Err(Refusal::Invalid(format!(
                     "{other} has no bells, and only one year of a date can be silenced; undo that, or make {date} a holiday"
@@ -364,17 +374,20 @@ impl<'a> Editor<'a> {
 
     fn put_sound(&mut self, sound: &Sound) -> Result<(), Refusal> {
         sound.check()?;
-        let others =
-            (self.table.sounds.iter()).filter(|other| !is_same_name(&other.name, &sound.name));
+        let others = self
+            .table
+            .sounds
+            .iter()
+            .filter(|other| !is_same_name(&other.name, &sound.name));
         let bytes: u64 = others
             .chain([sound])
             .map(|sound| u64::from(sound.bytes))
             .sum();
-        let is_too_much = match self.table.sound(&sound.name) {
+        let exceeds_limit = match self.table.sound(&sound.name) {
             Some(old) => bytes > MAX_SOUNDS_BYTES && sound.bytes > old.bytes,
             None => bytes > MAX_SOUNDS_BYTES || self.table.sounds.len() >= MAX_SOUNDS,
         };
-        if is_too_much {
+        if exceeds_limit {
             return Err(Refusal::Full(format!(
                 "a site can have {MAX_SOUNDS} sounds, with {} MiB together; remove one with lanradio schedule sound remove NAME",
                 MAX_SOUNDS_BYTES >> 20
@@ -389,7 +402,7 @@ impl<'a> Editor<'a> {
     }
 
     fn remove_sound(&mut self, name: &str) -> Result<(), Refusal> {
-        let is_it = |sound: &str| is_same_name(sound, name);
+        let has_name = |sound: &str| is_same_name(sound, name);
         let in_use = |reason: &str| {
             Err(Refusal::Invalid(format!(
                 "cannot remove {}: {reason}",
@@ -397,16 +410,17 @@ impl<'a> Editor<'a> {
             )))
         };
         if self.clear_sound(name).is_none() {
-            return match self.table.has_sound(name) {
-                true => in_use("it is built in"),
-                false => Err(table::no_such_sound(name)),
+            return if self.table.has_sound(name) {
+                in_use("it is built in")
+            } else {
+                Err(table::no_such_sound(name))
             };
         }
         if let Some(rule) = self
             .table
             .rules
             .iter()
-            .find(|rule| rule.sound().is_some_and(is_it))
+            .find(|rule| rule.sound().is_some_and(has_name))
         {
             return in_use(&format!(
                 "rule {} rings it; remove that rule first",
@@ -414,20 +428,22 @@ impl<'a> Editor<'a> {
             ));
         }
         match &self.table.alarm {
-            Some(alarm) if is_it(&alarm.sound) => in_use("the alarm plays it; end that first"),
+            Some(alarm) if has_name(&alarm.sound) => in_use("the alarm plays it; end that first"),
             _ => Ok(()),
         }
     }
 
     /// Empties the rows of a sound, and returns the one that rules refer to.
     fn clear_sound(&mut self, name: &str) -> Option<u32> {
-        // A numbered sound keeps its number, whatever happens to the one that has its name.
+        // Store the names of sounds that were numbered after a clash, so that they keep them when the sound with the plain name changes.
         for (row, sound) in self.sounds.renamed() {
             let value = Value::Text(json(sound));
             self.changes.insert(SOUNDS.key(row), Some(value));
         }
         let rows = Vec::from_iter(self.sounds.named(name));
-        rows.iter().for_each(|row| self.remove(SOUNDS.key(*row)));
+        for row in &rows {
+            self.remove(SOUNDS.key(*row));
+        }
         rows.first().copied()
     }
 

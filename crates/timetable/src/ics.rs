@@ -28,9 +28,9 @@ pub const MAX_BYTES: usize = 4 << 20;
 const YEARS: i16 = 3;
 /// Without a trusted time, those years are counted from this date.
 const EARLIEST_TODAY: Date = date(2026, 1, 1);
-/// An event of more days may be a term, which school calendars list beside their holidays.
+/// An event longer than this may be a term, which school calendars list beside their holidays.
 const LONG_DAYS: i32 = 35;
-/// A warning names this many events.
+/// The maximum number of events that a warning names.
 const NAMED_EVENTS: usize = 3;
 
 /// The days in a calendar file.
@@ -92,7 +92,7 @@ pub fn read(
     })
 }
 
-/// What the user is told about an event.
+/// The kind of warning that an event gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Remark {
     Long,
@@ -118,14 +118,12 @@ struct Import<'a> {
 impl<'a> Import<'a> {
     fn add(&mut self, event: &'a Event) -> Result<(), Refusal> {
         let Some((first, further_days)) = event.days.filter(|_| !event.is_cancelled) else {
-            self.remark(
-                if event.is_cancelled {
-                    Remark::Cancelled
-                } else {
-                    Remark::Timed
-                },
-                event,
-            );
+            let remark = if event.is_cancelled {
+                Remark::Cancelled
+            } else {
+                Remark::Timed
+            };
+            self.remark(remark, event);
             return Ok(());
         };
         let earliest = self.today.saturating_sub(further_days.days());
@@ -156,7 +154,7 @@ impl<'a> Import<'a> {
                 event.replaces.is_none() && self.replaced.contains(&(&*event.uid, *start));
             if !is_replaced && !event.excluded.contains(start) {
                 let range = (*start, start.saturating_add(further_days.days()));
-                // The site stores only the years that a person can type.
+                // Reject years outside the range that the site can store.
                 let text = Days::Dates(range.0, range.1).to_string();
                 text.parse::<Days>().map_err(|refusal| {
                     Refusal::Invalid(format!("line {}: {refusal}", event.line))
@@ -164,9 +162,10 @@ impl<'a> Import<'a> {
                 self.ranges.entry(range).or_insert(label(event));
             }
         }
-        match self.ranges.len() > MAX_SPECIAL_DAYS {
-            true => Err(too_many(event)),
-            false => Ok(()),
+        if self.ranges.len() > MAX_SPECIAL_DAYS {
+            Err(too_many(event))
+        } else {
+            Ok(())
         }
     }
 

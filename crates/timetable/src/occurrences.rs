@@ -1,7 +1,7 @@
 //! The instants at which rules take effect.
 //!
-//! A rule can be due 8,640 times a day, so occurrences are never listed in advance. A heap holds the next one of each rule, and a date
-//! is looked at only when the search has reached it.
+//! A rule can be due 8,640 times a day, so occurrences are never listed in advance. A heap holds the next one of each rule, and a date is
+//! examined only when the search reaches it.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -20,7 +20,7 @@ use crate::when::{DAY_S, Times, second_of_day};
 pub struct Occurrence<'a> {
     /// The rule.
     pub rule: &'a Rule,
-    /// The time as the rule states it. Together with the rule's id and the edge, it names the occurrence.
+    /// The time as the rule states it. Together with the rule's ID and the edge, it identifies the occurrence.
     pub local: DateTime,
     /// The instant. A time that daylight saving skips is due at the change, and one that it repeats is due the first time.
     pub at: Timestamp,
@@ -44,7 +44,7 @@ impl Timetable {
         self.day_iter(date).collect()
     }
 
-    /// The same as [`Timetable::day`], but lazily. A day can have millions of occurrences.
+    /// A lazy version of [`Timetable::day`]. A day can have millions of occurrences.
     pub fn day_iter(&self, date: Date) -> impl Iterator<Item = Occurrence<'_>> {
         let search = Search::new(self, Timestamp::MIN, Timestamp::MAX, |_| true);
         search.into_iter().flat_map(move |mut search| {
@@ -90,21 +90,23 @@ impl Timetable {
             .is_ok_and(|next| self.calendar.is_silent(next));
         move |rule| {
             rule.when.runs_on(date, &day_type).then(|| {
-                let ((step_s, count), is_bell) = (steps(rule), rule.sound().is_some());
+                let (step_s, count) = steps(rule);
+                let is_bell = rule.sound().is_some();
                 let left_s = DAY_S - second_of_day(rule.when.times().start());
                 let midnight = left_s.div_ceil(step_s.max(1)).min(count);
                 let first = if is_bell && is_silent { midnight } else { 0 };
-                first..if is_bell && is_next_silent {
+                let end = if is_bell && is_next_silent {
                     midnight
                 } else {
                     count
-                }
+                };
+                first..end
             })
         }
     }
 }
 
-/// The merge of the rules' occurrences.
+/// An iterator that merges the occurrences of all rules.
 struct Search<'a> {
     table: &'a Timetable,
     zone: &'a TimeZone,
@@ -113,13 +115,13 @@ struct Search<'a> {
     until: Timestamp,
     /// The first date whose occurrences are not in the heap yet.
     next_date: Option<Date>,
-    /// All weeks after this date are alike, so the search ends with the first one in which no rule runs.
+    /// All weeks after this date are identical, so the search ends after the first such week in which no rule runs.
     last_special: Date,
     empty_days: u8,
     heap: BinaryHeap<Reverse<Cursor>>,
 }
 
-/// The next occurrence of a rule on a date. The order of the fields is that of the occurrences.
+/// The next occurrence of a rule on a date. The fields are ordered so that cursors sort like occurrences.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Cursor {
     at: Timestamp,
@@ -130,7 +132,7 @@ struct Cursor {
     rule: usize,
     date: Date,
     step: u32,
-    /// The steps from here on are not due.
+    /// The first step that is not due.
     end: u32,
 }
 
@@ -177,9 +179,10 @@ impl<'a> Search<'a> {
             let cursor = self.seek(rule, date, steps, self.after);
             self.heap.extend(cursor.map(Reverse));
         }
-        self.empty_days = match is_empty && date > self.last_special {
-            true => self.empty_days + 1,
-            false => 0,
+        self.empty_days = if is_empty && date > self.last_special {
+            self.empty_days + 1
+        } else {
+            0
         };
         self.next_date = date.tomorrow().ok().filter(|_| self.empty_days < 7);
     }
@@ -198,11 +201,15 @@ impl<'a> Search<'a> {
             Some((local, instant(self.zone, local)?))
         };
         // The instants never decrease with the steps, so this is a binary search. The first step is the likeliest.
-        let (mut low, mut high, mut probe) = (due.start, due.end, due.start);
+        let (mut low, mut high) = (due.start, due.end);
+        let mut probe = low;
         let mut found = None;
         while low < high {
             match time_of(probe)? {
-                (local, at) if at > after => (high, found) = (probe, Some((probe, local, at))),
+                (local, at) if at > after => {
+                    high = probe;
+                    found = Some((probe, local, at));
+                }
                 _ => low = probe + 1,
             }
             probe = low.midpoint(high);
@@ -261,7 +268,7 @@ impl<'a> Iterator for Search<'a> {
     }
 }
 
-/// The seconds between a rule's times on one date, and how many those are.
+/// The seconds between a rule's times on one date, and the number of those times.
 fn steps(rule: &Rule) -> (u32, u32) {
     match rule.when.times() {
         Times::At(_) => (0, 1),
@@ -277,8 +284,9 @@ fn instant(zone: &TimeZone, local: DateTime) -> Option<Timestamp> {
     let ambiguous = zone.to_ambiguous_timestamp(local);
     let is_skipped = matches!(ambiguous.offset(), AmbiguousOffset::Gap { .. });
     let earlier = ambiguous.earlier().ok()?;
-    match is_skipped {
-        true => Some(zone.following(earlier).next()?.timestamp()),
-        false => Some(earlier),
+    if is_skipped {
+        Some(zone.following(earlier).next()?.timestamp())
+    } else {
+        Some(earlier)
     }
 }

@@ -24,7 +24,7 @@ const MAX_MUSIC_BYTES: usize = 300;
 /// The digits of an id that `lanradio rooms` shows. With fewer, a rule for the room `B204` or `Cafe` could match another speaker's id.
 const MIN_ID_DIGITS: usize = 8;
 
-/// Names a rule for as long as it exists. Its text is six hexadecimal digits.
+/// Identifies a rule for as long as it exists. It is displayed as six hexadecimal digits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RuleId(pub u32);
 
@@ -37,17 +37,17 @@ pub struct Rule {
     pub when: When,
     /// What it does.
     pub action: Action,
-    /// The names or ids of the rooms that it addresses. Without any, it addresses those on `station`, or else all.
+    /// The names or IDs of the rooms that it addresses. If empty, it addresses the rooms on `station`, or else all rooms.
     pub rooms: Vec<String>,
-    /// A station; empty for the unnamed one, which is also where music plays if this is `None`.
+    /// The station that it addresses. An empty name means the unnamed station, which is also where music plays if this is `None`.
     pub station: Option<String>,
-    /// What people call it, such as "Period 1"; may be empty.
+    /// A name for people, such as "Period 1". It may be empty.
     pub label: String,
     /// A disabled rule does nothing.
     pub is_enabled: bool,
     /// When it was last changed, if the site's time was known then.
     pub since: Option<Timestamp>,
-    /// If only its music, volume or sound changed then: since when it has been enabled with these times and rooms.
+    /// Since when it has been enabled with these times and rooms. Set only if a later change affected just its music, volume or sound.
     pub scheduled_since: Option<Timestamp>,
 }
 
@@ -86,7 +86,7 @@ struct Stored {
     since_us: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     scheduled_us: Option<i64>,
-    /// It beats the sound's name, which another sound may have too.
+    /// The row of the rule's sound. It takes precedence over the name, which two sounds may share.
     #[serde(skip_serializing_if = "Option::is_none")]
     sound_row: Option<u32>,
 }
@@ -107,10 +107,10 @@ impl Rule {
         }
     }
 
-    /// Checks that its parts fit together, and that it fits a field of the document.
+    /// Checks that the rule's parts are consistent, and that it fits into a field of the document.
     ///
     /// # Errors
-    /// If they do not.
+    /// If the rule is invalid or too long.
     pub fn check(&self) -> Result<(), Refusal> {
         self.check_parts()?;
         // It must still fit when it is disabled or gets another time.
@@ -120,16 +120,17 @@ impl Rule {
             scheduled_since: Some(Timestamp::MIN),
             ..self.clone()
         };
-        match longest.to_stored(None).len() <= MAX_VALUE_BYTES {
-            true => Ok(()),
-            false => Err(Refusal::Invalid(
+        if longest.to_stored(None).len() <= MAX_VALUE_BYTES {
+            Ok(())
+        } else {
+            Err(Refusal::Invalid(
                 "this rule is too long; shorten its label, or divide its rooms among several rules"
                     .into(),
-            )),
+            ))
         }
     }
 
-    /// Whether it addresses a speaker in the room `name`, which is tuned to `station`, or is off.
+    /// True if the rule addresses a speaker in the room `name` that is tuned to `station`. `None` means that the speaker is off.
     pub fn addresses(&self, name: &str, id: SpeakerId, station: Option<&str>) -> bool {
         let is_tuned_to = |wanted: &str| station.is_some_and(|own| is_same_name(own, wanted));
         match (&self.rooms[..], &self.station, &self.action) {
@@ -141,7 +142,7 @@ impl Rule {
         }
     }
 
-    /// Whether `room`, which is one of a rule's rooms, means the speaker with this name and id.
+    /// True if `room`, an entry in a rule's rooms, refers to the speaker with this name and ID.
     pub fn names(room: &str, name: &str, id: SpeakerId) -> bool {
         let may_be_id =
             room.len() >= MIN_ID_DIGITS && room.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -156,7 +157,7 @@ impl Rule {
         }
     }
 
-    /// When it does what, and where.
+    /// The parts that determine the rule's effect: its times, action, rooms and station.
     pub(crate) fn meaning(&self) -> (&When, &Action, &[String], Option<&str>) {
         (
             &self.when,
@@ -166,16 +167,18 @@ impl Rule {
         )
     }
 
-    /// `new`, with the timestamps that it gets by replacing this rule at `now`.
+    /// Returns `new` with the timestamps that it gets by replacing this rule at `now`.
     pub(crate) fn changed_to(&self, new: Rule, now: Option<Timestamp>) -> Rule {
         let keeps_schedule = (&self.when, &self.rooms, &self.station)
             == (&new.when, &new.rooms, &new.station)
             && self.is_enabled == new.is_enabled
             && discriminant(&self.action) == discriminant(&new.action);
-        let (since, scheduled_since) = match keeps_schedule {
-            true if self.action == new.action => (self.since, self.scheduled_since),
-            true => (now, self.scheduled_since.or(self.since)),
-            false => (now, None),
+        let (since, scheduled_since) = if !keeps_schedule {
+            (now, None)
+        } else if self.action == new.action {
+            (self.since, self.scheduled_since)
+        } else {
+            (now, self.scheduled_since.or(self.since))
         };
         Rule {
             since,
@@ -198,7 +201,7 @@ impl Rule {
             sound_row,
         };
         let text = serde_json::to_string(&stored).unwrap_or_default();
-        // A rule that 16134ff4 has accepted may leave no room for the row.
+        // A rule that an older node (16134ff4) accepted may leave no room for the row.
         if text.len() > MAX_VALUE_BYTES && stored.sound_row.take().is_some() {
             return serde_json::to_string(&stored).unwrap_or_default();
         }
@@ -298,27 +301,30 @@ pub(crate) fn check_label(label: &str) -> Result<(), Refusal> {
 }
 
 fn check_volume(percent: u16) -> Result<(), Refusal> {
-    match percent <= MAX_VOLUME {
-        true => Ok(()),
-        false => Err(Refusal::Invalid(format!(
+    if percent <= MAX_VOLUME {
+        Ok(())
+    } else {
+        Err(Refusal::Invalid(format!(
             "use a volume from 0 to {MAX_VOLUME}"
-        ))),
+        )))
     }
 }
 
 fn check_name(what: &str, text: &str, max_bytes: usize) -> Result<(), Refusal> {
-    match text.trim().is_empty() {
-        true => Err(Refusal::Invalid(format!("{what} cannot be empty"))),
-        false => check_text(what, text, max_bytes),
+    if text.trim().is_empty() {
+        Err(Refusal::Invalid(format!("{what} cannot be empty")))
+    } else {
+        check_text(what, text, max_bytes)
     }
 }
 
 fn check_text(what: &str, text: &str, max_bytes: usize) -> Result<(), Refusal> {
-    match text.len() <= max_bytes && !text.contains(char::is_control) {
-        true => Ok(()),
-        false => Err(Refusal::Invalid(format!(
+    if text.len() <= max_bytes && !text.contains(char::is_control) {
+        Ok(())
+    } else {
+        Err(Refusal::Invalid(format!(
             "{} cannot be {what}; use up to {max_bytes} bytes, without control characters",
             quoted(text)
-        ))),
+        )))
     }
 }

@@ -1,4 +1,4 @@
-//! The copies of the sounds.
+//! Replication of the timetable's sounds.
 //!
 //! The site's document lists each sound with its name and hash. Every node fetches the contents in advance from any node that has them,
 //! so that a bell needs no other node when it is due.

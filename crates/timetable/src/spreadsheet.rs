@@ -1,8 +1,8 @@
 //! Rules as a CSV file, in the forms in which schools keep their bell times.
 //!
 //! A bell at the wrong time is worse than a refused file. The reader is therefore lenient about form (separators, encodings, titles,
-//! headings, spellings of times), but refuses whatever has two meanings, and reports whatever it assumes or leaves out.
-//! `docs/timetable-files.md` describes the format.
+//! headings, spellings of times), but refuses anything ambiguous, and reports whatever it assumes or leaves out. `docs/timetable-files.md`
+//! describes the format.
 
 mod cells;
 mod columns;
@@ -24,13 +24,13 @@ pub use rules::Defaults;
 /// The size of the largest file. An export of a full timetable fits.
 pub const MAX_BYTES: usize = 4 << 20;
 
-/// The first bytes of the files that people may take for CSV: xlsx, ods and Numbers; xls; PDF.
+/// The signatures of files that people may mistake for CSV: ZIP (xlsx, ods and Numbers), xls and PDF.
 const DOCUMENTS: [&[u8]; 3] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"%PDF-"];
 
 /// The rules in a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sheet {
-    /// Each with its line number. They have passed [`Rule::check`].
+    /// The rules, each with its line number. They have passed [`Rule::check`].
     pub rules: Vec<(usize, Rule)>,
     /// Sentences about what was assumed or left out.
     pub warnings: Vec<String>,

@@ -1,7 +1,7 @@
-//! Music and volume, which hold from one boundary to the next.
+//! Scheduled music and volume, as states that hold from one boundary to the next.
 //!
-//! A node applies what holds now, whenever the boundary was. It applies each state once, so a change by hand lasts until the next one.
-//! `docs/opening-hours.md` has the rules.
+//! A node applies the state that holds now, however long ago its boundary was. It applies each state only once, so a manual change lasts
+//! until the next boundary. `docs/opening-hours.md` has the rules.
 //!
 //! * `holding`: the state at a given time; `tracker`: whether it is due; `records`: what the document remembers
 //! * `volume`: this node's room; `music`: one station
@@ -32,7 +32,8 @@ pub use records::Fate;
 use tracker::Snapshot;
 use volume::RoomVolume;
 
-/// The most stations whose music is scheduled. The rules of further ones, in the order of their names, do nothing.
+/// The maximum number of stations with scheduled music. Stations are counted in the order of their names, and rules for further ones do
+/// nothing.
 pub const MAX_STATIONS: usize = 128;
 
 /// One node's part in scheduled music and volume, as a state machine.
@@ -42,26 +43,26 @@ pub struct States {
     volume: RoomVolume,
     stations: Vec<Station>,
     /// `None` while no rule is for music or volume.
-    rest: Option<Rest>,
+    idle: Option<Idle>,
     /// There is input that [`States::advance`] has not seen.
-    has_news: bool,
+    has_new_input: bool,
     /// This node has resumed its station, and the station's state is not known yet.
     has_resumed: bool,
-    /// What this node last saw as a leader.
+    /// The last fate of the music that this node saw as a leader.
     fate: Option<Fate>,
     outputs: VecDeque<Output>,
 }
 
-/// For how long there is nothing to do.
+/// The conditions under which there is nothing to do: the revision is unchanged, the time is within `times`, and `until` has not come.
 #[derive(Debug)]
-struct Rest {
+struct Idle {
     revision: u64,
     times: Range<Timestamp>,
     until: Option<Instant>,
 }
 
 impl States {
-    /// Whether to call [`States::advance`]. `revision` is that of the [`Surroundings`]. It takes constant time.
+    /// True if [`States::advance`] should be called. `revision` is the current [`Surroundings`] revision. This takes constant time.
     pub fn is_due(
         &self,
         table: &Arc<Timetable>,
@@ -69,24 +70,27 @@ impl States {
         time: &SiteTime,
         now: Instant,
     ) -> bool {
-        let is_over = |rest: &Rest| {
-            rest.revision != revision
-                || !rest.times.contains(&time.at(now))
-                || rest.until.is_some_and(|until| now >= until)
+        let is_over = |idle: &Idle| {
+            idle.revision != revision
+                || !idle.times.contains(&time.at(now))
+                || idle.until.is_some_and(|until| now >= until)
         };
-        self.has_news || !Arc::ptr_eq(table, &self.table) || self.rest.as_ref().is_some_and(is_over)
+        self.has_new_input
+            || !Arc::ptr_eq(table, &self.table)
+            || self.idle.as_ref().is_some_and(is_over)
     }
 
-    /// Does what is due. Call it only with a trusted time, and once the site has settled.
+    /// Performs the work that is due. Call it only with a trusted time, and once the site has settled.
     pub fn advance(
         &mut self,
         table: &Arc<Timetable>,
-        around: &Surroundings<'_>,
+        surroundings: &Surroundings<'_>,
         time: &SiteTime,
         now: Instant,
     ) {
-        let (time, is_edited) = (time.at(now), !Arc::ptr_eq(table, &self.table));
-        let mut has_rules = self.rest.is_some();
+        let time = time.at(now);
+        let is_edited = !Arc::ptr_eq(table, &self.table);
+        let mut has_rules = self.idle.is_some();
         if is_edited {
             self.table = Arc::clone(table);
             self.list_stations();
@@ -98,17 +102,21 @@ impl States {
             is_edited,
             time,
         };
-        self.volume.advance(rules, around, &mut self.outputs);
+        self.volume.advance(rules, surroundings, &mut self.outputs);
         for station in &mut self.stations {
-            let is_own = station.is(around.own.1.station.as_deref());
+            let is_own = station.is(surroundings.own.1.station.as_deref());
             station.has_resumed = is_own && (station.has_resumed || self.has_resumed);
-            station.advance(rules, around, now, &mut self.outputs);
+            station.advance(rules, surroundings, now, &mut self.outputs);
         }
-        (self.has_news, self.has_resumed) = (false, false);
+        self.has_new_input = false;
+        self.has_resumed = false;
         let known = self.stations.iter().map(Station::known_for);
-        let ends = (known.chain([self.volume.known_for()]).flatten()).map(|known| known.end);
-        self.rest = has_rules.then(|| Rest {
-            revision: around.revision,
+        let ends = known
+            .chain([self.volume.known_for()])
+            .flatten()
+            .map(|known| known.end);
+        self.idle = has_rules.then(|| Idle {
+            revision: surroundings.revision,
             times: time..ends.fold(Timestamp::MAX, Timestamp::min),
             until: self.stations.iter().filter_map(Station::poll_timeout).min(),
         });
@@ -116,19 +124,21 @@ impl States {
 
     /// When to call [`States::advance`] next.
     pub fn poll_timeout(&self, time: &SiteTime) -> Option<Instant> {
-        let rest = self.rest.as_ref()?;
-        let boundary = (rest.times.end < Timestamp::MAX).then(|| time.local(rest.times.end));
-        boundary.into_iter().chain(rest.until).min()
+        let idle = self.idle.as_ref()?;
+        let boundary = (idle.times.end < Timestamp::MAX).then(|| time.local(idle.times.end));
+        boundary.into_iter().chain(idle.until).min()
     }
 
-    /// The next thing to do, in order.
+    /// The next action for the node to perform. Actions must be performed in order.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
 
     /// Whether a station's music should wait for a scan of the library, with [`Failure::Scanning`].
     pub fn waits_for_scan(&self, station: &str) -> bool {
-        (self.stations.iter()).any(|known| known.is(Some(station)) && known.waits_for_scan())
+        self.stations
+            .iter()
+            .any(|known| known.is(Some(station)) && known.waits_for_scan())
     }
 
     /// Handles the result of an [`Output::Play`] or an [`Output::Pause`].
@@ -139,19 +149,24 @@ impl States {
         time: &SiteTime,
         now: Instant,
     ) {
-        if let Some(station) = (self.stations.iter_mut()).find(|known| known.is(Some(station))) {
+        if let Some(station) = self
+            .stations
+            .iter_mut()
+            .find(|known| known.is(Some(station)))
+        {
             station.handle_result(result, time.at(now), now, &mut self.outputs);
-            self.has_news = true;
+            self.has_new_input = true;
         }
     }
 
-    /// This node is putting its station on air from a stored queue, which may be from before the end of a span.
+    /// Records that this node is putting its station on air from a stored queue, which may predate the end of a span.
     pub fn handle_resumed(&mut self) {
-        (self.has_news, self.has_resumed) = (true, true);
+        self.has_new_input = true;
+        self.has_resumed = true;
     }
 
-    /// Takes the fate of the music of the station that this node leads, or `None` if it leads none. Returns the field to write, if that is
-    /// news. It needs neither rules nor a time.
+    /// Records the fate of the music on the station that this node leads, or `None` if it leads none. Returns the field to write if the
+    /// fate has changed. This needs neither rules nor a time.
     pub fn handle_fate(
         &mut self,
         fate: Option<Fate>,
@@ -166,10 +181,11 @@ impl States {
         }
         // A station that has had no songs was only an announcement.
         let had_songs = std::mem::replace(&mut self.fate, fate).is_some();
-        (fate.filter(|fate| had_songs || *fate != Fate::RanOut))?.field(document, station)
+        fate.filter(|fate| had_songs || *fate != Fate::RanOut)?
+            .field(document, station)
     }
 
-    /// Disabled rules count too, so that a station notices when one is enabled.
+    /// Rebuilds the list of stations. Disabled rules count too, so that a station notices when one is enabled.
     fn list_stations(&mut self) {
         let names = self.table.rules.iter().filter_map(station_of);
         let names: BTreeSet<&str> = names.collect();

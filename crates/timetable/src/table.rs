@@ -25,15 +25,15 @@ use raises::Standing;
 use rows::Rows;
 pub(crate) use sound_rows::{SoundRows, numbered};
 
-/// The most rules.
+/// The maximum number of rules.
 pub const MAX_RULES: usize = 2_500;
-/// The most assignments of day types. Past ones give way to new ones.
+/// The maximum number of assignments of day types. Past ones are dropped to make room for new ones.
 pub const MAX_SPECIAL_DAYS: usize = 1_000;
-/// The most stored sounds.
+/// The maximum number of stored sounds.
 pub const MAX_SOUNDS: usize = 64;
-/// The most bytes in all their files together. Every node holds them in memory.
+/// The maximum total size of the sounds' files. Every node holds them in memory.
 pub const MAX_SOUNDS_BYTES: u64 = 24 << 20;
-/// The sounds that every node can make by itself.
+/// The sounds that every node can synthesise.
 pub const BUILT_IN_SOUNDS: [&str; 3] = ["bell", "chime", "siren"];
 
 pub(crate) const RULES: Rows = Rows {
@@ -51,7 +51,7 @@ pub(crate) const SOUNDS: Rows = Rows {
     column: "sound",
     size: 4 * MAX_SOUNDS,
 };
-/// It has the zone, and the dates without bells.
+/// The table that holds the time zone and the dates without bells.
 const TIMETABLE: &str = "timetable";
 const SILENT: &str = "silent";
 
@@ -60,21 +60,21 @@ const SILENT: &str = "silent";
 pub struct Timetable {
     /// The IANA name of the site's time zone.
     pub zone_name: Option<String>,
-    /// That zone; `None` if the site has none, or this computer does not know it. Nothing is due then.
+    /// The time zone. `None` if the site has none or this computer does not know it, in which case nothing is due.
     pub zone: Option<TimeZone>,
-    /// The rules, by time of day.
+    /// The rules, sorted by time of day.
     pub rules: Vec<Rule>,
     /// The special days.
     pub calendar: Calendar,
-    /// The stored sounds, by name.
+    /// The stored sounds, sorted by name.
     pub sounds: Vec<Sound>,
     /// `None` unless the alarm is on.
     pub alarm: Option<Alarm>,
-    /// An alarm that some computer had stored, and that is not sounded because the others have run without it.
+    /// An alarm that some computer restored from its disk. It is not sounded, because the others have been running without it.
     pub held_alarm: Option<Alarm>,
 }
 
-/// The hash of a sound's file. Its text is 32 hexadecimal digits.
+/// The hash of a sound's file. It is displayed as 32 hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SoundId(pub [u8; 16]);
 
@@ -98,12 +98,13 @@ pub struct Alarm {
     pub sound: String,
     /// Its volume, in per cent.
     pub volume: u16,
-    /// The site's time at which its sound first begins, in microseconds since 1970. Repeats count from then, so it need not be right.
+    /// The site time at which its sound first begins, in microseconds since 1970. Repeats count from then, so the clock need not be
+    /// correct.
     pub start_us: u64,
 }
 
 impl Timetable {
-    /// Reads the timetable, without the values that are invalid. `find_zone` looks up an IANA name.
+    /// Reads the timetable from the document, skipping invalid values. `find_zone` looks up an IANA name.
     pub fn of(document: &Document, find_zone: impl Fn(&str) -> Option<TimeZone>) -> Timetable {
         let text = |key: &Key| as_text(document.field(key)?.value.as_ref()?);
         let sounds = SoundRows::of(document);
@@ -113,7 +114,9 @@ impl Timetable {
         rules.sort_by_key(|rule| (rule.when.times().start(), rule.id));
         // Where simultaneous edits have given two rows the same days, the later one counts.
         let special = special_days(document).map(|(_, day)| (day.days, day));
-        let silent = (document.keys(TIMETABLE)).filter_map(|key| read_silent(key, text(key)?));
+        let silent = document
+            .keys(TIMETABLE)
+            .filter_map(|key| read_silent(key, text(key)?));
         let zone_name = text(&zone_key()).filter(|name| is_zone_name(name));
         let raises = raises::listed(document);
         let held = raises
@@ -133,13 +136,13 @@ impl Timetable {
         }
     }
 
-    /// A checksum of the timetable's part of a document, which is cheap to compute. It is 0 if there has never been one.
+    /// A cheap checksum of the timetable's part of a document. It is 0 if the document has never had a timetable.
     pub fn digest(document: &Document) -> u64 {
         let tables = TIMETABLE_TABLES.iter().chain(&[raises::TABLE]);
         tables.fold(0, |digest, table| digest ^ document.table_digest(table))
     }
 
-    /// Whether a backup may have this value in one of the timetable's tables.
+    /// True if a value from a backup is valid for this key of the timetable's tables.
     pub fn is_valid(key: &Key, value: &Value) -> bool {
         as_text(value).is_some_and(|text| {
             RULES.row_of(key).is_some() && Rule::from_stored(RuleId(0), text, |_| None).is_some()
@@ -179,9 +182,11 @@ impl Timetable {
         self.rules.iter().find(|rule| rule.id == id)
     }
 
-    /// The stored sound with this name, in any case.
+    /// The stored sound with this name, ignoring case.
     pub fn sound(&self, name: &str) -> Option<&Sound> {
-        (self.sounds.iter()).find(|sound| is_same_name(&sound.name, name))
+        self.sounds
+            .iter()
+            .find(|sound| is_same_name(&sound.name, name))
     }
 
     /// Whether a sound is stored or built in.
@@ -189,7 +194,7 @@ impl Timetable {
         self.sound(name).is_some() || BUILT_IN_SOUNDS.iter().any(|own| is_same_name(own, name))
     }
 
-    /// The day types that are built in, and then those that a special day or a rule has.
+    /// The built-in day types, followed by those that a special day or a rule uses.
     pub fn day_types(&self) -> Vec<DayType> {
         let assigned = self.calendar.special.iter().map(|day| &day.day_type);
         let used = assigned.chain(self.rules.iter().filter_map(|rule| rule.when.day_type()));
@@ -201,7 +206,7 @@ impl Timetable {
         built_in.chain(own.into_iter().cloned()).collect()
     }
 
-    /// Checks a rule that somebody has typed for a mistake in its days, which reads as a new day type.
+    /// Checks that a typed rule's day type exists. A mistyped weekday would otherwise be taken for a new day type.
     ///
     /// # Errors
     /// If its type is not one of [`Timetable::day_types`].
@@ -219,11 +224,12 @@ impl Timetable {
     /// Checks that a sound is stored or built in.
     ///
     /// # Errors
-    /// If it is not.
+    /// If there is no such sound.
     pub fn check_sound(&self, name: &str) -> Result<(), Refusal> {
-        match self.has_sound(name) {
-            true => Ok(()),
-            false => Err(no_such_sound(name)),
+        if self.has_sound(name) {
+            Ok(())
+        } else {
+            Err(no_such_sound(name))
         }
     }
 }
@@ -254,11 +260,12 @@ impl fmt::Display for SoundId {
 impl Sound {
     pub(crate) fn check(&self) -> Result<(), Refusal> {
         check_sound_name(&self.name)?;
-        match u64::from(self.bytes) <= MAX_SOUNDS_BYTES {
-            true => Ok(()),
-            false => Err(Refusal::Invalid(
+        if u64::from(self.bytes) <= MAX_SOUNDS_BYTES {
+            Ok(())
+        } else {
+            Err(Refusal::Invalid(
                 "this sound is too large; use a shorter one".into(),
-            )),
+            ))
         }
     }
 }
@@ -285,7 +292,7 @@ pub(crate) fn zone_key() -> Key {
     Key::new(TIMETABLE, "site", "zone")
 }
 
-/// Each day of the year has one field, so past dates never fill the table.
+/// The key that silences a date. Each day of the year has one field, so past dates never fill the table.
 pub(crate) fn silent_key(date: Date) -> Key {
     Key::new(
         TIMETABLE,
@@ -296,7 +303,9 @@ pub(crate) fn silent_key(date: Date) -> Key {
 
 /// The special days with their rows, in the order in which they were written.
 pub(crate) fn special_days(document: &Document) -> impl Iterator<Item = (u32, SpecialDay)> {
-    (DAYS.texts(document).into_iter()).filter_map(|(row, text)| Some((row, read_day(text)?)))
+    DAYS.texts(document)
+        .into_iter()
+        .filter_map(|(row, text)| Some((row, read_day(text)?)))
 }
 
 /// The last value for each key, in the order of the keys.
@@ -319,11 +328,15 @@ fn is_zone_name(name: &str) -> bool {
 }
 
 fn read_day(text: &str) -> Option<SpecialDay> {
-    (serde_json::from_str::<SpecialDay>(text).ok()).filter(|day| check_label(&day.label).is_ok())
+    serde_json::from_str::<SpecialDay>(text)
+        .ok()
+        .filter(|day| check_label(&day.label).is_ok())
 }
 
 fn read_sound(text: &str) -> Option<Sound> {
-    (serde_json::from_str::<Sound>(text).ok()).filter(|sound| sound.check().is_ok())
+    serde_json::from_str::<Sound>(text)
+        .ok()
+        .filter(|sound| sound.check().is_ok())
 }
 
 fn read_silent(key: &Key, text: &str) -> Option<Date> {

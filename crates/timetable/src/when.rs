@@ -17,7 +17,7 @@ pub use times::{Times, format_time, parse_time};
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct When {
     times: Times,
-    /// `None` for any.
+    /// `None` if the rule runs on days of any type.
     day_type: Option<DayType>,
     days: Days,
 }
@@ -97,12 +97,12 @@ impl fmt::Display for When {
     }
 }
 
-/// The type of a rule that names none. Whoever writes a date means that date, even if it is a holiday.
+/// The day type of a rule that names none. Weekdays imply `normal`, but an explicit date applies even if it is a holiday.
 fn implied_type(days: Days) -> Option<DayType> {
     matches!(days, Days::Weekdays(_)).then(DayType::normal)
 }
 
-/// Whether a word begins with a digit, and looks like no date in any common form.
+/// True if a word begins with a digit, and does not look like a date in any common form.
 fn begins_times(word: &str) -> bool {
     let digits = word.bytes().take_while(u8::is_ascii_digit).count();
     let has_year = || {

@@ -1,8 +1,8 @@
-//! One node's judgement of the raises in the site's document.
+//! Per-node decision on which raises of the alarm to sound.
 //!
 //! A raise that a node has only read from its disk may be a test that somebody ended by pulling the plug, or a real alarm that a power cut
-//! has interrupted. The other nodes can tell: one that was running when it was raised vouches for it, and one that has run for a long time
-//! without it holds it back. In any other doubt, it sounds.
+//! interrupted. Other nodes can settle this: one that was running at the time of the raise vouches for it, and one that has run for a long
+//! time without it holds it back. If doubt remains, the alarm sounds.
 
 use std::time::Duration;
 
@@ -11,11 +11,11 @@ use crate::table::raises::{self, Raise, Standing};
 use lanradio_core::site::{Changes, Document};
 use lanradio_wire::time::Instant;
 
-/// The others have this long to say that a restored raise was ended, or is to be held back.
+/// How long a node waits for others to report that a restored raise has ended or should be held back.
 const DOUBTED_FOR: Duration = Duration::from_millis(2_500);
 /// A node that has run this long was not part of the same power cut as one that has just started.
 const HOLDS_BACK_AFTER: Duration = Duration::from_secs(120);
-/// The fields of one edit, or of one merge, have all arrived by then.
+/// The delay before corrections, so that all fields of one edit or merge have arrived.
 const CORRECTS_AFTER: Duration = Duration::from_millis(500);
 
 /// The raises that one node knows, and what it does about each.
@@ -25,7 +25,7 @@ pub struct Watch {
     /// The checksum of the fields that were last judged.
     digest: u64,
     raises: Vec<(Raise, Verdict)>,
-    /// When the field of 16134ff4 is next compared with the raises.
+    /// When the summary field, which older nodes read, is next compared with the raises.
     correct_at: Option<Instant>,
 }
 
@@ -46,8 +46,9 @@ enum Verdict {
     Witnessed,
     /// The node sounds it, for lack of a reason not to.
     Sounded,
-    /// The node waits for the others until then.
+    /// The node waits for the others until this time.
     Doubted(Instant),
+    /// The node holds it back, and does not sound it.
     Held,
 }
 
@@ -87,7 +88,7 @@ impl Watch {
         outputs
     }
 
-    /// When [`Watch::advance`] is due even if nothing changes.
+    /// When [`Watch::advance`] must next be called, even if nothing changes.
     pub fn poll_timeout(&self) -> Option<Instant> {
         let doubts = self.raises.iter().filter_map(|(_, verdict)| match verdict {
             Verdict::Doubted(until) => Some(*until),
@@ -106,9 +107,11 @@ impl Watch {
         latest.map(|(raise, _)| &raise.alarm)
     }
 
-    /// Whether this node sounds an alarm, or is about to. It plays no music then.
+    /// True if this node sounds an alarm, or is about to. It then plays no music.
     pub fn is_alert(&self) -> bool {
-        (self.raises.iter()).any(|(_, verdict)| *verdict != Verdict::Held)
+        self.raises
+            .iter()
+            .any(|(_, verdict)| *verdict != Verdict::Held)
     }
 
     fn judge(

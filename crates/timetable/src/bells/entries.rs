@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::entry::{Bell, Entry, Outcome};
 
-/// The entries that a room keeps. Beyond that, the one that was added first is dropped.
+/// The maximum number of entries that a room keeps. Beyond it, the oldest is dropped.
 pub const MAX_ENTRIES: usize = 2_000;
 
-/// One entry for each bell.
+/// The entries of a record, at most one for each bell.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Entries(VecDeque<Entry>);
 
@@ -21,12 +21,12 @@ pub(super) enum Change {
     Put(Entry),
     /// Removes the claim on a bell that has not rung after all.
     Withdraw(Bell),
-    /// Removes the bells after this time that nobody has heard. They were logged while the clock was ahead.
+    /// Removes the bells after this time that cannot have rung. They were logged while the clock was ahead.
     Rewind(Timestamp),
 }
 
 impl Entries {
-    /// In the order in which they were added.
+    /// The entries, in the order in which they were added.
     pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = &Entry> {
         self.0.iter()
     }
@@ -35,15 +35,17 @@ impl Entries {
         self.iter().rev().any(|entry| entry.bell.is_same(bell))
     }
 
-    /// Whether the bell must not ring any more.
+    /// True if the bell must not ring, because it may have rung already or was not due.
     pub(super) fn is_settled(&self, bell: &Bell) -> bool {
         let is_final = |outcome: Outcome| outcome.may_have_rung() || outcome == Outcome::NotDue;
-        (self.iter().rev()).any(|entry| is_final(entry.outcome) && entry.bell.is_same(bell))
+        self.iter()
+            .rev()
+            .any(|entry| is_final(entry.outcome) && entry.bell.is_same(bell))
     }
 
     /// Entries for bells before this time may have been dropped.
     pub(super) fn forgotten_before(&self) -> Option<Timestamp> {
-        let oldest = self.iter().take(MAX_ENTRIES / 2).map(|one| one.bell.at);
+        let oldest = self.iter().take(MAX_ENTRIES / 2).map(|entry| entry.bell.at);
         oldest
             .max()
             .filter(|_| self.0.len() >= MAX_ENTRIES / 10 * 9)
@@ -54,11 +56,11 @@ impl Entries {
             Change::Put(entry) => self.put(entry),
             Change::Withdraw(bell) => {
                 self.0
-                    .retain(|one| one.outcome != Outcome::Claimed || one.bell != *bell);
+                    .retain(|entry| entry.outcome != Outcome::Claimed || entry.bell != *bell);
             }
             Change::Rewind(time) => {
                 self.0
-                    .retain(|one| one.bell.at <= *time || one.outcome.may_have_rung());
+                    .retain(|entry| entry.bell.at <= *time || entry.outcome.may_have_rung());
             }
         }
     }
@@ -67,12 +69,12 @@ impl Entries {
         if !entry.outcome.may_have_rung() && self.is_settled(&entry.bell) {
             return;
         }
-        self.0.retain(|one| !one.bell.is_same(&entry.bell));
+        self.0.retain(|other| !other.bell.is_same(&entry.bell));
         if self.0.len() == MAX_ENTRIES {
-            // A flood of missed bells must not push out those that keep a bell from ringing twice.
-            let is_unheard = |one: &Entry| !one.outcome.may_have_rung();
-            let is_flood = self.iter().filter(|one| is_unheard(one)).count() > MAX_ENTRIES / 2;
-            let oldest = self.iter().position(|one| !is_flood || is_unheard(one));
+            // A flood of missed bells must not evict the entries that keep a bell from ringing twice.
+            let is_unheard = |other: &Entry| !other.outcome.may_have_rung();
+            let is_flood = self.iter().filter(|other| is_unheard(other)).count() > MAX_ENTRIES / 2;
+            let oldest = self.iter().position(|other| !is_flood || is_unheard(other));
             self.0.remove(oldest.unwrap_or(0));
         }
         self.0.push_back(entry.clone());

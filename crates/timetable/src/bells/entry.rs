@@ -1,4 +1,4 @@
-//! A bell, and what became of it in one room.
+//! A bell, and its outcome in one room.
 
 use std::fmt;
 
@@ -17,7 +17,7 @@ use lanradio_wire::directory::is_same_name;
 pub struct Bell {
     /// When it is due.
     pub at: Timestamp,
-    /// That time, as the rule states it.
+    /// The due time in the site's local time, as the rule states it.
     pub local: DateTime,
     /// Its rule.
     pub rule: RuleId,
@@ -32,11 +32,11 @@ pub struct Bell {
 pub struct Entry {
     /// The bell.
     pub bell: Bell,
-    /// What became of it.
+    /// The bell's outcome in this room.
     pub outcome: Outcome,
 }
 
-/// What became of a bell in one room. The file stores a variant's position, so new ones go last.
+/// The outcome of a bell in one room. The file stores a variant's position, so new ones go last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
@@ -50,7 +50,7 @@ pub enum Outcome {
     Alarm,
     /// The room did not play it.
     Missed(Reason),
-    /// At the bell's time, this room still had the day as silent or as another day type.
+    /// At the bell's time, this room's timetable still marked the day as silent or gave it another day type.
     NotDue,
 }
 
@@ -93,7 +93,8 @@ impl Bell {
         })
     }
 
-    /// Whether people would take the two for one bell. Overlapping rules, edits, imports and changes of the zone then never double it.
+    /// True if listeners would take the two for one bell. This keeps overlapping rules, edits, imports and changes of the time zone from
+    /// ringing a bell twice.
     pub fn is_same(&self, other: &Bell) -> bool {
         let has_same_time = self.local == other.local;
         has_same_time && self.rule == other.rule
@@ -102,7 +103,10 @@ impl Bell {
 
     /// When it is due, in RFC 3339 with the site's offset.
     pub fn due_text(&self, table: &Timetable) -> String {
-        let offset = (table.zone.as_ref()).map_or(Offset::UTC, |zone| zone.to_offset(self.at));
+        let offset = table
+            .zone
+            .as_ref()
+            .map_or(Offset::UTC, |zone| zone.to_offset(self.at));
         self.at.display_with_offset(offset).to_string()
     }
 

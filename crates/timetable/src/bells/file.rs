@@ -1,6 +1,6 @@
 //! The format of a room's record on the disk.
 //!
-//! The file is a sequence of batches, which are applied in order. They are framed as the records of the site's journal are.
+//! The file is a sequence of batches, which are applied in order. They use the same framing as the site's journal.
 
 use jiff::Timestamp;
 
@@ -9,15 +9,15 @@ use lanradio_core::site::framing::{frame, records};
 
 /// The largest file that is read: several times a full record of the longest entries.
 pub const MAX_FILE_BYTES: u64 = 8 << 20;
-/// Changes in one batch.
+/// The maximum number of changes in one batch.
 const BATCH_CHANGES: usize = 32;
 
-/// What a file held. The default is that of a missing or unreadable file.
+/// The parsed contents of a record file. The default stands for a missing or unreadable file.
 #[derive(Debug, Default)]
 pub struct Contents {
-    /// The first batch is broken, or one before an intact batch. A power cut explains neither.
+    /// True if the first batch is broken, or a broken batch precedes an intact one. A power cut causes neither.
     pub is_damaged: bool,
-    /// The file exists, and nothing of it is lost.
+    /// True if the file exists and no part of it is lost.
     pub(super) is_intact: bool,
     pub(super) entries: Entries,
     /// At the last write, the room had dealt with all bells up to this time.
@@ -38,7 +38,9 @@ impl Contents {
                 Some((time, changes)) => {
                     contents.is_damaged |= has_gap;
                     contents.written_at = Some(time);
-                    changes.iter().for_each(|one| contents.entries.apply(one));
+                    for change in &changes {
+                        contents.entries.apply(change);
+                    }
                 }
                 None => has_gap = true,
             }
@@ -52,7 +54,7 @@ impl Contents {
     }
 }
 
-/// The bytes for some changes that are written at `time`. There is a batch even if there is no change.
+/// Encodes changes that are written at `time`. Even without changes it produces a batch, which records the time.
 pub(super) fn encode(time: Timestamp, changes: &[Change]) -> Vec<u8> {
     let batches = changes
         .chunks(BATCH_CHANGES)

@@ -12,7 +12,7 @@ use super::view::Room;
 use crate::rule::Rule;
 use crate::table::Timetable;
 
-/// What is known of one speaker.
+/// One speaker's input to the site's log.
 #[derive(Clone, Copy, Debug)]
 pub struct RoomLog<'a> {
     /// The speaker.
@@ -26,7 +26,7 @@ pub struct RoomLog<'a> {
 pub struct Line {
     /// The bell.
     pub bell: Bell,
-    /// The positions of its speakers among those that were merged, each with its outcome if that is known.
+    /// The speakers that the bell concerns, as indices into the merged logs, each with its outcome if that is known.
     pub rooms: Vec<(usize, Option<Outcome>)>,
 }
 
@@ -59,7 +59,7 @@ pub fn merge(
     for ((index, log), time) in missing.filter_map(|log| Some((log, time?))) {
         let hears = |rule: &Rule| log.room.hears(rule);
         let key: Vec<_> = table.rules.iter().map(hears).collect();
-        let search = || search::latest(table, (Timestamp::MIN, time), limit + hidden, hears);
+        let search = || search::latest(table, Timestamp::MIN, time, limit + hidden, hears);
         for bell in searches.entry(key).or_insert_with(search) {
             if let Some(line) = line_of(&mut lines, bell, limit) {
                 line.add(index, None);
@@ -72,9 +72,9 @@ pub fn merge(
         .filter(Line::was_due)
         .take(limit)
         .collect();
-    lines
-        .iter_mut()
-        .for_each(|line| line.rooms.sort_by_key(|room| room.0));
+    for line in &mut lines {
+        line.rooms.sort_by_key(|room| room.0);
+    }
     lines
 }
 
@@ -100,16 +100,16 @@ fn line_of<'a>(
     bell: &Bell,
     limit: usize,
 ) -> Option<&'a mut Line> {
-    let together = lines.entry(Reverse(bell.at)).or_default();
-    let known = together.iter().position(|line| line.bell.is_same(bell));
-    let place = known.unwrap_or(together.len());
-    if known.is_none() && place < limit {
-        together.push(Line {
+    let simultaneous = lines.entry(Reverse(bell.at)).or_default();
+    let known = simultaneous.iter().position(|line| line.bell.is_same(bell));
+    let index = known.unwrap_or(simultaneous.len());
+    if known.is_none() && index < limit {
+        simultaneous.push(Line {
             bell: bell.clone(),
             rooms: Vec::new(),
         });
     }
-    together.get_mut(place)
+    simultaneous.get_mut(index)
 }
 
 impl Line {

@@ -21,10 +21,10 @@ use lanradio_wire::time::Instant;
 
 /// The most bells that are logged for one outage.
 pub const MAX_BACKLOG: usize = 100;
-/// How far the search for the next bell goes, before it is repeated.
-const SEARCH: Duration = Duration::from_secs(6 * 3_600);
+/// How far ahead each search for the next bell looks.
+const SEARCH_HORIZON: Duration = Duration::from_secs(6 * 3_600);
 /// A clock that goes back by more than this has been set.
-const STEP: Duration = Duration::from_secs(1);
+const SET_BACK_THRESHOLD: Duration = Duration::from_secs(1);
 
 /// The bells of one room.
 ///
@@ -49,7 +49,7 @@ pub struct Bells {
 #[derive(Debug)]
 struct Position {
     room: (String, SpeakerId, Option<String>),
-    /// When the room got that name and station, unless it has always had them.
+    /// When the room's name or station last changed, if it has.
     moved: Option<Instant>,
     table: Arc<Timetable>,
     /// The site's time at the last call.
@@ -60,17 +60,17 @@ struct Position {
     next: Timestamp,
 }
 
-/// The progress in logging the bells for which the room was down.
+/// Progress in logging the bells that were due while the room was down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Downtime {
-    /// It waits for the write with this version. A disk that fails now has probably failed before, so its record proves nothing.
+    /// Waiting for the test write with this version. A disk that fails now has probably failed before, so its record proves nothing.
     Probing(Option<u64>),
-    /// It has been logged from this time on.
+    /// The downtime has been logged, starting at this time if one is known.
     Logged(Option<Timestamp>),
 }
 
 impl Bells {
-    /// For a process that has started at `now`.
+    /// Creates the state of a process that started at `now`.
     pub fn new(is_resident: bool, now: Instant) -> Bells {
         Bells {
             ringer: Ringer::new(is_resident, now),
@@ -84,7 +84,7 @@ impl Bells {
         }
     }
 
-    /// Does what is due.
+    /// Performs the work that is due at `now`.
     pub fn handle_timeout(&mut self, view: &View<'_>, now: Instant) {
         let time = view.time.filter(SiteTime::is_trusted);
         if !Arc::ptr_eq(view.table, &self.table) {
@@ -102,16 +102,16 @@ impl Bells {
             self.had_time_first = true;
         }
         self.ringer.handle_timeout(view, time, now);
-        let open = self.ringer.first().map(|at| shifted(at, -1));
-        self.time = time.map(|time| time.at(now).min(open.unwrap_or(Timestamp::MAX)));
+        let before_waiting = self.ringer.first().map(|at| shifted(at, -1));
+        self.time = time.map(|time| time.at(now).min(before_waiting.unwrap_or(Timestamp::MAX)));
     }
 
-    /// Takes the result of a `Disk::Read`.
+    /// Handles the result of a `Disk::Read`.
     pub fn handle_read(&mut self, contents: &Contents) {
         self.ringer.record.handle_read(contents);
     }
 
-    /// Takes the result of any other disk job.
+    /// Handles the result of a `Disk::Append` or `Disk::Replace`.
     pub fn handle_written(&mut self, is_stored: bool, now: Instant) {
         self.ringer.record.handle_written(is_stored, now);
     }
@@ -122,7 +122,7 @@ impl Bells {
         self.ringer.record.hurry();
     }
 
-    /// The next thing to do.
+    /// The next action for the node to perform.
     pub fn poll_output(&mut self, now: Instant) -> Option<Output> {
         let disk = self.ringer.record.poll_disk(self.time, now);
         disk.map(Output::Disk)
@@ -136,7 +136,7 @@ impl Bells {
         deadlines.into_iter().flatten().min()
     }
 
-    /// Asks for the file even if the timetable has no bells. Returns whether [`Bells::log`] is complete.
+    /// Requests the record file even if the timetable has no bells. Returns whether [`Bells::log`] is complete.
     pub fn open_log(&mut self) -> bool {
         let record = &mut self.ringer.record;
         record.open();
@@ -145,18 +145,20 @@ impl Bells {
 
     /// The latest bells that have a result, newest first. Silenced bells do not count against `limit`.
     pub fn log(&self, limit: usize) -> Vec<Entry> {
-        let is_open = |one: &Entry| one.outcome == Outcome::Claimed && self.ringer.has(&one.bell);
+        let is_pending =
+            |entry: &Entry| entry.outcome == Outcome::Claimed && self.ringer.has(&entry.bell);
         let entries = self.ringer.record.entries().iter().rev();
-        let mut entries: Vec<_> = entries.filter(|one| !is_open(one)).collect();
-        entries.sort_by_key(|one| std::cmp::Reverse(one.bell.at));
+        let mut entries: Vec<_> = entries.filter(|entry| !is_pending(entry)).collect();
+        entries.sort_by_key(|entry| std::cmp::Reverse(entry.bell.at));
         take_due(entries, limit).cloned().collect()
     }
 
-    /// Gives the ringer the bells that are near, and logs those that have been passed over.
+    /// Passes the upcoming bells to the ringer, and logs those that were skipped.
     fn follow(&mut self, view: &View<'_>, site: SiteTime, now: Instant) {
         let time = site.at(now);
         let ahead_us = micros(PREPARE + view.lead) - view.delay_us.min(0);
-        let (oldest, horizon) = (shifted(time, -micros(MAX_LATE)), shifted(time, ahead_us));
+        let oldest = shifted(time, -micros(MAX_LATE));
+        let horizon = shifted(time, ahead_us);
         let known = self.position.take();
         let is_first = known.is_none();
         let mut position = known.unwrap_or_else(|| Position {
@@ -172,7 +174,7 @@ impl Bells {
             Some(_) if is_first && self.had_time_first => Reason::NoRule,
             Some(_) => Reason::Late,
         };
-        let is_set_back = time < shifted(position.time, -micros(STEP));
+        let is_set_back = time < shifted(position.time, -micros(SET_BACK_THRESHOLD));
         let has_moved = view.room != position.room();
         if has_moved {
             position.room = owned(view.room);
@@ -183,7 +185,7 @@ impl Bells {
         }
         if position.taken < oldest && position.next <= oldest {
             let after = position.taken.max(shifted(position.next, -1));
-            self.log_missed(view, (after, oldest), reason, |_| true);
+            self.log_missed(view, after, oldest, reason, |_| true);
         }
         let before = std::mem::replace(&mut position.table, Arc::clone(view.table));
         let is_edited = !Arc::ptr_eq(&before, view.table);
@@ -192,7 +194,7 @@ impl Bells {
             if self.time.is_some() && has_day_changed(&before, view.table, time) {
                 // After a stall, a bell that was due anyway may not have been taken yet.
                 let handled = time.min(shifted(position.next, -1));
-                for found in search::ahead(view, (oldest, handled.max(oldest)), time) {
+                for found in search::ahead(view, oldest, handled.max(oldest), time) {
                     self.ringer.skip(found.bell);
                 }
             }
@@ -201,24 +203,26 @@ impl Bells {
         if is_first || is_set_back || has_moved || is_edited {
             let first = self.ringer.first().map(|at| shifted(at, -1));
             let after = first.map_or(oldest, |first| first.min(oldest));
-            // After a jump ahead, the bells that waited are too late whatever the timetable says.
+            // After a jump ahead, the waiting bells are too late whatever the timetable says.
             let after = after.max(shifted(oldest, -micros(MAX_OFFSET)));
-            let found = search::ahead(view, (after, horizon.max(after)), time);
+            let found = search::ahead(view, after, horizon.max(after), time);
             self.ringer.retain(after, &found);
-            self.take(view, &mut position, found, horizon, site, reason);
+            self.enqueue(view, &mut position, found, horizon, site, reason);
             if self.has_bells {
                 self.ringer.record.touch();
             }
         } else if position.next <= horizon {
-            let found = search::ahead(view, (position.taken.max(oldest), horizon), time);
-            self.take(view, &mut position, found, horizon, site, reason);
+            let found = search::ahead(view, position.taken.max(oldest), horizon, time);
+            self.enqueue(view, &mut position, found, horizon, site, reason);
         }
-        self.deadline = (self.has_bells).then(|| site.local(shifted(position.next, -ahead_us)));
+        self.deadline = self
+            .has_bells
+            .then(|| site.local(shifted(position.next, -ahead_us)));
         self.position = Some(position);
     }
 
     /// Gives the ringer the bells that were found up to `horizon`, and looks for the next one.
-    fn take(
+    fn enqueue(
         &mut self,
         view: &View<'_>,
         position: &mut Position,
@@ -230,21 +234,21 @@ impl Bells {
         let oldest = shifted(position.time, -micros(MAX_LATE));
         let oldest = oldest.max(position.moved.map_or(oldest, |moved| site.at(moved)));
         let started = site.at(self.ringer.started);
-        for one in found {
-            if one.bell.at > oldest && !one.predates_rule {
-                let is_before = one.bell.at < started;
-                (self.ringer).add(
-                    one,
-                    if is_before {
-                        Reason::NotRunning
-                    } else {
-                        reason
-                    },
-                );
+        for candidate in found {
+            if candidate.bell.at > oldest && !candidate.predates_rule {
+                let obstacle = if candidate.bell.at < started {
+                    Reason::NotRunning
+                } else {
+                    reason
+                };
+                self.ringer.add(candidate, obstacle);
             }
         }
-        let (room, until) = (view.room, shifted(horizon, micros(SEARCH)));
-        let mut later = (view.table).between(horizon, until, move |rule| room.hears(rule));
+        let room = view.room;
+        let until = shifted(horizon, micros(SEARCH_HORIZON));
+        let mut later = view
+            .table
+            .between(horizon, until, move |rule| room.hears(rule));
         position.taken = horizon;
         position.next = later.next().map_or(until, |next| next.at);
     }
@@ -258,7 +262,11 @@ impl Bells {
         site: SiteTime,
         oldest: Timestamp,
     ) {
-        let known: BTreeSet<_> = before.rules.iter().map(|it| (it.id, it.since)).collect();
+        let known: BTreeSet<_> = before
+            .rules
+            .iter()
+            .map(|rule| (rule.id, rule.since))
+            .collect();
         let is_new = |rule: &Rule| {
             rule.since.is_some_and(|since| since < oldest)
                 && !known.contains(&(rule.id, rule.since))
@@ -268,9 +276,9 @@ impl Bells {
         }
         let since = site.at(position.moved.unwrap_or(self.ringer.started));
         if let (Downtime::Logged(Some(from)), None) = (self.downtime, position.moved) {
-            self.log_missed(view, (from, since.min(oldest)), Reason::NotRunning, is_new);
+            self.log_missed(view, from, since.min(oldest), Reason::NotRunning, is_new);
         }
-        self.log_missed(view, (since, oldest), Reason::NoRule, is_new);
+        self.log_missed(view, since, oldest, Reason::NoRule, is_new);
     }
 
     /// Logs the bells between the last write of the previous process and the start of this one.
@@ -278,7 +286,8 @@ impl Bells {
         let (Downtime::Probing(probe), Some(position)) = (self.downtime, &self.position) else {
             return;
         };
-        let (time, record) = (position.time, &mut self.ringer.record);
+        let time = position.time;
+        let record = &mut self.ringer.record;
         let probe = probe.unwrap_or_else(|| record.touch());
         self.downtime = Downtime::Probing(Some(probe));
         let Some(is_writable) = record.is_stored(probe) else {
@@ -292,21 +301,22 @@ impl Bells {
         self.downtime = Downtime::Logged(from);
         if let Some(from) = from {
             let until = site.at(self.ringer.started);
-            self.log_missed(view, (from, until), Reason::NotRunning, |_| true);
+            self.log_missed(view, from, until, Reason::NotRunning, |_| true);
         }
     }
 
     fn log_missed(
         &mut self,
         view: &View<'_>,
-        (after, until): (Timestamp, Timestamp),
+        after: Timestamp,
+        until: Timestamp,
         reason: Reason,
         keep: impl Fn(&Rule) -> bool,
     ) {
         let forgotten = self.ringer.record.entries().forgotten_before();
         let after = after.max(forgotten.filter(|at| *at <= until).unwrap_or(after));
         let keep = |rule: &Rule| keep(rule) && view.room.hears(rule);
-        for bell in search::latest(view.table, (after, until), MAX_BACKLOG, keep) {
+        for bell in search::latest(view.table, after, until, MAX_BACKLOG, keep) {
             if !self.ringer.has(&bell) {
                 self.ringer.miss(bell, reason);
             }

@@ -1,7 +1,7 @@
 //! A room's record of its bells, and the decision when to write it.
 //!
 //! The record is a set, not a high-water mark, so a clock that was once in the future does not silence the room. A claim is written at
-//! once. Everything else is written at a rate that spares an SD card, or together with the next claim.
+//! once. Everything else is written with the next claim, or at a rate low enough not to wear out an SD card.
 
 use std::time::Duration;
 
@@ -14,11 +14,11 @@ use lanradio_wire::time::Instant;
 
 /// The file is rewritten once this much has been appended.
 const REWRITE_AFTER_BYTES: usize = 256 << 10;
-/// The sustained rate of the writes that are not claims.
-const PER_WRITE: Duration = Duration::from_secs(60);
-/// Writes that may be made ahead of that rate.
+/// The sustained interval between writes that are not claims.
+const WRITE_INTERVAL: Duration = Duration::from_secs(60);
+/// The number of writes that may be made ahead of that rate.
 const BURST_WRITES: u32 = 20;
-/// A failed write is repeated after this time, which doubles up to [`PER_WRITE`].
+/// A failed write is repeated after this time, which doubles up to [`WRITE_INTERVAL`].
 const FIRST_RETRY: Duration = Duration::from_secs(1);
 
 /// Disk work. Only one job runs at a time.
@@ -28,27 +28,30 @@ pub enum Disk {
     Read,
     /// Append this to the file, and sync it. Report the end with `Bells::handle_written`.
     Append(Vec<u8>),
-    /// Replace the file atomically, and report the end likewise.
+    /// Replace the file atomically. Report the end with `Bells::handle_written`.
     Replace(Vec<u8>),
 }
 
-/// The entries, and how far the disk has them.
+/// The entries, and the state of writing them to the disk.
 #[derive(Debug, Default)]
 pub(super) struct Record {
     entries: Entries,
     state: State,
-    /// What the file says about earlier processes; `None` until it has been read.
+    /// What the file records about earlier processes. `None` until it has been read.
     past: Option<Past>,
     unwritten: Vec<Change>,
-    /// Counts the changes. The disk has those up to `stored`, and has failed to take those up to `failed`.
+    /// Counts the changes.
     version: u64,
+    /// The latest version that the disk has stored.
     stored: u64,
+    /// The latest version whose write has failed.
     failed: u64,
-    has_claim: bool,
+    /// True if the next write bypasses the rate limit, as a claim does.
+    is_urgent: bool,
     /// The bytes that have been appended; `None` if the file has to be rewritten.
     appended: Option<usize>,
-    /// When the writes so far would be due at the sustained rate.
-    paid_until: Instant,
+    /// The rate limiter's state: when the writes so far would have ended at the sustained rate.
+    paced_until: Instant,
     /// After a failure: the time of the next attempt, and the wait before it.
     retry: Option<(Instant, Duration)>,
 }
@@ -60,28 +63,29 @@ enum State {
     NoDisk,
     Closed,
     Wanted,
-    /// Since then.
+    /// A read has been running since this time.
     Reading(Instant),
     Idle,
-    /// Up to this version.
+    /// A write of the changes up to this version is running.
     Writing(u64),
 }
 
-/// What a file says about the time before this process.
+/// What the file records about the time before this process.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Past {
-    /// A bell that the record lacks has not rung.
+    /// True if the record is complete, so that a bell without an entry has not rung.
     pub(super) is_complete: bool,
-    /// The room last wrote at this time, so it was down for the later bells that the record lacks.
+    /// The time of the room's last write. It was down for any later bell that has no entry.
     pub(super) until: Option<Timestamp>,
 }
 
 impl Record {
     pub(super) fn new(is_resident: bool) -> Record {
         Record {
-            state: match is_resident {
-                true => State::Closed,
-                false => State::NoDisk,
+            state: if is_resident {
+                State::Closed
+            } else {
+                State::NoDisk
             },
             ..Record::default()
         }
@@ -91,14 +95,14 @@ impl Record {
         self.state != State::NoDisk
     }
 
-    /// Asks for the file, unless that has been done.
+    /// Requests the file, unless it was already requested.
     pub(super) fn open(&mut self) {
         if self.state == State::Closed {
             self.state = State::Wanted;
         }
     }
 
-    /// Whether the file has been asked for, less than `timeout` ago, and has not come.
+    /// True if a read is about to start, or has been running for less than `timeout`.
     pub(super) fn is_reading(&self, now: Instant, timeout: Duration) -> bool {
         match self.state {
             State::Reading(since) => now.since(since) < timeout,
@@ -117,7 +121,7 @@ impl Record {
     /// Makes a change, and returns its version.
     pub(super) fn change(&mut self, change: Change) -> u64 {
         self.entries.apply(&change);
-        self.has_claim |= matches!(&change, Change::Put(put) if put.outcome == Outcome::Claimed);
+        self.is_urgent |= matches!(&change, Change::Put(put) if put.outcome == Outcome::Claimed);
         if self.unwritten.len() == MAX_ENTRIES {
             self.appended = None;
         } else if self.has_disk() {
@@ -126,21 +130,21 @@ impl Record {
         self.touch()
     }
 
-    /// Asks for a write, which records that the room is running, and returns its version.
+    /// Requests a write, which records that the room is running, and returns its version.
     pub(super) fn touch(&mut self) -> u64 {
         self.version += 1;
         self.version
     }
 
-    /// Whether the disk has stored a version; `None` while that is open.
+    /// Whether the disk has stored a version. `None` until the write has succeeded or failed.
     pub(super) fn is_stored(&self, version: u64) -> Option<bool> {
-        let is_over = !self.has_disk() || self.stored.max(self.failed) >= version;
-        is_over.then_some(self.stored >= version)
+        let is_decided = !self.has_disk() || self.stored.max(self.failed) >= version;
+        is_decided.then_some(self.stored >= version)
     }
 
-    /// Has the next write made at once.
+    /// Makes the next write bypass the rate limit.
     pub(super) fn hurry(&mut self) {
-        self.has_claim = true;
+        self.is_urgent = true;
     }
 
     pub(super) fn handle_read(&mut self, contents: &Contents) {
@@ -166,10 +170,14 @@ impl Record {
         };
         self.state = State::Idle;
         if is_stored {
-            (self.stored, self.retry) = (version, None);
+            self.stored = version;
+            self.retry = None;
         } else {
-            let wait = (self.retry).map_or(FIRST_RETRY, |(_, wait)| PER_WRITE.min(2 * wait));
-            (self.failed, self.appended) = (version, None);
+            let wait = self
+                .retry
+                .map_or(FIRST_RETRY, |(_, wait)| WRITE_INTERVAL.min(2 * wait));
+            self.failed = version;
+            self.appended = None;
             self.retry = Some((now + wait, wait));
         }
     }
@@ -177,9 +185,9 @@ impl Record {
     /// When the next write is due.
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         let at = match self.retry {
-            _ if self.has_claim => Instant::default(),
+            _ if self.is_urgent => Instant::default(),
             Some((at, _)) => at,
-            None => self.paid_until - PER_WRITE * BURST_WRITES,
+            None => self.paced_until - WRITE_INTERVAL * BURST_WRITES,
         };
         (self.state == State::Idle && self.version > self.stored).then_some(at)
     }
@@ -191,9 +199,10 @@ impl Record {
             return Some(Disk::Read);
         }
         let time = time.filter(|_| self.poll_timeout().is_some_and(|at| at <= now))?;
-        let limit = now + PER_WRITE * (BURST_WRITES + 1);
-        self.paid_until = limit.min(self.paid_until.max(now) + PER_WRITE);
-        (self.state, self.has_claim) = (State::Writing(self.version), false);
+        let limit = now + WRITE_INTERVAL * (BURST_WRITES + 1);
+        self.paced_until = limit.min(self.paced_until.max(now) + WRITE_INTERVAL);
+        self.state = State::Writing(self.version);
+        self.is_urgent = false;
         let changes = std::mem::take(&mut self.unwritten);
         Some(match self.appended {
             Some(appended) if appended < REWRITE_AFTER_BYTES => {

@@ -27,7 +27,7 @@ pub(super) struct Rig {
     pub(super) now: Instant,
     pub(super) table: Arc<Timetable>,
     pub(super) source: Source,
-    /// The site's time less the local one.
+    /// The site's time minus the local time.
     pub(super) offset_us: i64,
     pub(super) station: Option<&'static str>,
     pub(super) delay_us: i64,
@@ -108,12 +108,15 @@ impl Rig {
                     assert!(next > self.now, "the machine spins");
                     self.now = next;
                 }
-                _ => return self.now = end,
+                _ => {
+                    self.now = end;
+                    return;
+                }
             }
         }
     }
 
-    /// Lets time pass without a turn.
+    /// Advances the time without running the state machine.
     pub(super) fn stall_to(&mut self, time: &str) {
         self.now = self.time().local(at(time));
     }
@@ -125,7 +128,8 @@ impl Rig {
     /// Kills the process, and starts another one at `time`.
     pub(super) fn crash_until(&mut self, time: Timestamp) {
         self.sounds.retain(|(start, ..)| *start <= self.now);
-        (self.now, self.job) = (self.time().local(time), None);
+        self.now = self.time().local(time);
+        self.job = None;
         self.bells = Bells::new(self.is_resident, self.now);
     }
 
@@ -157,7 +161,7 @@ impl Rig {
         entries
             .iter()
             .rev()
-            .map(|one: &Entry| one.outcome)
+            .map(|entry: &Entry| entry.outcome)
             .collect()
     }
 
@@ -200,7 +204,8 @@ impl Rig {
                 }
                 Output::Ring { bell, clock, .. } => {
                     let start = clock.local(0);
-                    (self.sounds).push((start, self.time().at(start), bell.sound.clone()));
+                    self.sounds
+                        .push((start, self.time().at(start), bell.sound.clone()));
                 }
                 _ => {}
             }

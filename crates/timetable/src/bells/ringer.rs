@@ -1,4 +1,4 @@
-//! The last seconds of each bell: the device, the claim, the sound, and the result.
+//! The last seconds before each bell: opening the device, claiming the bell, playing its sound, and recording the outcome.
 //!
 //! The mixer gets a sound only just before the output needs it. Until then a bell can be withdrawn, and a stall moves its start instead of
 //! cutting off its beginning.
@@ -20,27 +20,28 @@ use lanradio_wire::time::{ClockMap, Instant};
 
 /// The device is opened this long before the output needs a sound.
 pub(super) const PREPARE: Duration = Duration::from_secs(5);
-/// The time that the disk has for a claim.
-const CLAIM: Duration = Duration::from_secs(1);
-/// The time that it has at least, if a bell is found at the last moment.
-const LAST_CLAIM: Duration = Duration::from_millis(250);
-/// A turn may come this late without making a bell late.
+/// The time allowed for the disk to store a claim.
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(1);
+/// The minimum time allowed for a claim, if a bell is found at the last moment.
+const MIN_CLAIM_TIMEOUT: Duration = Duration::from_millis(250);
+/// The ringer may be called this late without delaying a bell.
 const MARGIN: Duration = Duration::from_millis(200);
 /// A bell has rung if the process is still running this long after its start.
-const CONFIRM: Duration = Duration::from_millis(100);
-/// A process that first runs this long after the start, and after the end, has not played the sound.
-const STALL: Duration = Duration::from_secs(2);
-/// While a bell is near, the ringer looks at it at least this often.
+const CONFIRM_AFTER: Duration = Duration::from_millis(100);
+/// The sound has not played if the process next runs both after its end and this long after its start.
+const STALLED_AFTER: Duration = Duration::from_secs(2);
+/// While a bell is near, the ringer checks it at least this often.
 const TICK: Duration = Duration::from_millis(250);
-/// A sound that plays follows changes of the site's time up to this size. The mixer would jump for larger ones.
+/// A playing sound follows corrections of the site's time up to this size. Larger ones would make the mixer jump.
 const MAX_REFINEMENT_US: i64 = 10_000;
-/// Bells that wait, and sounds that play at once.
+/// The maximum number of waiting bells.
 const MAX_WAITING: usize = 256;
+/// The maximum number of sounds that play at once.
 const MAX_PLAYING: usize = 8;
-/// A bell waits this long at most for the others of its instant.
+/// The longest that a bell waits for other bells that are due at the same instant.
 pub(super) const MAX_OFFSET: Duration = Duration::from_secs(300);
 
-/// The bells that are about to ring, or ringing, and the record of all.
+/// The bells that are about to ring or are ringing, and the room's record.
 #[derive(Debug)]
 pub(super) struct Ringer {
     pub(super) record: Record,
@@ -58,14 +59,14 @@ struct Waiting {
     offset_us: i64,
     claim: Option<Claim>,
     is_ducked: bool,
-    /// What last kept it from ringing.
+    /// The latest reason why it could not ring.
     obstacle: Reason,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Claim {
     version: u64,
-    /// From then on the bell does not wait for the disk.
+    /// After this time, the bell no longer waits for the disk.
     timeout: Instant,
 }
 
@@ -74,13 +75,14 @@ struct Playing {
     number: u64,
     bell: Bell,
     frames: u32,
-    /// Its start, by the site's clock and as the mixer knows it.
+    /// Its start in site time.
     start: Timestamp,
+    /// The clock that the mixer was last given for it.
     clock: ClockMap,
     is_logged: bool,
 }
 
-/// What a look at a waiting bell has found.
+/// What to do next with a waiting bell.
 enum Step {
     WaitUntil(Instant),
     Ring { start: Timestamp, frames: u32 },
@@ -107,17 +109,18 @@ impl Ringer {
 
     /// Whether a bell is waiting, or has no result yet.
     pub(super) fn has(&self, bell: &Bell) -> bool {
-        let playing = self.playing.iter().filter(|one| !one.is_logged);
-        let waiting = self.waiting.iter().map(|one| &one.bell);
-        (waiting.chain(playing.map(|one| &one.bell))).any(|one| one.is_same(bell))
+        let playing = self.playing.iter().filter(|playing| !playing.is_logged);
+        let waiting = self.waiting.iter().map(|waiting| &waiting.bell);
+        let mut pending = waiting.chain(playing.map(|playing| &playing.bell));
+        pending.any(|other| other.is_same(bell))
     }
 
-    /// The time of the first bell that waits.
+    /// The time of the first waiting bell.
     pub(super) fn first(&self) -> Option<Timestamp> {
-        self.waiting.first().map(|one| one.bell.at)
+        self.waiting.first().map(|waiting| waiting.bell.at)
     }
 
-    /// Takes a bell, unless it has been dealt with. If it is too late already, it is missed for this reason.
+    /// Queues a bell, unless it is already queued or settled. If it is already too late, `obstacle` is logged as the reason.
     pub(super) fn add(&mut self, found: Found, obstacle: Reason) {
         if self.has(&found.bell) || self.record.entries().is_settled(&found.bell) {
             return;
@@ -126,7 +129,9 @@ impl Ringer {
             return self.miss(found.bell, Reason::Busy);
         }
         let key = (found.bell.at, found.offset_us);
-        let place = (self.waiting).partition_point(|one| (one.bell.at, one.offset_us) <= key);
+        let place = self
+            .waiting
+            .partition_point(|other| (other.bell.at, other.offset_us) <= key);
         let waiting = Waiting {
             bell: found.bell,
             offset_us: found.offset_us,
@@ -139,19 +144,21 @@ impl Ringer {
 
     /// Withdraws the waiting bells after a time that are not among `valid`.
     pub(super) fn retain(&mut self, after: Timestamp, valid: &[Found]) {
-        for mut one in std::mem::take(&mut self.waiting) {
-            let is_same =
-                |found: &&Found| found.bell.at == one.bell.at && found.bell.has_sound_of(&one.bell);
+        for mut waiting in std::mem::take(&mut self.waiting) {
+            let is_same = |found: &&Found| {
+                found.bell.at == waiting.bell.at && found.bell.has_sound_of(&waiting.bell)
+            };
             match valid.iter().find(is_same) {
                 Some(found) => {
-                    one.offset_us = found.offset_us;
-                    self.waiting.push(one);
+                    waiting.offset_us = found.offset_us;
+                    self.waiting.push(waiting);
                 }
-                None if one.bell.at <= after => self.waiting.push(one),
-                None => self.withdraw(&mut one),
+                None if waiting.bell.at <= after => self.waiting.push(waiting),
+                None => self.withdraw(&mut waiting),
             }
         }
-        (self.waiting).sort_by_key(|one| (one.bell.at, one.offset_us));
+        self.waiting
+            .sort_by_key(|waiting| (waiting.bell.at, waiting.offset_us));
     }
 
     /// Logs a bell as missed, unless the record has it.
@@ -171,30 +178,30 @@ impl Ringer {
         }
     }
 
-    /// Does what is due. `time` is the site's time, if that is trusted.
+    /// Performs the work that is due. `time` is the site's time, if that is trusted.
     pub(super) fn handle_timeout(&mut self, view: &View<'_>, time: Option<SiteTime>, now: Instant) {
         self.deadline = None;
         self.watch_playing(view, time, now);
         let mut needs_device = false;
-        for mut one in std::mem::take(&mut self.waiting) {
+        for mut waiting in std::mem::take(&mut self.waiting) {
             let Some(time) = time else {
-                self.withdraw(&mut one);
-                one.obstacle = Reason::NoTime;
-                self.waiting.push(one);
+                self.withdraw(&mut waiting);
+                waiting.obstacle = Reason::NoTime;
+                self.waiting.push(waiting);
                 continue;
             };
-            needs_device |= time.local(one.due(view)) <= now + view.lead + PREPARE;
-            match self.look_at(&mut one, view, time, now) {
+            needs_device |= time.local(waiting.due(view)) <= now + view.lead + PREPARE;
+            match self.next_step(&mut waiting, view, time, now) {
                 Step::WaitUntil(at) => {
                     self.wake_at(at.min(now + TICK));
-                    self.waiting.push(one);
+                    self.waiting.push(waiting);
                 }
-                Step::Ring { start, frames } => self.ring(one.bell, start, frames, time),
+                Step::Ring { start, frames } => self.ring(waiting.bell, start, frames, time),
                 Step::Miss(reason) => {
-                    self.withdraw(&mut one);
-                    self.miss(one.bell, reason);
+                    self.withdraw(&mut waiting);
+                    self.miss(waiting.bell, reason);
                 }
-                Step::Drop => self.withdraw(&mut one),
+                Step::Drop => self.withdraw(&mut waiting),
             }
         }
         if needs_device {
@@ -202,56 +209,68 @@ impl Ringer {
         }
     }
 
-    fn look_at(
+    fn next_step(
         &mut self,
-        one: &mut Waiting,
+        waiting: &mut Waiting,
         view: &View<'_>,
         time: SiteTime,
         now: Instant,
     ) -> Step {
-        if one.claim.is_none() && self.record.entries().is_settled(&one.bell) {
+        if waiting.claim.is_none() && self.record.entries().is_settled(&waiting.bell) {
             return Step::Drop;
         }
-        // An earlier process may have rung it, by this room's delay or by another.
-        let is_inherited = one.bell.at.min(one.due(view)) < time.at(self.started);
+        // An earlier process may have rung it, with this room's current delay or a different one.
+        let is_inherited = waiting.bell.at.min(waiting.due(view)) < time.at(self.started);
         let is_complete = self.record.past().map(|past| past.is_complete);
         if is_inherited && !self.record.has_disk() {
             return Step::Drop;
         } else if is_inherited && is_complete == Some(false) {
             return Step::Miss(Reason::NoRecord);
         }
-        let (due, start) = (one.due(view), self.start_of(one, view, time, now));
+        let due = waiting.due(view);
+        let start = self.start_of(waiting, view, time, now);
         if time.at(now + view.lead).max(start) > shifted(due, micros(MAX_LATE)) {
-            return Step::Miss(one.obstacle);
+            return Step::Miss(waiting.obstacle);
         }
-        let Some(frames) = (view.frames)(&one.bell.sound) else {
-            return self.hold(one, Reason::NoSound, now);
+        let Some(frames) = (view.frames)(&waiting.bell.sound) else {
+            return self.hold(waiting, Reason::NoSound, now);
         };
         if !view.has_device {
-            return self.hold(one, Reason::NoDevice, now);
+            return self.hold(waiting, Reason::NoDevice, now);
         } else if is_inherited && is_complete.is_none() {
-            return self.hold(one, Reason::NoRecord, now);
+            return self.hold(waiting, Reason::NoRecord, now);
         } else if self.playing.len() >= MAX_PLAYING {
-            return self.hold(one, Reason::Busy, now);
+            return self.hold(waiting, Reason::Busy, now);
         }
         let needed_at = time.local(start) - view.lead - MARGIN;
-        let claim = match one.claim {
+        let claim = match waiting.claim {
             Some(claim) => claim,
-            None if now < needed_at - CLAIM => return Step::WaitUntil(needed_at - CLAIM),
-            None if self.record.is_reading(now, LAST_CLAIM) => return Step::WaitUntil(now + FRAME),
-            None => self.claim(one, now + if start > due { CLAIM } else { LAST_CLAIM }),
+            None if now < needed_at - CLAIM_TIMEOUT => {
+                return Step::WaitUntil(needed_at - CLAIM_TIMEOUT);
+            }
+            None if self.record.is_reading(now, MIN_CLAIM_TIMEOUT) => {
+                return Step::WaitUntil(now + FRAME);
+            }
+            None => {
+                let timeout = if start > due {
+                    CLAIM_TIMEOUT
+                } else {
+                    MIN_CLAIM_TIMEOUT
+                };
+                self.claim(waiting, now + timeout)
+            }
         };
         let duck_at = needed_at - FRAME * ATTACK as u32;
         if now < duck_at {
             return Step::WaitUntil(duck_at);
         } else if now < needed_at {
-            self.duck(one, clock_from(start, time));
+            self.duck(waiting, clock_from(start, time));
             return Step::WaitUntil(needed_at);
         }
         match self.record.is_stored(claim.version) {
             Some(false) if is_inherited => Step::Miss(Reason::NoRecord),
             None if is_inherited => {
-                one.obstacle = Reason::NoRecord;
+                waiting.obstacle = Reason::NoRecord;
                 Step::WaitUntil(now + TICK)
             }
             None if now < claim.timeout => Step::WaitUntil(claim.timeout),
@@ -259,49 +278,61 @@ impl Ringer {
         }
     }
 
-    /// A bell starts on time if it can. Otherwise it waits for all that is playing, as it always does for the bells of its own instant.
-    fn start_of(&self, one: &Waiting, view: &View<'_>, time: SiteTime, now: Instant) -> Timestamp {
-        let (due, earliest) = (one.due(view), time.at(now + view.lead));
-        let before = (self.playing.iter()).filter(|it| earliest > due || it.bell.at == one.bell.at);
+    /// When a bell can start. A late bell waits for all playing sounds, and a punctual one only for those of its own instant.
+    fn start_of(
+        &self,
+        waiting: &Waiting,
+        view: &View<'_>,
+        time: SiteTime,
+        now: Instant,
+    ) -> Timestamp {
+        let due = waiting.due(view);
+        let earliest = time.at(now + view.lead);
+        let before = self
+            .playing
+            .iter()
+            .filter(|playing| earliest > due || playing.bell.at == waiting.bell.at);
         let end = before.map(|playing| time.at(playing.end())).max();
         let end = end.filter(|end| *end > shifted(due, MAX_REFINEMENT_US));
         due.max(earliest).max(end.unwrap_or(due))
     }
 
-    fn hold(&mut self, one: &mut Waiting, obstacle: Reason, now: Instant) -> Step {
-        self.withdraw(one);
-        one.obstacle = obstacle;
+    fn hold(&mut self, waiting: &mut Waiting, obstacle: Reason, now: Instant) -> Step {
+        self.withdraw(waiting);
+        waiting.obstacle = obstacle;
         Step::WaitUntil(now + TICK)
     }
 
-    fn claim(&mut self, one: &mut Waiting, timeout: Instant) -> Claim {
-        let (bell, outcome) = (one.bell.clone(), Outcome::Claimed);
+    fn claim(&mut self, waiting: &mut Waiting, timeout: Instant) -> Claim {
+        let bell = waiting.bell.clone();
+        let outcome = Outcome::Claimed;
         let version = self.record.change(Change::Put(Entry { bell, outcome }));
-        one.obstacle = Reason::Late;
-        *one.claim.insert(Claim { version, timeout })
+        waiting.obstacle = Reason::Late;
+        *waiting.claim.insert(Claim { version, timeout })
     }
 
-    fn withdraw(&mut self, one: &mut Waiting) {
-        if one.claim.take().is_some() {
-            self.record.change(Change::Withdraw(one.bell.clone()));
+    fn withdraw(&mut self, waiting: &mut Waiting) {
+        if waiting.claim.take().is_some() {
+            self.record.change(Change::Withdraw(waiting.bell.clone()));
         }
     }
 
-    fn duck(&mut self, one: &mut Waiting, clock: ClockMap) {
-        if !std::mem::replace(&mut one.is_ducked, true) {
+    fn duck(&mut self, waiting: &mut Waiting, clock: ClockMap) {
+        if !std::mem::replace(&mut waiting.is_ducked, true) {
             let number = self.next_number();
             self.outputs.push_back(Output::Duck { number, clock });
         }
     }
 
     fn ring(&mut self, bell: Bell, start: Timestamp, frames: u32, time: SiteTime) {
-        let (number, clock) = (self.next_number(), clock_from(start, time));
+        let number = self.next_number();
+        let clock = clock_from(start, time);
         self.outputs.push_back(Output::Ring {
             number,
             bell: bell.clone(),
             clock,
         });
-        self.wake_at(clock.local(0) + CONFIRM);
+        self.wake_at(clock.local(0) + CONFIRM_AFTER);
         self.playing.push(Playing {
             number,
             bell,
@@ -314,31 +345,33 @@ impl Ringer {
 
     /// Keeps the sounds in step, and logs each one once it has begun.
     fn watch_playing(&mut self, view: &View<'_>, time: Option<SiteTime>, now: Instant) {
-        for mut one in std::mem::take(&mut self.playing) {
-            let start = one.clock.local(0);
-            if !one.is_logged && now >= start + CONFIRM {
-                one.is_logged = true;
-                self.log(one.bell.clone(), one.outcome(view, now));
+        for mut playing in std::mem::take(&mut self.playing) {
+            let start = playing.clock.local(0);
+            if !playing.is_logged && now >= start + CONFIRM_AFTER {
+                playing.is_logged = true;
+                self.log(playing.bell.clone(), playing.outcome(view, now));
             }
-            if one.is_logged && now >= one.end() {
+            if playing.is_logged && now >= playing.end() {
                 continue;
             }
-            if let Some(clock) = time.map(|time| clock_from(one.start, time))
-                && clock != one.clock
+            if let Some(clock) = time.map(|time| clock_from(playing.start, time))
+                && clock != playing.clock
                 && clock.local(0).micros_after(start).abs() <= MAX_REFINEMENT_US
             {
-                one.clock = clock;
+                playing.clock = clock;
                 self.outputs.push_back(Output::Follow {
-                    number: one.number,
+                    number: playing.number,
                     clock,
-                    frames: one.frames,
+                    frames: playing.frames,
                 });
             }
-            self.wake_at(match one.is_logged {
-                true => one.end(),
-                false => start + CONFIRM,
-            });
-            self.playing.push(one);
+            let wake_at = if playing.is_logged {
+                playing.end()
+            } else {
+                start + CONFIRM_AFTER
+            };
+            self.wake_at(wake_at);
+            self.playing.push(playing);
         }
     }
 
@@ -371,7 +404,7 @@ impl Playing {
     }
 
     fn outcome(&self, view: &View<'_>, now: Instant) -> Outcome {
-        if now > self.end().max(self.clock.local(0) + STALL) {
+        if now > self.end().max(self.clock.local(0) + STALLED_AFTER) {
             Outcome::Missed(Reason::Stalled)
         } else if view.table.alarm.is_some() {
             Outcome::Alarm

@@ -1,4 +1,4 @@
-//! What a room knows when it decides about its bells, and what it does about them.
+//! The inputs and outputs of a room's bell state machine.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,21 +19,21 @@ pub const MAX_LATE: Duration = Duration::from_secs(30);
 /// The state of a node, which it passes in with every call.
 #[derive(Clone, Copy)]
 pub struct View<'a> {
-    /// The timetable. Another `Arc` counts as another timetable.
+    /// The timetable. A different `Arc` is treated as a changed timetable.
     pub table: &'a Arc<Timetable>,
     /// The site's time, trusted or not.
     pub time: Option<SiteTime>,
     /// How rules address this room.
     pub room: Room<'a>,
-    /// It plays this much later than the others.
+    /// The room plays this much later than the others.
     pub delay_us: i64,
     /// The output needs a sound this long before it is heard.
     pub lead: Duration,
-    /// It is muted, or its volume is 0.
+    /// The room is muted, or its volume is 0.
     pub is_muted: bool,
-    /// Its output can play now.
+    /// The room's output can play now.
     pub has_device: bool,
-    /// The length in frames of the sound with a name, if the node holds that sound.
+    /// Looks up a sound's length in frames by its name. Returns `None` if the node does not hold the sound.
     pub frames: &'a dyn Fn(&str) -> Option<u32>,
 }
 
@@ -55,32 +55,32 @@ pub enum Output {
     Disk(Disk),
     /// Open the sound device, or keep it open.
     Prepare,
-    /// Lower the music for a bell that is about to start. Nothing else can be heard of it yet, and it may still be withdrawn.
+    /// Lower the music for a bell that is about to start. The bell itself is not audible yet, and may still be withdrawn.
     Duck {
-        /// Counts the clips of this process.
+        /// The clip's sequence number within this process.
         number: u64,
-        /// Shows 0 at the start.
+        /// A clock that reads 0 at the bell's start.
         clock: ClockMap,
     },
     /// Play a bell's sound from its beginning.
     Ring {
-        /// As above.
+        /// The clip's sequence number within this process.
         number: u64,
         /// The bell.
         bell: Bell,
-        /// Shows the position in the sound that is to be heard.
+        /// A clock that gives the playback position in the sound.
         clock: ClockMap,
     },
     /// The site's time has been refined, so a sound that is playing has a slightly different clock.
     Follow {
-        /// That of its [`Output::Ring`].
+        /// The number from the sound's [`Output::Ring`].
         number: u64,
         /// The new clock.
         clock: ClockMap,
         /// The length of the sound.
         frames: u32,
     },
-    /// Report what has become of a bell.
+    /// Report a bell's outcome.
     Logged(Entry),
 }
 
@@ -95,7 +95,7 @@ pub(super) fn is_bell(rule: &Rule) -> bool {
     rule.is_enabled && matches!(rule.action, Action::Announce(_))
 }
 
-/// A time that is `us` microseconds later, or the end of the range.
+/// Adds `us` microseconds to `time`, saturating at the ends of the range.
 pub(super) fn shifted(time: Timestamp, us: i64) -> Timestamp {
     let end = if us < 0 {
         Timestamp::MIN

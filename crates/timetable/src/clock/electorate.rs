@@ -1,7 +1,7 @@
 //! The system clocks that may steer the site's time.
 //!
 //! A time from a server or from staff is better than a battery clock, but it drifts once its source has gone. The battery clocks that
-//! agreed with it have been shown to be right, so they take over. The others may be the very reason why somebody has set the time.
+//! agreed with it are known to be right, so they take over. The others may be the reason why somebody set the time, and get no vote.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,10 +14,11 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::time::Source;
 use lanradio_wire::time::{ClockMap, Instant};
 
-/// How long a better time beats the battery clocks after its last confirmation. A quartz drifts by less than 0.2 s meanwhile.
+/// How long a better time outranks the battery clocks after its last confirmation. A quartz drifts by less than 0.2 s meanwhile.
 const HELD_FOR: Duration = Duration::from_secs(3_600);
 
-/// The clocks that have agreed with the site's time since a better source last confirmed it. Any node may become the keeper, so all track them.
+/// The clocks that have agreed with the site's time since a better source last confirmed it. Every node tracks them, because any node may
+/// become the keeper.
 #[derive(Debug, Default)]
 pub(super) struct Electorate {
     confirmed_us: u64,
@@ -41,19 +42,19 @@ impl Electorate {
         }
     }
 
-    /// Whether a clock has a say in the `held` time.
+    /// True if a clock may vote on the `held` time.
     pub(super) fn may_vote(&self, voter: &Voter, held: &Held, now: Instant) -> bool {
         let has_agreed = self.agreed.contains(&voter.process);
         match held.time.source {
             _ if voter.source == Source::Ntp => true,
             Source::Untrusted => true,
-            // A generation shows that the time first came from staff or a time server.
+            // A non-zero generation shows that the time originally came from staff or a time server.
             Source::Battery => has_agreed || held.generation == 0,
             Source::Staff | Source::Ntp => has_agreed && now >= expiry(held),
         }
     }
 
-    /// When further clocks get a say, if that is still to come.
+    /// When further clocks become eligible to vote, if that is in the future.
     pub(super) fn poll_timeout(&self, held: &Held, now: Instant) -> Option<Instant> {
         let is_pending = held.time.source > Source::Battery && !self.agreed.is_empty();
         Some(expiry(held)).filter(|at| is_pending && *at > now)
@@ -61,5 +62,7 @@ impl Electorate {
 }
 
 fn expiry(held: &Held) -> Instant {
-    (held.time.clock).local(held.confirmed_us + HELD_FOR.as_micros() as u64)
+    held.time
+        .clock
+        .local(held.confirmed_us + HELD_FOR.as_micros() as u64)
 }

@@ -1,7 +1,7 @@
 //! A node that copies the site's time from another.
 //!
-//! The filter measures the other node's local clock, which never steps, and each reply says how the site's time relates to that clock. So a
-//! step of the site's time takes one reply, and costs no precision.
+//! The filter measures the other node's local clock, which never steps, and each reply relates the site's time to that clock. A step of the
+//! site's time therefore takes one reply, and costs no precision.
 
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -14,18 +14,18 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::time::{ClockOffer, MAX_SKEW_PPB, Reply};
 use lanradio_wire::time::{ClockMap, Instant};
 
-/// The interval between probes doubles from the first to the second.
+/// The interval between probes doubles from the start of this range to its end.
 const INTERVALS: Range<Duration> = Duration::from_millis(50)..Duration::from_secs(256);
 /// The longest interval while the rooms have to agree closely.
 const PRECISE_EVERY: Duration = Duration::from_millis(500);
 const RETRY_AFTER: Duration = Duration::from_millis(200);
-/// After so many probes without a reply, the other node is taken for dead.
+/// After this many unanswered probes, the other node is presumed dead.
 const MAX_UNANSWERED: u32 = 6;
-/// A new filter needs so many samples to be better than the time that is held.
+/// A new filter needs this many samples to be more accurate than the held time.
 const WARM_AFTER: u32 = 6;
-/// Until then, it has to prove a difference of this many microseconds.
+/// Until then, it replaces the held clock only if they differ by this many microseconds more than half the round trip.
 const PROVEN_US: f64 = 200.0;
-/// A sample that is this many microseconds from what the filter expects shows that one of the computers stood still.
+/// A sample that differs from the filter's prediction by this many microseconds shows that one of the computers stood still.
 const JUMP_US: f64 = 1_000.0;
 /// A rate that is known to this many parts per million is better than that of the local quartz.
 const SURE_PPM: f64 = 2.0;
@@ -37,9 +37,10 @@ const DOUBT_FOR: Duration = Duration::from_secs(3);
 pub(super) struct Follower {
     pub(super) process: NodeId,
     pub(super) addr: SocketAddr,
-    /// The offer in its latest reply, and whether its beacon differs from that.
+    /// The offer in the other node's latest reply.
     offer: ClockOffer,
-    has_news: bool,
+    /// True if its beacon differs from `offer`.
+    is_offer_outdated: bool,
     filter: ClockFilter,
     samples: u32,
     interval: Duration,
@@ -47,19 +48,19 @@ pub(super) struct Follower {
     unanswered: u32,
     /// Replies to probes from before this are duplicates.
     awaited_from: Instant,
-    contact: Contact,
+    trust: Trust,
 }
 
-/// How far the other node is believed.
+/// Whether the other node's time is accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Contact {
+enum Trust {
     New,
-    /// Since then, its time has contradicted an equally good one.
+    /// Its time has contradicted an equally good one since this instant.
     Doubted(Instant),
-    Believed,
+    Accepted,
 }
 
-/// What to do when a follower's time has come.
+/// The action to take when a follower's timer expires.
 pub(super) enum Due {
     Probe,
     GiveUp,
@@ -71,24 +72,24 @@ impl Follower {
             process: peer.process,
             addr: peer.addr,
             offer: peer.offer,
-            has_news: false,
+            is_offer_outdated: false,
             filter: ClockFilter::default(),
             samples: 0,
             interval: Duration::ZERO,
             sent_at: now,
             unanswered: 0,
             awaited_from: now,
-            contact: Contact::New,
+            trust: Trust::New,
         }
     }
 
-    /// A changed offer may mean another time, so it is probed at once.
+    /// Updates the peer from its beacon. A changed offer may mean a different time, so it triggers a probe at once.
     pub(super) fn handle_peer(&mut self, peer: &Peer) {
         self.addr = peer.addr;
-        self.has_news = self.offer != peer.offer;
+        self.is_offer_outdated = self.offer != peer.offer;
     }
 
-    /// Takes a reply, and returns the time to hold from now on, if the reply changes that.
+    /// Handles a reply, and returns the new time to hold, if the reply changes it.
     pub(super) fn handle_reply(
         &mut self,
         reply: &Reply,
@@ -96,34 +97,35 @@ impl Follower {
         held: Option<&Held>,
     ) -> Option<Held> {
         let (estimate, round_trip_us) = self.measure(reply, arrived)?;
-        let mut copy = copy(reply, &estimate, arrived, held);
+        let mut copy = copy_time(reply, &estimate, arrived, held);
         let Some(held) = held else {
-            self.contact = Contact::Believed;
+            self.trust = Trust::Accepted;
             return Some(copy);
         };
         let apart_us = copy.time.us(arrived).abs_diff(held.time.us(arrived));
         let is_better = (copy.generation, copy.time.source) > (held.generation, held.time.source);
         let contradicts = apart_us > AGREE_US && held.time.is_trusted() && !is_better;
-        self.contact = match self.contact {
-            Contact::New if contradicts => Contact::Doubted(arrived),
-            Contact::Doubted(since)
+        self.trust = match self.trust {
+            Trust::New if contradicts => Trust::Doubted(arrived),
+            Trust::Doubted(since)
                 if contradicts && (reply.is_in_doubt || arrived < since + DOUBT_FOR) =>
             {
-                self.contact
+                self.trust
             }
-            _ => Contact::Believed,
+            _ => Trust::Accepted,
         };
         if self.is_in_doubt() {
             self.interval = self.interval.min(PRECISE_EVERY);
             return None;
         }
         if self.samples < WARM_AFTER && apart_us as f64 <= round_trip_us / 2.0 + PROVEN_US {
-            (copy.time.clock, copy.is_rate_sure) = (held.time.clock, held.is_rate_sure);
+            copy.time.clock = held.time.clock;
+            copy.is_rate_sure = held.is_rate_sure;
         }
         Some(copy)
     }
 
-    /// What is due, given when the rooms have to agree closely.
+    /// Returns the action that is due, if any. `precise` is the period in which the rooms have to agree closely.
     pub(super) fn poll(&mut self, precise: Option<Range<Instant>>, now: Instant) -> Option<Due> {
         if now < self.poll_timeout(precise) {
             return None;
@@ -131,7 +133,8 @@ impl Follower {
         if self.unanswered >= MAX_UNANSWERED {
             return Some(Due::GiveUp);
         }
-        (self.sent_at, self.unanswered) = (now, self.unanswered + 1);
+        self.sent_at = now;
+        self.unanswered += 1;
         Some(Due::Probe)
     }
 
@@ -139,7 +142,7 @@ impl Follower {
         if self.unanswered > 0 {
             return self.sent_at + RETRY_AFTER;
         }
-        if self.has_news {
+        if self.is_offer_outdated {
             return self.sent_at + self.interval.min(INTERVALS.start);
         }
         let (usual, soon) = (self.sent_at + self.interval, self.sent_at + PRECISE_EVERY);
@@ -150,17 +153,24 @@ impl Follower {
     }
 
     pub(super) fn is_in_doubt(&self) -> bool {
-        matches!(self.contact, Contact::Doubted(_))
+        matches!(self.trust, Trust::Doubted(_))
     }
 
     /// Feeds the filter. Returns its estimate and the round trip in microseconds, unless the reply answers no open probe.
     fn measure(&mut self, reply: &Reply, arrived: Instant) -> Option<(Estimate, f64)> {
         let sample = sample(reply, arrived);
-        let round_trip_us = (sample.round_trip_us())
+        let round_trip_us = sample
+            .round_trip_us()
             .filter(|_| (self.awaited_from..=self.sent_at).contains(&sample.sent))?;
-        (self.awaited_from, self.unanswered) = (sample.sent.offset_by(1), 0);
-        (self.offer, self.has_news) = (reply.offer, false);
-        if (self.filter.contradiction_us(&sample)).is_some_and(|off_us| off_us.abs() > JUMP_US) {
+        self.awaited_from = sample.sent.offset_by(1);
+        self.unanswered = 0;
+        self.offer = reply.offer;
+        self.is_offer_outdated = false;
+        if self
+            .filter
+            .contradiction_us(&sample)
+            .is_some_and(|off_us| off_us.abs() > JUMP_US)
+        {
             self.filter.handle_jump(&sample);
             self.interval = Duration::ZERO;
         } else {
@@ -172,7 +182,7 @@ impl Follower {
     }
 }
 
-/// The four stamps of an exchange.
+/// The four timestamps of an exchange.
 pub(super) fn sample(reply: &Reply, arrived: Instant) -> Sample {
     Sample {
         sent: Instant::from_micros(reply.sent_us),
@@ -183,8 +193,8 @@ pub(super) fn sample(reply: &Reply, arrived: Instant) -> Sample {
     }
 }
 
-/// The replier's time on the local clock. A rate that was sure stays until the new filter's is.
-fn copy(reply: &Reply, estimate: &Estimate, now: Instant, held: Option<&Held>) -> Held {
+/// Maps the replier's site time to the local clock. A well-measured rate in `held` is kept until the new filter's rate is as reliable.
+fn copy_time(reply: &Reply, estimate: &Estimate, now: Instant, held: Option<&Held>) -> Held {
     let their_skew_ppm = f64::from(reply.skew_ppb) / 1e3;
     let passed_us = now.as_micros() as f64 + estimate.offset_us - reply.replied_us as f64;
     let shown_us = reply.site_us as f64 + passed_us * (1.0 + their_skew_ppm / 1e6);

@@ -1,4 +1,4 @@
-//! One node's part of the site's clock: which role it has, and what it tells the others.
+//! The clock state machine of one node, which chooses the node's role and exchanges messages with the others.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -20,11 +20,11 @@ use lanradio_wire::time::{ClockMap, Instant};
 
 /// Enough for 500 followers just before a bell.
 const MAX_REPLIES_PER_SECOND: usize = 1_000;
-/// The system clock has to move this far before beacons tell of it.
+/// The system clock must move this far before beacons report the change.
 const OFFER_WITHIN_MS: u64 = 500;
-/// A follower tells its own followers of a larger step, in microseconds. They find smaller ones by their probes.
+/// A follower announces steps larger than this many microseconds to its own followers. They detect smaller ones by probing.
 const PASSED_ON_FROM_US: u64 = 100_000;
-/// No quartz is further from the true rate, in parts per million.
+/// The largest plausible rate error of a quartz, in parts per million.
 const MAX_HELD_SKEW_PPM: f64 = 200.0;
 
 /// One node's part of the site's clock, as a state machine.
@@ -38,7 +38,7 @@ pub struct SiteClock {
     started: Instant,
     /// The system clock.
     system: SiteTime,
-    /// What that showed at `started`, as last offered.
+    /// The system clock's reading at `started`, as last offered.
     started_ms: u64,
     /// `None` until the node has heard the others.
     peers: Option<Peers>,
@@ -46,9 +46,9 @@ pub struct SiteClock {
     role: Role,
     held: Option<Held>,
     electorate: Electorate,
-    /// When the keeper chooses its voters anew, even if nothing has changed.
+    /// When the keeper next reselects its voters, even if nothing has changed.
     review_at: Option<Instant>,
-    /// The time as beacons tell it, while none is held.
+    /// The time estimated from beacons, while none is held.
     estimate: Option<SiteTime>,
     steps: u8,
     replies: Budget,
@@ -84,7 +84,7 @@ impl SiteClock {
         }
     }
 
-    /// The system clock shows `unix_us` now, and has this source. Between calls it is taken to run like the local clock.
+    /// Records the system clock's current reading and source. Between calls it is assumed to run at the rate of the local clock.
     pub fn handle_system_clock(&mut self, source: Source, unix_us: u64, now: Instant) {
         let source = match source {
             _ if !PLAUSIBLE_US.contains(&unix_us) => Source::Untrusted,
@@ -104,14 +104,16 @@ impl SiteClock {
         }
     }
 
-    /// These are all the other nodes. Call it when they or their offers change, but first when they have had time to answer a newcomer:
-    /// until then the node has no time.
+    /// Replaces the list of all other nodes. Call it whenever they or their offers change. Delay the first call until they have had time to
+    /// answer a newcomer. The node has no time before that call.
     pub fn handle_peers(&mut self, peers: impl IntoIterator<Item = Peer>, now: Instant) {
-        (self.peers.get_or_insert_default()).replace(peers.into_iter(), now);
+        self.peers
+            .get_or_insert_default()
+            .replace(peers.into_iter(), now);
         self.review(now);
     }
 
-    /// Says what the time is needed for.
+    /// Sets what the time is needed for.
     pub fn set_demand(&mut self, demand: Demand, now: Instant) {
         let before = std::mem::replace(&mut self.demand, demand);
         if (before == Demand::Idle) != (demand == Demand::Idle) {
@@ -119,19 +121,20 @@ impl SiteClock {
         }
     }
 
-    /// Sets the site's time, as staff has asked.
+    /// Sets the site's time at the request of staff.
     ///
     /// # Errors
-    /// If a node has a time server, or no clock can show this time.
+    /// If a node has a time server, or the time is implausible.
     pub fn set_time(&mut self, time: Timestamp, now: Instant) -> Result<(), NotSet> {
         if let Some(process) = self.server() {
             return Err(NotSet::HasServer(process));
         }
-        let unix_us = (u64::try_from(time.as_microsecond()).ok())
+        let unix_us = u64::try_from(time.as_microsecond())
+            .ok()
             .filter(|us| PLAUSIBLE_US.contains(us))
             .ok_or(NotSet::Implausible)?;
-        // A hybrid logical clock: it beats every setting that this node knows of, and earlier ones in other partitions.
-        let generation = (self.generation().saturating_add(1)).max(unix_us / 1_000_000);
+        // The generation is a hybrid logical clock. It exceeds every setting that this node knows of, and earlier ones in other partitions.
+        let generation = self.generation().saturating_add(1).max(unix_us / 1_000_000);
         self.held = Some(Held {
             generation,
             ..Held::new(Source::Staff, unix_us, now)
@@ -140,10 +143,10 @@ impl SiteClock {
         Ok(())
     }
 
-    /// Handles a message of the process at `from`. The error is the reason for rejecting it.
+    /// Handles a message from the process at `from`. The error is the reason for rejecting it.
     ///
     /// # Errors
-    /// If a value is out of range, or too many probes have come.
+    /// If a value is out of range, or probes exceed the rate limit.
     pub fn handle_message(
         &mut self,
         from: SocketAddr,
@@ -164,14 +167,19 @@ impl SiteClock {
         Ok(())
     }
 
-    /// Does what is due.
+    /// Performs the work that is due at `now`.
     pub fn handle_timeout(&mut self, now: Instant) {
         let is_due = self.review_at.take_if(|at| *at <= now).is_some();
-        if (self.peers.as_mut()).is_some_and(|peers| peers.handle_timeout(now)) || is_due {
+        if self
+            .peers
+            .as_mut()
+            .is_some_and(|peers| peers.handle_timeout(now))
+            || is_due
+        {
             self.review(now);
         }
-        self.follow(now);
-        self.keep(now);
+        self.run_follower(now);
+        self.run_keeper(now);
     }
 
     /// When to call [`SiteClock::handle_timeout`] next.
@@ -190,12 +198,12 @@ impl SiteClock {
         self.outputs.pop_front()
     }
 
-    /// The site's time, which may be untrusted; `None` while this node is still finding out.
+    /// The site's time, which may be untrusted. `None` until this node has determined it.
     pub fn time(&self) -> Option<SiteTime> {
         self.held.map(|held| held.time).or(self.estimate)
     }
 
-    /// What the node's beacons are to say.
+    /// The offer to put into the node's beacons.
     pub fn offer(&self) -> ClockOffer {
         ClockOffer {
             source: self.time().map_or(Source::Untrusted, |time| time.source),
@@ -220,7 +228,7 @@ impl SiteClock {
         stale.into_iter().chain(wrong).collect()
     }
 
-    /// Chooses the role anew.
+    /// Re-evaluates the node's role.
     fn review(&mut self, now: Instant) {
         if self.peers.is_none() {
             return;
@@ -237,7 +245,7 @@ impl SiteClock {
         if let Some(held) = &mut self.held
             && (held.time.source, self.system.source) == (Source::Ntp, Source::Ntp)
         {
-            // When the server goes, its time still beats what staff set before.
+            // Adopt the latest generation, so that the server's time still outranks earlier settings by staff once the server has gone.
             held.generation = generation;
         }
         let rank = Rank::of(self.offer(), self.is_resident, self.process);
@@ -252,11 +260,12 @@ impl SiteClock {
     }
 
     fn become_idle(&mut self, now: Instant) {
-        (self.role, self.held) = (Role::Idle, None);
+        self.role = Role::Idle;
+        self.held = None;
         self.estimate = Some(self.estimate_from_beacons(now));
     }
 
-    /// The estimate may be far from a time that staff has set, so it goes.
+    /// Starts following `peer`. The estimate is discarded, because it may be far from a time that staff has set.
     fn become_follower(&mut self, peer: &Peer, now: Instant) {
         self.role = Role::Following(Box::new(Follower::new(peer, now)));
         self.estimate = None;
@@ -285,13 +294,13 @@ impl SiteClock {
         }
     }
 
-    /// The last resort of a node that has no time, and nobody to get one from.
+    /// Falls back to the system clock, if the node has no time and no other source.
     fn hold_system_clock(&mut self, now: Instant) {
         let own = Held::new(self.system.source, self.system.us(now), now);
         self.held.get_or_insert(own);
     }
 
-    fn follow(&mut self, now: Instant) {
+    fn run_follower(&mut self, now: Instant) {
         loop {
             let precise = self.precise();
             let Role::Following(follower) = &mut self.role else {
@@ -301,15 +310,17 @@ impl SiteClock {
                 None => return,
                 Some(Due::Probe) => return self.outputs.push_back((follower.addr, probe(now))),
                 Some(Due::GiveUp) => {
-                    (self.peers.get_or_insert_default()).ignore(follower.process, now);
+                    self.peers
+                        .get_or_insert_default()
+                        .ignore(follower.process, now);
                     self.review(now);
                 }
             }
         }
     }
 
-    /// A round's result may change the voters, and the next round is then due at once.
-    fn keep(&mut self, now: Instant) {
+    /// Runs the keeper. It loops because a round's result may change the voters, which makes the next round due at once.
+    fn run_keeper(&mut self, now: Instant) {
         while let Role::Keeping(keeper) = &mut self.role {
             let probes = keeper.poll_probes(self.system.clock, now);
             self.outputs.extend(probes.map(|to| (to, probe(now))));
@@ -318,7 +329,7 @@ impl SiteClock {
                 None => return,
                 Some(Steered::Kept) => {}
                 Some(Steered::Stepped) => self.steps = self.steps.wrapping_add(1),
-                // Otherwise a time server behind a firewall would keep the next class from voting.
+                // Ignore them, or a time server behind a firewall would keep the next best class of clocks from voting.
                 Some(Steered::Unreachable(voters)) => {
                     let peers = self.peers.get_or_insert_default();
                     for voter in voters {
@@ -333,7 +344,11 @@ impl SiteClock {
 
     fn handle_reply(&mut self, process: NodeId, reply: &Reply, arrived: Instant, now: Instant) {
         // The beacon may be outdated, and only a node that still has the higher rank is followed.
-        if (self.peers.as_mut()).is_some_and(|peers| peers.handle_offer(process, reply.offer)) {
+        if self
+            .peers
+            .as_mut()
+            .is_some_and(|peers| peers.handle_offer(process, reply.offer))
+        {
             self.review(now);
         }
         let before = self.offer();
@@ -345,8 +360,10 @@ impl SiteClock {
                 };
                 if let Some(held) = self.held {
                     let step_us = copy.time.us(now).abs_diff(held.time.us(now));
-                    self.steps = (self.steps).wrapping_add((step_us > PASSED_ON_FROM_US).into());
-                    // A server that has yet to hear of a setting by staff will adopt its number.
+                    self.steps = self
+                        .steps
+                        .wrapping_add((step_us > PASSED_ON_FROM_US).into());
+                    // Keep the higher generation. A time server that has not yet heard of a setting by staff will adopt it too.
                     copy.generation = copy.generation.max(held.generation);
                 }
                 self.held = Some(copy);
@@ -360,7 +377,7 @@ impl SiteClock {
     }
 
     fn reply(&self, sent_us: u64, arrived: Instant, now: Instant) -> Reply {
-        let held = (self.held).unwrap_or(Held::new(Source::Untrusted, 0, now));
+        let held = self.held.unwrap_or(Held::new(Source::Untrusted, 0, now));
         Reply {
             sent_us,
             received_us: arrived.as_micros(),
@@ -378,7 +395,7 @@ impl SiteClock {
         }
     }
 
-    /// Even an empty timetable keeps a time that no clock could give back.
+    /// True if the node must hold the site's time. Even with an empty timetable, it holds a time that no system clock could restore.
     fn is_needed(&self) -> bool {
         let is_trusted = |offer: ClockOffer| offer.has_time && offer.source != Source::Untrusted;
         self.demand != Demand::Idle
@@ -404,12 +421,17 @@ impl SiteClock {
 
     /// The offers of all nodes, including this one.
     fn offers(&self) -> impl Iterator<Item = ClockOffer> {
-        (self.peers.iter().flat_map(Peers::offers)).chain([self.offer()])
+        self.peers
+            .iter()
+            .flat_map(Peers::offers)
+            .chain([self.offer()])
     }
 
     /// The latest setting by staff that any node knows of.
     fn generation(&self) -> u64 {
-        (self.offers().map(|offer| offer.generation)).fold(0, u64::max)
+        self.offers()
+            .map(|offer| offer.generation)
+            .fold(0, u64::max)
     }
 
     /// The trusted system clocks, including this node's.
@@ -421,7 +443,7 @@ impl SiteClock {
             started_ms: self.started_ms,
         };
         let own = self.system.is_trusted().then_some((own, self.system.clock));
-        (self.peers.iter().flat_map(Peers::clocks)).chain(own)
+        self.peers.iter().flat_map(Peers::clocks).chain(own)
     }
 
     /// A node that has a time server.

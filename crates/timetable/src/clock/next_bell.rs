@@ -8,14 +8,14 @@ use jiff::{SignedDuration, Timestamp};
 use super::time::PRECISE_AFTER;
 use crate::table::Timetable;
 
-/// How far ahead the next bell is looked for. Without one, the search is repeated after half of this.
+/// How far ahead to search for the next bell. If there is none, the search is repeated after half of this.
 const HORIZON: SignedDuration = SignedDuration::from_hours(1);
 
-/// The next bell of any room, and for how long that answer holds.
+/// The next bell of any room, and the period for which that answer is valid.
 #[derive(Debug, Default)]
 pub struct NextBell {
     table: Weak<Timetable>,
-    holds: Range<Timestamp>,
+    valid: Range<Timestamp>,
     at: Option<Timestamp>,
 }
 
@@ -23,12 +23,12 @@ impl NextBell {
     /// The next bell. One that has only just been due still counts, because rooms with a delay have yet to ring it.
     pub fn find(&mut self, now: Timestamp, table: &Arc<Timetable>) -> Option<Timestamp> {
         let after = now.saturating_sub(PRECISE_AFTER).unwrap_or(now);
-        if self.table.as_ptr() != Arc::as_ptr(table) || !self.holds.contains(&after) {
+        if self.table.as_ptr() != Arc::as_ptr(table) || !self.valid.contains(&after) {
             let later = |by| after.saturating_add(by).unwrap_or(after);
             let mut bells = table.between(after, later(HORIZON), |rule| rule.sound().is_some());
             self.at = bells.next().map(|bell| bell.at);
             // A follower's time may go back a little with each reply.
-            self.holds =
+            self.valid =
                 later(-SignedDuration::from_secs(1))..self.at.unwrap_or(later(HORIZON / 2));
             self.table = Arc::downgrade(table);
         }

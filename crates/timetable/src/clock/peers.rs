@@ -9,7 +9,7 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::time::{ClockOffer, Source};
 use lanradio_wire::time::{ClockMap, Instant};
 
-/// A node that has not answered is passed over for this long. Its beacons may take longer to expire.
+/// A node that has not answered is ignored for this long. Its beacons may take longer to expire.
 const IGNORED_FOR: Duration = Duration::from_secs(120);
 
 /// Another running node.
@@ -21,20 +21,20 @@ pub struct Peer {
     pub addr: SocketAddr,
     /// It runs with `--resident`.
     pub is_resident: bool,
-    /// What it last said about its clock.
+    /// Its latest clock offer.
     pub offer: ClockOffer,
     /// How long its process has been running.
     pub age: Duration,
 }
 
-/// A node follows only one with a higher rank, so no time can go round in a circle. The fields are compared in order.
+/// A node follows only one with a higher rank, which rules out cycles. The fields are compared in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
-    /// A running time server beats staff, but a time that is only held from one does not.
+    /// A running time server outranks staff, but a time that is merely held from one does not.
     has_server: bool,
     generation: u64,
     source: Source,
-    /// Other computers may be laptops, which sleep and leave.
+    /// Residents rank higher, because other computers may be laptops, which sleep and leave.
     is_resident: bool,
     process: Reverse<NodeId>,
 }
@@ -61,7 +61,7 @@ pub(super) struct Peers {
 }
 
 impl Peer {
-    /// A neighbour in the site.
+    /// The peer for one of the site's neighbours.
     pub fn of(neighbour: &Neighbour, now: Instant) -> Peer {
         Peer {
             process: neighbour.process,
@@ -102,11 +102,14 @@ impl Peers {
         });
     }
 
-    /// A peer has replied, with an offer that may be ahead of its beacon. Returns whether either is news.
+    /// Handles the offer in a peer's reply, which may be newer than its beacon. Returns true if the offer has changed or the peer was being
+    /// ignored.
     pub(super) fn handle_offer(&mut self, process: NodeId, offer: ClockOffer) -> bool {
         let ignored = self.ignored.len();
         self.ignored.retain(|(other, _)| *other != process);
-        let is_new = (self.peers.iter_mut())
+        let is_new = self
+            .peers
+            .iter_mut()
             .find(|peer| peer.process == process)
             .is_some_and(|peer| std::mem::replace(&mut peer.offer, offer) != offer);
         is_new || self.ignored.len() < ignored
@@ -116,7 +119,7 @@ impl Peers {
         self.ignored.push((process, now + IGNORED_FOR));
     }
 
-    /// Returns whether any peer gets another chance.
+    /// Stops ignoring the peers whose time is up, and returns true if there were any.
     pub(super) fn handle_timeout(&mut self, now: Instant) -> bool {
         let before = self.ignored.len();
         self.ignored.retain(|(_, until)| now < *until);
@@ -133,12 +136,12 @@ impl Peers {
 
     /// The peer to follow for a node with this rank.
     pub(super) fn best_above(&self, own: Option<Rank>) -> Option<&Peer> {
-        (self.reachable())
+        self.reachable()
             .filter(|peer| peer.rank() > own)
             .max_by_key(|peer| peer.rank())
     }
 
-    /// The trusted clocks, each as well as beacons tell it: to about a second.
+    /// The trusted clocks as estimated from beacons, to within about a second.
     pub(super) fn clocks(&self) -> impl Iterator<Item = (Voter, ClockMap)> {
         let trusted = self
             .reachable()
@@ -157,6 +160,8 @@ impl Peers {
 
     fn reachable(&self) -> impl Iterator<Item = &Peer> {
         let is_ignored = |process| self.ignored.iter().any(|(other, _)| *other == process);
-        (self.peers.iter()).filter(move |peer| !is_ignored(peer.process))
+        self.peers
+            .iter()
+            .filter(move |peer| !is_ignored(peer.process))
     }
 }

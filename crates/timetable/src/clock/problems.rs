@@ -1,4 +1,4 @@
-//! What can be wrong with the site's time, and why staff may not set it.
+//! Problems with the site's time, and reasons for refusing to set it.
 
 use super::peers::Voter;
 use super::time::SiteTime;
@@ -19,27 +19,27 @@ pub enum Problem {
     WrongClock {
         /// A node on that computer.
         process: NodeId,
-        /// How far it is ahead, in seconds.
+        /// How far that clock is ahead, in seconds.
         ahead_s: i64,
     },
     /// Two clocks of the same kind disagree, and no majority shows which is wrong.
     Disagreement {
         /// A node on the computer whose clock the site does not follow.
         process: NodeId,
-        /// One on a computer whose clock it follows.
+        /// A node on a computer whose clock the site follows.
         followed: NodeId,
-        /// How far the first is ahead, in seconds.
+        /// How far the clock of `process` is ahead, in seconds.
         ahead_s: i64,
     },
-    /// No clock has confirmed the site's time for long.
+    /// No clock has confirmed the site's time for a long while.
     Stale {
-        /// For how long.
+        /// Days since the last confirmation.
         days: u64,
     },
 }
 
 impl Problem {
-    /// Whether both have the same cause, whatever their size.
+    /// True if both problems have the same cause, regardless of their size.
     pub fn is_same(self, other: Problem) -> bool {
         match (self, other) {
             (Problem::WrongClock { process, .. }, Problem::WrongClock { process: other, .. })
@@ -55,9 +55,9 @@ impl Problem {
 /// Why the time was not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotSet {
-    /// This node has the time from a time server.
+    /// The named node has a time server.
     HasServer(NodeId),
-    /// It is before 2026, or in 2200 or later.
+    /// The time is before 2026, or in 2200 or later.
     Implausible,
 }
 

@@ -36,7 +36,7 @@ pub(super) struct Vote {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Median {
     pub(super) vote: Vote,
-    /// It is one of at most two clocks, and no other agrees with it.
+    /// True if there are at most two clocks, and no other agrees with this one.
     pub(super) is_alone: bool,
 }
 
@@ -60,17 +60,21 @@ impl Round {
 
     pub(super) fn handle_reply(&mut self, process: NodeId, reply: &Reply, arrived: Instant) {
         let sample = sample(reply, arrived);
-        let round_trip_us = (sample.round_trip_us()).filter(|_| sample.sent >= self.began);
-        let index = (self.awaited.iter()).position(|voter| voter.process == process);
+        let round_trip_us = sample.round_trip_us().filter(|_| sample.sent >= self.began);
+        let index = self
+            .awaited
+            .iter()
+            .position(|voter| voter.process == process);
         let Some((round_trip_us, index)) = round_trip_us.zip(index) else {
             return;
         };
-        let (voter, way_us) = (self.awaited.swap_remove(index), round_trip_us / 2.0);
+        let voter = self.awaited.swap_remove(index);
+        let one_way_us = round_trip_us / 2.0;
         if reply.offer.own == voter.source {
             self.votes.push(Vote {
                 voter,
-                clock: ClockMap::new(arrived, reply.system_us as f64 + way_us, 0.0),
-                error_us: way_us as u64,
+                clock: ClockMap::new(arrived, reply.system_us as f64 + one_way_us, 0.0),
+                error_us: one_way_us as u64,
             });
         }
     }
@@ -79,9 +83,12 @@ impl Round {
     pub(super) fn poll_probes(&mut self, now: Instant) -> impl Iterator<Item = SocketAddr> {
         let is_due = now >= self.due_at && self.tries < MAX_TRIES;
         if is_due {
-            (self.tries, self.due_at) = (self.tries + 1, now + RETRY_AFTER);
+            self.tries += 1;
+            self.due_at = now + RETRY_AFTER;
         }
-        (self.awaited.iter()).filter_map(move |voter| voter.addr.filter(|_| is_due))
+        self.awaited
+            .iter()
+            .filter_map(move |voter| voter.addr.filter(|_| is_due))
     }
 
     pub(super) fn poll_timeout(&self) -> Instant {
@@ -107,8 +114,8 @@ impl Round {
     }
 }
 
-/// The median of the best class. Of two in the middle, it is the one nearer to the `current` time, so that a newcomer cannot move the time
-/// alone; without a time, that of the lower process.
+/// The median of the best class of clocks. Of two in the middle, it picks the one nearer to `current_us`, so that a newcomer cannot move
+/// the time alone. Without a current time, it picks the lower process ID.
 pub(super) fn median(
     mut votes: Vec<Vote>,
     current_us: Option<u64>,
@@ -120,10 +127,12 @@ pub(super) fn median(
     votes.sort_by_key(shown_us);
     let middle = &votes[(votes.len() - 1) / 2..=votes.len() / 2];
     let distance = |vote: &Vote| current_us.map(|us| us.abs_diff(shown_us(vote)));
-    let vote = *(middle.iter()).min_by_key(|vote| (distance(vote), vote.voter.process))?;
+    let vote = *middle
+        .iter()
+        .min_by_key(|vote| (distance(vote), vote.voter.process))?;
     let agrees = |other: &&Vote| shown_us(other).abs_diff(shown_us(&vote)) <= AGREE_US;
     let is_alone = votes.len() <= 2 && votes.iter().filter(agrees).count() == 1;
-    // This node's own clock is read without error, so it stands in for one that may show the same.
+    // Prefer this node's own clock, which is read without error, if it is within the median's error.
     let is_own_and_same = |own: &&Vote| {
         own.voter.addr.is_none() && shown_us(own).abs_diff(shown_us(&vote)) <= vote.error_us
     };

@@ -18,9 +18,9 @@ pub(super) const PRECISE_AFTER: Duration = Duration::from_secs(1);
 /// The site's time, as one node knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SiteTime {
-    /// Shows microseconds since 1970.
+    /// A clock that gives microseconds since 1970.
     pub clock: ClockMap,
-    /// Where it comes from. Even an untrusted time is common to the nodes, so that the alarm sounds in step.
+    /// The origin of the time. Even an untrusted time is shared by all nodes, so that the alarm sounds in step.
     pub source: Source,
 }
 
@@ -47,12 +47,12 @@ pub(super) struct Held {
     pub(super) generation: u64,
     /// When a trusted clock or staff last confirmed it. Followers copy this unchanged, so passing a time around never makes it younger.
     pub(super) confirmed_us: u64,
-    /// Its rate was measured well enough to keep without a source.
+    /// True if its rate was measured well enough to keep without a source.
     pub(super) is_rate_sure: bool,
 }
 
 impl SiteTime {
-    /// Whether bells may ring by it.
+    /// True if the time is reliable enough to ring bells.
     pub fn is_trusted(&self) -> bool {
         self.source != Source::Untrusted
     }
@@ -82,11 +82,13 @@ impl Demand {
         }
     }
 
-    /// When the rooms have to agree closely.
+    /// The period in which the rooms have to agree closely.
     pub(super) fn precise(self, time: &SiteTime) -> Option<Range<Instant>> {
         match self {
             Demand::Alarm => Some(Instant::default()..Instant::from_micros(u64::MAX)),
-            _ => (self.bell(time)).map(|bell| bell - PRECISE_BEFORE..bell + PRECISE_AFTER),
+            _ => self
+                .bell(time)
+                .map(|bell| bell - PRECISE_BEFORE..bell + PRECISE_AFTER),
         }
     }
 }

@@ -18,15 +18,16 @@ pub(super) fn check_stations<'a>(
     let mut stations = BTreeSet::from_iter(staying.into_iter().filter_map(station));
     let allowed = stations.len().max(MAX_STATIONS);
     stations.extend(new.into_iter().filter_map(station));
-    match stations.len() <= allowed {
-        true => Ok(()),
-        false => Err(Refusal::Full(format!(
+    if stations.len() <= allowed {
+        Ok(())
+    } else {
+        Err(Refusal::Full(format!(
             "the timetable can play music on {MAX_STATIONS} stations; use one that has rules already"
-        ))),
+        )))
     }
 }
 
-/// Pairs rules that go with the new ones that continue them, and takes those out of `new`. The closest matches are made first.
+/// Pairs removed rules with the new rules that continue them, and takes those out of `new`. The closest matches are made first.
 pub(super) fn successors<'a, 'b>(
     mut gone: Vec<&'a Rule>,
     new: &mut Vec<&'b Rule>,
@@ -34,7 +35,8 @@ pub(super) fn successors<'a, 'b>(
     let mut pairs = Vec::new();
     for (by_times, by_days) in [(true, true), (false, true), (false, false)] {
         let key = |rule: &Rule| {
-            let (when, place) = (&rule.when, (rule.rooms.clone(), rule.station.clone()));
+            let when = &rule.when;
+            let place = (rule.rooms.clone(), rule.station.clone());
             let times = (when.times().start(), by_times.then(|| when.times()));
             (
                 rule.action.clone(),
@@ -57,7 +59,7 @@ pub(super) fn successors<'a, 'b>(
     pairs
 }
 
-/// What makes two rules the same one.
+/// The key by which two rules count as the same.
 pub(super) fn identity(rule: &Rule) -> impl Ord {
     (rule.meaning(), &rule.label)
 }

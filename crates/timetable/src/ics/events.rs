@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Span};
 use super::lines::Line;
 use crate::refusal::{Refusal, quoted};
 
-/// No holiday lasts longer.
+/// The maximum length of an event. No holiday lasts longer.
 const MAX_DAYS: i64 = 366;
 /// Some programs end a whole day at this time.
 const LAST_MINUTE: Time = time(23, 59, 0, 0);
@@ -25,44 +25,47 @@ pub(super) struct Event {
     pub(super) is_cancelled: bool,
     /// Its `RRULE`.
     pub(super) rule: Option<String>,
-    /// Further first days, and those that its rule skips.
+    /// Additional start dates, from `RDATE`.
     pub(super) added: Vec<Date>,
+    /// Start dates that are skipped, from `EXDATE`.
     pub(super) excluded: BTreeSet<Date>,
-    /// The repetition of the event with the same `uid` that this one stands in for.
+    /// The date of the repetition that this event replaces, in the event with the same `uid`.
     pub(super) replaces: Option<Date>,
 }
 
 /// Reads the events of all calendars in a file.
 pub(super) fn read(lines: &[Line]) -> Result<Vec<Event>, Refusal> {
-    let is = |line: &Line, name: &str, value: &str| {
+    let line_is = |line: &Line, name: &str, value: &str| {
         line.name == name && line.value.eq_ignore_ascii_case(value)
     };
-    if !lines.iter().any(|line| is(line, "BEGIN", "VCALENDAR")) {
+    if !lines.iter().any(|line| line_is(line, "BEGIN", "VCALENDAR")) {
         return Err(Refusal::Invalid(
             "this is not an iCalendar file; export or download the calendar as an .ics file".into(),
         ));
     }
-    let (mut events, mut is_cancellation) = (Vec::new(), false);
+    let mut events = Vec::new();
+    let mut is_cancellation = false;
     // The components that have begun, each with its own properties. An alarm within an event has a summary and a duration too.
     let mut open: Vec<(&Line, Vec<&Line>)> = Vec::new();
     for line in lines {
         match &*line.name {
             "BEGIN" => open.push((line, Vec::new())),
             "END" => match open.pop() {
-                Some((begin, _)) if !is(begin, "BEGIN", &line.value) => {
+                Some((begin, _)) if !line_is(begin, "BEGIN", &line.value) => {
                     return Err(unfinished(begin));
                 }
-                Some((begin, properties)) if is(begin, "BEGIN", "VEVENT") => {
+                Some((begin, properties)) if line_is(begin, "BEGIN", "VEVENT") => {
                     events.push(Event::new(begin, &properties, is_cancellation)?);
                 }
                 Some(_) => is_cancellation &= !open.is_empty(),
                 None => return Err(refuse(line, "has no beginning; download the file again")),
             },
-            "METHOD" => is_cancellation = is(line, "METHOD", "CANCEL"),
-            _ => open
-                .last_mut()
-                .into_iter()
-                .for_each(|(_, properties)| properties.push(line)),
+            "METHOD" => is_cancellation = line_is(line, "METHOD", "CANCEL"),
+            _ => {
+                if let Some((_, properties)) = open.last_mut() {
+                    properties.push(line);
+                }
+            }
         }
     }
     open.last()
@@ -84,12 +87,12 @@ impl Event {
                 .copied()
                 .filter(move |line| line.name == name)
         };
-        let one = |name| all(name).next();
-        let says = |name, value: &str| {
-            one(name).is_some_and(|line| line.value.eq_ignore_ascii_case(value))
+        let first = |name| all(name).next();
+        let has_value = |name, value: &str| {
+            first(name).is_some_and(|line| line.value.eq_ignore_ascii_case(value))
         };
         // Outlook may write the midnights of an all-day event in UTC.
-        let is_flagged = says("X-MICROSOFT-CDO-ALLDAYEVENT", "TRUE");
+        let is_flagged = has_value("X-MICROSOFT-CDO-ALLDAYEVENT", "TRUE");
         let moment = |line: &Line, value: &str| {
             let moment = date_time(value)
                 .ok_or_else(|| refuse(line, "is not a date; write it like 20270301"))?;
@@ -108,11 +111,11 @@ impl Event {
                 values.map(|(line, value)| moment(line, value.split('/').next().unwrap_or(value)));
             starts.map(|start| Ok(start?.date())).collect()
         };
-        let is_cancelled = is_cancellation || says("STATUS", "CANCELLED");
-        let days = match one("DTSTART") {
+        let is_cancelled = is_cancellation || has_value("STATUS", "CANCELLED");
+        let days = match first("DTSTART") {
             Some(line) => {
                 let start = moment(line, &line.value)?;
-                let end = match (one("DTEND"), one("DURATION")) {
+                let end = match (first("DTEND"), first("DURATION")) {
                     (Some(end), _) => Some((end, moment(end, &end.value)?)),
                     (None, Some(duration)) => Some((duration, after(start, duration)?)),
                     (None, None) => None,
@@ -129,11 +132,11 @@ impl Event {
         };
         Ok(Event {
             line: begin.number,
-            uid: one("UID").map(Line::text).unwrap_or_default(),
-            summary: one("SUMMARY").map(Line::text).unwrap_or_default(),
+            uid: first("UID").map(Line::text).unwrap_or_default(),
+            summary: first("SUMMARY").map(Line::text).unwrap_or_default(),
             days,
             is_cancelled,
-            rule: one("RRULE").map(|line| line.value.to_ascii_uppercase()),
+            rule: first("RRULE").map(|line| line.value.to_ascii_uppercase()),
             added: dates("RDATE")?,
             excluded: dates("EXDATE")?.into_iter().collect(),
             replaces: dates("RECURRENCE-ID")?.pop(),
@@ -162,12 +165,13 @@ fn whole_days(
     }
     // Many programs give a single day the same start and end.
     let further_days = (end.duration_since(start).as_secs() - 1).max(0) / (24 * 60 * 60);
-    match further_days < MAX_DAYS {
-        true => Ok(Some((start.date(), further_days as i32))),
-        false => Err(refuse(
+    if further_days < MAX_DAYS {
+        Ok(Some((start.date(), further_days as i32)))
+    } else {
+        Err(refuse(
             line,
             "makes the event last more than a year; correct the date, or delete the event",
-        )),
+        ))
     }
 }
 

@@ -4,17 +4,17 @@ use std::borrow::Cow;
 
 use crate::refusal::Refusal;
 
-/// The most unfolded lines, which bounds the memory for a file of very short ones.
+/// The maximum number of unfolded lines, which bounds the memory for a file of very short ones.
 const MAX_LINES: usize = 200_000;
 
 /// An unfolded line, without its parameters.
 #[derive(Debug)]
 pub(super) struct Line {
-    /// Where it starts in the file, counted from 1.
+    /// The number of the line on which it starts, counted from 1.
     pub(super) number: usize,
-    /// In upper case.
+    /// The property's name, in upper case.
     pub(super) name: String,
-    /// Trimmed, and still escaped.
+    /// The property's value, trimmed but still escaped.
     pub(super) value: String,
 }
 
@@ -42,7 +42,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Line>, Refusal> {
         .collect())
 }
 
-/// Repairs UTF-8 that was folded in the middle of a character, by moving the fold behind it. Other bytes are returned as they are.
+/// Repairs UTF-8 that was folded in the middle of a character, by moving the fold after it. A file in another encoding is unchanged.
 pub(super) fn with_whole_characters(file: &[u8]) -> Cow<'_, [u8]> {
     let mut repaired: Vec<u8> = Vec::with_capacity(file.len());
     for byte in file {
@@ -63,7 +63,8 @@ pub(super) fn with_whole_characters(file: &[u8]) -> Cow<'_, [u8]> {
 impl Line {
     /// The value as text on one line.
     pub(super) fn text(&self) -> String {
-        let (mut text, mut chars) = (String::new(), self.value.chars());
+        let mut text = String::new();
+        let mut chars = self.value.chars();
         while let Some(c) = chars.next() {
             text.push(match c {
                 '\\' => chars

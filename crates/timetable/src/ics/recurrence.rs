@@ -8,9 +8,9 @@ use jiff::civil::{Date, Weekday};
 
 use super::events::date_time;
 
-/// The days that are examined for one file: enough for 1,000 endless yearly events.
+/// The maximum number of days examined for one file: enough for 1,000 endless yearly events.
 const MAX_EXAMINED_DAYS: usize = 2_000_000;
-/// The most values in one part of a rule.
+/// The maximum number of values in one part of a rule.
 const MAX_VALUES: usize = 62;
 const WEEKDAYS: [&str; 7] = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
 
@@ -23,9 +23,9 @@ pub(super) struct Recurrence {
     count: Option<usize>,
     until: Date,
     months: Vec<i16>,
-    /// Negative numbers count from the end, here and below.
+    /// Negative numbers count from the end, as they do in `weekdays` and `positions`.
     month_days: Vec<i16>,
-    /// Each with its number within the month or year, or 0 for all.
+    /// Weekdays, each with its ordinal within the month or year, or 0 for every one.
     weekdays: Vec<(i16, Weekday)>,
     positions: Vec<i16>,
     week_start: Weekday,
@@ -105,14 +105,15 @@ impl Recurrence {
         horizon: Date,
         budget: &mut Budget,
     ) -> Option<Repeated> {
-        let (mut repeated, mut count) = (Repeated::default(), 1);
+        let mut repeated = Repeated::default();
+        let mut count = 1;
         let mut periods = (0..).map_while(|index| self.period(index));
         repeated.continues = loop {
             let Some((start, end)) = periods.next().filter(|(start, _)| *start <= self.until)
             else {
                 break false;
             };
-            if self.count.is_some_and(|most| count >= most) {
+            if self.count.is_some_and(|max| count >= max) {
                 break false;
             }
             if start > horizon {
@@ -132,7 +133,7 @@ impl Recurrence {
                 .into_iter()
                 .filter(|day| *day > self.first && *day <= self.until)
             {
-                if self.count.is_some_and(|most| count >= most) {
+                if self.count.is_some_and(|max| count >= max) {
                     break;
                 }
                 if day > horizon {
@@ -146,7 +147,7 @@ impl Recurrence {
         Some(repeated)
     }
 
-    /// What a rule leaves open is as on its first day.
+    /// Takes whatever the rule leaves unspecified from the event's first day.
     fn fill_in_from_first_day(&mut self) {
         if !self.month_days.is_empty() || !self.weekdays.is_empty() {
             return;
@@ -180,30 +181,32 @@ impl Recurrence {
         days.retain(|day| self.matches(*day));
         let total = days.len() as i16;
         let is_chosen =
-            |number| is_any(&self.positions, |wanted| is_nth(*wanted, number, total, 1));
-        (days.into_iter().zip(1..))
+            |number| allows(&self.positions, |wanted| is_nth(*wanted, number, total, 1));
+        days.into_iter()
+            .zip(1..)
             .filter_map(|(day, number)| is_chosen(number).then_some(day))
             .collect()
     }
 
     fn matches(&self, day: Date) -> bool {
         let in_month = (i16::from(day.day()), i16::from(day.days_in_month()));
-        let (number, total) = match self.frequency == Frequency::Yearly && self.months.is_empty() {
-            true => (day.day_of_year(), day.days_in_year()),
-            false => in_month,
+        let (number, total) = if self.frequency == Frequency::Yearly && self.months.is_empty() {
+            (day.day_of_year(), day.days_in_year())
+        } else {
+            in_month
         };
-        is_any(&self.months, |month| *month == i16::from(day.month()))
-            && is_any(&self.month_days, |wanted| {
+        allows(&self.months, |month| *month == i16::from(day.month()))
+            && allows(&self.month_days, |wanted| {
                 is_nth(*wanted, in_month.0, in_month.1, 1)
             })
-            && is_any(&self.weekdays, |(wanted, weekday)| {
+            && allows(&self.weekdays, |(wanted, weekday)| {
                 *weekday == day.weekday() && (*wanted == 0 || is_nth(*wanted, number, total, 7))
             })
     }
 }
 
-/// An empty part of a rule allows everything.
-fn is_any<T>(values: &[T], test: impl Fn(&T) -> bool) -> bool {
+/// True if any value passes `test`, or if there are none: an empty part of a rule allows everything.
+fn allows<T>(values: &[T], test: impl Fn(&T) -> bool) -> bool {
     values.is_empty() || values.iter().any(test)
 }
 

@@ -1,4 +1,4 @@
-//! One node's copies of the sounds: it fetches what the timetable lists, and drops what it no longer does.
+//! One node's copies of the sounds. It fetches the sounds that the timetable lists, and drops those that it no longer lists.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,9 +9,9 @@ use super::recording::{MAX_SOUND_BYTES, Recording};
 use crate::table::{MAX_SOUNDS, MAX_SOUNDS_BYTES, Sound, SoundId};
 use lanradio_wire::time::Instant;
 
-/// The most sounds that a node holds. Two halves of a site may each have added all that is allowed.
+/// The maximum number of sounds that a node holds. Two halves of a partitioned site may each have added the full allowance.
 pub const MAX_COPIES: usize = 2 * MAX_SOUNDS;
-/// The same for their size.
+/// The maximum total size of the sounds, which is doubled for the same reason.
 const MAX_TOTAL_BYTES: u32 = 2 * MAX_SOUNDS_BYTES as u32;
 /// A file whose sound is not listed is kept this long, because the node's document may be incomplete.
 const STRAY_KEPT: Duration = Duration::from_secs(600);
@@ -19,13 +19,13 @@ const STRAY_KEPT: Duration = Duration::from_secs(600);
 /// What the owner of the [`Copies`] has to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// Give this to the disk.
+    /// Run this job on the disk.
     Disk(DiskJob),
     /// Request a sound's file, for [`Copies::handle_fetched`]. Only one request runs at a time.
     Fetch(Peer, Sound),
 }
 
-/// Why a request has brought no file.
+/// Why a fetch has failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FetchFailure {
     /// The node does not hold the sound.
@@ -34,23 +34,23 @@ pub enum FetchFailure {
     Other,
 }
 
-/// One node's copies of the sounds. Its maps have the names in lower case.
+/// One node's copies of the sounds. Its maps are keyed by lower-case name.
 #[derive(Debug)]
 pub struct Copies {
-    /// The timetable's sounds, as far as they are within the limits.
+    /// The timetable's sounds that fit within the limits.
     listed: BTreeMap<String, Sound>,
-    /// A replaced sound has its old contents here until the new ones have come.
+    /// The sounds' contents. A replaced sound keeps its old contents until the new ones arrive.
     held: BTreeMap<String, Recording>,
-    /// When the files that were read, and are still not listed, are dropped.
+    /// When to drop the files that were read from the disk but are still not listed.
     strays_until: Option<Instant>,
     digests: Digests,
     holders: Holders,
     fetching: Option<(Peer, SoundId)>,
     /// `None` unless the node is resident.
     disk: Option<Disk>,
-    /// The timetable has listed a sound at some time. Until then, the disk is left alone.
+    /// True once the timetable has listed a sound. Until then, the disk is not touched.
     is_in_use: bool,
-    /// When there may be something to do.
+    /// When there may next be work to do.
     due_at: Option<Instant>,
 }
 
@@ -70,7 +70,7 @@ impl Copies {
         }
     }
 
-    /// The timetable lists these sounds now.
+    /// Updates the list of the timetable's sounds.
     pub fn handle_listed(&mut self, sounds: &[Sound], now: Instant) {
         let mut free = MAX_TOTAL_BYTES;
         let fitting = sounds.iter().filter(|sound| {
@@ -89,7 +89,7 @@ impl Copies {
         self.handle_change(now);
     }
 
-    /// These are the other running nodes now.
+    /// Updates the list of other running nodes.
     pub fn handle_peers(&mut self, peers: impl IntoIterator<Item = Peer>, now: Instant) {
         self.holders.update(peers);
         if !self.is_complete() {
@@ -99,13 +99,17 @@ impl Copies {
 
     /// Takes a sound that was fetched or uploaded, if it is listed.
     pub fn handle_recording(&mut self, recording: &Recording, now: Instant) {
-        for (name, _) in (self.listed.iter()).filter(|(_, sound)| sound.id == recording.id()) {
+        for (name, _) in self
+            .listed
+            .iter()
+            .filter(|(_, sound)| sound.id == recording.id())
+        {
             self.held.insert(name.clone(), recording.clone());
         }
         self.handle_change(now);
     }
 
-    /// The last [`Output::Fetch`] has ended.
+    /// Handles the result of the last [`Output::Fetch`].
     pub fn handle_fetched(&mut self, file: Result<&[u8], FetchFailure>, now: Instant) {
         let Some((peer, id)) = self.fetching.take() else {
             return;
@@ -124,7 +128,7 @@ impl Copies {
         self.due_at = Some(now);
     }
 
-    /// [`DiskJob::Read`] has ended, and has found these intact files.
+    /// Handles the end of [`DiskJob::Read`], with the intact files that it found.
     pub fn handle_read(&mut self, files: Vec<(String, Recording)>, now: Instant) {
         if let Some(disk) = &mut self.disk {
             disk.handle_read(&files);
@@ -138,7 +142,7 @@ impl Copies {
         self.handle_change(now);
     }
 
-    /// Any other [`DiskJob`] has ended.
+    /// Handles the end of a write or a removal.
     pub fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
         if let Some(disk) = &mut self.disk {
             disk.handle_written(has_succeeded, now);
@@ -146,13 +150,17 @@ impl Copies {
         self.due_at = Some(now);
     }
 
-    /// The next thing to do.
+    /// The next action for the node to perform.
     pub fn poll_output(&mut self, now: Instant) -> Option<Output> {
         self.poll_timeout().filter(|at| *at <= now)?;
         if self.strays_until.take_if(|until| *until <= now).is_some() {
             self.held.retain(|name, _| self.listed.contains_key(name));
         }
-        if let Some(job) = (self.disk.as_mut()).and_then(|disk| disk.poll_job(&self.held, now)) {
+        if let Some(job) = self
+            .disk
+            .as_mut()
+            .and_then(|disk| disk.poll_job(&self.held, now))
+        {
             return Some(Output::Disk(job));
         }
         let is_free = self.fetching.is_none() && !self.is_reading();
@@ -177,7 +185,7 @@ impl Copies {
         self.due_at.filter(|_| self.is_in_use)
     }
 
-    /// The contents to play for a listed name. They may be those that it had before it was replaced.
+    /// The contents to play for a listed name. If the sound was just replaced, they may still be the old ones.
     pub fn by_name(&self, name: &str) -> Option<&Recording> {
         let name = name.to_lowercase();
         self.listed.get(&name).and(self.held.get(&name))
@@ -193,12 +201,12 @@ impl Copies {
         self.digests.own
     }
 
-    /// The digest of a node that holds every sound that any running node does.
+    /// The digest that a node would have if it held every sound that is available from a running node.
     pub fn available_digest(&self) -> u64 {
-        digest_of((self.listed.values()).filter(|sound| !self.is_lost(sound.id)))
+        digest_of(self.listed.values().filter(|sound| !self.is_lost(sound.id)))
     }
 
-    /// Whether no running node can give this one the sound.
+    /// True if this node lacks the sound, and no running node can supply it.
     pub fn is_lost(&self, id: SoundId) -> bool {
         let holder = self.holders.choose(id, self.digests, Instant::default());
         self.by_id(id).is_none() && holder.is_none() && !self.is_reading()
@@ -224,12 +232,16 @@ impl Copies {
     }
 
     fn missing(&self) -> impl Iterator<Item = &Sound> {
-        (self.listed.values()).filter(|sound| self.by_id(sound.id).is_none())
+        self.listed
+            .values()
+            .filter(|sound| self.by_id(sound.id).is_none())
     }
 
-    /// Gives each name its contents if another name has them, and renews the digests.
+    /// Shares contents between names that list the same sound, and recomputes the digests.
     fn handle_change(&mut self, now: Instant) {
-        let found = (self.listed.iter())
+        let found = self
+            .listed
+            .iter()
             .filter_map(|(name, sound)| Some((name.clone(), self.by_id(sound.id)?.clone())));
         let found: Vec<_> = found.collect();
         self.digests = Digests {
@@ -243,5 +255,6 @@ impl Copies {
 
 fn digest_of<'a>(sounds: impl Iterator<Item = &'a Sound>) -> u64 {
     let ids: BTreeSet<_> = sounds.map(|sound| sound.id).collect();
-    (ids.iter()).fold(0, |digest, id| digest ^ u128::from_le_bytes(id.0) as u64)
+    ids.iter()
+        .fold(0, |digest, id| digest ^ u128::from_le_bytes(id.0) as u64)
 }

@@ -1,6 +1,6 @@
 //! The reads and writes that keep a resident's files equal to the sounds in its memory.
 //!
-//! There is one file for each name, so a replaced sound keeps its old contents, also over a restart, until the new ones overwrite them.
+//! There is one file for each name, so a replaced sound keeps its old contents, even across a restart, until the new ones overwrite them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub enum DiskJob {
     Remove(String),
 }
 
-/// What is on the disk, and what it is doing.
+/// The files on the disk, and the running job.
 #[derive(Debug, Default)]
 pub(super) struct Disk {
     state: State,
@@ -38,10 +38,10 @@ pub(super) struct Disk {
 enum State {
     #[default]
     Unread,
-    /// Fetching waits until then; `None` once that has passed.
+    /// The files are being read. Fetching waits until this time, which becomes `None` once it has passed.
     Reading(Option<Instant>),
     Idle,
-    /// This name is to have these contents, or no file.
+    /// The file with this name is being written with these contents, or removed if there are none.
     Writing(String, Option<SoundId>),
 }
 
@@ -66,7 +66,11 @@ impl Disk {
             State::Idle => {}
         }
         let wanted = |name: &String| held.get(name).map(Recording::id);
-        let has_failed = |name| (self.failed.as_ref()).is_some_and(|(all, _)| all.contains(name));
+        let has_failed = |name| {
+            self.failed
+                .as_ref()
+                .is_some_and(|(all, _)| all.contains(name))
+        };
         // Deletions come first, because they make room.
         let unwanted = self.stored.keys().filter(|name| !held.contains_key(*name));
         let name = unwanted
@@ -82,7 +86,8 @@ impl Disk {
 
     pub(super) fn handle_read(&mut self, files: &[(String, Recording)]) {
         let ids = files.iter().map(|(name, file)| (name.clone(), file.id()));
-        (self.stored, self.state) = (ids.collect(), State::Idle);
+        self.stored = ids.collect();
+        self.state = State::Idle;
     }
 
     pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
@@ -90,8 +95,12 @@ impl Disk {
             return;
         };
         match (has_succeeded, id) {
-            (true, Some(id)) => _ = self.stored.insert(name, id),
-            (true, None) => _ = self.stored.remove(&name),
+            (true, Some(id)) => {
+                self.stored.insert(name, id);
+            }
+            (true, None) => {
+                self.stored.remove(&name);
+            }
             (false, _) => {
                 let first = (BTreeSet::new(), now + RETRY_AFTER);
                 self.failed.get_or_insert(first).0.insert(name);

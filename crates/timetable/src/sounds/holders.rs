@@ -11,7 +11,7 @@ use crate::table::SoundId;
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
 
-/// A node whose request has failed is left alone for this long, and twice as long after each further failure.
+/// After a failed request, a node is not asked again for this long. The pause doubles with each further failure.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
@@ -81,7 +81,7 @@ impl Holders {
         }
     }
 
-    /// The best node to ask for a sound that this node lacks, and from when; `None` if no node can have it.
+    /// The best node to ask for a sound that this node lacks, and the earliest time to ask. `None` if no node can have it.
     pub(super) fn choose(
         &self,
         id: SoundId,
@@ -107,7 +107,7 @@ impl Holders {
         }
     }
 
-    /// The node has denied having the sound. That says nothing if its digest has changed since it was asked.
+    /// Records that a node does not have the sound. This is ignored if its digest has changed since it was asked.
     pub(super) fn handle_denial(&mut self, asked: Peer, id: SoundId) {
         let holder = self.nodes.get_mut(&asked.process);
         if let Some(holder) = holder.filter(|holder| holder.peer.digest == asked.digest) {

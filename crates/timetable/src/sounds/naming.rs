@@ -25,7 +25,7 @@ pub fn entry_for(
             "the sound {name} is built in, and cannot be replaced; choose another name"
         )));
     }
-    // One of these is free.
+    // There are more candidates than sounds, so at least one is free.
     let count = if replaces { 1 } else { table.sounds.len() + 2 };
     let names = (1..=count).map(|number| numbered(name, number));
     let names: Vec<_> = names.filter(|name| !is_built_in(name)).collect();
@@ -34,12 +34,17 @@ pub fn entry_for(
         sound.id == upload.id()
             || !replaces && copy.is_some_and(|copy| copy.has_same_origin(upload))
     };
-    if let Some(same) = (names.iter()).find_map(|name| table.sound(name).filter(is_same)) {
+    if let Some(same) = names
+        .iter()
+        .find_map(|name| table.sound(name).filter(is_same))
+    {
         return Ok(same.clone());
     }
-    // A lost sound with a number is another file, which may come back.
+    // A lost sound's plain name may be reused. A numbered name belongs to a different file, which may come back.
     let may_take = |(index, name): &(usize, &String)| {
-        (table.sound(name)).is_none_or(|old| replaces || *index == 0 && copies.is_lost(old.id))
+        table
+            .sound(name)
+            .is_none_or(|old| replaces || *index == 0 && copies.is_lost(old.id))
     };
     let name = names.iter().enumerate().find(may_take);
     let name = name.map_or("", |(_, name)| name);

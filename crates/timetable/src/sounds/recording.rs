@@ -8,9 +8,9 @@ use std::sync::Arc;
 use crate::table::{Sound, SoundId};
 use lanradio_wire::media::MAX_PAYLOAD_BYTES;
 
-/// The largest file. A minute takes about two thirds of it.
+/// The maximum size of a sound's file. A minute takes about two thirds of it.
 pub const MAX_SOUND_BYTES: u32 = 3 << 19;
-/// A minute, with a codec's padding.
+/// The maximum length: a minute, plus a codec's padding.
 const MAX_FRAMES: usize = 3_100;
 
 /// The hash of the file that a sound was encoded from. Two computers may encode one file differently.
@@ -28,7 +28,9 @@ pub struct Recording {
 impl Recording {
     /// A sound with one packet for each frame; `None` if it is empty or too large.
     pub fn new(origin: Origin, packets: &[Vec<u8>]) -> Option<Recording> {
-        let fits = packets.iter().all(|one| one.len() <= MAX_PAYLOAD_BYTES);
+        let fits = packets
+            .iter()
+            .all(|packet| packet.len() <= MAX_PAYLOAD_BYTES);
         Recording::parse(&file_of(origin, packets)).filter(|_| fits)
     }
 
@@ -56,7 +58,7 @@ impl Recording {
         })
     }
 
-    /// Its file.
+    /// Serialises the sound as a file.
     pub fn to_file(&self) -> Vec<u8> {
         file_of(self.origin, &self.packets)
     }

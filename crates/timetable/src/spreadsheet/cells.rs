@@ -1,4 +1,4 @@
-//! The values of single cells, and the reasons for refusing them.
+//! Parsing of single cells, and the messages for refusing them.
 
 use jiff::civil::Time;
 
@@ -26,7 +26,7 @@ pub(super) fn means_all_rooms(cell: &str) -> bool {
         .any(|all| cell.eq_ignore_ascii_case(all))
 }
 
-/// The names in a list with commas or semicolons. A name that contains these is in quotation marks, within which `""` is one mark.
+/// Splits a list of rooms at commas and semicolons. A name that contains either is quoted, with `""` for a quotation mark.
 pub(super) fn rooms(cell: &str) -> Vec<String> {
     let mut is_quoted = false;
     let names = cell.split(|c| {
@@ -59,23 +59,22 @@ pub(super) fn day_text(cell: &str) -> Result<DayText, String> {
     })
 }
 
-/// Reads a mark, a yes or a no.
+/// Reads a yes, a no, or a tick mark.
 pub(super) fn switch(cell: &str, heading: &str) -> Result<bool, String> {
     let word = cell.to_lowercase();
-    match (
-        YES.contains(&&*word),
-        NO.contains(&&*word) || is_blank(cell),
-    ) {
-        (false, false) => Err(format!(
+    let is_yes = YES.contains(&&*word);
+    let is_no = NO.contains(&&*word) || is_blank(cell);
+    if !is_yes && !is_no {
+        return Err(format!(
             "{} under {} is neither yes nor no; write one of these",
             quoted(cell),
             quoted(heading)
-        )),
-        (is_yes, _) => Ok(is_yes),
+        ));
     }
+    Ok(is_yes)
 }
 
-/// Blames the date if the cell is an ambiguous date with a time.
+/// Why a cell is refused as an entry. If it starts with an ambiguous date, the message is about the date, and otherwise about the time.
 pub(super) fn not_an_entry(cell: &str) -> String {
     let first = cell.split(' ').next().unwrap_or(cell);
     match (days::read(first), day_text(first)) {
@@ -101,14 +100,15 @@ pub(super) fn ambiguous(cell: &str, time: Time, other: Time) -> String {
 /// Why a cell is refused as a time, and the remedy.
 pub(super) fn not_a_time(cell: &str) -> String {
     let is_number = cell.replace(',', ".").parse::<f64>().is_ok();
-    match is_number {
-        true => format!(
+    if is_number {
+        format!(
             "the number {} can mean several times; format the cell as a time, such as 08:05",
             quoted(cell)
-        ),
-        false => format!(
+        )
+    } else {
+        format!(
             "{} is not a time; write it like 08:05 or 8:05 AM",
             quoted(cell)
-        ),
+        )
     }
 }

@@ -6,14 +6,14 @@ use super::cells::not_an_entry;
 use super::days::{self, DayText, Unreadable};
 use super::grid::Row;
 use super::headings::{Column, declares_24_hours};
-use super::times::{Dial, Entry, mentions_time};
+use super::times::{ClockStyle, Entry, mentions_time};
 use crate::days::{DayType, Weekdays};
 use crate::refusal::{Refusal, quoted};
 use crate::table::BUILT_IN_SOUNDS;
 
-/// The header is among this many rows.
+/// The header must be within this many rows of the top.
 const HEADER_ROWS: usize = 50;
-/// A warning lists this many lines.
+/// The maximum number of lines that a warning lists.
 const LISTED_LINES: usize = 8;
 /// In a column of times, a text of up to this length with a digit in it is a mistyped time, and not a title.
 const TYPO_CHARS: usize = 8;
@@ -80,7 +80,7 @@ impl<'a> Table<'a> {
         self.header.map_or("", |header| header.cell(at))
     }
 
-    pub(super) fn dial(&self) -> Dial {
+    pub(super) fn style(&self) -> ClockStyle {
         let columns = || (0..self.columns.len()).filter(|at| self.columns[*at].can_hold_times());
         let mut entries = columns()
             .flat_map(|at| self.values(at))
@@ -88,7 +88,7 @@ impl<'a> Table<'a> {
         // The heading of a date may have a 24 in it too.
         let is_date = |at: usize| matches!(&self.columns[at], Column::On(days) if days.has_dates());
         if columns().any(|at| !is_date(at) && declares_24_hours(self.heading(at))) {
-            Dial::Declared
+            ClockStyle::Declared
         } else if entries.any(|entry| {
             entry
                 .end
@@ -96,15 +96,18 @@ impl<'a> Table<'a> {
                 .chain([entry.start])
                 .any(|clock| clock.is_24_hour())
         }) {
-            Dial::Has24Hours
+            ClockStyle::Has24Hours
         } else {
-            Dial::Unknown
+            ClockStyle::Unknown
         }
     }
 
     /// The cells of a column that are not empty.
     fn values(&self, at: usize) -> impl Iterator<Item = &'a str> {
-        (self.rows.iter().map(move |row| row.cell(at))).filter(|cell| !cell.is_empty())
+        self.rows
+            .iter()
+            .map(move |row| row.cell(at))
+            .filter(|cell| !cell.is_empty())
     }
 
     /// Whether at least half of a column's values pass a test. The others are refused later, each with its own line.
@@ -188,18 +191,18 @@ impl<'a> Table<'a> {
         let exception =
             normal_columns().find_map(|(at, days)| may_overlap(days?, default_days).then_some(at));
         match (regular, exception) {
-            (Some(all), Some(some)) => {
+            (Some(regular), Some(exception)) => {
                 Err(self.header.unwrap_or(self.rows[0]).refuse(format_args!(
                     "{} may include the days of {}; put the days in both headings, such as Mon-Thu and Fri",
-                    self.name(all),
-                    self.name(some)
+                    self.name(regular),
+                    self.name(exception)
                 )))
             }
             _ => Ok(()),
         }
     }
 
-    /// What a column without a known heading holds, judging by its values.
+    /// Infers the kind of a column from its values, if its heading is not recognised.
     fn infer(
         &self,
         at: usize,
@@ -220,14 +223,15 @@ impl<'a> Table<'a> {
                 warnings.push(format!("The import reads {} as the times.", self.name(at)));
             }
             let is_end = self.header.is_none() && lacks(Column::End);
-            (is_first.then_some(Column::Start))
+            is_first
+                .then_some(Column::Start)
                 .or(is_end.then_some(Column::End))
                 .or_else(|| new_day_type(self.heading(at), named))
         } else if self.is_mostly(at, is_days) {
             (is_unnamed && lacks(Column::Days)).then_some(Column::Days)
         } else if self.is_mostly(at, is_sound) {
             (is_unnamed && lacks(Column::Sound)).then_some(Column::Sound)
-        } else if self.values(at).any(is_half_of_day) {
+        } else if self.values(at).any(is_am_or_pm) {
             None
         } else if is_unnamed && !lacks(Column::Label) && self.is_row_number(at) {
             Some(Column::Ignored)
@@ -243,10 +247,11 @@ impl<'a> Table<'a> {
         };
         column.ok_or_else(|| {
             let row = self.header.filter(|_| !heading.is_empty()).unwrap_or(first);
-            let headings = match self.is_mostly(at, is_time) {
-                true => "rename it to start, end, its weekdays, or a day type such as Regular or Late Start",
-                false => "give it one of the headings start, end, days, day type, sound, rooms and label",
-            };
+            let headings = if self.is_mostly(at, is_time) {
+"rename it to start, end, its weekdays, or a day type such as Regular or Late Start"
+} else {
+"give it one of the headings start, end, days, day type, sound, rooms and label"
+};
             row.refuse(format_args!(
                 "it is unclear what {} with {} means; {headings}, or give it the heading notes to ignore it",
                 self.name(at),
@@ -264,12 +269,12 @@ impl<'a> Table<'a> {
         numbers.is_some_and(|numbers| numbers.is_sorted_by(|a, b| a < b) && numbers[0] <= 1)
     }
 
-    /// A column by its heading, or else by its letter.
+    /// Names a column for a message: by its heading, or else by its letter.
     fn name(&self, at: usize) -> String {
         let letter = |at: usize| char::from(b'A' + (at % 26) as u8);
         match (self.heading(at), at / 26) {
             ("", 0) => format!("column {}", letter(at)),
-            ("", lap) => format!("column {}{}", letter(lap - 1), letter(at)),
+            ("", prefix) => format!("column {}{}", letter(prefix - 1), letter(at)),
             (heading, _) => format!("the column {}", quoted(heading)),
         }
     }
@@ -344,7 +349,7 @@ fn header_index(rows: &[Row]) -> Option<usize> {
     };
     let first_time = rows.iter().position(has_time);
     let last_time = rows.iter().rposition(has_time).unwrap_or(rows.len());
-    // One known word below the first time, such as "Friday", starts a section and is no header.
+    // A single known word below the first time, such as "Friday", starts a section and is not a header.
     let is_header =
         |at: &usize| score(at) > usize::from(first_time.is_some_and(|first| first < *at));
     let best = (0..last_time.min(HEADER_ROWS))
@@ -423,7 +428,7 @@ fn has_time(row: &Row) -> bool {
     row.filled().any(is_time)
 }
 
-/// `#1` is a label.
+/// True if the row starts with `#` and then a space or a time. `#1` is a label, not a comment.
 fn is_comment(row: &Row) -> bool {
     let rest = row.cell(0).strip_prefix('#');
     rest.is_some_and(|rest| rest.starts_with(' ') || is_time(rest))
@@ -434,6 +439,6 @@ fn is_sound(cell: &str) -> bool {
     BUILT_IN_SOUNDS.contains(&&*name) || SOUND_FILES.iter().any(|ending| name.ends_with(ending))
 }
 
-fn is_half_of_day(cell: &str) -> bool {
+fn is_am_or_pm(cell: &str) -> bool {
     ["am", "pm"].contains(&&*cell.replace('.', "").to_lowercase())
 }

@@ -6,7 +6,7 @@ use jiff::civil::Date;
 
 use crate::days::BUILT_IN_DAY_TYPES;
 
-/// Stands for the day type of a rule that runs whatever the type.
+/// The day type of a rule that runs on days of every type.
 pub(super) const ANY_TYPE: &str = "any";
 pub(super) const DASHES: [char; 5] = ['-', '–', '—', '−', '‑'];
 /// The weekdays as rules spell them.
@@ -37,7 +37,7 @@ const DATE_FORMATS: [&str; 14] = [
 ];
 /// An earlier year had two digits, or is a spreadsheet's epoch.
 const FIRST_YEAR: i16 = 1971;
-/// No longer cell names days.
+/// A longer cell cannot name days.
 const MAX_BYTES: usize = 120;
 
 /// The days of a rule, in its syntax.
@@ -48,21 +48,23 @@ pub(super) struct DayText {
     pub(super) days: Option<String>,
 }
 
-/// Why a cell names no days.
+/// Why a cell cannot be read as days.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unreadable {
-    /// It is either of these dates.
+    /// The cell could mean either of these dates.
     Ambiguous(Date, Date),
     Unknown,
 }
 
 impl DayText {
     pub(super) fn has_dates(&self) -> bool {
-        (self.days.as_ref()).is_some_and(|days| days.starts_with(|c: char| c.is_ascii_digit()))
+        self.days
+            .as_ref()
+            .is_some_and(|days| days.starts_with(|c: char| c.is_ascii_digit()))
     }
 }
 
-/// Reads weekdays or dates, a built-in day type, or both. Other day types need their own column, or every typo would be one.
+/// Reads weekdays or dates, a built-in day type, or both. Custom day types need their own column, or every typo would be taken for one.
 pub(super) fn read(cell: &str) -> Result<DayText, Unreadable> {
     if cell.len() > MAX_BYTES {
         return Err(Unreadable::Unknown);
@@ -90,7 +92,10 @@ pub(super) fn day_type(cell: &str) -> String {
 
 /// The day type that every site knows by this name.
 pub(super) fn built_in_type(text: &str) -> Option<&'static str> {
-    let name = (text.strip_suffix(" day").or(text.strip_suffix(" days"))).unwrap_or(text);
+    let name = text
+        .strip_suffix(" day")
+        .or(text.strip_suffix(" days"))
+        .unwrap_or(text);
     let name = if name == "regular" { "normal" } else { name };
     let mut all = BUILT_IN_DAY_TYPES.into_iter().chain([ANY_TYPE]);
     all.find(|known| *known == name)
@@ -147,9 +152,9 @@ fn weekday(word: &str, week: &str) -> Option<&'static str> {
     let word = word
         .strip_suffix("days")
         .map_or(word, |_| &word[..word.len() - 1]);
-    let least_bytes = if week == LANGUAGES[0] { 1 } else { 2 };
+    let min_bytes = if week == LANGUAGES[0] { 1 } else { 2 };
     let days = week.split(' ').zip(WEEK);
-    let mut days = days.filter(|(name, _)| word.len() >= least_bytes && name.starts_with(word));
+    let mut days = days.filter(|(name, _)| word.len() >= min_bytes && name.starts_with(word));
     let (_, day) = days.next()?;
     days.next().is_none().then_some(day)
 }

@@ -23,7 +23,7 @@ const HEADER: [&str; 13] = [
     "label",
     "enabled",
 ];
-/// Excel takes a file without it for one in a legacy code page.
+/// Without a byte order mark, Excel assumes a legacy code page.
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// Writes a file that [`read`](super::read) turns into the same rules. No cell can become a formula.
@@ -51,9 +51,10 @@ fn cells(rule: &Rule) -> [String; 13] {
         Action::Play { music, shuffle } => ("", &**music, yes_or_no(*shuffle), String::new()),
         Action::Volume(percent) => ("", "", "", percent.to_string()),
     };
-    let rooms = match rule.rooms.is_empty() && rule.station.is_none() && play.is_empty() {
-        true => ALL_ROOMS.to_owned(),
-        false => Vec::from_iter(rule.rooms.iter().map(|name| room(name))).join(", "),
+    let rooms = if rule.rooms.is_empty() && rule.station.is_none() && play.is_empty() {
+        ALL_ROOMS.to_owned()
+    } else {
+        Vec::from_iter(rule.rooms.iter().map(|name| room(name))).join(", ")
     };
     let station = match rule.station.as_deref() {
         Some("") => UNNAMED_STATION,
@@ -78,18 +79,20 @@ fn cells(rule: &Rule) -> [String; 13] {
     .map(str::to_owned)
 }
 
-/// A name within a list of rooms.
+/// Formats a name for a list of rooms. It is quoted if it would otherwise be misread.
 fn room(name: &str) -> String {
-    match trimmed(name) == name && !is_blank(name) && !means_all_rooms(name) {
-        true => quoted(name),
-        false => format!("\"{}\"", name.replace('"', "\"\"")),
+    if trimmed(name) == name && !is_blank(name) && !means_all_rooms(name) {
+        quoted(name)
+    } else {
+        format!("\"{}\"", name.replace('"', "\"\""))
     }
 }
 
 /// Quotes a text as in RFC 4180, if it contains anything that a reader may take for a separator.
 fn quoted(text: &str) -> String {
-    match text.contains(|c: char| ",;|\"".contains(c) || c.is_control()) {
-        true => format!("\"{}\"", text.replace('"', "\"\"")),
-        false => text.to_owned(),
+    if text.contains(|c: char| ",;|\"".contains(c) || c.is_control()) {
+        format!("\"{}\"", text.replace('"', "\"\""))
+    } else {
+        text.to_owned()
     }
 }

@@ -8,11 +8,11 @@ use crate::refusal::Refusal;
 
 /// The separators that are detected. The first wins a tie.
 const SEPARATORS: [u8; 4] = *b",;\t|";
-/// The separator is detected in this many rows.
+/// The number of rows from which the separator is detected.
 const SAMPLE_ROWS: usize = 200;
-/// The most rows that are not empty.
+/// The maximum number of non-empty rows.
 const MAX_ROWS: usize = 10_000;
-/// The most columns, up to the last one that is not empty.
+/// The maximum number of columns, up to the last non-empty one.
 const MAX_COLUMNS: usize = 52;
 /// Spreadsheet programs take a cell that starts with one of these for a formula.
 const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
@@ -22,7 +22,7 @@ const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠
 pub(super) struct Row {
     /// The line on which it starts, counted from 1.
     pub(super) line: usize,
-    /// Trimmed, up to the last one that is not empty.
+    /// The trimmed cells, up to the last non-empty one.
     pub(super) cells: Vec<String>,
 }
 
@@ -33,7 +33,10 @@ impl Row {
 
     /// The cells that are not empty.
     pub(super) fn filled(&self) -> impl Iterator<Item = &str> {
-        (self.cells.iter().map(String::as_str)).filter(|cell| !cell.is_empty())
+        self.cells
+            .iter()
+            .map(String::as_str)
+            .filter(|cell| !cell.is_empty())
     }
 
     /// Refuses the file because of this row.
@@ -80,11 +83,15 @@ pub(super) fn trimmed(text: &str) -> &str {
     text.trim_matches(|c: char| c.is_whitespace() || is_invisible(c))
 }
 
-/// Puts an apostrophe before what could become a formula. Where the list separator is the semicolon, Excel starts a cell after each one.
+/// Puts an apostrophe before text that could become a formula. This is repeated after each semicolon, because Excel starts a new cell there
+/// in locales that use it as the list separator.
 pub(super) fn escape(text: &str) -> String {
-    let escape = |part: &str| match is_formula(part) {
-        true => format!("'{part}"),
-        false => part.to_owned(),
+    let escape = |part: &str| {
+        if is_formula(part) {
+            format!("'{part}")
+        } else {
+            part.to_owned()
+        }
     };
     text.split_inclusive(';').map(escape).collect()
 }
@@ -93,7 +100,11 @@ pub(super) fn escape(text: &str) -> String {
 fn unescape(cell: &str) -> String {
     let parts = cell.split_inclusive(';');
     parts
-        .map(|part| (part.strip_prefix('\'').filter(|rest| is_formula(rest))).unwrap_or(part))
+        .map(|part| {
+            part.strip_prefix('\'')
+                .filter(|rest| is_formula(rest))
+                .unwrap_or(part)
+        })
         .collect()
 }
 
@@ -110,7 +121,8 @@ fn is_invisible(c: char) -> bool {
 /// The separator in a first line such as `sep=;`, which Excel reads and writes.
 fn declared_separator(text: &str) -> Option<u8> {
     let line = text.lines().next()?.trim_start_matches('"').as_bytes();
-    let (key, separator) = (line.get(..4)?, *line.get(4)?);
+    let key = line.get(..4)?;
+    let separator = *line.get(4)?;
     (key.eq_ignore_ascii_case(b"sep=") && separator.is_ascii()).then_some(separator)
 }
 
@@ -118,7 +130,9 @@ fn declared_separator(text: &str) -> Option<u8> {
 fn detect_separator(text: &str) -> u8 {
     let score = |separator: &u8| {
         let rows = records(text, *separator).filter_map(|(line, record)| row(line, &record));
-        let (mut has_header, mut times, mut headings) = (false, 0, 0);
+        let mut has_header = false;
+        let mut times = 0;
+        let mut headings = 0;
         for row in rows.take(SAMPLE_ROWS) {
             let cells = || row.filled().take(MAX_COLUMNS);
             let columns: Vec<Column> = cells().filter_map(Column::named).collect();
@@ -145,7 +159,7 @@ fn records(text: &str, separator: u8) -> impl Iterator<Item = (usize, csv::Strin
     reader.into_records().flatten().map(|record| {
         let position = record.position();
         let (line, byte) = position.map_or((1, 0), |at| (at.line() as usize, at.byte() as usize));
-        // The position is that of the empty lines before the record.
+        // The reported position is before any empty lines that precede the record.
         let rest = text.as_bytes().iter().skip(byte);
         (
             line + rest.take_while(|byte| **byte == b'\n').count(),

@@ -10,7 +10,7 @@ pub(super) enum Column {
     Every,
     Days,
     DayType,
-    /// The heading names days. A cell is a mark, or the time on those days.
+    /// The heading names days. Each cell is either a tick mark or the time on those days.
     On(DayText),
     Sound,
     Play,
@@ -20,9 +20,9 @@ pub(super) enum Column {
     Station,
     Label,
     Enabled,
-    /// Text for people. It is the label if there is no other.
+    /// Free text, which serves as the label if there is no label column.
     Notes,
-    /// Numbers that follow from the others.
+    /// Redundant numbers, such as row numbers or durations.
     Ignored,
 }
 
@@ -76,11 +76,11 @@ const FILLERS: [&str; 14] = [
     "s", "24", "24h", "h", "hour", "hh", "mm", "ss", "time", "name", "bell", "min", "mins",
     "minutes",
 ];
-/// No longer cell is a heading.
+/// A longer cell cannot be a heading.
 const MAX_BYTES: usize = 60;
 
 impl Column {
-    /// The column with this heading.
+    /// The kind of column that this heading names.
     pub(super) fn named(heading: &str) -> Option<Column> {
         if heading.len() > MAX_BYTES {
             return None;
@@ -95,13 +95,13 @@ impl Column {
         let mut essential = words.clone();
         essential.retain(|word| !FILLERS.contains(&&**word));
         let first = words.get(..1).filter(|_| essential.is_empty());
-        (find(&words)
+        find(&words)
             .or_else(|| find(&essential))
-            .or_else(|| find(first?)))
-        .or_else(|| days::read(heading).ok().map(Column::On))
+            .or_else(|| find(first?))
+            .or_else(|| days::read(heading).ok().map(Column::On))
     }
 
-    /// The columns of a header row. In `M T W T F`, the neighbours tell the days apart.
+    /// The kinds of all columns in a header row. In `M T W T F`, the order tells the days apart.
     pub(super) fn all_named(headings: &[String]) -> Vec<Option<Column>> {
         let mut columns: Vec<_> = headings.iter().map(|cell| Column::named(cell)).collect();
         let is_monday = |at: &usize| {
@@ -140,7 +140,7 @@ pub(super) fn declares_24_hours(heading: &str) -> bool {
             .any(|unit| text.contains(&format!(" 24{unit} ")))
 }
 
-/// The words of a heading in lower case, also those of `start_time` and `StartTime`.
+/// Splits a heading into lower-case words. It also splits `start_time` and `StartTime`.
 fn normalised(heading: &str) -> Vec<String> {
     let mut spaced = String::new();
     for c in heading.chars() {
@@ -150,5 +150,8 @@ fn normalised(heading: &str) -> Vec<String> {
         spaced.push(c);
     }
     let words = spaced.split(|c: char| !c.is_alphanumeric());
-    (words.filter(|word| !word.is_empty()).map(str::to_lowercase)).collect()
+    words
+        .filter(|word| !word.is_empty())
+        .map(str::to_lowercase)
+        .collect()
 }

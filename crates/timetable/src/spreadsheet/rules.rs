@@ -1,4 +1,4 @@
-//! The rules that the rows of a table stand for.
+//! Conversion of a table's rows to rules.
 
 use std::collections::BTreeSet;
 
@@ -10,17 +10,17 @@ use super::columns::Table;
 use super::days::{self, ANY_TYPE, DayText};
 use super::grid::Row;
 use super::headings::Column;
-use super::times::{Clock, Dial, Entry};
+use super::times::{ClockStyle, Entry, TypedTime};
 use crate::days::DayType;
 use crate::refusal::{Refusal, quoted};
 use crate::rule::{Action, Rule};
 use crate::table::{BUILT_IN_SOUNDS, MAX_RULES};
 use crate::when::format_time;
 
-/// The days of a row that names none. Files come from schools.
+/// The default days for a row that names none, since most files come from schools.
 const SCHOOL_DAYS: &str = "mon-fri";
 
-/// What applies to the rows that leave it open.
+/// The values for rows that do not specify their own.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Defaults {
     /// The days, as in a rule: `mon-fri` or `short mon-fri`.
@@ -43,7 +43,7 @@ pub(super) fn read(
         table,
         defaults,
         default_days,
-        dial: table.dial(),
+        style: table.style(),
         previous: vec![None; table.columns.len()],
         has_seen_days: false,
         has_seen_type: false,
@@ -52,7 +52,7 @@ pub(super) fn read(
     };
     for row in &table.rows {
         reader.read_row(row).map_err(|reason| row.refuse(reason))?;
-        // Half of them may turn out to be ends that are also starts.
+        // Allow twice the limit, because half of the rules may be period ends that duplicate a start.
         if reader.found.len() > 2 * MAX_RULES {
             break;
         }
@@ -67,7 +67,7 @@ pub(super) fn read(
     Ok(rules)
 }
 
-/// A rule, and where it comes from.
+/// A rule, and the line that it comes from.
 struct Found {
     line: usize,
     rule: Rule,
@@ -80,9 +80,9 @@ struct Reader<'a> {
     table: &'a Table<'a>,
     defaults: &'a Defaults,
     default_days: DayText,
-    dial: Dial,
+    style: ClockStyle,
     /// The latest time in each column.
-    previous: Vec<Option<Clock>>,
+    previous: Vec<Option<TypedTime>>,
     has_seen_days: bool,
     has_seen_type: bool,
     found: Vec<Found>,
@@ -93,7 +93,8 @@ impl<'a> Reader<'a> {
     fn read_row(&mut self, row: &'a Row) -> Result<(), String> {
         let table = self.table;
         let is_marked = table.columns.contains(&Column::Start);
-        let (mut entries, mut marks) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut marks = Vec::new();
         for (at, column) in table.columns.iter().enumerate() {
             match (column, row.cell(at)) {
                 (_, cell) if is_blank(cell) => {}
@@ -130,10 +131,10 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// The times of a row, with the start in column `at`.
+    /// Reads the times of a row whose start is in column `at`.
     fn entry(&mut self, row: &'a Row, at: usize, cell: &str) -> Result<Entry, String> {
         let mut entry = Entry::parse(cell).ok_or_else(|| not_an_entry(cell))?;
-        if let Some(other) = entry.start.alternative(self.previous[at], self.dial) {
+        if let Some(other) = entry.start.alternative(self.previous[at], self.style) {
             return Err(ambiguous(cell, entry.start.time, other));
         }
         let mut end_cell = self.table.cell(row, &Column::End);
@@ -152,10 +153,10 @@ impl<'a> Reader<'a> {
             entry.end = Some(end.start);
         }
         if let Some(end) = entry.end {
-            if let Some(other) = entry.start.alternative_start(end, self.dial) {
+            if let Some(other) = entry.start.alternative_start(end, self.style) {
                 return Err(ambiguous(cell, entry.start.time, other));
             }
-            if let Some(other) = end.alternative_end(entry.start, self.dial) {
+            if let Some(other) = end.alternative_end(entry.start, self.style) {
                 return Err(ambiguous(end_cell, end.time, other));
             }
         }
@@ -165,7 +166,7 @@ impl<'a> Reader<'a> {
         Ok(entry)
     }
 
-    /// The days of a row in the syntax of rules. `named` are those that its times and marks name.
+    /// The days of a row, in the syntax of rules. `named` holds the days that its times and marks name.
     fn days(&mut self, row: &'a Row, mut named: Vec<DayText>) -> Result<String, String> {
         let [days_cell, type_cell] =
             [Column::Days, Column::DayType].map(|column| self.table.cell(row, &column));
@@ -208,7 +209,7 @@ impl<'a> Reader<'a> {
             .filter(|_| !own.has_dates());
         let day_type = own.day_type.or(default_type);
         let days = own.days.or(self.default_days.days.clone());
-        // This holds for a day type too, because a range of exam days often includes a weekend.
+        // The default also applies with a day type, because a range of exam days often includes a weekend.
         let days = days.unwrap_or_else(|| {
             self.warn("Rows without days apply from Monday to Friday. To change that, add a column \"days\".");
             SCHOOL_DAYS.into()
@@ -227,7 +228,8 @@ impl<'a> Reader<'a> {
     /// Adds the rule of an entry, or two if it is a period with a bell at either end.
     fn add(&mut self, row: &'a Row, days: &str, entry: &Entry) -> Result<(), String> {
         let action = self.action(row)?;
-        let (start, label) = (format_time(entry.start.time), self.label(row));
+        let start = format_time(entry.start.time);
+        let label = self.label(row);
         let times = match (entry.end.map(|end| end.time), &entry.every) {
             (None, None) => start,
             (None, Some(_)) => return Err("a row with \"every\" needs an end time; add one".into()),
@@ -245,13 +247,10 @@ impl<'a> Reader<'a> {
                 let first = self.rule(row, &format!("{days} {start}"), action.clone(), &label)?;
                 let when = format!("{days} {}", format_time(end));
                 let end_label = format!("{label} (end)");
-                let last = (self.rule(
-                    row,
-                    &when,
-                    action.clone(),
-                    end_label.trim_start_matches(" (end)"),
-                ))
-                .or_else(|_| self.rule(row, &when, action, &label))?;
+                let end_label = end_label.trim_start_matches(" (end)");
+                let last = self
+                    .rule(row, &when, action.clone(), end_label)
+                    .or_else(|_| self.rule(row, &when, action, &label))?;
                 self.push(row, first, false);
                 self.push(row, last, true);
                 return Ok(());
@@ -329,7 +328,7 @@ impl<'a> Reader<'a> {
             ["", "", volume] => {
                 let digits = volume.trim_end_matches('%').trim_end();
                 let percent = digits.strip_suffix(".0").unwrap_or(digits).parse();
-                (percent.map(Action::Volume)).map_err(|_| {
+                percent.map(Action::Volume).map_err(|_| {
                     format!(
                         "{} is not a volume; write it in per cent, like 30",
                         quoted(volume)
@@ -342,19 +341,20 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The labels of a row together. A number gets its heading, as in "Period 1".
+    /// Joins the labels of a row. A bare number is prefixed with its heading, as in "Period 1".
     fn label(&self, row: &Row) -> String {
         let columns = self.table.columns.iter().enumerate();
         let columns =
             columns.filter(|(at, column)| **column == Column::Label && !row.cell(*at).is_empty());
         let parts = columns.map(|(at, _)| {
             let (heading, cell) = (self.table.heading(at), row.cell(at));
-            match cell.parse::<u8>().is_ok()
+            let needs_heading = cell.parse::<u8>().is_ok()
                 && !heading.is_empty()
-                && !heading.eq_ignore_ascii_case("label")
-            {
-                true => format!("{heading} {cell}"),
-                false => cell.to_owned(),
+                && !heading.eq_ignore_ascii_case("label");
+            if needs_heading {
+                format!("{heading} {cell}")
+            } else {
+                cell.to_owned()
             }
         });
         Vec::from_iter(parts).join(", ")
@@ -365,7 +365,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The user's default, which unlike a cell may start with any day type.
+/// Parses the user's default days. Unlike a cell, they may start with a custom day type.
 fn default_days(defaults: &Defaults) -> Result<DayText, Refusal> {
     let Some(text) = defaults.days.as_deref().map(str::trim) else {
         return Ok(DayText::default());
@@ -410,7 +410,7 @@ fn joined(marks: &[&DayText]) -> Result<Option<DayText>, String> {
     }
 }
 
-/// The one value that several columns agree on.
+/// The value that several columns give, or an error if they disagree.
 fn only<'a>(mut values: impl Iterator<Item = &'a String>) -> Result<Option<String>, String> {
     let first = values.next();
     match (first, values.find(|other| Some(*other) != first)) {

@@ -6,11 +6,11 @@ use jiff::civil::Time;
 use super::days;
 use crate::when::parse_time;
 
-/// No longer cell is a time.
+/// A longer cell cannot be a time.
 const MAX_BYTES: usize = 120;
-/// Up to this hour, a time without AM or PM more probably means the afternoon than the night.
+/// Up to this hour, a time without AM or PM is more likely to mean the afternoon than the night.
 const LAST_NIGHT_HOUR: i8 = 5;
-/// A time that, as PM, would follow the previous row this closely may continue that row's day.
+/// A time may be PM if that puts it within this long after the previous row.
 const NEXT_ROW_WITHIN: SignedDuration = SignedDuration::from_hours(6);
 /// The longest span that is taken for a lesson, as `01:15-02:00 PM` is.
 const MAX_LESSON: SignedDuration = SignedDuration::from_hours(2);
@@ -21,23 +21,23 @@ const HALF_DAY: SignedDuration = SignedDuration::from_hours(12);
 pub(super) struct Entry {
     /// The text before the times, which [`days::read`] accepts.
     pub(super) days: Option<String>,
-    pub(super) start: Clock,
-    pub(super) end: Option<Clock>,
+    pub(super) start: TypedTime,
+    pub(super) end: Option<TypedTime>,
     pub(super) every: Option<String>,
 }
 
 /// A time of day, and how it was written.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Clock {
+pub(super) struct TypedTime {
     pub(super) time: Time,
     has_am_pm: bool,
     has_leading_zero: bool,
 }
 
-/// What a file reveals about its clock.
+/// What a file reveals about whether it uses the 24-hour clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Dial {
-    /// Nothing.
+pub(super) enum ClockStyle {
+    /// The file gives no evidence.
     Unknown,
     /// Some of its times are after 12:59.
     Has24Hours,
@@ -71,15 +71,20 @@ impl Entry {
     }
 }
 
-impl Clock {
-    /// Whether only a 24-hour clock shows it like this.
+impl TypedTime {
+    /// True if only a 24-hour clock would show the time like this.
     pub(super) fn is_24_hour(self) -> bool {
         !self.has_am_pm && self.time.hour() > 12
     }
 
-    /// The other time that its writer may have meant. `previous` is the time before it in the file.
-    pub(super) fn alternative(self, previous: Option<Clock>, dial: Dial) -> Option<Time> {
-        let (hour, later) = (self.time.hour(), self.time.wrapping_add(HALF_DAY));
+    /// The time 12 hours later, if the author may have meant that. `previous` is the preceding time in the file.
+    pub(super) fn alternative(
+        self,
+        previous: Option<TypedTime>,
+        style: ClockStyle,
+    ) -> Option<Time> {
+        let hour = self.time.hour();
+        let later = self.time.wrapping_add(HALF_DAY);
         let continues = previous.filter(|previous| {
             (SignedDuration::ZERO..NEXT_ROW_WITHIN).contains(&later.duration_since(previous.time))
                 && self.time < previous.time
@@ -88,37 +93,39 @@ impl Clock {
             // Many people write 12:15 AM for a quarter past noon.
             (true, 0) => continues.is_some(),
             (true, _) | (false, 0 | 12..) => false,
-            _ if dial == Dial::Declared => false,
-            (false, ..=LAST_NIGHT_HOUR) => continues.is_some() || !self.is_on(dial),
+            _ if style == ClockStyle::Declared => false,
+            (false, ..=LAST_NIGHT_HOUR) => {
+                continues.is_some() || !self.is_written_as_24_hour(style)
+            }
             (false, _) => continues.is_some_and(|previous| !previous.is_24_hour()),
         };
         is_doubtful.then_some(later)
     }
 
-    /// Like [`Clock::alternative`], for the start of a span whose end has AM or PM. It is in doubt if the span would be shorter from PM.
-    pub(super) fn alternative_start(self, end: Clock, dial: Dial) -> Option<Time> {
+    /// Like [`TypedTime::alternative`], for the start of a span whose end has AM or PM. The start is ambiguous if PM makes the span shorter.
+    pub(super) fn alternative_start(self, end: TypedTime, style: ClockStyle) -> Option<Time> {
         let later = self.time.wrapping_add(HALF_DAY);
-        let is_bare = !self.has_am_pm && dial != Dial::Declared;
+        let is_bare = !self.has_am_pm && style != ClockStyle::Declared;
         let is_shorter = end.time > later || end.time <= self.time;
         let is_doubtful = is_bare && (1..12).contains(&self.time.hour()) && is_shorter;
         (is_doubtful && end.has_am_pm).then_some(later)
     }
 
-    /// Like [`Clock::alternative`], for the end of a span.
-    pub(super) fn alternative_end(self, start: Clock, dial: Dial) -> Option<Time> {
+    /// Like [`TypedTime::alternative`], for the end of a span.
+    pub(super) fn alternative_end(self, start: TypedTime, style: ClockStyle) -> Option<Time> {
         let later = self.time.wrapping_add(HALF_DAY);
         let may_be_pm = !self.has_am_pm && (1..12).contains(&self.time.hour());
         let is_doubtful = may_be_pm && self.time <= start.time && later > start.time;
-        (is_doubtful && !self.is_on(dial)).then_some(later)
+        (is_doubtful && !self.is_written_as_24_hour(style)).then_some(later)
     }
 
-    /// Whether it is evidently a time of the file's 24-hour clock.
-    fn is_on(self, dial: Dial) -> bool {
-        dial == Dial::Declared || dial == Dial::Has24Hours && self.has_leading_zero
+    /// True if the time is evidently written in the file's 24-hour clock.
+    fn is_written_as_24_hour(self, style: ClockStyle) -> bool {
+        style == ClockStyle::Declared || style == ClockStyle::Has24Hours && self.has_leading_zero
     }
 
     /// Reads a time in lower case without spaces. `half` is the AM or PM that applies if it has none.
-    fn parse(text: &str, half: Option<&str>) -> Option<Clock> {
+    fn parse(text: &str, half: Option<&str>) -> Option<TypedTime> {
         let text = match text {
             "noon" | "12noon" | "12:00noon" => "12pm",
             "midnight" | "24:00" | "24:00:00" | "24.00" => "00:00",
@@ -127,7 +134,7 @@ impl Clock {
         let last_digit = text.rfind(|c: char| c.is_ascii_digit())?;
         let (digits, suffix) = text.split_at(last_digit + 1);
         let am_pm = match half.filter(|_| suffix.is_empty()).unwrap_or(suffix) {
-            // 9a is a class.
+            // Without a colon, as in `9a`, this is the name of a class.
             "a" | "p" if !digits.contains(':') => return None,
             "am" | "a.m." | "a.m" | "a" => "am",
             "pm" | "p.m." | "p.m" | "p" => "pm",
@@ -146,7 +153,7 @@ impl Clock {
         } else if ["h", "uhr"].contains(&suffix) && !digits.contains('.') {
             digits += ":00";
         }
-        Some(Clock {
+        Some(TypedTime {
             time: parse_time(&format!("{digits}{am_pm}")).ok()?,
             has_am_pm: !am_pm.is_empty(),
             has_leading_zero: digits.starts_with('0'),
@@ -163,11 +170,11 @@ pub(super) fn mentions_time(text: &str) -> bool {
             && sides.iter().any(u8::is_ascii_digit)
     });
     let mut words = text.split(|c: char| !c.is_alphanumeric() && c != '.');
-    has_colon || words.any(|word| Clock::parse(&word.to_lowercase(), None).is_some())
+    has_colon || words.any(|word| TypedTime::parse(&word.to_lowercase(), None).is_some())
 }
 
 /// Reads one time, or two with a dash between them.
-fn span(text: &str) -> Option<(Clock, Option<Clock>)> {
+fn span(text: &str) -> Option<(TypedTime, Option<TypedTime>)> {
     // "1 2:30" must not become 12:30.
     let is_digit = |c: char| c.is_ascii_digit();
     let mut gaps = text.match_indices(' ').map(|(at, _)| text.split_at(at));
@@ -176,19 +183,20 @@ fn span(text: &str) -> Option<(Clock, Option<Clock>)> {
     }
     let text = text.replace(" to ", "-").replace(' ', "");
     let Some((start, end)) = text.split_once(days::DASHES) else {
-        return Some((Clock::parse(&text, None)?, None));
+        return Some((TypedTime::parse(&text, None)?, None));
     };
-    let end = Clock::parse(end, None)?;
-    // In `11:30-12:15 PM`, the start is the one that comes shortly before the end.
-    // `08:00-10 PM` may mix two clocks, so a start with a leading zero is left for the caller to judge, unless it begins a lesson.
-    let is_lesson = |clock: &Clock| {
+    let end = TypedTime::parse(end, None)?;
+    // In `11:30-12:15 PM`, choose AM or PM so that the start comes shortly before the end. `08:00-10 PM` may mix the 24-hour and 12-hour
+    // clocks, so a start with a leading zero is left for the caller to judge, unless it begins a lesson.
+    let is_lesson = |clock: &TypedTime| {
         clock.time.hour() <= 12 + LAST_NIGHT_HOUR
             && end.time.duration_since(clock.time) <= MAX_LESSON
     };
     let halves = ["pm", "am"].into_iter().filter(|_| end.has_am_pm);
-    let starts = halves.filter_map(|half| Clock::parse(start, Some(half)));
+    let starts = halves.filter_map(|half| TypedTime::parse(start, Some(half)));
     let mut starts = starts.filter(|clock| !clock.has_leading_zero || is_lesson(clock));
-    let start =
-        (starts.find(|start| start.time < end.time)).or_else(|| Clock::parse(start, None))?;
+    let start = starts
+        .find(|start| start.time < end.time)
+        .or_else(|| TypedTime::parse(start, None))?;
     Some((start, Some(end)))
 }

@@ -1,8 +1,8 @@
 //! The state that holds at a given time, which follows from the rules alone.
 //!
-//! The latest start wins, and among simultaneous starts the most specific rule. When its span ends, an earlier span that is still open holds
-//! again, and so does an earlier volume with a single time. Music with a single time never returns, or last night's would follow every
-//! closing time.
+//! The latest start wins, and among simultaneous starts the most specific rule. When its span ends, an earlier span that is still open
+//! holds again, and so does an earlier volume with a single time. Music with a single time never returns, or last night's music would
+//! resume after every closing time.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,29 +12,30 @@ use jiff::{SignedDuration, Timestamp};
 use crate::{Action, Edge, Occurrence, Rule, RuleId, Times, Timetable};
 use lanradio_core::site::hash;
 
-/// A time that is further ahead than this comes from a clock that was wrong, and counts for nothing.
+/// A timestamp further ahead than this comes from a wrong clock, and is ignored.
 pub(super) const MAX_AHEAD: SignedDuration = SignedDuration::from_mins(5);
-/// How many days are searched, until something is found. The first covers every open span, and the last most closures.
-const LOOKS_BACK_DAYS: [i64; 3] = [2, 9, 70];
-/// If no boundary comes within this time, the rules are looked at again then.
-const LOOKS_AHEAD: SignedDuration = SignedDuration::from_hours(70 * 24);
+/// Widening searches into the past, in days, which stop once a state is found. The first covers every open span, and the last most
+/// closures.
+const LOOK_BACK_DAYS: [i64; 3] = [2, 9, 70];
+/// How far ahead to search for the next boundary. If there is none, the search is repeated at the end of this time.
+const LOOK_AHEAD: SignedDuration = SignedDuration::from_hours(70 * 24);
 
-/// What holds from one boundary to the next.
+/// The state that holds from one boundary to the next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct State {
     pub(super) rule: RuleId,
     /// `None` after the end of the rule's span.
     pub(super) action: Option<Action>,
-    /// It is an open span.
+    /// True if the state is a span that has not ended.
     pub(super) is_span: bool,
-    /// The boundary. For a start, the rule's last change if that is later.
+    /// The time of the boundary. For a start, it is the time of the rule's last change if that is later.
     pub(super) at: Timestamp,
-    /// Names the boundary and its action on every node. An edit of the rule's label or of its end keeps it.
+    /// Identifies the boundary and its action, in the same way on every node. Editing the rule's label or end does not change it.
     pub(super) id: u64,
 }
 
 impl State {
-    /// The end of this span, before its time.
+    /// The state that ends this span early, at `at`.
     pub(super) fn cut_short(&self, at: Timestamp) -> State {
         State {
             rule: self.rule,
@@ -58,7 +59,7 @@ impl State {
     }
 }
 
-/// The state of the rules that `keep` accepts, which are all for music or all for volume.
+/// The state at `time` of the rules that `keep` accepts. They must be all for music or all for volume.
 pub(super) fn holding(
     table: &Timetable,
     time: Timestamp,
@@ -67,12 +68,22 @@ pub(super) fn holding(
     let mut rules = table.rules.iter();
     let has_lasting = rules.any(|rule| rule.is_enabled && is_lasting(rule) && keep(rule));
     let mut state = None;
-    for days in LOOKS_BACK_DAYS {
+    for days in LOOK_BACK_DAYS {
         let after = time.checked_sub(SignedDuration::from_hours(24 * days));
         let mut occurrences = Vec::from_iter(table.between(after.ok()?, time, keep));
-        occurrences.sort_by_key(|one| (one.at, one.edge, one.local, precedence(one.rule)));
+        occurrences.sort_by_key(|occurrence| {
+            (
+                occurrence.at,
+                occurrence.edge,
+                occurrence.local,
+                precedence(occurrence.rule),
+            )
+        });
         state = replay(in_force(table, occurrences, time), time);
-        if (state.as_ref()).is_some_and(|state| state.action.is_some() || !has_lasting) {
+        if state
+            .as_ref()
+            .is_some_and(|state| state.action.is_some() || !has_lasting)
+        {
             break;
         }
     }
@@ -85,7 +96,7 @@ pub(super) fn next_boundary(
     time: Timestamp,
     keep: &impl Fn(&Rule) -> bool,
 ) -> Timestamp {
-    let until = time.checked_add(LOOKS_AHEAD).unwrap_or(Timestamp::MAX);
+    let until = time.checked_add(LOOK_AHEAD).unwrap_or(Timestamp::MAX);
     let next = table.between(time, until, keep).next();
     next.map_or(until, |next| next.at)
 }
@@ -107,27 +118,29 @@ fn precedence(rule: &Rule) -> impl Ord + use<> {
     (Reverse((place, days, length)), rule.since)
 }
 
-/// Leaves out the spans that were over when their rule was scheduled, and the single times before that day.
+/// Drops the spans that had ended before their rule was scheduled, and the single times from before the day on which it was scheduled.
 fn in_force<'a>(
     table: &Timetable,
     mut occurrences: Vec<Occurrence<'a>>,
     time: Timestamp,
 ) -> Vec<Occurrence<'a>> {
     let since = |rule: &Rule| plausible(rule.scheduled_since.or(rule.since), time);
-    let is_past = |one: &Occurrence<'_>| since(one.rule).is_some_and(|since| one.at <= since);
+    let is_past = |occurrence: &Occurrence<'_>| {
+        since(occurrence.rule).is_some_and(|since| occurrence.at <= since)
+    };
     let past_ends = occurrences
         .iter()
-        .filter(|one| one.edge == Edge::End && is_past(one));
+        .filter(|occurrence| occurrence.edge == Edge::End && is_past(occurrence));
     let mut last_past_end = BTreeMap::new();
     last_past_end.extend(past_ends.map(|end| (end.rule.id, end.at)));
-    let date = |at| (table.zone.as_ref()).map(|zone| zone.to_datetime(at).date());
-    occurrences.retain(|one| match one.edge {
-        _ if !is_past(one) => true,
+    let date = |at| table.zone.as_ref().map(|zone| zone.to_datetime(at).date());
+    occurrences.retain(|occurrence| match occurrence.edge {
+        _ if !is_past(occurrence) => true,
         Edge::End => false,
-        Edge::Start if is_span(one.rule) => {
-            (last_past_end.get(&one.rule.id)).is_none_or(|end| one.at >= *end)
-        }
-        Edge::Start => date(one.at) == since(one.rule).and_then(date),
+        Edge::Start if is_span(occurrence.rule) => last_past_end
+            .get(&occurrence.rule.id)
+            .is_none_or(|end| occurrence.at >= *end),
+        Edge::Start => date(occurrence.at) == since(occurrence.rule).and_then(date),
     });
     occurrences
 }
@@ -166,7 +179,7 @@ fn is_span(rule: &Rule) -> bool {
     matches!(rule.when.times(), Times::Span(..))
 }
 
-/// Whether it holds again after a span.
+/// True if the rule holds again after a span has ended, as a volume with a single time does.
 fn is_lasting(rule: &Rule) -> bool {
     !is_span(rule) && matches!(rule.action, Action::Volume(_))
 }

@@ -1,4 +1,4 @@
-//! What the owner of the [`States`](super::States) passes in, and what it gets back.
+//! The inputs and outputs of [`States`](super::States).
 
 use crate::RuleId;
 use lanradio_core::site::{Document, Saved};
@@ -7,25 +7,25 @@ use lanradio_wire::site::{Key, Presence, Value};
 
 /// What a node knows of its site and its station.
 pub struct Surroundings<'a> {
-    /// Its copy of the document.
+    /// The node's copy of the document.
     pub document: &'a Document,
     /// Changes with the document and with any node's presence.
     pub revision: u64,
     /// The playlists and radios.
     pub saved: &'a Saved,
-    /// Its process, and what it says about itself.
+    /// The node's own process and presence.
     pub own: (NodeId, &'a Presence),
-    /// The same for the other running nodes.
+    /// The process and presence of each other running node.
     pub others: &'a [(NodeId, &'a Presence)],
-    /// Its speaker gets its volume back after a restart.
+    /// True if the node's speaker restores its volume after a restart.
     pub keeps_volume: bool,
-    /// It can play from the library.
+    /// True if the node can play from the library.
     pub has_library: bool,
-    /// It leads its station, or follows a leader.
+    /// True if the node leads its station, or follows a leader.
     pub is_on_air: bool,
-    /// Some resident is about to put its station on air from a stored queue.
+    /// True if some resident is about to put the node's station on air from a stored queue.
     pub is_resuming: bool,
-    /// Whether its station's queue is known to lack the songs of the [`Output::Play`] with this number.
+    /// Returns true if the station's queue is known to lack the songs of the [`Output::Play`] with this number.
     pub lacks: &'a dyn Fn(u64) -> bool,
 }
 
@@ -36,20 +36,20 @@ pub enum Output {
     Volume(u16),
     /// Replace a station's queue with a loop of this music, and report the result.
     Play {
-        /// Empty for the unnamed one.
+        /// The station's name, which is empty for the unnamed station.
         station: String,
-        /// As the rule names it.
+        /// The music, as the rule names it.
         music: String,
-        /// In random order.
+        /// Whether to play it in random order.
         shuffle: bool,
-        /// Identifies the command. Nodes that do the same at the same time have the same one.
+        /// Identifies the command. Nodes that issue the same command at the same time use the same number.
         number: u64,
     },
     /// Pause a station, and report the result.
     Pause {
-        /// As above.
+        /// The station's name, which is empty for the unnamed station.
         station: String,
-        /// As above.
+        /// Identifies the command, as for `Play`.
         number: u64,
     },
     /// Write this field of the document.
@@ -58,14 +58,14 @@ pub enum Output {
     Applied {
         /// The rule.
         rule: RuleId,
-        /// Its span has ended.
+        /// True if the rule's span has ended.
         is_end: bool,
     },
-    /// Warn that a rule's music cannot be started or ended yet. It comes once for each boundary.
+    /// Warn that a rule's music cannot be started or ended yet. This is emitted once for each boundary.
     Failed {
         /// The rule.
         rule: RuleId,
-        /// Its span has ended.
+        /// True if the rule's span has ended.
         is_end: bool,
         /// The reason that the owner gave.
         why: String,

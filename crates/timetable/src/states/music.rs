@@ -1,7 +1,7 @@
 //! The scheduled music of one station, which any node can apply.
 //!
-//! The nodes take turns, in an order that they all work out from the site's presence. One that succeeds writes a mark, and the others then
-//! do nothing. Nodes that act at the same time, as on the two sides of a partition, give their commands the same number.
+//! The nodes take turns, in an order that they all derive from the site's presence. The node that succeeds writes a mark, and the others
+//! then do nothing. Nodes that act at the same time, as on the two sides of a partition, give their commands the same number.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -22,16 +22,16 @@ use lanradio_wire::time::Instant;
 
 /// The time that each node has before the next one acts.
 const TURN: Duration = Duration::from_secs(2);
-/// By then a node that has just started has the whole document, with the mark of a boundary that has long passed.
-const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
+/// Time for a node that has just started to receive the whole document, including the mark of a boundary that passed long ago.
+const CATCH_UP_TIME: Duration = Duration::from_secs(3);
 /// A station that has been off the air for this long is not about to be resumed or taken over.
-const RESTARTS_AFTER: Duration = Duration::from_secs(5);
+const RESTART_AFTER: Duration = Duration::from_secs(5);
 /// The first and the longest pause between two attempts of the first node.
-const RETRIES_AFTER: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(15)];
-/// After this many attempts, a part of the music is better than silence while the library is scanned. They take 30 s.
-const WAITS_FOR_SCAN: u32 = 5;
+const RETRY_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(15)];
+/// After this many attempts (30 s), the music starts even if the library is still being scanned. Part of it is better than silence.
+const MAX_SCAN_ATTEMPTS: u32 = 5;
 /// The attempt whose failure is reported. Earlier ones may fail only because the site is starting.
-const WARNS_AT: u32 = 3;
+const WARN_AT_ATTEMPT: u32 = 3;
 
 /// The scheduled music of one station, and this node's part in applying it.
 #[derive(Debug)]
@@ -49,10 +49,10 @@ pub(super) struct Station {
 /// This node's work on the current state.
 #[derive(Debug, Default)]
 struct Progress {
-    /// The boundary has passed while this node was in the station, and it has yet to see the effect there. After a partition, several
+    /// True if the boundary passed while this node was in the station, and it has not yet seen the effect there. After a partition, several
     /// stations of one name may be on air, so the mark proves nothing.
     is_unconfirmed: bool,
-    /// What has to be done, the mark at the time when that began, and when the first node is to do it.
+    /// The pending action, the mark when it became necessary, and when the first node in turn should perform it.
     need: Option<(Need, Option<Mark>, Instant)>,
     attempts: u32,
     refusals: u32,
@@ -68,9 +68,9 @@ enum Need {
     Boundary,
     /// The music has gone off the air by accident.
     Restart,
-    /// This node's station is to be paused.
+    /// This node's own station must be paused.
     OwnEnd,
-    /// It lacks the songs of the command with this number.
+    /// This node's own station lacks the songs of the command with this number.
     OwnStart(u64),
 }
 
@@ -78,8 +78,8 @@ enum Need {
 struct Command {
     state: State,
     number: u64,
-    /// It is no mere check after a restart.
-    is_news: bool,
+    /// True if success is reported as `Output::Applied`. A mere check after a restart is not.
+    is_reported: bool,
 }
 
 impl Station {
@@ -109,34 +109,38 @@ impl Station {
 
     /// Whether the music should wait until the library has been scanned.
     pub(super) fn waits_for_scan(&self) -> bool {
-        self.progress.attempts <= WAITS_FOR_SCAN
+        self.progress.attempts <= MAX_SCAN_ATTEMPTS
     }
 
     pub(super) fn advance(
         &mut self,
         rules: Snapshot<'_>,
-        around: &Surroundings<'_>,
+        surroundings: &Surroundings<'_>,
         now: Instant,
         outputs: &mut VecDeque<Output>,
     ) {
-        let (time, was_running) = (rules.time, self.tracker.known_for().is_some());
+        let time = rules.time;
+        let was_running = self.tracker.known_for().is_some();
         let keep =
             |rule: &Rule| station_of(rule).is_some_and(|name| is_same_name(name, &self.name));
         if self.tracker.follow(rules, keep) {
-            let is_fresh = (self.tracker.state()).is_some_and(|state| is_fresh(state, time));
+            let is_fresh = self
+                .tracker
+                .state()
+                .is_some_and(|state| is_fresh(state, time));
             self.progress = Progress {
-                is_unconfirmed: was_running && is_fresh && self.is_member(around),
+                is_unconfirmed: was_running && is_fresh && self.is_member(surroundings),
                 ..Progress::default()
             };
         }
         let key = Mark::music_key(&self.name);
-        let recorded = Mark::read(around.document, &key);
+        let recorded = Mark::read(surroundings.document, &key);
         self.tracker.handle_mark(recorded, time);
         self.due_at = None;
         if self.running.is_some() || self.tracker.is_early(time) {
             return;
         }
-        let need = self.need(around, time);
+        let need = self.need(surroundings, time);
         // The merge after a partition may have kept the older mark.
         if let Some(mark) = self.tracker.mark().filter(|mark| Some(*mark) != recorded)
             && !std::mem::replace(&mut self.progress.has_repaired, true)
@@ -144,7 +148,7 @@ impl Station {
             outputs.push_back(Output::Write(key, mark.value()));
         }
         match need {
-            Some(need) => self.await_turn(need, around, time, now, outputs),
+            Some(need) => self.await_turn(need, surroundings, time, now, outputs),
             None => self.progress.need = None,
         }
     }
@@ -159,21 +163,27 @@ impl Station {
         let Some(Command {
             state,
             number,
-            is_news,
+            is_reported,
         }) = self.running.take()
         else {
             return;
         };
-        let is_current = (self.tracker.state()).is_some_and(|current| current.id == state.id);
+        let is_current = self
+            .tracker
+            .state()
+            .is_some_and(|current| current.id == state.id);
         if !is_current {
             return;
         }
-        let (rule, is_end, progress) = (state.rule, state.action.is_none(), &mut self.progress);
+        let rule = state.rule;
+        let is_end = state.action.is_none();
+        let progress = &mut self.progress;
         progress.tried_at = Some(now);
         let why = match result {
             Ok(()) => {
-                (progress.is_unconfirmed, self.has_resumed) = (false, false);
-                outputs.extend(is_news.then_some(Output::Applied { rule, is_end }));
+                progress.is_unconfirmed = false;
+                self.has_resumed = false;
+                outputs.extend(is_reported.then_some(Output::Applied { rule, is_end }));
                 return self.mark_applied(&state, number, time, outputs);
             }
             Err(Failure::Scanning) => return,
@@ -183,15 +193,19 @@ impl Station {
                 why
             }
         };
-        if progress.attempts >= WARNS_AT && !std::mem::replace(&mut progress.has_warned, true) {
+        if progress.attempts >= WARN_AT_ATTEMPT
+            && !std::mem::replace(&mut progress.has_warned, true)
+        {
             outputs.push_back(Output::Failed { rule, is_end, why });
         }
     }
 
-    fn need(&mut self, around: &Surroundings<'_>, time: Timestamp) -> Option<Need> {
-        let (is_due, is_member) = (self.tracker.is_due(time), self.is_member(around));
-        let (mark, state) = (self.tracker.mark(), self.tracker.state());
-        let fate = mark.and_then(|mark| Fate::read(around.document, &self.name, mark));
+    fn need(&mut self, surroundings: &Surroundings<'_>, time: Timestamp) -> Option<Need> {
+        let is_due = self.tracker.is_due(time);
+        let is_member = self.is_member(surroundings);
+        let mark = self.tracker.mark();
+        let state = self.tracker.state();
+        let fate = mark.and_then(|mark| Fate::read(surroundings.document, &self.name, mark));
         let is_marked = mark
             .zip(state)
             .is_some_and(|(mark, state)| mark.id == state.id);
@@ -200,28 +214,33 @@ impl Station {
         self.has_resumed &= is_end && (is_due || is_marked && fate != Some(Fate::Playing));
         self.progress.is_unconfirmed &= is_member && (is_due || is_marked);
         let Some(Action::Play { music, .. }) = &state?.action else {
-            return match is_member && (self.progress.is_unconfirmed || self.has_resumed) {
-                true => Some(Need::OwnEnd),
-                false => is_due.then_some(Need::Boundary),
+            return if is_member && (self.progress.is_unconfirmed || self.has_resumed) {
+                Some(Need::OwnEnd)
+            } else {
+                is_due.then_some(Need::Boundary)
             };
         };
         if is_due {
-            return around.has_library.then_some(Need::Boundary);
+            return surroundings.has_library.then_some(Need::Boundary);
         }
-        let lacking = (mark.and_then(|mark| mark.detail)).filter(|number| (around.lacks)(*number));
+        let lacking = mark
+            .and_then(|mark| mark.detail)
+            .filter(|number| (surroundings.lacks)(*number));
         self.progress.is_unconfirmed &= lacking.is_some();
-        let is_radio =
-            around.saved.playlist(music).is_none() && around.saved.radio(music).is_some();
+        let is_radio = surroundings.saved.playlist(music).is_none()
+            && surroundings.saved.radio(music).is_some();
         let is_wanted = match fate {
             None | Some(Fate::Playing) => true,
             Some(Fate::Paused | Fate::Stopped) => false,
             Some(Fate::RanOut) => is_radio,
         };
-        let is_resuming = around.is_resuming && self.is(around.own.1.station.as_deref());
+        let is_resuming =
+            surroundings.is_resuming && self.is(surroundings.own.1.station.as_deref());
         match lacking.filter(|_| self.progress.is_unconfirmed) {
-            _ if !around.has_library => None,
+            _ if !surroundings.has_library => None,
             Some(number) => Some(Need::OwnStart(number)),
-            None => (is_wanted && !is_resuming && !self.is_on_air(around)).then_some(Need::Restart),
+            None => (is_wanted && !is_resuming && !self.is_on_air(surroundings))
+                .then_some(Need::Restart),
         }
     }
 
@@ -229,31 +248,37 @@ impl Station {
     fn await_turn(
         &mut self,
         need: Need,
-        around: &Surroundings<'_>,
+        surroundings: &Surroundings<'_>,
         time: Timestamp,
         now: Instant,
         outputs: &mut VecDeque<Output>,
     ) {
-        let (mark, Some(state)) = (self.tracker.mark(), self.tracker.state().cloned()) else {
+        let mark = self.tracker.mark();
+        let Some(state) = self.tracker.state().cloned() else {
             return;
         };
         let (delay, rank) = match need {
-            Need::Boundary if is_fresh(&state, time) => (Duration::ZERO, self.rank(around)),
-            Need::Boundary => (CATCHES_UP_WITHIN, self.rank(around)),
-            Need::Restart => (RESTARTS_AFTER, self.rank(around)),
+            Need::Boundary if is_fresh(&state, time) => (Duration::ZERO, self.rank(surroundings)),
+            Need::Boundary => (CATCH_UP_TIME, self.rank(surroundings)),
+            Need::Restart => (RESTART_AFTER, self.rank(surroundings)),
             Need::OwnEnd => (Duration::ZERO, 0),
             Need::OwnStart(_) => (TURN, 0),
         };
         let progress = &mut self.progress;
-        (progress.need).take_if(|(known, then, _)| (*known, *then) != (need, mark));
+        progress
+            .need
+            .take_if(|(known, then, _)| (*known, *then) != (need, mark));
         let (.., first_at) = *progress.need.get_or_insert((need, mark, now + delay));
-        let pause = RETRIES_AFTER[0] * (1 << progress.attempts.saturating_sub(1).min(8));
-        let retry_at = (progress.tried_at).map(|at| at + pause.min(RETRIES_AFTER[1]) * (rank + 1));
+        let pause = RETRY_PAUSES[0] * (1 << progress.attempts.saturating_sub(1).min(8));
+        let retry_at = progress
+            .tried_at
+            .map(|at| at + pause.min(RETRY_PAUSES[1]) * (rank + 1));
         let due_at = retry_at
             .into_iter()
             .fold(first_at + TURN * rank, Instant::max);
         if now < due_at {
-            return self.due_at = Some(due_at);
+            self.due_at = Some(due_at);
+            return;
         }
         let previous = mark.and_then(|mark| mark.detail);
         let number = match need {
@@ -262,7 +287,8 @@ impl Station {
             _ => hash(&(state.id, previous, progress.refusals)),
         };
         progress.attempts += 1;
-        let is_news = need != Need::OwnEnd || progress.is_unconfirmed || self.tracker.is_due(time);
+        let is_reported =
+            need != Need::OwnEnd || progress.is_unconfirmed || self.tracker.is_due(time);
         let station = self.name.clone();
         outputs.push_back(match state.action.clone() {
             Some(Action::Play { music, shuffle }) => Output::Play {
@@ -271,7 +297,7 @@ impl Station {
                 shuffle,
                 number,
             },
-            _ if !self.is_on_air(around) => {
+            _ if !self.is_on_air(surroundings) => {
                 return self.mark_applied(&state, number, time, outputs);
             }
             _ => Output::Pause { station, number },
@@ -279,7 +305,7 @@ impl Station {
         self.running = Some(Command {
             state,
             number,
-            is_news,
+            is_reported,
         });
     }
 
@@ -297,28 +323,28 @@ impl Station {
         }
     }
 
-    fn is_member(&self, around: &Surroundings<'_>) -> bool {
-        around.is_on_air && self.is(around.own.1.station.as_deref())
+    fn is_member(&self, surroundings: &Surroundings<'_>) -> bool {
+        surroundings.is_on_air && self.is(surroundings.own.1.station.as_deref())
     }
 
-    fn is_on_air(&self, around: &Surroundings<'_>) -> bool {
+    fn is_on_air(&self, surroundings: &Surroundings<'_>) -> bool {
         let plays = |node: &Presence| {
             node.playback != Playback::Waiting && self.is(node.station.as_deref())
         };
-        self.is_member(around) || around.others.iter().any(|(_, node)| plays(node))
+        self.is_member(surroundings) || surroundings.others.iter().any(|(_, node)| plays(node))
     }
 
-    /// How many nodes come before this one: first those on the station, and residents before the others.
-    fn rank(&self, around: &Surroundings<'_>) -> u32 {
-        let place = |(process, node): (NodeId, &Presence)| {
+    /// This node's position in the order of turns. Nodes on the station come first, and residents come before others.
+    fn rank(&self, surroundings: &Surroundings<'_>) -> u32 {
+        let sort_key = |(process, node): (NodeId, &Presence)| {
             (
                 !self.is(node.station.as_deref()),
                 !node.is_resident,
                 process,
             )
         };
-        let others = around.others.iter().filter(|(_, node)| !node.is_host);
-        let earlier = others.filter(|other| place(**other) < place(around.own));
+        let others = surroundings.others.iter().filter(|(_, node)| !node.is_host);
+        let earlier = others.filter(|other| sort_key(**other) < sort_key(surroundings.own));
         earlier.count() as u32
     }
 }

@@ -1,4 +1,4 @@
-//! What the site's document remembers of the states: the one that was applied last, and what people have done with the music since.
+//! The document's records of states: which one was applied last, and what people have done with the music since.
 //!
 //! Any node may have written a field, so a malformed one counts as missing.
 
@@ -17,7 +17,7 @@ const VOLUME: &str = "volume";
 /// The record of a state that has been applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Mark {
-    /// Earlier states are not applied any more.
+    /// The state's time. Earlier states are no longer applied.
     pub(super) at: Timestamp,
     /// The state's id.
     pub(super) id: u64,
@@ -70,7 +70,7 @@ impl Fate {
         fates.into_iter().find(|fate| fate.text(mark) == text)
     }
 
-    /// The field that records this fate, unless the document has it or the timetable has never played on the station.
+    /// The field that records this fate. `None` if the document already has it, or the timetable has never played on the station.
     pub(super) fn field(self, document: &Document, station: &str) -> Option<(Key, Value)> {
         let mark = Mark::read(document, &Mark::music_key(station))?;
         (Fate::read(document, station, mark) != Some(self))

@@ -1,7 +1,7 @@
 //! The state of one room's volume or one station's music, and whether it has yet to be applied.
 //!
-//! A state is due if it is later than the one that was applied last. So removing a rule, or setting the clock back a little, applies
-//! nothing again.
+//! A state is due if it is later than the one that was applied last. Removing a rule, or setting the clock back a little, therefore does
+//! not apply anything again.
 
 use std::ops::Range;
 
@@ -11,16 +11,16 @@ use super::holding::{State, holding, is_far_ahead, next_boundary};
 use super::records::Mark;
 use crate::{Rule, Timetable};
 
-/// Nobody can have applied a state that is younger than this, and then changed it by hand.
+/// A state younger than this cannot already have been applied and then overridden by hand.
 const FRESH_FOR: SignedDuration = SignedDuration::from_secs(5);
-/// Puts a mark after a state that has the same time.
+/// The offset that puts a mark after a state with the same time.
 const JUST_AFTER: SignedDuration = SignedDuration::from_micros(1);
 
 /// The rules at one moment.
 #[derive(Clone, Copy)]
 pub(super) struct Snapshot<'a> {
     pub(super) table: &'a Timetable,
-    /// The rules, or those that apply here, are not the same as in the previous snapshot.
+    /// True if the rules, or the ones that apply here, differ from the previous snapshot.
     pub(super) is_edited: bool,
     pub(super) time: Timestamp,
 }
@@ -29,7 +29,7 @@ pub(super) struct Snapshot<'a> {
 #[derive(Debug, Default)]
 pub(super) struct Tracker {
     state: Option<State>,
-    /// The times for which the state is known; `None` before the first look at the rules.
+    /// The times for which the state is valid. `None` until the rules have been evaluated.
     known_for: Option<Range<Timestamp>>,
     cause: Cause,
     /// The state has been applied, or need not be.
@@ -40,14 +40,14 @@ pub(super) struct Tracker {
 /// Why the state has changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Cause {
-    /// Nothing but its time decides whether it is due.
+    /// Time has passed, so only the state's time decides whether it is due.
     #[default]
     Time,
     /// Its rule was enabled, so it is due even if it was applied before.
     Enabling,
     /// A special day, the zone or a move of the room has opened or closed a span. It is due even if it is older than the mark.
     Shift,
-    /// The rule that held was removed or disabled, or still holds from another boundary. Nothing is applied.
+    /// The previous rule was removed or disabled, or still holds from a different boundary. Nothing is applied.
     Harmless,
 }
 
@@ -68,14 +68,18 @@ impl Tracker {
     /// Works out the state of the rules that `keep` accepts. Returns whether it has changed.
     pub(super) fn follow(&mut self, rules: Snapshot<'_>, keep: impl Fn(&Rule) -> bool) -> bool {
         let Snapshot { table, time, .. } = rules;
-        let is_known = (self.known_for.as_ref()).is_some_and(|known| known.contains(&time));
+        let is_known = self
+            .known_for
+            .as_ref()
+            .is_some_and(|known| known.contains(&time));
         if is_known && !rules.is_edited {
             return false;
         }
-        // The first rules that a process sees are no edit.
+        // The first rules that a process sees do not count as an edit.
         let is_edited = rules.is_edited && self.known_for.is_some();
         self.known_for = Some(time..next_boundary(table, time, &keep));
-        let (old, mut new) = (self.state.take(), holding(table, time, &keep));
+        let old = self.state.take();
+        let mut new = holding(table, time, &keep);
         // Without this, a span whose day has become a holiday would never end.
         if let Some(old) = &old
             && is_edited
@@ -90,16 +94,17 @@ impl Tracker {
         if has_changed {
             let was_applied = self.is_done || self.mark.map(|mark| mark.id) == id(&old);
             self.is_done = false;
-            self.cause = match is_edited {
-                true => Cause::of_edit(old.as_ref(), new.as_ref(), was_applied, rules),
-                false => Cause::Time,
+            self.cause = if is_edited {
+                Cause::of_edit(old.as_ref(), new.as_ref(), was_applied, rules)
+            } else {
+                Cause::Time
             };
         }
         self.state = new;
         has_changed
     }
 
-    /// Takes the mark that the document has, unless this node knows a later one.
+    /// Adopts the document's mark, unless this node knows a later one.
     pub(super) fn handle_mark(&mut self, mark: Option<Mark>, time: Timestamp) {
         let time_of = |mark: Option<Mark>| Some(mark?.at).filter(|at| !is_far_ahead(*at, time));
         if mark.is_some() && time_of(mark) >= time_of(self.mark) {
@@ -107,9 +112,10 @@ impl Tracker {
         }
     }
 
-    /// Whether the clock has been set back a little, to before the mark. Nothing is to be done until it has caught up.
+    /// True if the clock has been set back a little, to before the mark. Nothing may be applied until it has caught up.
     pub(super) fn is_early(&self, time: Timestamp) -> bool {
-        (self.mark).is_some_and(|mark| mark.at > time && !is_far_ahead(mark.at, time))
+        self.mark
+            .is_some_and(|mark| mark.at > time && !is_far_ahead(mark.at, time))
     }
 
     /// Whether the state has yet to be applied. Once this is false, it stays so until the state changes.
@@ -117,7 +123,11 @@ impl Tracker {
         let Some(state) = self.state.as_ref().filter(|_| !self.is_done) else {
             return false;
         };
-        let Some(mark) = (self.mark.as_mut()).filter(|mark| !is_far_ahead(mark.at, time)) else {
+        let Some(mark) = self
+            .mark
+            .as_mut()
+            .filter(|mark| !is_far_ahead(mark.at, time))
+        else {
             return true;
         };
         let is_due = match self.cause {
@@ -125,7 +135,7 @@ impl Tracker {
             _ if mark.id == state.id => false,
             Cause::Shift => true,
             Cause::Harmless => {
-                // A node that starts later cannot know of the edit.
+                // Move the mark past this state, because a node that starts later cannot know of the edit.
                 let after = state.at.checked_add(JUST_AFTER).unwrap_or(state.at);
                 mark.at = mark.at.max(after);
                 false
@@ -136,7 +146,7 @@ impl Tracker {
         is_due
     }
 
-    /// This node has applied `state`. Returns its mark.
+    /// Records that this node has applied `state`, and returns the new mark.
     pub(super) fn handle_applied(
         &mut self,
         state: &State,
@@ -152,7 +162,9 @@ impl Tracker {
     }
 
     pub(super) fn forget_detail(&mut self) {
-        self.mark.iter_mut().for_each(|mark| mark.detail = None);
+        if let Some(mark) = &mut self.mark {
+            mark.detail = None;
+        }
     }
 }
 

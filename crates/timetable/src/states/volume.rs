@@ -16,7 +16,7 @@ use lanradio_wire::site::SpeakerId;
 #[derive(Debug, Default)]
 pub(super) struct RoomVolume {
     tracker: Tracker,
-    /// What rules address the room by: its name, its speaker and its station.
+    /// The name, speaker and station by which rules address the room.
     address: Option<(String, SpeakerId, Option<String>)>,
 }
 
@@ -28,10 +28,11 @@ impl RoomVolume {
     pub(super) fn advance(
         &mut self,
         mut rules: Snapshot<'_>,
-        around: &Surroundings<'_>,
+        surroundings: &Surroundings<'_>,
         outputs: &mut VecDeque<Output>,
     ) {
-        let ((_, own), time) = (around.own, rules.time);
+        let (_, own) = surroundings.own;
+        let time = rules.time;
         let Some(speaker) = own.speaker else {
             return;
         };
@@ -45,15 +46,16 @@ impl RoomVolume {
         let was_running = self.tracker.known_for().is_some();
         self.tracker.follow(rules, keep);
         let key = Mark::volume_key(speaker.id);
-        if around.keeps_volume && self.tracker.mark().is_none() {
-            (self.tracker).handle_mark(Mark::read(around.document, &key), time);
+        if surroundings.keeps_volume && self.tracker.mark().is_none() {
+            self.tracker
+                .handle_mark(Mark::read(surroundings.document, &key), time);
         }
         let earlier = self.tracker.mark();
         if !self.tracker.is_early(time) {
             self.apply(speaker.volume.percent, was_running, time, outputs);
         }
         if let Some(mark) = self.tracker.mark().filter(|mark| Some(*mark) != earlier)
-            && around.keeps_volume
+            && surroundings.keeps_volume
         {
             outputs.push_back(Output::Write(key, mark.value()));
         }
@@ -67,7 +69,9 @@ impl RoomVolume {
         outputs: &mut VecDeque<Output>,
     ) {
         let is_due = self.tracker.is_due(time);
-        let before = (self.tracker.mark())
+        let before = self
+            .tracker
+            .mark()
             .and_then(|mark| u16::try_from(mark.detail?).ok())
             .filter(|percent| *percent <= MAX_VOLUME);
         let state = match self.tracker.state() {
@@ -84,7 +88,8 @@ impl RoomVolume {
             _ => before,
         };
         if let Some(percent) = percent {
-            let (rule, is_end) = (state.rule, state.action.is_none());
+            let rule = state.rule;
+            let is_end = state.action.is_none();
             outputs.extend([Output::Volume(percent), Output::Applied { rule, is_end }]);
         }
         let returns_to = state.is_span.then(|| before.unwrap_or(current).into());

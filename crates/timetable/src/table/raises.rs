@@ -1,11 +1,11 @@
 //! The alarm in the site's document: an observed-remove set (Shapiro et al. 2011) of raises.
 //!
-//! Each raise has a field of its own, and a clear deletes those that its author knows. So no clear from elsewhere ends an alarm that it has
-//! not seen.
+//! Each raise has its own field, and a clear deletes the raises that its author knows. A clear therefore never ends an alarm that its
+//! author has not seen.
 //!
-//! 16134ff4 reads and writes only the field `alarm`. This release keeps a marked copy of the current raise there, or the text `off`. Any
-//! other value comes from that release, and replaces the raises that were stamped before it. All these fields are in one row, so that their
-//! stamps can be compared.
+//! Older nodes (16134ff4) read and write only the summary field, `alarm`. Current nodes keep a marked copy of the current raise there, or
+//! the text `off`. Any other value comes from an older node, and replaces the raises that were stamped before it. All these fields are in
+//! one row, so that their stamps can be compared.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,16 +13,16 @@ use super::Alarm;
 use lanradio_core::site::{Changes, Document, hash};
 use lanradio_wire::site::{Field, Key, Value};
 
-/// A table of its own, because it is no part of a backup.
+/// The alarm has its own table, because backups exclude it.
 pub(crate) const TABLE: &str = "alarm";
 const ROW: &str = "site";
-/// The column that 16134ff4 knows.
+/// The only column that older nodes know.
 const SUMMARY: &str = "alarm";
-/// The other columns begin with this.
+/// The prefix of the columns that hold raises.
 const RAISE: &str = "raise-";
-/// The summary without an alarm. A tombstone would look like a clear by 16134ff4.
+/// The summary's value when there is no alarm. A tombstone would look like a clear by an older node.
 const OFF: &str = "off";
-/// Tombstones never go, so the fields of past raises are used again once there are this many.
+/// Tombstones are permanent, so the fields of past raises are reused once there are this many.
 const MAX_FIELDS: usize = 256;
 
 /// One use of the alarm that nobody has ended.
@@ -31,11 +31,11 @@ pub(crate) struct Raise {
     pub(crate) alarm: Alarm,
     pub(crate) standing: Standing,
     key: Key,
-    /// A change of the standing keeps it.
+    /// The counter of the field's stamp. A change of the standing preserves it.
     counter: u64,
 }
 
-/// How far a raise can be believed.
+/// Where a raise comes from, which decides how far it is trusted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Standing {
@@ -47,7 +47,7 @@ pub(crate) enum Standing {
     Held,
     /// It is the summary's copy of another field.
     Copy,
-    /// 16134ff4 has written it.
+    /// An older node has written it.
     #[default]
     Released,
 }
@@ -85,7 +85,7 @@ impl Raise {
     }
 }
 
-/// The raises that nobody has ended, the latest last.
+/// The raises that nobody has ended, oldest first.
 pub(crate) fn listed(document: &Document) -> Vec<Raise> {
     let ended_before = ended_before(document);
     let mut raises: Vec<_> = all(document)
@@ -103,7 +103,7 @@ pub(crate) fn current(raises: &[Raise]) -> Option<&Alarm> {
     latest.map(|raise| &raise.alarm)
 }
 
-/// The changes that end all known raises, and make a new one if there is an `alarm`. `seed` chooses its field.
+/// The changes that end all known raises, and add a new one if there is an `alarm`. `seed` chooses its field.
 pub(crate) fn replace(document: &Document, alarm: Option<&Alarm>, seed: u64) -> Changes {
     let known = document.row(TABLE, ROW).map(|(key, _)| key);
     let ended = known.filter(|key| key.column.starts_with(RAISE));
@@ -121,16 +121,17 @@ pub(crate) fn replace(document: &Document, alarm: Option<&Alarm>, seed: u64) -> 
     changes
 }
 
-/// The changes that delete the raises which 16134ff4 has ended. They must not return when the summary changes again.
+/// The changes that delete the raises that an older node has ended. They must not return when the summary changes again.
 pub(crate) fn delete_ended(document: &Document) -> Changes {
     let ended_before = ended_before(document);
     let ended = all(document).filter(|raise| raise.counter < ended_before);
     ended.map(|raise| (raise.key, None)).collect()
 }
 
-/// The amendment that makes 16134ff4 sound the current alarm, if it would not.
+/// The amendment that makes older nodes sound the current alarm, if the summary differs from it.
 pub(crate) fn correct_summary(document: &Document) -> Changes {
-    let (key, raises) = (summary_key(), listed(document));
+    let key = summary_key();
+    let raises = listed(document);
     let summary = document.field(&key).and_then(|field| read(&key, field));
     let wanted = current(&raises);
     if summary.as_ref().map(|raise| &raise.alarm) == wanted {
@@ -148,7 +149,7 @@ fn all(document: &Document) -> impl Iterator<Item = Raise> {
         .filter_map(|key| read(key, document.field(key)?))
 }
 
-/// The counter of the summary, if 16134ff4 has written that.
+/// The summary's counter if an older node wrote it, and otherwise 0. Raises with a lower counter have ended.
 fn ended_before(document: &Document) -> u64 {
     let key = summary_key();
     let is_released = |field: &&Field| {

@@ -1,8 +1,8 @@
 //! A table of the document with one field in each row.
 //!
-//! Tombstones never go, so a table that has reached its size uses vacant rows again. Until then every value gets a new random row, and
-//! additions on two sides of a partition cannot meet. Afterwards an edit takes neighbouring rows from a random place among the vacant
-//! ones, so that even two large edits rarely overlap.
+//! Tombstones are permanent, so a table that has reached its size reuses vacant rows. Until then every value gets a new random row, so
+//! additions on two sides of a partition do not collide. Afterwards an edit takes consecutive vacant rows from a random starting point, so
+//! that even two large edits rarely overlap.
 
 use crate::refusal::Refusal;
 use lanradio_core::site::Document;
@@ -15,7 +15,7 @@ const ROW_NUMBERS: u32 = 1 << 24;
 pub(crate) struct Rows {
     pub(crate) table: &'static str,
     pub(crate) column: &'static str,
-    /// The size beyond which vacant rows are used again.
+    /// The size beyond which vacant rows are reused.
     pub(crate) size: usize,
 }
 
@@ -32,7 +32,7 @@ impl Rows {
         u32::from_str_radix(&key.row, 16).ok().filter(|_| is_own)
     }
 
-    /// The rows that have a value, with its text. The one that was written last comes last.
+    /// The rows that have a value, each with its text, in the order in which they were written.
     pub(crate) fn texts<'a>(&self, document: &'a Document) -> Vec<(u32, &'a str)> {
         let mut rows: Vec<_> = self
             .all(document)
@@ -46,7 +46,7 @@ impl Rows {
         texts.collect()
     }
 
-    /// Rows for `count` new values. It takes from `freed`, the rows that the same edit empties, only when there are no others.
+    /// Allocates rows for `count` new values. It uses `freed`, the rows that the same edit empties, only when there are no others.
     pub(crate) fn take(
         &self,
         document: &Document,
@@ -64,12 +64,13 @@ impl Rows {
         let start = random as usize % vacant.len().max(1);
         vacant.rotate_left(start);
         let rows = Vec::from_iter(new.chain(vacant).chain(freed.iter().copied()).take(count));
-        match rows.len() == count {
-            true => Ok(rows),
-            false => Err(Refusal::Full(format!(
+        if rows.len() == count {
+            Ok(rows)
+        } else {
+            Err(Refusal::Full(format!(
                 "the site's table of {} is full of entries that this computer cannot read; update lanradio",
                 self.table
-            ))),
+            )))
         }
     }
 
@@ -78,10 +79,10 @@ impl Rows {
         document: &'a Document,
     ) -> impl Iterator<Item = (u32, Stamp, Option<&'a Value>)> {
         // One pass over the document is cheaper than a lookup for each tombstone.
-        (document
+        document
             .fields()
-            .skip_while(|(key, _)| key.table != self.table))
-        .take_while(|(key, _)| key.table == self.table)
-        .filter_map(|(key, field)| Some((self.row_of(key)?, field.stamp, field.value.as_ref())))
+            .skip_while(|(key, _)| key.table != self.table)
+            .take_while(|(key, _)| key.table == self.table)
+            .filter_map(|(key, field)| Some((self.row_of(key)?, field.stamp, field.value.as_ref())))
     }
 }

@@ -1,7 +1,7 @@
-//! The rows of the stored sounds, and the name that each goes by.
+//! The rows of the stored sounds, and the resolution of clashes between their names.
 //!
 //! The two sides of a partition may each have added a different `message.wav`. The earlier one keeps that name, and the later one is
-//! numbered as an upload would be. A rule stores the row of its sound beside the name, so it keeps ringing its own.
+//! numbered as an upload would be. A rule stores its sound's row beside the name, so it keeps ringing the right sound.
 
 use std::collections::BTreeMap;
 
@@ -11,14 +11,14 @@ use lanradio_core::site::Document;
 use lanradio_wire::clip;
 use lanradio_wire::directory::is_same_name;
 
-/// The longest ending that a name keeps when it is numbered or shortened, with its dot.
+/// The longest extension, including its dot, that a name keeps when it is numbered or shortened.
 const MAX_EXTENSION_BYTES: usize = 6;
 
 /// The sounds by row. Several rows have the same name only if they have the same contents.
 #[derive(Debug, Default)]
 pub(crate) struct SoundRows {
     sounds: BTreeMap<u32, Sound>,
-    /// The rows that store another name than they go by.
+    /// The rows whose effective name differs from the stored one.
     renamed: Vec<u32>,
 }
 
@@ -26,7 +26,8 @@ impl SoundRows {
     pub(crate) fn of(document: &Document) -> SoundRows {
         let stored = SOUNDS.texts(document).into_iter();
         let stored = stored.filter_map(|(row, text)| Some((row, read_sound(text)?)));
-        let (mut rows, mut clashing) = (SoundRows::default(), Vec::new());
+        let mut rows = SoundRows::default();
+        let mut clashing = Vec::new();
         for (row, sound) in stored {
             if rows.is_free(&sound.name, &sound) {
                 rows.sounds.insert(row, sound);
@@ -44,12 +45,12 @@ impl SoundRows {
         rows
     }
 
-    /// A rule as the document stores it.
+    /// Serialises a rule for the document.
     pub(crate) fn write_rule(&self, rule: &Rule) -> String {
         rule.to_stored(rule.sound().and_then(|name| self.named(name).next()))
     }
 
-    /// A stored rule, with the name that its sound goes by.
+    /// Parses a stored rule, and gives its sound the effective name.
     pub(crate) fn read_rule(&self, id: RuleId, text: &str) -> Option<Rule> {
         Rule::from_stored(id, text, |row| Some(self.get(row)?.name.clone()))
     }
@@ -60,13 +61,18 @@ impl SoundRows {
 
     /// The rows of the sound with this name.
     pub(crate) fn named<'a>(&'a self, name: &'a str) -> impl Iterator<Item = u32> + 'a {
-        let named = (self.sounds.iter()).filter(|(_, sound)| is_same_name(&sound.name, name));
+        let named = self
+            .sounds
+            .iter()
+            .filter(|(_, sound)| is_same_name(&sound.name, name));
         named.map(|(row, _)| *row)
     }
 
     /// The sounds that were numbered, each with its row.
     pub(crate) fn renamed(&self) -> impl Iterator<Item = (u32, &Sound)> {
-        (self.renamed.iter()).filter_map(|row| Some((*row, self.get(*row)?)))
+        self.renamed
+            .iter()
+            .filter_map(|row| Some((*row, self.get(*row)?)))
     }
 
     /// The sounds, by name.
@@ -80,7 +86,7 @@ impl SoundRows {
     }
 }
 
-/// `bell.mp3`, `bell-2.mp3` and so on, shortened to fit.
+/// Numbers a name as `bell.mp3`, `bell-2.mp3` and so on, and shortens it to fit.
 pub(crate) fn numbered(name: &str, number: usize) -> String {
     let dot = name.rfind('.');
     let dot = dot.filter(|dot| *dot > 0 && name.len() - dot <= MAX_EXTENSION_BYTES);

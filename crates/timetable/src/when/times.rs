@@ -25,14 +25,14 @@ pub enum Times {
     At(Time),
     /// From the first time until the second.
     Span(Time, Time),
-    /// At the first time, and at this interval up to and including the second. If both are equal, the second is left to the next day.
+    /// At the first time, and then at this interval up to and including the second. If both times are equal, it repeats around the clock.
     Every(Time, Time, Duration),
 }
 
 /// Reads a time of day: `08:05`, `8:05`, `08.05`, `08:05:30`, `8:05 AM` or `8 p.m.`. A bare number is refused.
 ///
 /// # Errors
-/// If it is none of those.
+/// If the text has none of these forms.
 pub fn parse_time(text: &str) -> Result<Time, Refusal> {
     time_of(&tidy(text)).ok_or_else(|| {
         Refusal::Invalid(format!(
@@ -90,11 +90,11 @@ impl FromStr for Times {
             _ => (parse_time(start)?, parse_time(end)?),
         };
         // People read `1:00-3:00 PM` as two hours, and `9:00 AM-5:00` as eight.
-        let is_open = |text: &str, time: Time| {
+        let is_ambiguous = |text: &str, time: Time| {
             half_of_day(text).is_none() && !text.starts_with('0') && (1..=12).contains(&time.hour())
         };
-        if is_open(start, first) && half_of_day(end).is_some()
-            || is_open(end, last) && half_of_day(start).is_some()
+        if is_ambiguous(start, first) && half_of_day(end).is_some()
+            || is_ambiguous(end, last) && half_of_day(start).is_some()
         {
             return Err(Refusal::Invalid(format!(
                 "{} is ambiguous; write AM or PM after both times",
@@ -149,7 +149,7 @@ fn time_of(text: &str) -> Option<Time> {
             && (part.len() == 2 || part.len() == 1 && index == 0);
         part.parse::<i8>().ok().filter(|_| is_number)
     };
-    // One kind of separator, so that `08:05.30` is not taken for a time with seconds.
+    // Allow only one kind of separator, so that `08:05.30` is not taken for a time with seconds.
     let parts = digits.split(if digits.contains(':') { ':' } else { '.' });
     let numbers: Vec<i8> = parts.enumerate().map(number).collect::<Option<_>>()?;
     let (hour, minute, second) = match numbers[..] {
@@ -170,12 +170,15 @@ fn time_of(text: &str) -> Option<Time> {
 fn half_of_day(text: &str) -> Option<(&str, i8)> {
     let text = text.trim().trim_end_matches('.');
     let halves = [("am", 0), ("a.m", 0), ("pm", 12), ("p.m", 12)];
-    (halves.iter()).find_map(|(name, from)| Some((text.strip_suffix(name)?.trim_end(), *from)))
+    halves
+        .iter()
+        .find_map(|(name, from)| Some((text.strip_suffix(name)?.trim_end(), *from)))
 }
 
 /// Reads `20m`, `1h30m`, `20 minutes` or `hour`.
 fn seconds_of(text: &str) -> Option<u64> {
-    let (mut rest, mut total) = (text.trim(), 0_u64);
+    let mut rest = text.trim();
+    let mut total = 0_u64;
     while !rest.is_empty() {
         let (number, after) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit())?);
         let (unit, after) = after.split_at(
@@ -191,7 +194,8 @@ fn seconds_of(text: &str) -> Option<u64> {
         let (seconds, _) = UNITS
             .iter()
             .find(|(_, names)| names.contains(&unit.trim()))?;
-        (rest, total) = (after, total.checked_add(u64::from(number) * seconds)?);
+        rest = after;
+        total = total.checked_add(u64::from(number) * seconds)?;
     }
     Some(total)
 }
