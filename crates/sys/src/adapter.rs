@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use lanradio_wire::link::Link;
 
-/// Interfaces that lead to containers, virtual machines or a VPN rather than to the neighbours.
+/// Name prefixes of interfaces that lead to containers, virtual machines or a VPN rather than to the local network.
 const VIRTUAL_PREFIXES: [&str; 16] = [
     "br-",
     "cilium",
@@ -28,30 +28,30 @@ const VIRTUAL_PREFIXES: [&str; 16] = [
 /// A network interface as the kernel describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Interface {
-    /// `eth0`.
+    /// The interface's name, such as `eth0`.
     pub name: String,
-    /// The kernel's number of it, which changes when it is removed and made again.
+    /// The kernel's index, which changes if the interface is removed and created again.
     pub index: u32,
-    /// IPv4 and IPv6, in the kernel's order.
+    /// Its IPv4 and IPv6 addresses, in the kernel's order.
     pub addresses: Vec<IpAddr>,
-    /// Switched on. (A cable that is out does not switch it off.)
+    /// Whether it is administratively up. Unplugging the cable does not change this.
     pub up: bool,
-    /// A cable is in it, or an access point there.
+    /// Whether it has a carrier: a cable is plugged in, or an access point is connected.
     pub running: bool,
-    /// Can send to groups, says its driver.
+    /// Whether its driver claims to support multicast.
     pub multicast: bool,
-    /// `lo`.
+    /// Whether it is the loopback interface, `lo`.
     pub loopback: bool,
-    /// A tunnel or dial-up line with one machine at the other end.
+    /// Whether it is a tunnel or dial-up line with a single peer.
     pub point_to_point: bool,
-    /// Its driver is that of a virtual machine or a VPN, whatever it is called.
+    /// Whether its driver belongs to a virtual machine or a VPN, regardless of the interface's name.
     pub virtual_driver: bool,
-    /// Wi-Fi, as far as the system says.
+    /// Whether the system reports it as Wi-Fi.
     pub wireless: bool,
 }
 
 impl Interface {
-    /// The address to send from to `group`: of its family, and not link-local if there is another.
+    /// The source address for packets to `group`. It has the group's IP version, and is link-local only if there is no other.
     pub fn source_for(&self, group: IpAddr) -> Option<IpAddr> {
         let mut candidates = self
             .addresses
@@ -64,7 +64,7 @@ impl Interface {
             .copied()
     }
 
-    /// How it is, for `group`.
+    /// The interface's link state, for the IP version of `group`.
     pub fn link(&self, group: IpAddr) -> Link {
         match self {
             _ if !self.up => Link::SwitchedOff,
@@ -74,7 +74,7 @@ impl Interface {
         }
     }
 
-    /// Why it is not used for `group` unless it is asked for; `None`: it would do.
+    /// The reason why the interface is not chosen automatically for `group`; `None` if it is suitable.
     pub fn why_skipped(&self, group: IpAddr) -> Option<&'static str> {
         let reasons = [
             (self.loopback, "reaches this computer only"),
@@ -99,7 +99,7 @@ impl Interface {
         !self.loopback && (!self.multicast || self.point_to_point)
     }
 
-    /// True if it would do for `group` without being asked for.
+    /// Whether the interface may be chosen automatically for `group`.
     pub(crate) fn is_suitable(&self, group: IpAddr) -> bool {
         self.why_skipped(group).is_none()
     }
@@ -133,7 +133,7 @@ impl fmt::Display for Interface {
     }
 }
 
-/// `169.254.0.0/16` or `fe80::/10`.
+/// Whether `address` is in `169.254.0.0/16` or `fe80::/10`.
 pub(crate) fn is_link_local(address: &IpAddr) -> bool {
     match address {
         IpAddr::V4(v4) => v4.is_link_local(),
@@ -141,7 +141,7 @@ pub(crate) fn is_link_local(address: &IpAddr) -> bool {
     }
 }
 
-/// `fe80::/10`.
+/// Whether `address` is in `fe80::/10`.
 pub(crate) fn is_link_local_v6(address: &Ipv6Addr) -> bool {
     address.segments()[0] & 0xffc0 == 0xfe80
 }

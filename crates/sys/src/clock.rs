@@ -1,7 +1,7 @@
 //! The local clock; no other module reads the time.
 //!
 //! The clock must keep counting during suspend: with Linux's `CLOCK_MONOTONIC`, a laptop would wake up trusting a lease that expired hours
-//! ago. NTP must not slew it, or the music would run away from the sound cards.
+//! ago. NTP must not slew it, or the stream would drift away from the sound cards.
 //!
 //! Wall time is used in calculations only for the timetable, and to find the age of the kernel's receive timestamps.
 
@@ -15,11 +15,12 @@ use lanradio_wire::site::time::PLAUSIBLE_US;
 use lanradio_wire::time::Instant;
 pub use trust::Trust;
 
-/// How much earlier than possible a stamp may be. Beyond that, the wall clock was set while the datagram waited.
+/// How far a receive timestamp may precede the earliest possible arrival. A larger error means that the wall clock was set while the
+/// datagram was queued.
 const STAMP_TOLERANCE: Duration = Duration::from_secs(1);
 
-/// Two readings of a clock that are further apart than this were interrupted.
-const SAME_MOMENT: Duration = Duration::from_micros(50);
+/// If two consecutive clock readings are further apart than this, the thread was preempted between them.
+const MAX_READ_GAP: Duration = Duration::from_micros(50);
 
 /// A hardware clock vouches for the system clock only if they differ by no more than this.
 pub const HARDWARE_CLOCK_TOLERANCE_S: i64 = 120;
@@ -28,31 +29,31 @@ pub const HARDWARE_CLOCK_TOLERANCE_S: i64 = 120;
 #[derive(Clone, Copy, Debug)]
 pub struct Clock(());
 
-/// When a datagram arrived, and how we know.
+/// The arrival time of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Arrival {
     pub(crate) at: Instant,
-    /// From the kernel's stamp; otherwise it is the moment of reading.
+    /// Whether `at` comes from the kernel's timestamp. Otherwise it is the time at which the datagram was read.
     pub(crate) stamped: bool,
 }
 
 impl Clock {
-    /// The clock that counts suspend.
+    /// Returns the local clock, which keeps counting during suspend.
     pub fn new() -> Clock {
         Clock(())
     }
 
-    /// Now, to the microsecond. Costs no system call where the kernel maps its clock (vDSO).
+    /// The current time, in microseconds. It needs no system call where the kernel maps its clock (vDSO).
     pub fn now(&self) -> Instant {
         Instant::from_micros(system::uptime().as_micros() as u64)
     }
 
-    /// The time since the boot as other programs read it, which differs from [`Clock::now`] by NTP's corrections.
+    /// The time since boot as other programs read it, which differs from [`Clock::now`] by NTP's corrections.
     pub fn since_boot(&self) -> Duration {
         system::boot_time()
     }
 
-    /// Wall time for people and logs: RFC 3339, UTC, microseconds.
+    /// The wall time for display and logs: RFC 3339, in UTC, with microseconds.
     #[expect(
         clippy::disallowed_methods,
         reason = "the clock itself; for display only"
@@ -61,23 +62,23 @@ impl Clock {
         format!("{:.6}", jiff::Timestamp::now())
     }
 
-    /// Wall time for people, as the clock on their wall shows it: `2026-12-18 18:05:12`.
+    /// The wall time in the local time zone, for display: `2026-12-18 18:05:12`.
     pub fn wall_local(&self) -> String {
         local_time(self.wall_before(0))
     }
 
-    /// The wall time so many seconds ago, to the second.
+    /// The wall time `seconds` ago, in whole seconds.
     pub fn wall_before(&self, seconds: u32) -> jiff::Timestamp {
         jiff::Timestamp::from_second(self.wall_seconds() as i64 - i64::from(seconds))
             .unwrap_or_default()
     }
 
-    /// Whether the wall clock was ever set: a box without a battery begins in 1970.
+    /// Whether the wall clock has ever been set. A computer without a clock battery starts in 1970.
     pub fn is_set(&self) -> bool {
         self.wall_seconds() >= PLAUSIBLE_US.start / 1_000_000
     }
 
-    /// The same for programs: seconds since 1970.
+    /// The wall time in seconds since 1970.
     pub fn wall_seconds(&self) -> u64 {
         since_1970().unwrap_or_default().as_secs()
     }
@@ -87,24 +88,24 @@ impl Clock {
         system::time::hardware_clock_ahead_s(self.wall_seconds())
     }
 
-    /// Now, and the wall time of that moment in microseconds since 1970.
+    /// The current time on this clock, and the matching wall time in microseconds since 1970.
     pub fn now_with_wall_us(&self) -> (Instant, u64) {
         let (now, wall) = self.paired(since_1970);
         (now, wall.unwrap_or_default().as_micros() as u64)
     }
 
-    /// Puts a kernel receive stamp (wall time since 1970) on this clock. The datagram cannot have arrived before `earliest`.
+    /// Converts a kernel receive timestamp (wall time since 1970) to this clock. The datagram cannot have arrived before `earliest`.
     pub(crate) fn arrival(&self, stamp: Option<Duration>, earliest: Instant) -> Arrival {
         let (now, wall) = self.paired(|| stamp.and_then(|_| since_1970()));
         arrival(earliest..now, wall, stamp)
     }
 
-    /// Reads this clock together with another.
+    /// Reads this clock and another one at the same moment.
     fn paired<T>(&self, other: impl Fn() -> T) -> (Instant, T) {
         let read = || (self.now(), other(), self.now());
         // A stall between the readings of the two clocks would shift the result by its length.
         let (_, other, now) = Some(read())
-            .filter(|(before, _, after)| after.since(*before) <= SAME_MOMENT)
+            .filter(|(before, _, after)| after.since(*before) <= MAX_READ_GAP)
             .unwrap_or_else(read);
         (now, other)
     }
@@ -116,7 +117,7 @@ impl Default for Clock {
     }
 }
 
-/// A time as the clock on the user's wall shows it.
+/// Formats `time` in the local time zone.
 pub fn local_time(time: jiff::Timestamp) -> String {
     let local = jiff::tz::TimeZone::system().to_datetime(time);
     local.strftime("%Y-%m-%d %H:%M:%S").to_string()
@@ -128,7 +129,8 @@ pub fn zone_name() -> Option<String> {
     zone.iana_name().map(str::to_owned)
 }
 
-/// The end of `possible`, which is now, less the stamp's age. If that is not a possible time, the wall clock was set meanwhile.
+/// Subtracts the timestamp's age from now, which is the end of `possible`. If the result is impossible, the wall clock has been set since,
+/// and the timestamp is ignored.
 fn arrival(possible: Range<Instant>, wall: Option<Duration>, stamp: Option<Duration>) -> Arrival {
     let now = possible.end;
     let age = wall

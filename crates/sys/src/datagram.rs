@@ -5,7 +5,8 @@ use std::time::Duration;
 
 /// The outcome of a read.
 pub(crate) enum Read {
-    /// The first `len` bytes of the buffer; `stamp` is wall time since 1970. `to` is told where the socket may get what is not meant for it.
+    /// A datagram in the first `len` bytes of the buffer. `stamp` is wall time since 1970. `to` is its destination address, which is set
+    /// only on systems where a socket also receives datagrams for other addresses.
     Datagram {
         from: SocketAddr,
         to: Option<IpAddr>,
@@ -15,6 +16,6 @@ pub(crate) enum Read {
     },
     /// No datagram is waiting.
     Empty,
-    /// An error, which reading has consumed if it was a passing one.
+    /// The read failed. If the error was transient, the read has cleared it.
     Failed,
 }

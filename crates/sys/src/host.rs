@@ -8,7 +8,7 @@ use lanradio_wire::clip;
 
 pub use lanradio_wire::control::MAX_NAME_BYTES;
 
-/// The host name, fit to be a node's name; `unnamed` if the machine has none.
+/// The host name, sanitised for use as a node name; `unnamed` if the machine has none.
 pub fn name() -> String {
     let name = node_name(&system::host_name());
     if name.is_empty() {
@@ -18,19 +18,19 @@ pub fn name() -> String {
     }
 }
 
-/// The host name as the machine has it, in lower case; empty if it has none.
+/// The complete host name in lower case; empty if the machine has none.
 pub fn full_name() -> String {
     system::host_name().to_lowercase()
 }
 
-/// `text` without control characters and outer blanks, cut to [`MAX_NAME_BYTES`] at a character.
+/// Removes control characters and surrounding whitespace from `text`, and truncates it to [`MAX_NAME_BYTES`] at a character boundary.
 pub fn node_name(text: &str) -> String {
     let clean = sanitize(text);
     let clean = clean.trim();
     clip(clean, MAX_NAME_BYTES).trim_end().to_owned()
 }
 
-/// Memory for music, in MiB: 512, or a third of a machine as small as a Pi Zero 2.
+/// The default size of the music cache in MiB: 512, or a third of the memory on a machine as small as a Pi Zero 2.
 pub fn cache_mib() -> u64 {
     cache_mib_of(system::memory_bytes())
 }

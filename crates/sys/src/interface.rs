@@ -22,78 +22,78 @@ use lanradio_wire::link::Link;
 /// The interface to use.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice {
-    /// The interface.
+    /// The chosen interface.
     pub interface: Interface,
-    /// The address of it that our packets come from.
+    /// The source address of our packets.
     pub source: IpAddr,
-    /// It was named by the user although it is switched off: warn, but start, as it may come up.
+    /// Whether the interface is down, as one that the user named may be. The command then warns but starts, because it may come up.
     pub down: bool,
 }
 
-/// The address that the kernel would send from, if it has a route.
+/// The source address of the kernel's route to a destination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Route {
-    /// Local address.
+    /// The local address that the kernel would send from.
     pub source: IpAddr,
-    /// Interface index that belongs to it (IPv6 link-local addresses), else 0.
+    /// The interface index for a link-local IPv6 address, otherwise 0.
     pub scope: u32,
 }
 
 /// No interface could be chosen.
 #[derive(Debug, thiserror::Error)]
 pub enum InterfaceError {
-    /// The kernel does not tell.
+    /// The kernel did not return the interface list.
     #[error("cannot list the network interfaces: {0}")]
     List(#[source] io::Error),
-    /// Neither a name nor an address of this machine.
+    /// No interface has the requested name or address.
     #[error(
         "no network interface has the name or address `{wanted}`; available interfaces: {available}"
     )]
     Unknown {
         /// What the user asked for.
         wanted: String,
-        /// What there is.
+        /// The interfaces that exist.
         available: List,
     },
-    /// More than one would do, and the kernel's route goes to none of them.
+    /// Several interfaces are suitable, and the kernel's route uses none of them.
     #[error(
         "several network interfaces could carry {group}: {candidates}; choose one with --interface"
     )]
     Several {
-        /// The group.
+        /// The multicast group.
         group: IpAddr,
-        /// Those that would do.
+        /// The suitable interfaces.
         candidates: List,
     },
-    /// Linux has no IPv6 multicast on `lo`.
+    /// The group is IPv6, but Linux has no IPv6 multicast on `lo`.
     #[error(
         "{name} is the loopback interface and carries IPv4 groups only, but {group} is IPv6; choose another \
          --interface or an IPv4 --group"
     )]
     LoopbackIpv6 {
-        /// The interface.
+        /// The interface's name.
         name: String,
-        /// The group.
+        /// The multicast group.
         group: IpAddr,
     },
-    /// It has no address of the group's IP version.
+    /// The interface has no address of the group's IP version.
     #[error(
         "interface {name} has no {family} address, which the group {group} needs; give it one, or choose another \
          --interface or --group"
     )]
     NoAddress {
-        /// The interface.
+        /// The interface's name.
         name: String,
         /// `IPv4` or `IPv6`.
         family: &'static str,
-        /// The group.
+        /// The multicast group.
         group: IpAddr,
     },
 }
 
 impl InterfaceError {
-    /// Whether it may be otherwise in a moment, for who asked for the interface `wanted`, or for none: an address that DHCP has
-    /// not given yet, an adapter that is still to be plugged in.
+    /// Whether the error may be transient, as when DHCP has not assigned an address yet or an adapter is still to be plugged in. `wanted`
+    /// is the interface that the user asked for, if any.
     pub fn may_pass(&self, wanted: Option<&str>) -> bool {
         match self {
             InterfaceError::Unknown { .. } | InterfaceError::NoAddress { .. } => true,
@@ -118,27 +118,33 @@ impl fmt::Display for List {
     }
 }
 
-/// All interfaces of this machine (of this network namespace), by index.
+/// All interfaces in this network namespace, sorted by index.
 pub fn list() -> Result<Vec<Interface>, InterfaceError> {
     let mut interfaces = system::list().map_err(InterfaceError::List)?;
     interfaces.sort_by_key(|interface| interface.index);
     Ok(interfaces)
 }
 
-/// How the interface `name` is, for `group`.
+/// The link state of the interface `name`, for the IP version of `group`.
 pub fn link_of(interfaces: &[Interface], name: &str, group: IpAddr) -> Link {
     let found = interfaces.iter().find(|interface| interface.name == name);
     found.map_or(Link::Gone, |interface| interface.link(group))
 }
 
-/// The interface for `group`: the `wanted` one (name or address), else by the rule.
+/// Chooses the interface for `group`: the `wanted` one (a name or an address), or else the one that the rule selects.
 pub fn choose(group: IpAddr, wanted: Option<&str>) -> Result<Choice, InterfaceError> {
     decide(&list()?, kernel_route(group), group, wanted)
 }
 
-/// The rule: what was asked for; else the kernel's route, unless it is point-to-point or virtual; else the only
-/// other one that can multicast; several is an error, none is `lo`. One without a carrier gives way to the only one that has one:
-/// for some seconds after a cable was pulled out, the kernel's route still leads there.
+/// Applies the selection rule, which takes the first of these that exists:
+///
+/// 1. the `wanted` interface;
+/// 2. the interface of the kernel's route, unless it is point-to-point or virtual;
+/// 3. the only other interface that supports multicast (several are an error);
+/// 4. `lo`.
+///
+/// An interface without a carrier gives way to the only one that has a carrier, because the kernel's route still leads to it for some
+/// seconds after its cable is unplugged.
 pub fn decide(
     interfaces: &[Interface],
     route: Option<Route>,
@@ -198,7 +204,7 @@ fn named(interfaces: &[Interface], group: IpAddr, wanted: &str) -> Result<Choice
     checked(owner.ok_or_else(unknown)?, source, group)
 }
 
-/// The interface of the kernel's route, unless it is one that we do not use unasked.
+/// The interface of the kernel's route, unless it is of a kind that is never chosen automatically.
 fn routed(interfaces: &[Interface], route: Route) -> Option<(&Interface, IpAddr)> {
     let has_source = |interface: &&Interface| {
         let in_scope = route.scope == 0 || route.scope == interface.index;
@@ -240,7 +246,7 @@ pub fn kernel_route(group: IpAddr) -> Option<Route> {
     route_to(system::routed_like(group))
 }
 
-/// The kernel's route to `address`. It is asked for by connecting a UDP socket, which sends nothing.
+/// The kernel's route to `address`. It is found by connecting a UDP socket, which sends nothing.
 pub fn route_to(address: IpAddr) -> Option<Route> {
     let to = SocketAddr::new(address, 9);
     let socket = Socket::new(Domain::for_address(to), Type::DGRAM, Some(Protocol::UDP)).ok()?;

@@ -9,22 +9,22 @@ use super::system::interfaces::Changes;
 use super::system::wait::Source;
 use lanradio_wire::time::Instant;
 
-/// From one look to the next, if the kernel has more to say: one change is often many messages.
-const BETWEEN: Duration = Duration::from_millis(50);
-/// The same where the kernel does not say.
-const UNTOLD: Duration = Duration::from_secs(1);
+/// The minimum interval between checks, because one change often causes many kernel messages.
+const MIN_INTERVAL: Duration = Duration::from_millis(50);
+/// The polling interval on systems that do not signal changes.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Waits for changes.
+/// Decides when the caller should read the interface list.
 #[derive(Debug)]
 pub struct InterfaceWatch {
     kernel: Option<Changes>,
-    /// When it is time to look.
+    /// When the next check is due.
     look_at: Option<Instant>,
     looked_at: Option<Instant>,
 }
 
 impl InterfaceWatch {
-    /// It is time for a first look.
+    /// Starts watching. The first check is due at once.
     pub fn new(now: Instant) -> InterfaceWatch {
         InterfaceWatch {
             kernel: Changes::open(),
@@ -33,45 +33,45 @@ impl InterfaceWatch {
         }
     }
 
-    /// What to wait for, beside [`InterfaceWatch::poll_timeout`].
+    /// The source to wait for, in addition to [`InterfaceWatch::poll_timeout`].
     pub fn poll_fd(&self) -> Option<Source<'_>> {
         self.kernel.as_ref().map(Changes::source)
     }
 
-    /// The descriptor has something.
+    /// Handles the source becoming readable.
     pub fn handle_ready(&mut self, now: Instant) {
         let news = self.kernel.as_ref().map_or(Ok(false), Changes::has_news);
         if news.is_err() {
-            self.kernel = None; // it would end every wait at once
+            self.kernel = None; // A failed source would end every wait at once.
         }
         if news.unwrap_or(true) {
             self.look_again(now);
         }
     }
 
-    /// It is time to look at `now`, or as soon after it as is good for the machine.
+    /// Schedules a check for `now`, or for as soon afterwards as the minimum interval allows.
     pub fn look_again(&mut self, now: Instant) {
-        let soonest = self.looked_at.map_or(now, |at| now.max(at + BETWEEN));
+        let soonest = self.looked_at.map_or(now, |at| now.max(at + MIN_INTERVAL));
         self.look_at = Some(self.look_at.map_or(soonest, |at| at.min(soonest)));
     }
 
-    /// It is time to look at `then`, too.
+    /// Schedules a check for `then`, unless an earlier one is pending.
     pub fn look_at(&mut self, then: Instant) {
         self.look_at = Some(self.look_at.map_or(then, |at| at.min(then)));
     }
 
-    /// When it is time to look, if that is known.
+    /// When the next check is due, if one is scheduled.
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.look_at
     }
 
-    /// Whether it is time to look; whoever asks does so.
+    /// Whether a check is due. If so, it counts as done, and the caller must read the interface list.
     pub fn is_time(&mut self, now: Instant) -> bool {
         if self.look_at.is_none_or(|at| now < at) {
             return false;
         }
         self.looked_at = Some(now);
-        self.look_at = self.kernel.is_none().then(|| now + UNTOLD);
+        self.look_at = self.kernel.is_none().then(|| now + POLL_INTERVAL);
         true
     }
 }

@@ -12,34 +12,34 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, SendTimeoutError, Sender, bo
 
 use super::thread::{self, ThreadError};
 
-/// Lines in the queue: a quarter of an hour of one a second, about 1 MB of events.
+/// The queue's capacity: a quarter of an hour at one line a second, or about 1 MB of events.
 const MAX_LINES: usize = 1_000;
-/// A line waits no longer than this for what is to be read before it.
-const IN_ORDER: Duration = Duration::from_millis(100);
-/// At the end, who has not taken a line in this time does not read.
-const LAST_WORDS: Duration = Duration::from_millis(500);
-/// At the end, who reads slowly gets so many times this.
-const LAST_CHANCES: u32 = 10;
+/// The longest time that a line waits for a mark in the other queue.
+const MARK_TIMEOUT: Duration = Duration::from_millis(100);
+/// At shutdown, a reader that takes no line within this time is given up.
+const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
+/// At shutdown, a slow reader gets at most this many timeouts.
+const MAX_FLUSH_ROUNDS: u32 = 10;
 
-/// The way to one reader.
+/// The queue of lines for one reader.
 #[derive(Debug)]
 pub struct Lines {
     queue: Sender<Item>,
     /// The lines that have been queued and are not written yet.
     unwritten: Arc<AtomicUsize>,
-    /// Dropped since the last one that found room.
+    /// The number of lines dropped since the last one that was queued.
     missed: u64,
 }
 
 #[derive(Debug)]
 enum Item {
-    /// A line, and what is to be read before it.
+    /// A line, and the mark that must be reached before it is written.
     Line(String, Option<Mark>),
     /// Dropped as soon as everything before it is written.
     Mark(#[expect(dead_code, reason = "it speaks by being dropped")] Sender<()>),
 }
 
-/// A place in a queue.
+/// A position in a queue, which is reached when everything before it has been written.
 #[derive(Debug)]
 pub struct Mark(Receiver<()>);
 
@@ -51,7 +51,8 @@ pub struct Marker {
 }
 
 impl Marker {
-    /// Marks what has been queued so far. `None` if there is no room, or if all of it is written: the writer then stays asleep.
+    /// Marks the end of what has been queued so far. Returns `None` if the queue is full, or if everything has been written, which avoids
+    /// waking the writer.
     pub fn mark(&self) -> Option<Mark> {
         if self.unwritten.load(Ordering::Acquire) == 0 {
             return None;
@@ -63,22 +64,22 @@ impl Marker {
 }
 
 impl Mark {
-    /// Whether all before it is written.
+    /// Whether everything before the mark has been written.
     pub fn is_reached(&self) -> bool {
         self.wait(Duration::ZERO)
     }
 
-    /// Waits until all before it is written; whether it is.
-    fn wait(&self, patience: Duration) -> bool {
-        self.0.recv_timeout(patience) == Err(RecvTimeoutError::Disconnected)
+    /// Waits up to `timeout` for the mark to be reached, and returns whether it was.
+    fn wait(&self, timeout: Duration) -> bool {
+        self.0.recv_timeout(timeout) == Err(RecvTimeoutError::Disconnected)
     }
 }
 
 impl Lines {
-    /// Starts a thread of this name, which hands each line to `write`.
+    /// Starts a thread called `name`, which passes each line to `write`.
     ///
     /// # Errors
-    /// If the system gives no thread.
+    /// If the thread cannot be started.
     pub fn start(
         name: &str,
         mut write: impl FnMut(&str) + Send + 'static,
@@ -98,9 +99,10 @@ impl Lines {
         })
     }
 
-    /// Queues a line, or drops it. It is written after what `after` marks. `missed` says how many were dropped before it.
+    /// Queues a line, or drops it if the queue is full. The line is written once `after` is reached. `missed` formats the notice of how
+    /// many earlier lines were dropped.
     pub fn write(&mut self, line: String, after: Option<Mark>, missed: impl FnOnce(u64) -> String) {
-        self.tell_missed(missed);
+        self.report_missed(missed);
         if self.missed > 0 || !self.try_queue(line, after) {
             self.missed += 1;
         }
@@ -115,15 +117,15 @@ impl Lines {
         is_queued
     }
 
-    fn tell_missed(&mut self, missed: impl FnOnce(u64) -> String) {
-        // Not into the last place: what comes after it would be dropped again.
+    fn report_missed(&mut self, missed: impl FnOnce(u64) -> String) {
+        // Wait until there is plenty of room, or the lines after the notice would be dropped again.
         let has_room = self.queue.len() < MAX_LINES / 2;
         if self.missed > 0 && has_room && self.try_queue(missed(self.missed), None) {
             self.missed = 0;
         }
     }
 
-    /// Sets marks in this queue.
+    /// Returns a handle that sets marks in this queue.
     pub fn marker(&self) -> Marker {
         Marker {
             queue: self.queue.clone(),
@@ -131,18 +133,18 @@ impl Lines {
         }
     }
 
-    /// Waits until everything is written, as long as somebody reads it.
+    /// Waits until everything has been written, or the reader stops making progress.
     pub fn finish(&mut self, missed: impl FnOnce(u64) -> String) {
         let (sender, written) = bounded(0);
         let mut mark = Some(Item::Mark(sender));
         let mut missed = Some(missed);
-        for _ in 0..LAST_CHANCES {
+        for _ in 0..MAX_FLUSH_ROUNDS {
             let left = self.queue.len();
             if let Some(missed) = missed.take_if(|_| left < MAX_LINES / 2) {
-                self.tell_missed(missed);
+                self.report_missed(missed);
             }
             let is_over = match mark.take() {
-                Some(item) => match self.queue.send_timeout(item, LAST_WORDS) {
+                Some(item) => match self.queue.send_timeout(item, FLUSH_TIMEOUT) {
                     Ok(()) => continue,
                     Err(SendTimeoutError::Timeout(item)) => {
                         mark = Some(item);
@@ -150,7 +152,7 @@ impl Lines {
                     }
                     Err(SendTimeoutError::Disconnected(_)) => true,
                 },
-                None => written.recv_timeout(LAST_WORDS) == Err(RecvTimeoutError::Disconnected),
+                None => written.recv_timeout(FLUSH_TIMEOUT) == Err(RecvTimeoutError::Disconnected),
             };
             if is_over || self.queue.len() >= left {
                 return;
@@ -160,14 +162,14 @@ impl Lines {
 }
 
 fn write_all(items: &Receiver<Item>, mut write: impl FnMut(&str)) {
-    // A mark that was not reached in time: nobody reads there, and the next ones are not waited for.
-    let mut unread: Option<Mark> = None;
+    // A mark that was not reached in time. The other queue's reader has stalled, so later marks are ignored until this one is reached.
+    let mut overdue: Option<Mark> = None;
     for item in items {
         let Item::Line(line, after) = item else {
             continue;
         };
-        if unread.take_if(|mark| mark.is_reached()).is_some() || unread.is_none() {
-            unread = after.filter(|mark| !mark.wait(IN_ORDER));
+        if overdue.take_if(|mark| mark.is_reached()).is_some() || overdue.is_none() {
+            overdue = after.filter(|mark| !mark.wait(MARK_TIMEOUT));
         }
         write(&line);
     }

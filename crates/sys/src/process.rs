@@ -12,7 +12,7 @@ use crossbeam_channel::{Sender, bounded};
 use super::system::process::{Group, prepare};
 use super::thread;
 
-/// What a child may use.
+/// Resource limits of a child process.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// Private memory. Allocations beyond it fail.
@@ -21,7 +21,7 @@ pub struct Limits {
     pub cpu: Option<Duration>,
 }
 
-/// A running program. Dropping it kills and reaps the program, and whatever that has started.
+/// A running program. Dropping it kills and reaps the program, and kills any processes that it has started.
 #[derive(Debug)]
 pub struct Child {
     process: std::process::Child,

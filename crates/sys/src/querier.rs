@@ -13,7 +13,7 @@ use super::system::sockets::only_on;
 const IGMP: i32 = 2;
 const IGMP_QUERY: u8 = 0x11;
 const MLD_QUERY: u8 = 130;
-/// Packets that are looked at in one call.
+/// The maximum number of packets read in one call.
 const MAX_READS: usize = 256;
 
 /// Listens for queries.
@@ -25,10 +25,10 @@ pub struct QueryWatch {
 }
 
 impl QueryWatch {
-    /// Begins to, for the family of `group`.
+    /// Starts listening on `interface`, for the IP version of `group`.
     ///
     /// # Errors
-    /// If this user or this system cannot.
+    /// If this user may not open raw sockets, or the system does not support them.
     pub fn open(group: IpAddr, interface: &Interface) -> io::Result<QueryWatch> {
         let socket = match group {
             IpAddr::V4(_) => Socket::new(Domain::IPV4, Type::RAW, Some(IGMP.into())),
@@ -43,17 +43,18 @@ impl QueryWatch {
         })
     }
 
-    /// Whether one has come since then.
+    /// Whether a query has arrived since the watch was opened.
     pub fn has_heard(&mut self) -> bool {
         for _ in 0..MAX_READS {
             let mut head = [0; 64];
             if self.socket.read(&mut head).is_err() {
                 break;
             }
-            // IPv4 hands over its header, too.
-            self.has_heard |= match self.is_ipv4 {
-                true => head[usize::from(head[0] & 0x0f) * 4] == IGMP_QUERY,
-                false => head[0] == MLD_QUERY,
+            // A raw IPv4 socket also delivers the IP header.
+            self.has_heard |= if self.is_ipv4 {
+                head[usize::from(head[0] & 0x0f) * 4] == IGMP_QUERY
+            } else {
+                head[0] == MLD_QUERY
             };
         }
         self.has_heard

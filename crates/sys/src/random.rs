@@ -2,19 +2,19 @@
 //!
 //! The state machines get a seed and generate their own numbers from it, so that a run can be repeated.
 
-/// The system gave no random bytes.
+/// The system could not provide random bytes.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "cannot get random bytes from the system: {0} (is access to getrandom(2) or /dev/urandom blocked?)"
 )]
 pub struct RandomError(#[from] getrandom::Error);
 
-/// A new `NodeId`: drawn at every start, so that a restarted node is a different one.
+/// A new `NodeId`. One is drawn at every start, so that a restarted node counts as a different node.
 pub fn node_id() -> Result<u64, RandomError> {
     draw().map(u64::from_be_bytes)
 }
 
-/// A new SSRC (RFC 3550, 8.1), which names a station for its whole life.
+/// A new SSRC (RFC 3550, 8.1), which identifies a station for its whole life.
 pub fn ssrc() -> Result<u32, RandomError> {
     draw().map(u32::from_be_bytes)
 }
@@ -29,7 +29,7 @@ pub fn secret() -> Result<[u8; 32], RandomError> {
     draw()
 }
 
-/// A seed for a generator of the pure layers.
+/// A seed for the pseudo-random generator of a state machine.
 pub fn seed() -> Result<u64, RandomError> {
     draw().map(u64::from_be_bytes)
 }

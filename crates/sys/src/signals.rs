@@ -12,31 +12,31 @@ pub use super::system::signals::interrupt;
 use super::system::signals::{Handlers, register};
 use super::wait::Waker;
 
-/// Whether somebody asked us to end. Clones share the flag, and the handlers go with the last one.
+/// The flag that signals a stop request. Clones share it, and the handlers are removed when the last clone is dropped.
 #[derive(Clone, Debug)]
 pub struct Signals {
     asked: Arc<AtomicBool>,
     handlers: Arc<Handlers>,
 }
 
-/// The handlers could not be set.
+/// The signal handlers could not be installed.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot install the signal handlers: {0}")]
 pub struct SignalError(#[from] io::Error);
 
 impl Signals {
-    /// True once a first signal came.
+    /// Whether a termination signal has arrived.
     pub fn stop_asked(&self) -> bool {
         self.asked.load(Ordering::SeqCst)
     }
 
-    /// True once somebody has pressed Ctrl-C; not if the computer shuts down, or the terminal was closed.
+    /// Whether the user has pressed Ctrl-C. A system shutdown or a closed terminal does not count.
     pub fn was_typed(&self) -> bool {
         self.handlers.was_typed()
     }
 }
 
-/// Sets the handlers; the first signal also wakes `waker`'s waiter.
+/// Installs the handlers. The first signal also wakes `waker`'s waiter.
 pub fn install(waker: &Waker) -> Result<Signals, SignalError> {
     let asked = Arc::new(AtomicBool::new(false));
     let handlers = Arc::new(register(&asked, waker)?);

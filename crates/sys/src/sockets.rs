@@ -34,11 +34,11 @@ pub use setup::RECEIVE_BUFFER_BYTES;
 use setup::scoped;
 pub use waiting::Woken;
 
-/// Longest datagram that is looked at, in bytes; more than any of ours, which fit an Ethernet frame.
+/// The size limit of a received datagram, in bytes. All of ours are shorter, because they fit in an Ethernet frame.
 pub const MAX_DATAGRAM: usize = 1_600;
-/// Datagrams of one drain when the kernel's stamps cannot end it; more than any receive buffer holds in practice.
+/// The limit of unstamped datagrams in one drain, which timestamps cannot end. No receive buffer holds this many in practice.
 const MAX_UNSTAMPED: u32 = 65_536;
-/// The longest drain where there are no stamps at all.
+/// The time limit of a drain on systems without timestamps.
 const MAX_DRAIN: Duration = Duration::from_millis(2);
 
 const MEDIA: usize = 0;
@@ -62,20 +62,20 @@ const CHANNELS: [Channel; PORTS] = [
 /// Which groups to receive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Join {
-    /// group:port.
+    /// Receive media, at group:port.
     pub media: bool,
-    /// group:port+1. If it cannot be had, neither the goodbyes of foreign streams nor a leader's counts are heard, and nothing else is missing.
+    /// Receive RTCP, at group:port+1. If that fails, only the goodbyes of foreign streams and the leader's packet counts are missed.
     pub rtcp: bool,
-    /// group:port+2.
+    /// Receive control messages, at group:port+2.
     pub control: bool,
-    /// The directory of stations. If it cannot be had, no other station is known.
+    /// Receive the station directory. If that fails, no other stations are discovered.
     pub directory: bool,
-    /// Unicast to the directory's port, which only one node on a computer receives.
+    /// Receive unicast to the directory's port, which reaches only one node on a computer.
     pub host: bool,
 }
 
 impl Join {
-    /// All of them: a node.
+    /// Everything, as a node needs.
     pub const ALL: Join = Join {
         media: true,
         rtcp: true,
@@ -83,7 +83,7 @@ impl Join {
         directory: true,
         host: true,
     };
-    /// No sound.
+    /// Only control messages and the directory.
     pub const CONTROL: Join = Join {
         media: false,
         rtcp: false,
@@ -93,7 +93,7 @@ impl Join {
     };
 }
 
-/// What to open.
+/// The configuration of a node's sockets.
 #[derive(Clone, Debug)]
 pub struct SocketConfig {
     /// Multicast group and media port (even; RTCP is +1, control +2).
@@ -102,14 +102,14 @@ pub struct SocketConfig {
     pub interface: Interface,
     /// The address of `interface` to send from, of the group's family.
     pub source: IpAddr,
-    /// Routers that a packet may pass, plus one.
+    /// The multicast TTL, which is one more than the number of routers that a packet may pass.
     pub ttl: u32,
     /// What to receive.
     pub join: Join,
 }
 
 impl SocketConfig {
-    /// Where the receiver of this index listens.
+    /// The group address and port of the receiver with this index.
     fn group_of(&self, index: usize) -> SocketAddr {
         match index {
             DIRECTORY => directory_of(self.group),
@@ -120,7 +120,7 @@ impl SocketConfig {
         }
     }
 
-    /// Everything of `group` on the interface that was chosen.
+    /// A configuration that receives everything of `group` on the chosen interface.
     pub fn new(group: SocketAddr, choice: &Choice, ttl: u32) -> SocketConfig {
         SocketConfig {
             group,
@@ -132,7 +132,7 @@ impl SocketConfig {
     }
 }
 
-/// A socket could not be made.
+/// A socket could not be set up.
 #[derive(Debug, thiserror::Error)]
 pub enum SocketError {
     /// The port is held by a program that does not share it.
@@ -140,42 +140,42 @@ pub enum SocketError {
         "address in use: another program has exclusive use of {address}; stop that program or choose another --group"
     )]
     InUse {
-        /// Group and port.
+        /// The group and port.
         address: SocketAddr,
     },
-    /// No socket, or an option was refused.
+    /// The socket could not be created, or an option was refused.
     #[error("cannot open a UDP socket for {address}: {source}")]
     Open {
-        /// What for.
+        /// The address that the socket was meant for.
         address: SocketAddr,
-        /// Why.
+        /// The system's error.
         source: io::Error,
     },
-    /// The address is not ours (any more), or not allowed.
+    /// The address does not belong to this computer, or binding to it is not permitted.
     #[error("cannot bind a UDP socket to {address}: {source} (see --interface and --group)")]
     Bind {
-        /// What to.
+        /// The address that could not be bound.
         address: SocketAddr,
-        /// Why.
+        /// The system's error.
         source: io::Error,
     },
-    /// The interface cannot do multicast, or is gone.
+    /// The interface does not support multicast, or is gone.
     #[error(
         "cannot join {group} on {interface}: {source} (does the interface support multicast? see --interface)"
     )]
     Join {
-        /// The group.
+        /// The multicast group.
         group: IpAddr,
-        /// The interface.
+        /// The interface's name.
         interface: String,
-        /// Why.
+        /// The system's error.
         source: io::Error,
     },
 }
 
 impl SocketError {
-    /// Whether it may be otherwise in a moment: an IPv6 address is not to be used in its first second, and an interface may be gone
-    /// that was there when it was chosen.
+    /// Whether the error may be transient. A new IPv6 address is unusable for its first second, and an interface may disappear after it was
+    /// chosen.
     pub fn may_pass(&self) -> bool {
         let (SocketError::Open { source, .. }
         | SocketError::Bind { source, .. }
@@ -183,27 +183,27 @@ impl SocketError {
         else {
             return false;
         };
-        let of_network = [
+        let network_errors = [
             ErrorKind::AddrNotAvailable,
             ErrorKind::NetworkDown,
             ErrorKind::NetworkUnreachable,
         ];
-        system::is_interface_gone(source) || of_network.contains(&source.kind())
+        system::is_interface_gone(source) || network_errors.contains(&source.kind())
     }
 }
 
-/// A datagram; its bytes are in the caller's buffer.
+/// A received datagram, whose bytes are in the caller's buffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Received {
-    /// Where it came in.
+    /// The channel on which it arrived.
     pub channel: Channel,
-    /// Who sent it. (Our own multicast comes back too: see [`StationSockets::local_addr`].)
+    /// The sender. Our own multicast is looped back too; see [`StationSockets::local_addr`].
     pub from: SocketAddr,
-    /// Bytes in the buffer.
+    /// The number of bytes in the buffer.
     pub len: usize,
-    /// It was longer than the buffer or [`MAX_DATAGRAM`], and its end is lost: count it, do not parse it.
+    /// Whether it was longer than the buffer or [`MAX_DATAGRAM`]. Such a datagram must be counted, but not parsed.
     pub truncated: bool,
-    /// When the kernel got it.
+    /// When the kernel received it.
     pub arrived: Instant,
 }
 
@@ -212,31 +212,31 @@ pub struct Received {
 pub struct StationSockets {
     config: SocketConfig,
     clock: Clock,
-    /// Indexed from [`MEDIA`] to [`UNICAST`]. The last is always there.
+    /// Indexed from [`MEDIA`] to [`UNICAST`]. The unicast port is always present.
     ports: [Option<Port>; PORTS],
     local: SocketAddr,
     subnet: Option<(IpAddr, IpAddr)>,
-    /// Media, RTCP and control, ready to send to.
+    /// The destination addresses for media, RTCP and control.
     targets: [SockAddr; 3],
     /// `None` where the system cannot wait for several sources as one.
     bundled: Option<waiting::Bundled>,
-    /// The port to look at first.
+    /// The index of the port to read first.
     turn: usize,
     woke_at: Instant,
-    /// So often in a row [`StationSockets::is_behind`] was true.
+    /// How many times in a row [`StationSockets::is_behind`] has returned true.
     behind: u32,
     unstamped: u32,
-    /// A `rejoin` has begun and not succeeded.
+    /// A `rejoin` has started but not succeeded.
     half_joined: bool,
 }
 
 impl StationSockets {
-    /// Opens and joins what `config` says. Sends nothing (but the kernel announces the membership by IGMP or MLD).
+    /// Opens the sockets and joins the groups in `config`. It sends nothing, but the kernel announces the membership by IGMP or MLD.
     pub fn open(config: &SocketConfig) -> Result<StationSockets, SocketError> {
         let clock = Clock::new();
-        // A node that returns is another one: it should not be sent what was meant for the one before it.
-        let turn = std::process::id() % u32::from(ports::OF_STATION);
-        let first = config.group.port().saturating_add(turn as u16);
+        // Vary the port, because a restarted node is a new node and should not receive what was meant for its predecessor.
+        let offset = std::process::id() % u32::from(ports::OF_STATION);
+        let first = config.group.port().saturating_add(offset as u16);
         let unicast = Port::new(setup::unicast(config, first)?)?;
         let mut sockets = StationSockets {
             local: unicast.address,
@@ -257,7 +257,7 @@ impl StationSockets {
         Ok(sockets)
     }
 
-    /// Our own address: what others see our packets come from, and where we get unicast.
+    /// This node's address, which is the source of its packets and receives its unicast.
     pub fn local_addr(&self) -> SocketAddr {
         self.local
     }
@@ -267,13 +267,13 @@ impl StationSockets {
         &self.config.interface
     }
 
-    /// Whether this is the interface in use, and the address that packets come from.
+    /// Whether the sockets use the interface and source address of `choice`.
     pub fn is_on(&self, choice: &Choice) -> bool {
         let is_same = self.config.interface.index == choice.interface.index;
         is_same && self.local.ip() == choice.source
     }
 
-    /// Receive buffer in bytes that was got, of the socket that got least; 4 MiB were asked for.
+    /// The smallest receive buffer that any socket was granted, in bytes. Each asks for 4 MiB.
     pub fn receive_buffer_bytes(&self) -> usize {
         let ports = self.ports.iter().flatten();
         ports
@@ -282,8 +282,8 @@ impl StationSockets {
             .unwrap_or(0)
     }
 
-    /// True if it is time for [`StationSockets::rejoin`]: a socket failed for good, or the last `rejoin` did not succeed. (That the
-    /// interface is another one the kernel tells no socket: see `InterfaceWatch`.)
+    /// Whether [`StationSockets::rejoin`] is needed, because a socket has failed permanently or the last `rejoin` did not succeed. Sockets
+    /// do not notice a change of interface; `InterfaceWatch` detects that.
     pub fn needs_rejoin(&self) -> bool {
         let ports_failed = self.ports.iter().flatten().any(Port::has_failed);
         ports_failed || self.half_joined
@@ -309,8 +309,8 @@ impl StationSockets {
         self.send(&SockAddr::from(scoped(to, &self.config.interface)), bytes)
     }
 
-    /// Sends to somebody who may not exist, from a socket of its own. While the kernel looks for an address, what waits for it counts against
-    /// the socket's buffer: enough of that, and no frame could be sent.
+    /// Sends from a temporary socket to a host that may not exist. While the kernel resolves an address, the packets that wait for it count
+    /// against the socket's send buffer. On the main socket, enough of them would block the frames.
     pub fn send_aside(&self, to: SocketAddr, bytes: &[u8]) -> io::Result<()> {
         let socket = setup::udp(self.local)?;
         socket.bind(&at_port(self.local, 0).into())?;
@@ -319,8 +319,8 @@ impl StationSockets {
             .map(drop)
     }
 
-    /// The next datagram of those that were waiting, taken from the sockets in turn; `None` when all are drained. Give it
-    /// [`MAX_DATAGRAM`] bytes.
+    /// Returns the next waiting datagram, reading the sockets in turn; `None` when all are drained. `buffer` should hold [`MAX_DATAGRAM`]
+    /// bytes.
     pub fn receive(&mut self, buffer: &mut [u8]) -> Option<Received> {
         let limit = buffer.len().min(MAX_DATAGRAM);
         let buffer = &mut buffer[..limit];
@@ -343,7 +343,7 @@ impl StationSockets {
                         port.read_until = arrival.at;
                     }
                     self.unstamped += u32::from(!arrival.stamped);
-                    // All that was waiting has been read; the rest is for the next wait, which will not wait.
+                    // The drain ends once the backlog has been read. Later datagrams make the next wait return at once.
                     let drained = arrival.stamped && arrival.at > self.woke_at
                         || stamp.is_none() && arrival.at > self.woke_at + MAX_DRAIN
                         || self.unstamped >= MAX_UNSTAMPED;
@@ -366,7 +366,8 @@ impl StationSockets {
                     port.ready = false;
                     port.read_until = self.woke_at;
                 }
-                // Reading has consumed the error (an ICMP of an earlier send, an interface that went down), or not.
+                // The read may have cleared the error (an ICMP reply to an earlier send, or an interface that went down), so retry up to a
+                // limit.
                 Read::Failed => {
                     port.failures += 1;
                     port.ready = !port.has_failed();
@@ -375,8 +376,8 @@ impl StationSockets {
         }
     }
 
-    /// Opens the receivers that are wanted and not there, and joins those that are. One that cannot is closed and does not
-    /// keep the other from working; the first error is returned.
+    /// Opens the wanted receivers that are missing, and rejoins their groups on those that exist. A receiver that fails is closed without
+    /// affecting the others, and the first error is returned.
     fn open_receivers(&mut self) -> Result<(), SocketError> {
         let SocketConfig {
             interface, join, ..
@@ -412,20 +413,20 @@ impl StationSockets {
         let Some(port) = &self.ports[UNICAST] else {
             return Err(ErrorKind::NotConnected.into());
         };
-        // The first error may be that of an earlier datagram (an ICMP), reported late: it does not concern this one.
+        // An error may be a late ICMP report about an earlier datagram, so retry.
         let mut tries = 3;
         loop {
             tries -= 1;
             match port.socket.send_to(bytes, to) {
                 Ok(_) => return Ok(()),
-                Err(error) if tries > 0 && is_passing(&error) => {}
+                Err(error) if tries > 0 && is_transient(&error) => {}
                 Err(error) => return Err(error),
             }
         }
     }
 }
 
-fn is_passing(error: &io::Error) -> bool {
+fn is_transient(error: &io::Error) -> bool {
     matches!(
         error.kind(),
         ErrorKind::Interrupted | ErrorKind::ConnectionRefused

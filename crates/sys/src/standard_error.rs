@@ -1,20 +1,20 @@
 //! Character set of the terminal on standard error, with an ASCII fallback.
 
-/// Whether the user's locale says that terminals show UTF-8. (Where there is none, as in containers, they do.)
+/// Whether the user's locale uses UTF-8. Without a locale, as in containers, UTF-8 is assumed.
 pub fn knows_utf8() -> bool {
     let set = ["LC_ALL", "LC_CTYPE", "LANG"].map(|name| std::env::var(name).unwrap_or_default());
     let locale = set.into_iter().find(|locale| !locale.is_empty());
     locale.is_none_or(|locale| is_utf8(&locale))
 }
 
-/// `de_DE.UTF-8`, `C.utf8`; `C`, `POSIX` and `de_DE` are others.
+/// True for locales such as `de_DE.UTF-8` and `C.utf8`; false for `C`, `POSIX` and `de_DE`.
 fn is_utf8(locale: &str) -> bool {
     let charset = locale.split(['.', '@']).nth(1).unwrap_or_default();
     let charset = charset.replace('-', "");
     charset.eq_ignore_ascii_case("utf8")
 }
 
-/// `text` for a terminal that knows only ASCII: signs of ours by one character each, words in other scripts as they sound.
+/// Transliterates `text` for an ASCII terminal. Our own symbols become one character each, and other scripts are spelt phonetically.
 pub fn in_ascii(text: &str) -> String {
     let ascii = |character| match character {
         '♪' => "*".into(),

@@ -17,7 +17,7 @@ mod windows;
 #[cfg(windows)]
 pub use windows::*;
 
-/// Exit code of the second signal (as a shell gives it for SIGINT).
+/// The exit code after a second signal, which is the one that a shell reports for SIGINT.
 pub const FORCED_EXIT_CODE: i32 = 130;
-/// Signals that come within this time after the first are one with it.
-pub(crate) const ONE_WISH: std::time::Duration = std::time::Duration::from_secs(1);
+/// Signals within this time after the first count as the same stop request.
+pub(crate) const SIGNAL_DEBOUNCE: std::time::Duration = std::time::Duration::from_secs(1);

@@ -12,18 +12,18 @@ pub fn stderr_is_terminal() -> bool {
     std::io::stderr().is_terminal()
 }
 
-/// True if stdin is a terminal, from which no audio can come.
+/// True if stdin is a terminal, and so cannot supply audio.
 pub fn stdin_is_terminal() -> bool {
     std::io::stdin().is_terminal()
 }
 
-/// Columns of the terminal on stderr; `None` if it is none or does not say.
+/// The width of the terminal on stderr; `None` if stderr is not a terminal, or its width is unknown.
 pub fn stderr_columns() -> Option<usize> {
     let (width, _) = terminal_size::terminal_size_of(std::io::stderr())?;
     Some(usize::from(width.0)).filter(|&columns| columns > 0)
 }
 
-/// `line`, or as much of it as fits `columns` with a `…` at the end. For plain text: cut first, colour afterwards.
+/// Truncates `line` to `columns`, ending it with `…` if it was too long. It expects plain text, so add colour afterwards.
 pub fn cut(line: &str, columns: usize) -> String {
     if line.width() <= columns {
         return line.to_owned();
@@ -44,8 +44,8 @@ pub fn cut(line: &str, columns: usize) -> String {
     out
 }
 
-/// `text` as it may be shown: whole escape sequences and control characters gone, line breaks and tabs as blanks, no
-/// character that turns the direction of writing or hides text.
+/// Makes `text` safe to display. It removes escape sequences, control characters, and characters that change the writing direction or hide
+/// text. Line breaks and tabs become spaces.
 pub fn sanitize(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
@@ -90,7 +90,7 @@ pub(crate) fn escape_sequence(text: &str) -> usize {
     }
 }
 
-/// `ESC`, intermediates, one final character: chooses a character set and the like.
+/// The length of a sequence of `ESC`, intermediate characters and one final character, such as one that selects a character set.
 fn charset_sequence(text: &str) -> usize {
     let end = text
         .char_indices()
@@ -101,7 +101,7 @@ fn charset_sequence(text: &str) -> usize {
     })
 }
 
-/// Parameters and intermediates up to a final character; a character that cannot be part of it ends it.
+/// The length of a control sequence: parameters and intermediates up to a final character. An invalid character ends it early.
 fn control_sequence(text: &str, intro: usize) -> usize {
     let end = text[intro..]
         .char_indices()
@@ -113,7 +113,7 @@ fn control_sequence(text: &str, intro: usize) -> usize {
     }
 }
 
-/// A string up to BEL or ST. One without an end loses its introducer only: the rest is then plain text.
+/// The length of a control string, up to BEL or ST. If it is unterminated, only its introducer counts and the rest is plain text.
 fn control_string(text: &str, intro: usize) -> usize {
     let ends = ["\u{7}", "\u{1b}\\", "\u{9c}"];
     let end = ends
@@ -123,7 +123,7 @@ fn control_string(text: &str, intro: usize) -> usize {
     end.unwrap_or(intro)
 }
 
-/// Changes the direction of what follows, or is invisible and serves to smuggle.
+/// Whether `character` changes the writing direction, or is invisible and could hide text.
 fn is_deceptive(character: char) -> bool {
     matches!(character,
         '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{206f}'   // bidi

@@ -29,7 +29,7 @@ pub fn raise_priority(priority: Priority) {
     crate::system::raise_priority(priority);
 }
 
-/// Lets a thread that has no deadlines, and nobody to wake it, wait before it tries something again.
+/// Sleeps before a retry. This is only for threads that have no deadlines and never need to be woken.
 #[expect(clippy::disallowed_methods, reason = "never the main thread")]
 pub fn rest(time: std::time::Duration) {
     std::thread::sleep(time);

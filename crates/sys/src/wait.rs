@@ -10,16 +10,16 @@ use super::clock::Clock;
 use super::system::wait::{Event, Source, poll};
 use lanradio_wire::time::Instant;
 
-/// Most descriptors of one wait, besides the waker's own.
+/// The maximum number of descriptors in one wait, not counting the waker's own.
 pub const MAX_FDS: usize = 8;
 
-/// Waits for descriptors, a deadline or a [`Waker`]. One per thread that waits.
+/// Waits for descriptors, a deadline or a [`Waker`]. Each waiting thread has its own.
 #[derive(Debug)]
 pub struct Waiter {
     waker: Waker,
 }
 
-/// Ends the wait of its [`Waiter`], now or (if it does not wait at the moment) the next one. Clones wake the same one.
+/// Ends the current wait of its [`Waiter`], or the next one if it is not waiting. Clones wake the same waiter.
 #[derive(Clone, Debug)]
 pub struct Waker {
     shared: Arc<WakerShared>,
@@ -28,14 +28,14 @@ pub struct Waker {
 #[derive(Debug)]
 struct WakerShared {
     event: Event,
-    /// The event is set already, so that a thousand wakes cost one system call.
+    /// Whether the event is already set, so that repeated wakes cost only one system call.
     pending: AtomicBool,
 }
 
-/// What ended a wait. All false: the deadline, or a signal.
+/// What ended a wait. If nothing is set, it was the deadline or a signal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Ready {
-    /// A [`Waker`] (or a signal that is connected to it) called.
+    /// Whether a [`Waker`] was called, possibly by a signal handler.
     pub woken: bool,
     bits: u16,
 }
@@ -53,7 +53,7 @@ impl Ready {
 }
 
 impl Waiter {
-    /// A new one. Fails when the process has no descriptors left.
+    /// Creates a waiter. Fails if the process has no descriptors left.
     pub fn new() -> io::Result<Waiter> {
         let shared = WakerShared {
             event: Event::new()?,
@@ -66,13 +66,13 @@ impl Waiter {
         })
     }
 
-    /// A handle for other threads.
+    /// A handle with which other threads can wake this waiter.
     pub fn waker(&self) -> Waker {
         self.waker.clone()
     }
 
-    /// Waits until one of `fds` (the first [`MAX_FDS`] of them) is readable, `until` has come, or somebody woke it. A
-    /// deadline in the past looks once; without a deadline it waits for ever. A signal ends it with nothing ready.
+    /// Waits until one of the first [`MAX_FDS`] of `fds` is readable, `until` is reached, or a waker is called. With a deadline in the past
+    /// it polls once, and without a deadline it waits indefinitely. A signal ends the wait with nothing ready.
     pub fn wait<'fd>(
         &'fd self,
         fds: impl IntoIterator<Item = Source<'fd>>,
@@ -87,20 +87,22 @@ impl Waiter {
         }
         let timeout = until.map(|until| until.since(clock.now()));
         let ready = poll(&sources[..count], timeout);
-        let (woken, bits) = (ready & 1 == 1, ready >> 1);
+        let woken = ready & 1 == 1;
+        let bits = ready >> 1;
         if woken {
             self.clear();
         }
         Ready { woken, bits }
     }
 
-    /// Ready from a wake-up until [`Waiter::clear`].
+    /// The source that is ready from a wake-up until [`Waiter::clear`].
     pub(crate) fn source(&self) -> Source<'_> {
         self.waker.event().source()
     }
 
-    /// Swallows the wake-ups. The flag falls last: otherwise a wake in between would raise it and be swallowed, and no later one would
-    /// set the event. A wake that finds it still raised is not lost, since the caller has yet to look at what it is about.
+    /// Consumes pending wake-ups. The flag is cleared last. Otherwise a wake between the two steps would set the flag but lose its event,
+    /// and no later wake would set the event again. A wake that finds the flag still set is not lost, because the caller has yet to check
+    /// for work.
     pub(crate) fn clear(&self) {
         self.waker.event().reset();
         self.waker.shared.pending.store(false, Ordering::SeqCst);
@@ -120,7 +122,7 @@ impl Waker {
         Arc::ptr_eq(&self.shared, &waiter.waker.shared)
     }
 
-    /// What wakes the waiter when it is set, for a signal handler.
+    /// The event that wakes the waiter, for use by a signal handler.
     pub(crate) fn event(&self) -> &Event {
         &self.shared.event
     }

@@ -1,7 +1,7 @@
-//! How far the system clock can be trusted.
+//! Tracking of the system clock's source, which determines how far it can be trusted.
 //!
-//! The answer changes while a node runs: after a power cut, a box starts before its time server answers. Asking a time daemon may block, so
-//! only files are read on the caller's thread.
+//! The source changes while a node runs: after a power cut, a computer starts before its time server answers. Asking a time daemon may
+//! block, so only files are read on the caller's thread.
 
 use std::time::Duration;
 
@@ -14,11 +14,14 @@ use lanradio_wire::time::Instant;
 
 /// How often the files are checked.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
-/// A time daemon is asked at intervals that double up to these limits, until it is synchronised and afterwards.
-const ASK_EVERY: (Duration, Duration) = (Duration::from_secs(300), Duration::from_secs(3_600));
-/// A hardware clock whose driver is a module appears this long after the start at the latest.
+/// The interval between queries of a time daemon doubles up to this limit while the clock is unsynchronised.
+const MAX_INTERVAL_UNSYNCHRONISED: Duration = Duration::from_secs(300);
+/// The limit of that interval once the clock is synchronised.
+const MAX_INTERVAL_SYNCHRONISED: Duration = Duration::from_secs(3_600);
+/// A hardware clock whose driver is a kernel module appears within this time after the start.
 const DRIVERS_LOAD_WITHIN: Duration = Duration::from_secs(60);
-/// After that, a hardware clock becomes valid only if somebody sets it. Reading one is slow on an I2C bus, so that is checked rarely.
+/// Once the drivers have loaded, a hardware clock becomes valid only if it is set. Reading one is slow on an I2C bus, so it is then checked
+/// rarely.
 const CHECK_BATTERY_EVERY: Duration = Duration::from_secs(60);
 
 /// Watches the system clock's source. It needs no timer: call [`Trust::poll`] whenever the answer matters.
@@ -28,12 +31,13 @@ pub struct Trust {
     check_at: Instant,
     check_battery_at: Instant,
     /// The clock has a battery, or was synchronised since this process started.
-    runs_on: bool,
+    keeps_time: bool,
+    /// The time daemon's marker file shows that the clock is synchronised.
     is_marked: bool,
     daemon: Daemon,
 }
 
-/// What a time daemon without a marker file has said.
+/// Queries of a time daemon that keeps no marker file, and its latest answer.
 #[derive(Debug)]
 struct Daemon {
     is_synchronised: bool,
@@ -43,13 +47,13 @@ struct Daemon {
 }
 
 impl Trust {
-    /// Begins to watch.
+    /// Starts watching. The first poll checks the source.
     pub fn new(now: Instant) -> Trust {
         Trust {
             started: now,
             check_at: now,
             check_battery_at: now,
-            runs_on: false,
+            keeps_time: false,
             is_marked: false,
             daemon: Daemon {
                 is_synchronised: false,
@@ -60,7 +64,7 @@ impl Trust {
         }
     }
 
-    /// The source of the system clock. This may block for seconds.
+    /// Determines the source of the system clock. This may block for seconds.
     pub fn find(clock: Clock) -> Source {
         let is_synchronised = system::time::is_marked_synchronised(clock.wall_seconds())
             || system::time::ask_daemon();
@@ -68,13 +72,13 @@ impl Trust {
         source(clock, is_synchronised, has_battery)
     }
 
-    /// The source of the system clock, as last found.
+    /// Runs the checks that are due, and returns the last known source of the system clock.
     pub fn poll(&mut self, clock: Clock, now: Instant) -> Source {
         if now >= self.check_at {
             self.check_at = now + CHECK_EVERY;
             self.is_marked = system::time::is_marked_synchronised(clock.wall_seconds());
-            if !self.runs_on && now >= self.check_battery_at {
-                self.runs_on = system::time::has_battery(clock.wall_seconds());
+            if !self.keeps_time && now >= self.check_battery_at {
+                self.keeps_time = system::time::has_battery(clock.wall_seconds());
                 if now.since(self.started) > DRIVERS_LOAD_WITHIN {
                     self.check_battery_at = now + CHECK_BATTERY_EVERY;
                 }
@@ -85,8 +89,8 @@ impl Trust {
         }
         self.daemon.take_answer();
         let is_synchronised = self.is_marked || self.daemon.is_synchronised;
-        self.runs_on |= is_synchronised;
-        source(clock, is_synchronised, self.runs_on)
+        self.keeps_time |= is_synchronised;
+        source(clock, is_synchronised, self.keeps_time)
     }
 }
 
@@ -95,9 +99,10 @@ impl Daemon {
         if now < self.ask_at || self.answer.is_some() {
             return;
         }
-        let limit = match self.is_synchronised {
-            false => ASK_EVERY.0,
-            true => ASK_EVERY.1,
+        let limit = if self.is_synchronised {
+            MAX_INTERVAL_SYNCHRONISED
+        } else {
+            MAX_INTERVAL_UNSYNCHRONISED
         };
         self.ask_at = now + self.interval.min(limit);
         self.interval = (2 * self.interval).min(limit);
@@ -111,13 +116,16 @@ impl Daemon {
     fn take_answer(&mut self) {
         match self.answer.as_ref().map(Receiver::try_recv) {
             None | Some(Err(TryRecvError::Empty)) => {}
-            Some(answer) => (self.is_synchronised, self.answer) = (answer == Ok(true), None),
+            Some(answer) => {
+                self.is_synchronised = answer == Ok(true);
+                self.answer = None;
+            }
         }
     }
 }
 
-fn source(clock: Clock, is_synchronised: bool, runs_on: bool) -> Source {
-    match (is_synchronised, runs_on) {
+fn source(clock: Clock, is_synchronised: bool, keeps_time: bool) -> Source {
+    match (is_synchronised, keeps_time) {
         _ if !clock.is_set() => Source::Untrusted,
         (true, _) => Source::Ntp,
         (false, true) => Source::Battery,

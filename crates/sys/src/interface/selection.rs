@@ -15,33 +15,34 @@ use super::{Choice, Interface, InterfaceError, Route, decide, is_link_local, lin
 use lanradio_wire::link::Link;
 use lanradio_wire::time::Instant;
 
-/// How long a better interface has to be there; twice as long each time it has disappointed.
-const STEADY: Duration = Duration::from_secs(3);
-/// The longest that this gets.
-const STEADY_AT_MOST: Duration = Duration::from_secs(300);
-/// One that was used for so long has not disappointed.
-const CALM: Duration = Duration::from_secs(60);
-/// How long a node is without a network before it is content with `lo`: less than a buffer, so that who listens on the sender's own
-/// machine hears nothing of it.
-const ALONE_AFTER: Duration = Duration::from_millis(400);
+/// How long a better interface must stay up before it is used. The time doubles whenever an interface fails soon after a switch.
+const MIN_HOLD_DOWN: Duration = Duration::from_secs(3);
+/// The limit of that doubling.
+const MAX_HOLD_DOWN: Duration = Duration::from_secs(300);
+/// An interface that has been in use for this long counts as stable, which resets the hold-down time.
+const STABLE_AFTER: Duration = Duration::from_secs(60);
+/// How long a node waits without a network before it falls back to `lo`. This is shorter than the playout buffer, so listeners on the
+/// sender's own machine hear no gap.
+const LOOPBACK_AFTER: Duration = Duration::from_millis(400);
 
-/// The interface in use, and what it is held against.
+/// The interface in use, and the state that decides when to switch to another.
 #[derive(Clone, Debug)]
 pub struct Selection {
     group: IpAddr,
     /// What the user asked for: a name or an address.
     wanted: Option<String>,
     current: Choice,
-    /// Another one that the rule prefers, and since when.
+    /// The index of another interface that the rule prefers, and the time since which it has been preferred.
     better: Option<(u32, Instant)>,
-    /// When that is enough to go there.
+    /// When to reconsider switching to a better interface.
     move_at: Option<Instant>,
-    steady: Duration,
+    /// How long a better interface must currently stay up before it is used.
+    hold_down: Duration,
     moved_at: Option<Instant>,
 }
 
 impl Selection {
-    /// `current` is what was chosen at the start.
+    /// Starts from `current`, the choice that was made at startup.
     pub fn new(group: IpAddr, wanted: Option<&str>, current: Choice) -> Selection {
         Selection {
             group,
@@ -49,23 +50,24 @@ impl Selection {
             current,
             better: None,
             move_at: None,
-            steady: STEADY,
+            hold_down: MIN_HOLD_DOWN,
             moved_at: None,
         }
     }
 
-    /// What is to be used.
+    /// The interface and source address to use.
     pub fn current(&self) -> &Choice {
         &self.current
     }
 
-    /// When to look again, though nothing changes.
+    /// When to review the choice again even if nothing changes.
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.move_at
     }
 
-    /// Takes note of what there is, and whether others are heard on the interface in use; says how the one is that is to be used now. One
-    /// that is gone or has no address stays [`Selection::current`] until there is another.
+    /// Reviews the choice against the current interfaces, and returns the link state of the one to use now. `hears_others` says whether
+    /// other nodes are heard on the interface in use. An interface that is gone or has no address stays [`Selection::current`] until there
+    /// is another.
     pub fn review(
         &mut self,
         interfaces: &[Interface],
@@ -74,13 +76,13 @@ impl Selection {
         now: Instant,
     ) -> Link {
         let link = link_of(interfaces, &self.current.interface.name, self.group);
-        let Some(next) = self.next(interfaces, route, (link, hears_others), now) else {
+        let Some(next) = self.next(interfaces, route, link, hears_others, now) else {
             return link;
         };
         if next.interface.name != self.current.interface.name {
             self.note_move(link, now);
         }
-        self.current = self.settled(next);
+        self.current = self.with_stable_source(next);
         self.current.interface.link(self.group)
     }
 
@@ -88,13 +90,14 @@ impl Selection {
         &mut self,
         interfaces: &[Interface],
         route: Option<Route>,
-        (link, hears_others): (Link, bool),
+        link: Link,
+        hears_others: bool,
         now: Instant,
     ) -> Option<Choice> {
         let named = |name: &str| decide(interfaces, None, self.group, Some(name)).ok();
         let same = named(&self.current.interface.name);
         if let Some(wanted) = &self.wanted {
-            // An address that nobody has any more stands for the interface that had it.
+            // If no interface has the requested address any more, keep the one that had it.
             return named(wanted).or(same);
         }
         let best = match decide(interfaces, route, self.group, None) {
@@ -108,44 +111,47 @@ impl Selection {
         };
         let best = best.filter(|best| best.interface.name != self.current.interface.name);
         let Some(best) = best else {
-            (self.better, self.move_at) = (None, None);
+            self.better = None;
+            self.move_at = None;
             return same;
         };
-        let serves = link == Link::There && !self.current.interface.loopback;
-        if serves && hears_others && !is_near(best.source, self.current.source) {
-            (self.better, self.move_at) = (None, Some(now + self.steady));
+        let is_working = link == Link::There && !self.current.interface.loopback;
+        if is_working && hears_others && !is_same_network(best.source, self.current.source) {
+            self.better = None;
+            self.move_at = Some(now + self.hold_down);
             return same;
         }
-        let patience = match (serves, best.interface.loopback) {
-            (true, _) => self.steady,
-            (false, true) => ALONE_AFTER,
+        let delay = match (is_working, best.interface.loopback) {
+            (true, _) => self.hold_down,
+            (false, true) => LOOPBACK_AFTER,
             (false, false) => Duration::ZERO,
         };
         let index = best.interface.index;
         let known = self.better.filter(|(better, _)| *better == index);
         let (_, since) = *self.better.insert(known.unwrap_or((index, now)));
-        if now < since + patience {
-            self.move_at = Some(since + patience);
+        if now < since + delay {
+            self.move_at = Some(since + delay);
             return same;
         }
-        (self.better, self.move_at) = (None, None);
+        self.better = None;
+        self.move_at = None;
         Some(best)
     }
 
-    /// An interface that was preferred, and did not last, has to be there for longer the next time.
+    /// Records a switch. If the interface being left failed soon after it was chosen, the hold-down time doubles.
     fn note_move(&mut self, link: Link, now: Instant) {
-        let lasted = self.moved_at.is_none_or(|at| now.since(at) >= CALM);
-        self.steady = match link {
-            _ if lasted => STEADY,
-            Link::There => self.steady,
-            _ => (self.steady * 2).min(STEADY_AT_MOST),
+        let lasted = self.moved_at.is_none_or(|at| now.since(at) >= STABLE_AFTER);
+        self.hold_down = match link {
+            _ if lasted => MIN_HOLD_DOWN,
+            Link::There => self.hold_down,
+            _ => (self.hold_down * 2).min(MAX_HOLD_DOWN),
         };
         self.moved_at = Some(now);
     }
 
-    /// The address stays as long as the interface has it: others know this node by it. One that the machine gave itself for want of
-    /// another does not.
-    fn settled(&self, next: Choice) -> Choice {
+    /// Keeps the current source address while the interface still has it, because other nodes know this node by it. A self-assigned
+    /// link-local address is given up as soon as there is another.
+    fn with_stable_source(&self, next: Choice) -> Choice {
         let own = self.current.source;
         let is_asked_for = |wanted: &str| wanted.parse() == Ok(next.source);
         let stays = next.interface.name == self.current.interface.name
@@ -157,11 +163,11 @@ impl Selection {
     }
 }
 
-/// Whether two addresses look like those of one network: the first 24 bits of IPv4, or 64 of IPv6, are the same.
-fn is_near(one: IpAddr, other: IpAddr) -> bool {
+/// Whether two addresses seem to be on the same network: they share the first 24 bits (IPv4) or 64 bits (IPv6).
+fn is_same_network(one: IpAddr, other: IpAddr) -> bool {
     match (one, other) {
         (IpAddr::V4(one), IpAddr::V4(other)) => one.octets()[..3] == other.octets()[..3],
-        // (Those of a link all begin alike.)
+        // Link-local addresses have the same prefix on every network.
         (IpAddr::V6(one), IpAddr::V6(other)) => {
             one.octets()[..8] == other.octets()[..8] && !is_link_local(&one.into())
         }

@@ -20,12 +20,12 @@ use super::{
     targets,
 };
 
-/// The receivers in the order in which they leave; they join the other way round. So media is away for the shortest time.
-const LEAVING: [usize; 4] = [DIRECTORY, RTCP, CONTROL, MEDIA];
+/// The order in which the receivers leave their groups. They rejoin in reverse order, so that media is interrupted for the shortest time.
+const LEAVE_ORDER: [usize; 4] = [DIRECTORY, RTCP, CONTROL, MEDIA];
 
 impl StationSockets {
-    /// Joins the groups again, on this interface; what is sent comes from this address of it. The unicast socket, and with it our
-    /// address, stays if it still can.
+    /// Rejoins the groups on the interface of `choice`, and sends from its source address. The unicast socket, and with it this node's
+    /// address, is kept if possible.
     pub fn rejoin(&mut self, choice: &Choice) -> Result<(), SocketError> {
         let group = self.config.group.ip();
         self.half_joined = true;
@@ -33,13 +33,13 @@ impl StationSockets {
             setup::leave(&port.socket, group, &self.config.interface);
         }
         if group.is_ipv6() && choice.interface.index != self.config.interface.index {
-            // Linux ties a socket to the interface that an IPv6 address of one link names.
+            // Linux ties a socket that is bound to a link-scoped IPv6 address to that interface.
             self.ports[..UNICAST].fill_with(|| None);
         }
         self.config.source = choice.source;
         self.config.interface = choice.interface.clone();
         self.targets = targets(&self.config);
-        // Hearing the others is worth something even if we cannot send yet (a new IPv6 address takes a second).
+        // Receiving is useful even if we cannot send yet, as in the first second of a new IPv6 address.
         let unicast = self.renew_unicast();
         self.open_search_ports();
         self.open_receivers().and(unicast)?;
@@ -47,18 +47,19 @@ impl StationSockets {
         Ok(())
     }
 
-    /// Goes over to another group of the same family. This node's own address stays. If it fails, [`StationSockets::needs_rejoin`] says so.
+    /// Moves to another group of the same IP version, and keeps this node's address. After a failure, [`StationSockets::needs_rejoin`]
+    /// returns true.
     pub fn move_to(&mut self, group: SocketAddr) {
         self.ports[..DIRECTORY].fill_with(|| None);
         self.config.group = group;
         self.targets = targets(&self.config);
-        // It stays a member, and would be refused as one.
+        // The directory socket is still a member of its group, so joining again would fail.
         let directory = self.ports[DIRECTORY].take();
         self.half_joined |= self.open_receivers().is_err();
         self.ports[DIRECTORY] = directory;
     }
 
-    /// Each with its group, in the order of [`LEAVING`].
+    /// The open receivers and their groups, in the order of [`LEAVE_ORDER`].
     fn receivers(&self) -> impl DoubleEndedIterator<Item = (&Port, IpAddr)> {
         let with_group = |index: usize| {
             Some((
@@ -66,7 +67,7 @@ impl StationSockets {
                 self.config.group_of(index).ip(),
             ))
         };
-        LEAVING.into_iter().filter_map(with_group)
+        LEAVE_ORDER.into_iter().filter_map(with_group)
     }
 
     fn renew_unicast(&mut self) -> Result<(), SocketError> {
@@ -90,8 +91,8 @@ impl StationSockets {
         Ok(())
     }
 
-    /// Reminds the switches of this node's membership, unless they are asked by a querier before whom one must not leave. Takes some
-    /// microseconds in which nothing is received: call it between two packets.
+    /// Refreshes this node's membership in the switches, unless leaving would be announced to a querier. Nothing is received for a few
+    /// microseconds, so call it between two packets.
     pub fn renew(&mut self) {
         let group = self.config.group.ip();
         let interface = &self.config.interface;

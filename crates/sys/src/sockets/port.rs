@@ -10,20 +10,20 @@ use crate::system::sockets::Reader;
 use crate::system::wait::Source;
 use lanradio_wire::time::Instant;
 
-/// Errors in a row after which a socket is given up until the groups are joined again.
+/// After this many consecutive errors, a socket is given up until the groups are rejoined.
 pub(super) const MAX_FAILURES: u32 = 16;
 
 #[derive(Debug)]
 pub(super) struct Port {
     pub(super) socket: Socket,
     pub(super) reader: Reader,
-    /// What it is bound to.
+    /// The address that the socket is bound to.
     pub(super) address: SocketAddr,
     pub(super) ready: bool,
     /// Every datagram that arrived before this time has been read.
     pub(super) read_until: Instant,
     pub(super) failures: u32,
-    /// It was working when the sockets were last bundled.
+    /// Whether the socket was working when the sockets were last bundled.
     pub(super) is_bundled: bool,
 }
 

@@ -8,28 +8,29 @@
 
 use std::io::{self, ErrorKind};
 
-/// How many ports a station has: 5004 to 5035 where its media port is 5004.
+/// The number of ports in a station's range: 5004 to 5035 if its media port is 5004.
 pub const OF_STATION: u16 = 32;
-/// Those that are no node's.
+/// The number of ports at the start of the range that nodes do not take.
 const OF_GROUP: u16 = 4;
 
-/// The ports on one of which people find a computer's page: the same one every day, so that they can keep its address.
+/// The ports on which a computer may serve its web page. It uses the same one every day, so that users can bookmark the address.
 pub const OF_PEOPLE: std::ops::RangeInclusive<u16> = 7_777..=7_876;
 
-/// The ports that the nodes of a station take for themselves; `media` is that of the group. The highest of these leave none.
+/// The ports that a station's nodes may take, given its `media` port. There are none if that is at the very top of the port space.
 pub fn of_nodes(media: u16) -> impl Iterator<Item = u16> + Clone {
     (OF_GROUP..OF_STATION).map_while(move |n| media.checked_add(n))
 }
 
-/// The last port of a station.
+/// The last port of a station's range.
 pub fn last(media: u16) -> u16 {
     media.saturating_add(OF_STATION - 1)
 }
 
-/// Takes the first free one of the nodes' ports with `take`, from `start` on and round; any port (0) if all are taken.
+/// Calls `take` for each of the nodes' ports, beginning at `start` and wrapping around, until one is free. If all are taken, it asks for
+/// any port (0).
 ///
 /// # Errors
-/// What `take` says, unless it is that the port is not to be had.
+/// Any error from `take`, other than that a port of the range is unavailable.
 pub fn first_free<T>(
     media: u16,
     start: u16,
@@ -41,10 +42,10 @@ pub fn first_free<T>(
     first_of(after.chain(before), take)
 }
 
-/// The same of any ports.
+/// Calls `take` for each of `ports` until one is free. If all are taken, it asks for any port (0).
 ///
 /// # Errors
-/// As above.
+/// Any error from `take`, other than that one of `ports` is unavailable.
 pub fn first_of<T>(
     ports: impl Iterator<Item = u16>,
     mut take: impl FnMut(u16) -> io::Result<T>,
@@ -58,7 +59,7 @@ pub fn first_of<T>(
     take(0)
 }
 
-/// Somebody has the port, or a connection from it to the same place; or it is not for everybody.
+/// Whether the port is unavailable: it is in use, already has a connection to the same destination, or is privileged.
 fn is_taken(error: &io::Error) -> bool {
     matches!(
         error.kind(),

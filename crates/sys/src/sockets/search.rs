@@ -26,9 +26,9 @@ impl StationSockets {
             return Err(ErrorKind::AddrNotAvailable.into());
         };
         // Broadcast is allowed only for this datagram, so that no forged address can turn a reply into a broadcast.
-        let _needless_for_ipv6 = port.socket.set_broadcast(true);
+        let _ = port.socket.set_broadcast(true); // IPv6 does not need the option, so a failure is ignored.
         let sent = self.send_to(to, bytes);
-        let _needless_for_ipv6 = port.socket.set_broadcast(false);
+        let _ = port.socket.set_broadcast(false);
         sent
     }
 
@@ -40,7 +40,9 @@ impl StationSockets {
     /// Opens the two sockets, unless they are open at the right addresses. Call it whenever the interface may have changed: a broadcast
     /// address cannot be bound while its interface is down.
     pub fn open_search_ports(&mut self) {
-        let (interface, join, own) = (&self.config.interface, self.config.join, self.local.ip());
+        let interface = &self.config.interface;
+        let join = self.config.join;
+        let own = self.local.ip();
         let own_mask = networks().find(|(address, _)| *address == own && !interface.loopback);
         let subnet = own_mask.and_then(subnet_of);
         let has_moved = std::mem::replace(&mut self.subnet, subnet) != subnet;
@@ -59,7 +61,7 @@ impl StationSockets {
         }
     }
 
-    /// Whether the receiver with this index is meant for datagrams to `to`. On Windows it gets all that is sent to its port.
+    /// Whether the receiver with this index is meant for datagrams to `to`. On Windows, it receives everything that is sent to its port.
     pub(super) fn is_destination(&self, index: usize, to: IpAddr) -> bool {
         match index {
             BROADCAST => self.subnet.and_then(broadcast_of) == Some(to),
@@ -85,7 +87,7 @@ fn subnet_of((address, mask): (IpAddr, IpAddr)) -> Option<(IpAddr, IpAddr)> {
     }
 }
 
-/// `None` for IPv4 networks of one or two addresses (RFC 3021), which VPNs often have.
+/// The broadcast address of `subnet`. IPv4 networks of one or two addresses (RFC 3021), which VPNs often use, have none.
 fn broadcast_of(subnet: (IpAddr, IpAddr)) -> Option<IpAddr> {
     match subnet {
         (IpAddr::V4(address), IpAddr::V4(mask)) => {

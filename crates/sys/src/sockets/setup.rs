@@ -11,11 +11,11 @@ use super::{SocketConfig, SocketError, ports};
 use crate::adapter::{Interface, is_link_local_v6};
 use crate::system::sockets as system;
 
-/// Receive buffer to ask for: 20 s of a station, or a long stall under a flood.
+/// The receive buffer to request. It holds 20 s of a station's traffic, or covers a long stall during a flood.
 pub const RECEIVE_BUFFER_BYTES: usize = 4 << 20;
 
-/// Send buffer to ask for: two listeners that tune in at once with the longest buffer get 516 repairs, one after the other, and
-/// the next frame of the stream must not find it full. (A packet counts for 1.3 kB and more; the system may give less.)
+/// The send buffer to request. Two listeners that tune in together with the longest playout buffer get a burst of 516 repairs, which must
+/// leave room for the stream's next frame. Each packet counts as 1.3 kB or more, and the system may grant a smaller buffer.
 const SEND_BUFFER_BYTES: usize = 1 << 20;
 
 /// A socket that receives `group` (with its port) on `interface`. A broadcast address works as well.
@@ -48,10 +48,11 @@ pub(crate) fn shared(address: SocketAddr) -> io::Result<Socket> {
     Ok(socket)
 }
 
-/// The socket that names the node: sends everything, receives what is for us alone. Of the nodes' ports it has `first`, or the next
-/// one that is free.
+/// Opens the socket that identifies the node. It sends everything, and receives the node's unicast. It binds to the port `first`, or to the
+/// next free one of the nodes' ports.
 pub(crate) fn unicast(config: &SocketConfig, first: u16) -> Result<Socket, SocketError> {
-    let (source, interface) = (config.source, &config.interface);
+    let source = config.source;
+    let interface = &config.interface;
     let address = SocketAddr::new(source, 0);
     let open = |source| SocketError::Open { address, source };
     let socket = udp(address).map_err(open)?;
@@ -66,7 +67,7 @@ pub(crate) fn unicast(config: &SocketConfig, first: u16) -> Result<Socket, Socke
     Ok(socket)
 }
 
-/// Directs multicast of `socket` to `interface`, with a copy for this machine's other nodes.
+/// Sends the multicast of `socket` on `interface`, and loops it back to the other nodes on this machine.
 pub fn send_on(socket: &Socket, source: IpAddr, interface: &Interface, ttl: u32) -> io::Result<()> {
     match source {
         IpAddr::V4(source) => {
@@ -82,7 +83,7 @@ pub fn send_on(socket: &Socket, source: IpAddr, interface: &Interface, ttl: u32)
     }
 }
 
-/// Joins `group` on `interface`. A failure is no error on an interface that lacks multicast.
+/// Joins `group` on `interface`. A failure is ignored on an interface that lacks multicast.
 pub(crate) fn join(
     socket: &Socket,
     group: IpAddr,
@@ -105,7 +106,7 @@ pub(crate) fn join(
     })
 }
 
-/// Leaves `group`; that it was not joined, or that the interface is gone, is no error.
+/// Leaves `group`. Errors are ignored, because the group may not have been joined or the interface may be gone.
 pub(crate) fn leave(socket: &Socket, group: IpAddr, interface: &Interface) {
     let _ = match group {
         IpAddr::V4(v4) => socket
@@ -115,7 +116,8 @@ pub(crate) fn leave(socket: &Socket, group: IpAddr, interface: &Interface) {
     };
 }
 
-/// A membership names its interface by the index, which outlasts addresses; else by this, which is all that wine and qemu understand.
+/// The IPv4 address that identifies `interface` in a membership request if its index is refused. The index is preferred because it outlasts
+/// address changes, but Wine and QEMU understand only addresses.
 fn address_of(interface: &Interface) -> Option<Ipv4Addr> {
     match interface.source_for(Ipv4Addr::UNSPECIFIED.into())? {
         IpAddr::V4(address) => Some(address),
@@ -123,7 +125,7 @@ fn address_of(interface: &Interface) -> Option<Ipv4Addr> {
     }
 }
 
-/// `address` with the interface in it where an IPv6 address has a meaning only there: link-local ones and groups.
+/// Adds the interface's index as the scope of a link-local or multicast IPv6 address. Other addresses are unchanged.
 pub fn scoped(address: SocketAddr, interface: &Interface) -> SocketAddr {
     match address {
         SocketAddr::V6(v6) if v6.ip().is_multicast() || is_link_local_v6(v6.ip()) => {
@@ -133,7 +135,7 @@ pub fn scoped(address: SocketAddr, interface: &Interface) -> SocketAddr {
     }
 }
 
-/// A socket of the family of `address` that never blocks.
+/// Creates a non-blocking UDP socket for the IP version of `address`.
 pub fn udp(address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(
         Domain::for_address(address),
@@ -147,13 +149,13 @@ pub fn udp(address: SocketAddr) -> io::Result<Socket> {
     Ok(socket)
 }
 
-/// Asks for [`RECEIVE_BUFFER_BYTES`], past the system's limit where we may; what was got is told by the getter.
+/// Requests [`RECEIVE_BUFFER_BYTES`], exceeding the system's limit if that is permitted. The granted size may be smaller.
 fn set_receive_buffer(socket: &Socket) {
     if system::force_receive_buffer(socket, RECEIVE_BUFFER_BYTES) {
         return;
     }
     let mut bytes = RECEIVE_BUFFER_BYTES;
-    // The BSDs refuse what is too much instead of giving what they can.
+    // The BSDs reject a size that is too large instead of clamping it.
     while socket.set_recv_buffer_size(bytes).is_err() && bytes > 64 << 10 {
         bytes /= 2;
     }

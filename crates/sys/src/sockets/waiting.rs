@@ -10,24 +10,24 @@ use crate::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
 
 /// A thread that has taken longer than this since the last wait checks whether more has arrived.
-const MOMENT: Duration = Duration::from_millis(1);
-/// Deadlines wait for unread datagrams for at most this many turns in a row, so that a flood cannot hold them up.
+const STALL_THRESHOLD: Duration = Duration::from_millis(1);
+/// Deadlines are postponed for unread datagrams for at most this many turns in a row, so that a flood cannot hold them up.
 pub(super) const MAX_BEHIND: u32 = 8;
 
-/// The bits of a wait's result that follow those of the ports.
+/// The bit numbers in a wait's result that follow those of the ports.
 const WAKER: usize = PORTS;
 const OTHER: usize = PORTS + 1;
 
-/// What has ended a wait, apart from datagrams and the deadline.
+/// What ended a wait, apart from datagrams and the deadline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Woken {
-    /// Another thread, or a signal.
+    /// Another thread or a signal called the waker.
     pub by_waker: bool,
-    /// The caller's own source.
+    /// The caller's own source is ready.
     pub by_other: bool,
 }
 
-/// All that a node waits for except media, as one source.
+/// Everything that a node waits for except media, bundled into one source.
 #[derive(Debug)]
 pub(super) struct Bundled {
     bundle: Bundle,
@@ -36,7 +36,7 @@ pub(super) struct Bundled {
 }
 
 impl StationSockets {
-    /// Waits for a datagram, a waker or `until`. Returns true if a waker called.
+    /// Waits for a datagram, a wake-up or `until`. Returns true if a waker was called.
     pub fn wait(&mut self, waiter: &Waiter, until: Option<Instant>) -> bool {
         self.wait_for(waiter, until, true, None).by_waker
     }
@@ -54,15 +54,16 @@ impl StationSockets {
         let waits_for_media =
             is_media_urgent || self.live().any(|(_, port)| !port.reader.has_stamps());
         let timeout = until.map(|until| until.since(self.clock.now()));
-        let media = (self.ports[MEDIA].as_ref())
+        let media = self.ports[MEDIA]
+            .as_ref()
             .filter(|port| waits_for_media && !port.has_failed())
             .map(Port::source);
         let bits = match (&mut self.bundled, media) {
             (Some(Bundled { bundle, .. }), None) => bundle.wait(timeout),
             (Some(Bundled { bundle, .. }), Some(media)) => {
                 let ready = poll(&[media, bundle.source()], timeout);
-                let of_bundle = if ready & 2 == 0 { 0 } else { bundle.ready() };
-                (ready & 1) << MEDIA | of_bundle
+                let bundle_bits = if ready & 2 == 0 { 0 } else { bundle.ready() };
+                (ready & 1) << MEDIA | bundle_bits
             }
             (None, _) => {
                 let media = media.map(|source| (MEDIA, source));
@@ -77,8 +78,8 @@ impl StationSockets {
         Woken { by_waker, by_other }
     }
 
-    /// Whether datagrams have arrived while this thread was busy or not running. Deadlines then have to wait for the next turn, so that
-    /// no node is taken for absent that has spoken.
+    /// Whether datagrams have arrived while this thread was busy or not running. Deadlines must then wait for the next turn, so that a node
+    /// whose messages are still unread does not time out.
     pub fn is_behind(&mut self, now: Instant) -> bool {
         let is_behind = self.has_stalled(now) && self.behind < MAX_BEHIND && self.has_unread();
         self.behind = if is_behind { self.behind + 1 } else { 0 };
@@ -92,7 +93,7 @@ impl StationSockets {
 
     /// Whether the last wait ended so long ago that more datagrams may have arrived.
     fn has_stalled(&self, now: Instant) -> bool {
-        now.since(self.woke_at) >= MOMENT
+        now.since(self.woke_at) >= STALL_THRESHOLD
     }
 
     pub(super) fn has_unread(&self) -> bool {
@@ -115,7 +116,8 @@ impl StationSockets {
         other: Option<Source<'a>>,
     ) -> impl Iterator<Item = (usize, Source<'a>)> {
         let ports = self.live().filter(|(index, _)| *index != MEDIA);
-        (ports.map(|(index, port)| (index, port.source())))
+        ports
+            .map(|(index, port)| (index, port.source()))
             .chain([(WAKER, waiter.source())])
             .chain(other.map(|source| (OTHER, source)))
     }
@@ -160,5 +162,8 @@ fn poll_numbered<'a>(
 ) -> u16 {
     let (numbers, sources): (Vec<_>, Vec<_>) = sources.unzip();
     let ready = poll(&sources, timeout);
-    (numbers.iter().enumerate()).fold(0, |bits, (at, number)| bits | (ready >> at & 1) << number)
+    numbers
+        .iter()
+        .enumerate()
+        .fold(0, |bits, (at, number)| bits | (ready >> at & 1) << number)
 }

@@ -18,7 +18,8 @@ pub fn return_freed_memory() {}
 /// Does nothing: this system's allocator returns free pages by itself.
 pub fn trim_heap() {}
 
-/// The source of the wall clock. Computers with these systems have a battery, and do not say simply whether they are synchronised.
+/// The source of the wall clock. Computers with these systems have a clock battery, but no simple way to report whether they are
+/// synchronised.
 pub(crate) mod time {
     pub(crate) fn is_marked_synchronised(_wall_s: u64) -> bool {
         false
@@ -38,18 +39,19 @@ pub(crate) mod time {
 }
 
 /// How often the interfaces are listed.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Tells that the interfaces have changed. A thread compares their lists, since to make one can take longer than a frame.
+/// Signals changes of the interfaces. A thread of its own lists and compares them, because listing can take longer than a frame.
 #[derive(Debug)]
 pub(crate) struct Changes(Arc<Event>);
 
 impl Changes {
-    /// None if the system has no event or thread for it.
+    /// Returns `None` if the event or the thread cannot be created.
     pub(crate) fn open() -> Option<Changes> {
         let changed = Arc::new(Event::new().ok()?);
-        let (tell, first) = (Arc::downgrade(&changed), list().ok());
-        thread::spawn("interfaces", move || compare(first, &tell)).ok()?;
+        let event = Arc::downgrade(&changed);
+        let first = list().ok();
+        thread::spawn("interfaces", move || compare(first, &event)).ok()?;
         Some(Changes(changed))
     }
 
@@ -57,7 +59,7 @@ impl Changes {
         self.0.source()
     }
 
-    /// Whether there was a change since the last time.
+    /// Whether anything has changed since the last call.
     pub(crate) fn has_news(&self) -> io::Result<bool> {
         let has_news = super::wait::poll(&[self.source()], Some(Duration::ZERO)) != 0;
         if has_news {
@@ -67,9 +69,10 @@ impl Changes {
     }
 }
 
-fn compare(mut before: Option<Vec<Interface>>, tell: &Weak<Event>) {
-    let looks = crossbeam_channel::tick(LOOK);
-    for changed in looks.iter().map_while(|_| tell.upgrade()) {
+/// Sets `event` whenever the interface list changes, until the event is dropped.
+fn compare(mut before: Option<Vec<Interface>>, event: &Weak<Event>) {
+    let ticks = crossbeam_channel::tick(POLL_INTERVAL);
+    for changed in ticks.iter().map_while(|_| event.upgrade()) {
         let now = list().ok();
         if now != before {
             changed.set();
@@ -105,45 +108,45 @@ pub(crate) fn send_from(socket: &Socket, source: Ipv4Addr) -> io::Result<()> {
     socket.set_multicast_if_v4(&source)
 }
 
-/// Whether switches would be told if this node left a group for a moment. The system does not say, so that is assumed.
+/// Whether briefly leaving a group would be announced to the switches. The system does not report this, so it is assumed.
 pub(crate) fn announces_leaving(_: IpAddr, _: &Interface) -> bool {
     true
 }
 
-/// Nobody gets more than everybody may ask for.
+/// Always false: these systems have no privileged way to exceed the buffer limit.
 pub(crate) fn force_receive_buffer(_: &Socket, _bytes: usize) -> bool {
     false
 }
 
-/// Bytes of receive buffer that `socket` got.
+/// The size of the receive buffer that `socket` was granted, in bytes.
 pub(crate) fn receive_buffer_bytes(socket: &Socket) -> usize {
     socket.recv_buffer_size().unwrap_or(0)
 }
 
-/// A peer that has left without a word is given up when TCP's own retries end.
+/// Does nothing: a vanished peer is given up when TCP's own retries end.
 pub fn give_up_after(_: &Socket, _: Duration) {}
 
-/// No socket can wait for an address that the machine does not have yet.
+/// Always fails: these systems cannot bind a socket to an address that the machine does not have yet.
 pub fn listen_early(_: SocketAddr) -> io::Result<TcpListener> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// Not asked for: no machine with these systems has too little.
+/// Always `None`: machines with these systems have enough memory for the default cache.
 pub(crate) fn memory_bytes() -> Option<u64> {
     None
 }
 
-/// The system does not say whether it has heard a querier.
+/// Always false: the system does not report whether it has heard a querier.
 pub fn has_old_querier(_: &Interface) -> bool {
     false
 }
 
-/// Raw sockets are not used here.
+/// Always fails: raw sockets are not used on these systems.
 pub(crate) fn only_on(_: &Socket, _: &Interface) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// The same as the local clock, which NTP does not affect on these systems.
+/// The time since boot. It equals the local clock, which NTP does not affect on these systems.
 pub(crate) fn boot_time() -> Duration {
     super::uptime()
 }
@@ -155,12 +158,12 @@ pub(crate) fn raise_priority(_: thread::Priority) {}
 pub mod sound {
     use crate::sound::{Card, MixerLevel};
 
-    /// Runs `body`. These systems write no messages.
+    /// Runs `body`. These systems write no diagnostics, so the returned text is empty.
     pub fn with_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
         (body(), String::new())
     }
 
-    /// There are none to be seen.
+    /// Always empty: the sound server hides the cards.
     pub fn cards() -> Vec<Card> {
         Vec::new()
     }

@@ -22,10 +22,10 @@ use macos as kernel;
 pub(crate) use kernel::{Bundle, boot_time, memory_bytes, raise_priority, time, uptime};
 pub use kernel::{mounts, return_freed_memory, sound, trim_heap};
 
-/// A sound device refuses a buffer outside of the range that it names.
+/// Whether a sound device refuses buffer sizes outside the range that it reports.
 pub const SOUND_BUFFER_IS_LIMITED: bool = true;
 
-/// By how much cpal overstates a device's latency, given what it says at the first callback: not at all.
+/// How much cpal overstates a device's latency, given the latency that it reports at the first callback. On Unix it does not.
 pub fn overstated_latency_ns(_first_ns: u64) -> u64 {
     0
 }
@@ -36,7 +36,7 @@ pub(crate) fn host_name() -> String {
     name.to_string_lossy().into_owned()
 }
 
-/// Runs `body`. Whether the computer falls asleep meanwhile is up to its desktop.
+/// Runs `body`. On Unix, the desktop alone decides whether the computer sleeps meanwhile.
 pub fn awake<T>(body: impl FnOnce() -> T) -> T {
     body()
 }

@@ -23,19 +23,21 @@ pub(crate) use super::portable::Bundle;
 pub(crate) use super::portable::{boot_time, memory_bytes, raise_priority, time};
 pub use super::portable::{mounts, return_freed_memory, sound, trim_heap};
 
-/// WASAPI names its period of 10 ms as the only size, and takes any: with that little, every short stall would be a gap.
+/// WASAPI reports its 10 ms period as the only buffer size, but accepts any. With so small a buffer, every short stall would cause a gap.
 pub const SOUND_BUFFER_IS_LIMITED: bool = false;
 
-/// By how much cpal overstates a device's latency, given what it says at the first callback. WASAPI's position is that of the sample
-/// which sounds now, and cpal adds the stream's latency once more. Before anything was written, that is all it says.
+/// How much cpal overstates a device's latency, given the latency that it reports at the first callback. WASAPI's position already refers
+/// to the sample being played, but cpal adds the stream's latency again. At the first callback nothing has been written, so the reported
+/// latency is exactly that excess.
 pub fn overstated_latency_ns(first_ns: u64) -> u64 {
     first_ns
 }
 
-/// The time since the machine was started, sleep included.
+/// The time since boot, including sleep.
 pub(crate) fn uptime() -> Duration {
-    let (mut ticks, mut hz) = (0, 1);
-    // SAFETY: each writes one integer.
+    let mut ticks = 0;
+    let mut hz = 1;
+    // SAFETY: each call writes one integer.
     unsafe {
         QueryPerformanceCounter(&mut ticks);
         QueryPerformanceFrequency(&mut hz);
@@ -43,20 +45,20 @@ pub(crate) fn uptime() -> Duration {
     Duration::from_nanos((ticks as u128 * 1_000_000_000 / hz as u128) as u64)
 }
 
-/// The machine's name; empty if it has none. (`COMPUTERNAME` has only 15 capitals of it.)
+/// The machine's name; empty if it has none. `COMPUTERNAME` is not used, because it is in capitals and cut to 15 characters.
 pub(crate) fn host_name() -> String {
     let mut name = [0; 256];
     let mut length = name.len() as u32;
-    // SAFETY: it writes `length` units at most.
-    let told =
+    // SAFETY: the call writes at most `length` UTF-16 units.
+    let status =
         unsafe { GetComputerNameExW(ComputerNameDnsHostname, name.as_mut_ptr(), &mut length) };
-    let name = succeeded(told).map(|()| String::from_utf16_lossy(&name[..length as usize]));
+    let name = succeeded(status).map(|()| String::from_utf16_lossy(&name[..length as usize]));
     name.unwrap_or_default()
 }
 
-/// Runs `body`, and keeps the computer from falling asleep for want of a user meanwhile. Its lid still puts it to sleep.
+/// Runs `body`, and keeps the computer from going to sleep when idle meanwhile. Closing the lid still suspends it.
 pub fn awake<T>(body: impl FnOnce() -> T) -> T {
-    // SAFETY: it only takes flags.
+    // SAFETY: the call takes only flags.
     let set = |state| unsafe { SetThreadExecutionState(ES_CONTINUOUS | state) };
     let before = set(ES_SYSTEM_REQUIRED);
     let result = body();
@@ -64,7 +66,7 @@ pub fn awake<T>(body: impl FnOnce() -> T) -> T {
     result
 }
 
-/// The outcome of a call that answers zero when it fails.
+/// Converts the return value of a call that returns zero on failure.
 fn succeeded(answer: i32) -> io::Result<()> {
     match answer {
         0 => Err(io::Error::last_os_error()),

@@ -134,7 +134,7 @@ fn a_laptop_that_is_undocked_goes_on_by_wifi_at_once_and_returns_when_the_cable_
     machine.route = Some("10.0.0.5");
     assert_eq!(machine.look(), "wlan0 10.0.0.6");
     let at = machine.selection.poll_timeout().unwrap();
-    assert_eq!(at, machine.now + STEADY);
+    assert_eq!(at, machine.now + MIN_HOLD_DOWN);
     assert_eq!(machine.wait(2_999), "wlan0 10.0.0.6");
     assert_eq!(machine.wait(1), "eth0 10.0.0.5");
 }
@@ -177,10 +177,10 @@ fn a_loose_cable_is_trusted_less_each_time() {
         assert_eq!(machine.look(), "eth0 10.0.0.5");
     }
     assert_eq!(patience, [3, 6, 12, 24]);
-    machine.now += CALM;
+    machine.now += STABLE_AFTER;
     machine.of("eth0").running = false;
     assert_eq!(machine.look(), "wlan0 10.0.0.6");
-    assert_eq!(machine.selection.steady, STEADY);
+    assert_eq!(machine.selection.hold_down, MIN_HOLD_DOWN);
     // One that goes again before it was trusted is not waited for.
     machine.of("eth0").running = true;
     machine.look();

@@ -3,19 +3,19 @@
 pub use std::env::args_os as arguments;
 use std::os::fd::AsFd;
 
-/// Whether systemd's journal reads standard error: it knows when each line came.
+/// Whether standard error goes to systemd's journal, which timestamps each line itself.
 pub fn is_journal() -> bool {
     let journal = std::env::var("JOURNAL_STREAM").unwrap_or_default();
     let stream = nix::sys::stat::fstat(std::io::stderr().as_fd());
     stream.is_ok_and(|stream| journal == format!("{}:{}", stream.st_dev, stream.st_ino))
 }
 
-/// Whether the terminal obeys escape sequences.
+/// Whether the terminal supports escape sequences.
 pub fn obeys_escapes() -> bool {
     std::env::var_os("TERM").is_some_and(|term| term != "dumb")
 }
 
-/// `word` in quotes, as the shell takes it for one word.
+/// Quotes `word` so that the shell reads it as one word.
 pub fn quoted(word: &str) -> String {
     format!("'{}'", word.replace('\'', r"'\''"))
 }

@@ -16,30 +16,31 @@ use walkdir::DirEntry;
 
 use super::kernel;
 
-/// The user's state directory, which need not be there yet; none if this user has none.
+/// The user's state directory, which may not exist yet; `None` if this user has none.
 pub fn state_folder() -> Option<PathBuf> {
-    // systemd gives the unit's own folder, or several, of which the first is meant.
+    // systemd passes the unit's state directories, separated by colons. The first one is ours.
     let unit = std::env::var("STATE_DIRECTORY").ok();
     let unit = unit.and_then(|paths| paths.split(':').next().map(PathBuf::from));
     unit.filter(|path| path.is_absolute())
         .or_else(|| folder_in("XDG_STATE_HOME").map(|path| path.join("lanradio")))
-        // A user without a home (`nobody`) gets none from us.
+        // Do not create a home directory for a user who has none, such as `nobody`.
         .or_else(|| {
             let home = folder_in("HOME").filter(|path| path.is_dir());
             home.map(|path| path.join(".local/state/lanradio"))
         })
 }
 
-/// The folder for large files: that for small ones may lie in memory.
+/// The folder for large temporary files. The usual temporary folder may be held in memory.
 pub fn spool_folder() -> PathBuf {
     let large = PathBuf::from("/var/tmp");
-    match std::env::var_os("TMPDIR").is_none() && large.is_dir() {
-        true => large,
-        false => std::env::temp_dir(),
+    if std::env::var_os("TMPDIR").is_none() && large.is_dir() {
+        large
+    } else {
+        std::env::temp_dir()
     }
 }
 
-/// The folders of the machine's settings and of the user's.
+/// The system-wide and the per-user configuration folders.
 pub fn settings_folders() -> [Option<PathBuf>; 2] {
     let at_home = || folder_in("HOME").map(|home| home.join(".config"));
     [
@@ -53,12 +54,12 @@ fn folder_in(variable: &str) -> Option<PathBuf> {
     value.filter(|path| path.is_absolute())
 }
 
-/// The path that has these bytes, which need not be UTF-8.
+/// Converts `bytes`, which need not be UTF-8, to a path.
 pub fn path_of(bytes: &[u8]) -> PathBuf {
     OsStr::from_bytes(bytes).into()
 }
 
-/// Tells a file or folder from another one that takes its place, as a mount point does after unmounting.
+/// An identity that distinguishes a file or folder from one that replaces it, as a mount point does after unmounting.
 pub fn identity(file: &std::fs::Metadata) -> [u64; 2] {
     [file.dev(), file.ino()]
 }
@@ -68,12 +69,12 @@ pub fn change_time(file: &std::fs::Metadata) -> u64 {
     (file.ctime() as u64) << 30 | file.ctime_nsec() as u64
 }
 
-/// Whether it is hidden by more than a dot before its name: never.
+/// Whether the entry has a hidden attribute. Unix has none, and hides files only by a leading dot.
 pub fn is_marked_hidden(_: &DirEntry) -> bool {
     false
 }
 
-/// A standard stream or a pipe as a file, past the standard library's buffers.
+/// Duplicates a standard stream or a pipe as a file, which bypasses the standard library's buffers.
 pub fn file_of(stream: impl AsFd) -> io::Result<File> {
     Ok(stream.as_fd().try_clone_to_owned()?.into())
 }
@@ -85,12 +86,12 @@ pub fn never_waiting() -> OpenOptions {
     options
 }
 
-/// Whether that has failed because nobody reads the FIFO.
+/// Whether opening a FIFO failed because it has no reader.
 pub fn has_no_reader(error: &io::Error) -> bool {
     error.raw_os_error() == Some(Errno::ENXIO as i32)
 }
 
-/// Waits until something can be written, or will never be: for threads that do nothing but write.
+/// Blocks until `out` is writable or has failed. Only dedicated writer threads should call this.
 pub fn until_writable(out: &File) {
     let mut polled = [PollFd::new(out.as_fd(), PollFlags::POLLOUT)];
     let _ = nix::poll::poll(&mut polled, PollTimeout::NONE);
@@ -109,7 +110,7 @@ pub fn wait_for_hangup(pipe: &File, timeout: Duration) -> bool {
 fn poll_one(file: &File, events: PollFlags, timeout: Duration) -> PollFlags {
     let mut polled = [PollFd::new(file.as_fd(), events)];
     let timeout = PollTimeout::try_from(timeout).unwrap_or(PollTimeout::MAX);
-    let _interrupted = nix::poll::poll(&mut polled, timeout);
+    let _ = nix::poll::poll(&mut polled, timeout); // An interruption counts as a timeout.
     polled[0].revents().unwrap_or(PollFlags::empty())
 }
 
@@ -126,24 +127,24 @@ pub fn write_all_at(file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
     file.write_all_at(bytes, offset)
 }
 
-/// Options that make a new file for this user alone.
+/// Options that create a new file which only this user can access.
 pub fn private() -> OpenOptions {
     let mut options = File::options();
     options.write(true).create_new(true).mode(0o600);
     options
 }
 
-/// A new file for this process alone, and the path by which it can be opened again while it is held.
+/// Creates a temporary file for this process. Also returns a path by which it can be reopened for as long as it is open.
 pub fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
     let file = private().open(path)?;
     let again = kernel::unlist(&file, path)?;
     Ok((file, again))
 }
 
-/// The bytes that this user may still write to the disk of `folder`.
+/// The number of bytes that this user may still write to the disk that holds `folder`.
 pub fn free_bytes(folder: &Path) -> io::Result<u128> {
     let disk = nix::sys::statvfs::statvfs(folder)?;
-    // The types differ from machine to machine.
+    // The integer types of these fields depend on the platform.
     Ok(u128::from(disk.blocks_available()) * u128::from(disk.fragment_size()))
 }
 

@@ -16,7 +16,7 @@ use crate::adapter::Interface;
 pub fn list() -> io::Result<Vec<Interface>> {
     let mut interfaces: Vec<Interface> = Vec::new();
     for entry in getifaddrs()? {
-        // Linux gives an address with a label as `eth0:label`; it is on eth0.
+        // Linux lists a labelled address under `eth0:label`, but it belongs to `eth0`.
         let name = entry
             .interface_name
             .split(':')
@@ -27,7 +27,7 @@ pub fn list() -> io::Result<Vec<Interface>> {
             .iter()
             .position(|interface| interface.name == name);
         let at = known.unwrap_or_else(|| {
-            interfaces.push(described(name, entry.flags));
+            interfaces.push(describe(name, entry.flags));
             interfaces.len() - 1
         });
         interfaces[at].addresses.extend(entry.address.and_then(ip));
@@ -41,12 +41,12 @@ pub fn networks() -> impl Iterator<Item = (IpAddr, IpAddr)> {
     entries.filter_map(|one| Some((ip(one.address?)?, ip(one.netmask?)?)))
 }
 
-/// The address whose route says where `group` belongs: its own.
+/// The address whose route determines the interface for `group`. On Unix, that is the group itself.
 pub(crate) fn routed_like(group: IpAddr) -> IpAddr {
     group
 }
 
-fn described(name: String, flags: InterfaceFlags) -> Interface {
+fn describe(name: String, flags: InterfaceFlags) -> Interface {
     Interface {
         index: if_nametoindex(name.as_str()).unwrap_or(0),
         addresses: Vec::new(),

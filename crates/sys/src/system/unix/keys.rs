@@ -23,14 +23,14 @@ use crate::signals::Signals;
 use crate::wait::Waker;
 use crate::{terminal, thread};
 
-/// Keys that wait to be obeyed. Nobody means more.
+/// The maximum number of queued key presses. Any more are unlikely to be intended, and are dropped.
 const MAX_TYPED: usize = 16;
-/// How soon a program in the background sees that it is in front again, of which no signal tells.
-const LOOK_MS: u16 = 500;
-/// For so long the end of the program waits for the terminal.
+/// How often a background process checks whether it is in the foreground again, since no signal reports that.
+const FOREGROUND_POLL_MS: u16 = 500;
+/// How long the program waits at exit for the terminal to be restored.
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The keys of standard input. When it is dropped, the terminal is as it was.
+/// Key presses from standard input. Dropping this restores the terminal's mode.
 #[derive(Debug)]
 pub struct Keys {
     typed: Receiver<char>,
@@ -41,28 +41,28 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// Reads keys until the program is asked to end, and wakes `waker` for each; none if standard input is no terminal.
+    /// Reads keys until a stop is requested, and wakes `waker` for each. Returns `None` if standard input is not a terminal.
     ///
     /// # Errors
-    /// If the system has no handler, pipe or thread for it.
+    /// If a signal handler, a pipe or the thread cannot be created.
     pub fn start(signals: &Signals, waker: Waker) -> io::Result<Option<Keys>> {
         if !terminal::stdin_is_terminal() {
             return Ok(None);
         }
-        let (over, end) = io::pipe()?;
+        let (shutdown, end) = io::pipe()?;
         let (to, typed) = bounded(MAX_TYPED);
-        let (ends, ended) = bounded::<Infallible>(0);
-        let mut keyboard = Keyboard::new(signals.clone(), over)?;
+        let (ended_sender, ended) = bounded::<Infallible>(0);
+        let mut keyboard = Keyboard::new(signals.clone(), shutdown)?;
         let read = move || {
             keyboard.read(&to, &waker);
-            drop((keyboard, ends));
+            drop((keyboard, ended_sender));
         };
         thread::spawn("keys", read).map_err(io::Error::other)?;
         let end = Some(end);
         Ok(Some(Keys { typed, end, ended }))
     }
 
-    /// The next key.
+    /// The next key press, if one is queued.
     pub fn typed(&self) -> Option<char> {
         self.typed.try_recv().ok()
     }
@@ -71,90 +71,91 @@ impl Keys {
 impl Drop for Keys {
     fn drop(&mut self) {
         self.end.take();
-        let _disconnected = self.ended.recv_timeout(RESTORE_TIMEOUT);
+        let _ = self.ended.recv_timeout(RESTORE_TIMEOUT);
     }
 }
 
-/// The terminal, as it was and as it is.
+/// The state of the thread that reads the terminal.
 struct Keyboard {
     stdin: Stdin,
-    /// As it was before this program has changed it.
-    found: Option<Termios>,
-    /// It is so now: signals do what they always do.
-    is_as_found: Arc<AtomicBool>,
+    /// The terminal's mode before this program changed it.
+    original_mode: Option<Termios>,
+    /// Whether the terminal is in its original mode. While it is, signals have their default effect.
+    is_restored: Arc<AtomicBool>,
     /// Whether the program was asked to end.
     signals: Signals,
-    /// Can be read when a signal has come.
+    /// Becomes readable when a signal has arrived.
     signalled: PipeReader,
-    /// Signals that have come and are to have their way when the terminal is as it was.
-    waiting: [(i32, Arc<AtomicBool>); 2],
-    /// Is at its end when nobody wants to know keys any more.
-    over: PipeReader,
+    /// Signals whose default action is deferred until the terminal is restored, each with a flag that is set when it arrives.
+    deferred: [(i32, Arc<AtomicBool>); 2],
+    /// Reaches end of file when `Keys` is dropped.
+    shutdown: PipeReader,
 }
 
 impl Keyboard {
-    fn new(signals: Signals, over: PipeReader) -> io::Result<Keyboard> {
+    fn new(signals: Signals, shutdown: PipeReader) -> io::Result<Keyboard> {
         let (signalled, signal) = io::pipe()?;
-        let is_as_found = Arc::new(AtomicBool::new(true));
-        let waiting = [SIGTSTP, SIGQUIT].map(|signal| (signal, Arc::new(AtomicBool::new(false))));
-        for (signal, has_come) in &waiting {
-            flag::register_conditional_default(*signal, Arc::clone(&is_as_found))?;
-            flag::register(*signal, Arc::clone(has_come))?;
+        let is_restored = Arc::new(AtomicBool::new(true));
+        let deferred = [SIGTSTP, SIGQUIT].map(|signal| (signal, Arc::new(AtomicBool::new(false))));
+        for (signal, has_arrived) in &deferred {
+            flag::register_conditional_default(*signal, Arc::clone(&is_restored))?;
+            flag::register(*signal, Arc::clone(has_arrived))?;
         }
         for number in [SIGTSTP, SIGQUIT, SIGINT, SIGTERM, SIGCONT] {
             low_level::pipe::register(number, signal.try_clone()?)?;
         }
         Ok(Keyboard {
             stdin: io::stdin(),
-            found: None,
-            is_as_found,
+            original_mode: None,
+            is_restored,
             signals,
             signalled,
-            waiting,
-            over,
+            deferred,
+            shutdown,
         })
     }
 
     fn read(&mut self, to: &Sender<char>, waker: &Waker) {
-        // If it is in the background after all, reading fails instead of stopping everything.
-        let of_background = SigSet::from_iter([Signal::SIGTTIN, Signal::SIGTTOU]);
-        let _only_for_that = of_background.thread_block();
-        let mut is_there = true;
+        // With these blocked, reading in the background fails instead of stopping the whole process.
+        let background_signals = SigSet::from_iter([Signal::SIGTTIN, Signal::SIGTTOU]);
+        let _ = background_signals.thread_block();
+        let mut is_connected = true;
         loop {
-            let wants = is_there && !self.signals.stop_asked();
-            let reads = wants && self.is_in_front();
+            let wants_keys = is_connected && !self.signals.stop_asked();
+            let reads = wants_keys && self.is_in_foreground();
             if reads {
-                self.take();
+                self.enter_key_mode();
             }
-            let timeout = match wants && !reads {
-                true => PollTimeout::from(LOOK_MS),
-                false => PollTimeout::NONE,
+            let timeout = if wants_keys && !reads {
+                PollTimeout::from(FOREGROUND_POLL_MS)
+            } else {
+                PollTimeout::NONE
             };
-            let [over, signalled, stdin] = self.wait(reads, timeout);
-            if !over.is_empty() {
+            let [shutdown, signalled, stdin] = self.wait(reads, timeout);
+            if !shutdown.is_empty() {
                 return;
             }
             if !signalled.is_empty() {
-                self.heed_signals();
+                self.handle_signals();
             }
             if stdin.contains(PollFlags::POLLIN) {
                 self.read_keys(to, waker);
             }
-            is_there &= (stdin - PollFlags::POLLIN).is_empty();
+            is_connected &= (stdin - PollFlags::POLLIN).is_empty();
         }
     }
 
-    /// Waits for the end, for a signal, and if it `reads`, for keys.
+    /// Waits for shutdown, for a signal and, if `reads` is set, for keys.
     fn wait(&self, reads: bool, timeout: PollTimeout) -> [PollFlags; 3] {
         let fds = [
-            self.over.as_fd(),
+            self.shutdown.as_fd(),
             self.signalled.as_fd(),
             self.stdin.as_fd(),
         ];
         let mut fds = fds.map(|fd| PollFd::new(fd, PollFlags::POLLIN));
         let polled = if reads { &mut fds[..] } else { &mut fds[..2] };
-        // An error is a signal, of which the pipe tells.
-        let _count = poll(polled, timeout);
+        // An error means that a signal arrived, which the pipe reports too.
+        let _ = poll(polled, timeout);
         fds.map(|fd| fd.revents().unwrap_or(PollFlags::POLLERR))
     }
 
@@ -164,23 +165,23 @@ impl Keyboard {
         let text = String::from_utf8_lossy(&bytes[..count]);
         let mut rest = &*text;
         while let Some(key) = rest.chars().next() {
-            // An arrow is one key of several letters, and none of ours.
+            // Keys such as the arrows arrive as escape sequences. None of them is a command, so they are skipped.
             let sequence = terminal::escape_sequence(rest);
             if sequence == 0 {
-                let _too_many = to.try_send(key);
+                let _ = to.try_send(key); // A full queue drops the key.
             }
             rest = &rest[sequence.max(key.len_utf8())..];
         }
         waker.wake();
     }
 
-    /// Whether this program may read the terminal. One without jobs is everybody's.
-    fn is_in_front(&self) -> bool {
+    /// Whether this process is in the foreground, and so may read the terminal. Without job control, it always may.
+    fn is_in_foreground(&self) -> bool {
         !tcgetpgrp(&self.stdin).is_ok_and(|front| front != getpgrp())
     }
 
-    /// Has keys handed over one by one, and not shown.
-    fn take(&mut self) {
+    /// Makes the terminal deliver each key at once, without echo.
+    fn enter_key_mode(&mut self) {
         let Ok(mut modes) = termios::tcgetattr(&self.stdin) else {
             return;
         };
@@ -188,43 +189,47 @@ impl Keyboard {
         if !modes.local_flags.intersects(lines) {
             return;
         }
-        self.found = Some(modes.clone());
-        self.is_as_found.store(false, Ordering::SeqCst);
+        self.original_mode = Some(modes.clone());
+        self.is_restored.store(false, Ordering::SeqCst);
         modes.local_flags.remove(lines);
-        // What was said to be there may be gone: who reads does not wait for it.
+        // Input that poll reported may be gone by the time it is read, so the read must not block.
         modes.control_chars[SpecialCharacterIndices::VMIN as usize] = 0;
         modes.control_chars[SpecialCharacterIndices::VTIME as usize] = 0;
-        let _as_before = termios::tcsetattr(&self.stdin, SetArg::TCSANOW, &modes);
+        let _ = termios::tcsetattr(&self.stdin, SetArg::TCSANOW, &modes);
     }
 
-    /// Puts the terminal back as it was, unless somebody else has it by now.
-    fn give_back(&mut self) {
-        if let Some(found) = self.found.take().filter(|_| self.is_in_front()) {
-            let _lost = termios::tcsetattr(&self.stdin, SetArg::TCSANOW, &found);
+    /// Restores the terminal's mode, unless another job is in the foreground by now.
+    fn restore(&mut self) {
+        if let Some(original_mode) = self
+            .original_mode
+            .take()
+            .filter(|_| self.is_in_foreground())
+        {
+            let _ = termios::tcsetattr(&self.stdin, SetArg::TCSANOW, &original_mode);
         }
-        self.is_as_found.store(true, Ordering::SeqCst);
+        self.is_restored.store(true, Ordering::SeqCst);
     }
 
-    fn heed_signals(&mut self) {
-        let _signals = self.signalled.read(&mut [0; 64]);
-        let has_come = |(signal, has_come): &(i32, Arc<AtomicBool>)| {
-            has_come.swap(false, Ordering::SeqCst).then_some(*signal)
+    fn handle_signals(&mut self) {
+        let _ = self.signalled.read(&mut [0; 64]); // Empty the pipe.
+        let has_arrived = |(signal, has_arrived): &(i32, Arc<AtomicBool>)| {
+            has_arrived.swap(false, Ordering::SeqCst).then_some(*signal)
         };
-        let mut waiting: Vec<i32> = self.waiting.iter().filter_map(has_come).collect();
-        if self.is_as_found.load(Ordering::SeqCst) {
-            waiting.clear(); // they have had it
+        let mut deferred: Vec<i32> = self.deferred.iter().filter_map(has_arrived).collect();
+        if self.is_restored.load(Ordering::SeqCst) {
+            deferred.clear(); // Their default action has already run.
         }
-        if !waiting.is_empty() || self.signals.stop_asked() {
-            self.give_back();
+        if !deferred.is_empty() || self.signals.stop_asked() {
+            self.restore();
         }
-        for signal in waiting {
-            let _done = low_level::emulate_default_handler(signal);
+        for signal in deferred {
+            let _ = low_level::emulate_default_handler(signal);
         }
     }
 }
 
 impl Drop for Keyboard {
     fn drop(&mut self) {
-        self.give_back();
+        self.restore();
     }
 }

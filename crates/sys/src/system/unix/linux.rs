@@ -31,20 +31,20 @@ pub(crate) use uptime::{boot_time, uptime};
 
 /// The command that installs a program on the systems that lanradio is packaged for, without the program's name.
 pub const INSTALL_COMMAND: &str = "sudo apt install";
-/// Connections that wait to be accepted.
+/// The maximum number of connections that wait to be accepted.
 const BACKLOG: i32 = 128;
 
-/// poll(2), to the nanosecond.
+/// poll(2) with a timeout in nanoseconds.
 pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Result<i32> {
     nix::poll::ppoll(fds, timeout.map(Into::into), None)
 }
 
-/// Has this process killed when the thread that started it ends.
+/// Asks the kernel to kill this process when the thread that started it ends.
 pub(super) fn die_with_parent() -> nix::Result<()> {
     nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGKILL)
 }
 
-/// How much memory the machine has.
+/// The machine's total memory.
 pub(crate) fn memory_bytes() -> Option<u64> {
     nix::sys::sysinfo::sysinfo()
         .ok()
@@ -79,7 +79,7 @@ pub fn trim_heap() {
     }
 }
 
-/// Takes an open file out of its folder, and says where it can be opened now.
+/// Unlinks an open file, and returns a path by which it can still be opened.
 pub(super) fn unlist(file: &File, path: &Path) -> io::Result<PathBuf> {
     fs::remove_file(path)?;
     Ok(format!("/dev/fd/{}", file.as_raw_fd()).into())
@@ -87,51 +87,52 @@ pub(super) fn unlist(file: &File, path: &Path) -> io::Result<PathBuf> {
 
 /// Whether the interface called `name` is Wi-Fi.
 pub(super) fn is_wireless(name: &str) -> bool {
-    // Older drivers have the first, newer ones the second.
+    // Older drivers create the first entry, and newer ones the second.
     let interface = Path::new("/sys/class/net").join(name);
     ["wireless", "phy80211"]
         .iter()
-        .any(|of_wifi| interface.join(of_wifi).exists())
+        .any(|entry| interface.join(entry).exists())
 }
 
-/// Keeps from a receiver what other sockets of the machine have joined on other interfaces. Where that cannot be had (IPv6 before Linux
-/// 4.20), the address that it is bound to has to do.
+/// Stops `socket` from receiving groups that other sockets have joined on other interfaces. Where the option is missing (IPv6 before Linux
+/// 4.20), only the bound address filters them.
 pub(super) fn share_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
-    if_known(match group {
+    ignore_unsupported(match group {
         SocketAddr::V4(_) => socket.set_multicast_all_v4(false),
         SocketAddr::V6(_) => socket.set_multicast_all_v6(false),
     })
 }
 
-/// Sends the socket's multicast on the interface that has this address. Being bound to it does that, too.
+/// Sends the socket's multicast on the interface that has this address. Binding to the address has the same effect.
 pub(crate) fn send_from(socket: &Socket, source: Ipv4Addr) -> io::Result<()> {
-    if_known(socket.set_multicast_if_v4(&source))
+    ignore_unsupported(socket.set_multicast_if_v4(&source))
 }
 
-/// For options that one can do without: old kernels and emulators do not know them all.
-fn if_known(set: io::Result<()>) -> io::Result<()> {
+/// Ignores the error for an unknown socket option. Old kernels and emulators lack some options that are not essential.
+fn ignore_unsupported(set: io::Result<()>) -> io::Result<()> {
     match set {
         Err(error) if error.raw_os_error() == Some(Errno::ENOPROTOOPT as i32) => Ok(()),
         set => set,
     }
 }
 
-/// Sets the receive buffer past the system's limit; false if this user may not.
+/// Sets a receive buffer beyond the system's limit. Returns false if this user may not.
 pub(crate) fn force_receive_buffer(socket: &Socket, bytes: usize) -> bool {
     setsockopt(socket, sockopt::RcvBufForce, &bytes).is_ok()
 }
 
-/// Bytes of receive buffer that `socket` got. Linux says double, for its own book-keeping.
+/// The size of the receive buffer that `socket` was granted, in bytes. Linux reports twice that, to include its own bookkeeping.
 pub(crate) fn receive_buffer_bytes(socket: &Socket) -> usize {
     socket.recv_buffer_size().unwrap_or(0) / 2
 }
 
-/// Ends a connection whose peer has not acknowledged what was sent for so long.
+/// Makes the connection fail if sent data stays unacknowledged for `silence`.
 pub fn give_up_after(socket: &Socket, silence: Duration) {
-    let _only_slower = socket.set_tcp_user_timeout(Some(silence));
+    // Without the option, a dead peer only takes longer to detect.
+    let _ = socket.set_tcp_user_timeout(Some(silence));
 }
 
-/// Listens on `addr` as soon as this machine has it: after a power cut that is seconds after its programs were started.
+/// Listens on `addr` even if this machine does not have the address yet. After a power cut, it is assigned seconds after programs start.
 pub fn listen_early(addr: SocketAddr) -> io::Result<TcpListener> {
     let socket = Socket::new(Domain::for_address(addr), Type::STREAM, Some(Protocol::TCP))?;
     match addr {
@@ -144,7 +145,7 @@ pub fn listen_early(addr: SocketAddr) -> io::Result<TcpListener> {
     Ok(socket.into())
 }
 
-/// Lets a raw socket hear only what comes by this interface.
+/// Restricts a raw socket to packets that arrive on `interface`.
 pub(crate) fn only_on(socket: &Socket, interface: &Interface) -> io::Result<()> {
     socket.bind_device(Some(interface.name.as_bytes()))
 }

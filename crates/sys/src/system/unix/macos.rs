@@ -29,7 +29,7 @@ pub(super) fn die_with_parent() -> nix::Result<()> {
     Ok(())
 }
 
-/// poll(2), in milliseconds: rounded up, as a wait that ends too early would spin.
+/// poll(2) with a timeout in milliseconds. It is rounded up, because a wait that ends early would make the caller spin.
 pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Result<i32> {
     let timeout = timeout.map_or(PollTimeout::NONE, |time| {
         PollTimeout::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(PollTimeout::MAX)
@@ -37,17 +37,17 @@ pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Re
     nix::poll::poll(fds, timeout)
 }
 
-/// The file has to keep its name: all who open it by `/dev/fd` would share one position in it.
+/// Leaves the file linked, because on macOS all who open it through `/dev/fd` would share one file position.
 pub(super) fn unlist(_: &File, path: &Path) -> io::Result<PathBuf> {
     Ok(path.to_owned())
 }
 
-/// The name does not say.
+/// Always false: on macOS, an interface's name does not reveal whether it is Wi-Fi.
 pub(super) fn is_wireless(_: &str) -> bool {
     false
 }
 
-/// On the BSDs, `SO_REUSEADDR` alone does not share a port.
+/// Lets other sockets bind the same port. On the BSDs, `SO_REUSEADDR` alone does not allow that.
 pub(super) fn share_group(socket: &Socket, _: SocketAddr) -> io::Result<()> {
     socket.set_reuse_port(true)
 }

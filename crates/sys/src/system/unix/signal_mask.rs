@@ -4,12 +4,12 @@ use std::io;
 
 use nix::sys::signal::{SigSet, SigmaskHow, Signal};
 
-/// Starts a thread that gets no SIGINT, SIGTERM or SIGHUP: two that come at once would otherwise be handled side by side, and neither would see
-/// that it is the second one.
+/// Calls `start` with SIGINT, SIGTERM and SIGHUP blocked, so that the thread it starts never receives them. Otherwise two simultaneous
+/// signals could be handled in parallel, and neither handler would see that it is the second.
 pub(crate) fn masked<T>(start: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
     // A thread inherits the mask of the one that starts it.
-    let ending = SigSet::from_iter([Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP]);
-    let mask = ending.thread_swap_mask(SigmaskHow::SIG_BLOCK)?;
+    let termination = SigSet::from_iter([Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP]);
+    let mask = termination.thread_swap_mask(SigmaskHow::SIG_BLOCK)?;
     let started = start();
     mask.thread_set_mask()?;
     started

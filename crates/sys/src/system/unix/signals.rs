@@ -12,11 +12,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::{SigId, flag, low_level};
 
-use crate::system::{FORCED_EXIT_CODE, ONE_WISH};
+use crate::system::{FORCED_EXIT_CODE, SIGNAL_DEBOUNCE};
 use crate::thread;
 use crate::wait::Waker;
 
-/// Removed when it is dropped.
+/// The installed signal handlers, which are removed when this is dropped.
 #[derive(Debug, Default)]
 pub(crate) struct Handlers {
     ids: Vec<SigId>,
@@ -24,7 +24,7 @@ pub(crate) struct Handlers {
 }
 
 impl Handlers {
-    /// Whether there was a Ctrl-C.
+    /// Whether Ctrl-C has been pressed.
     pub(crate) fn was_typed(&self) -> bool {
         self.typed.load(Ordering::SeqCst)
     }
@@ -32,54 +32,58 @@ impl Handlers {
 
 impl Drop for Handlers {
     fn drop(&mut self) {
-        self.ids
-            .iter()
-            .for_each(|id| _ = low_level::unregister(*id));
+        for id in &self.ids {
+            let _ = low_level::unregister(*id);
+        }
     }
 }
 
-/// From now on a signal sets `asked` and calls `waker`.
+/// Installs handlers that set `asked` and call `waker` on a termination signal.
 pub(crate) fn register(asked: &Arc<AtomicBool>, waker: &Waker) -> io::Result<Handlers> {
-    let insists = Arc::new(AtomicBool::new(false));
-    let (first, teller) = io::pipe()?;
+    let is_armed = Arc::new(AtomicBool::new(false));
+    let (first, first_writer) = io::pipe()?;
     let mut handlers = Handlers::default();
     let mut keep = |id| handlers.ids.push(id);
     keep(flag::register(SIGINT, Arc::clone(&handlers.typed))?);
     for signal in [SIGINT, SIGTERM, SIGHUP] {
         if signal != SIGHUP {
-            let insists = Arc::clone(&insists);
+            let is_armed = Arc::clone(&is_armed);
             keep(flag::register_conditional_shutdown(
                 signal,
                 FORCED_EXIT_CODE,
-                insists,
+                is_armed,
             )?);
-            keep(low_level::pipe::register(signal, teller.try_clone()?)?);
+            keep(low_level::pipe::register(
+                signal,
+                first_writer.try_clone()?,
+            )?);
         } else if is_ignored(signal) {
             continue;
         }
         keep(flag::register(signal, Arc::clone(asked))?);
         keep(low_level::pipe::register(signal, waker.event().writer()?)?);
     }
-    drop(teller);
-    thread::spawn("signals", move || await_first(first, &insists)).map_err(io::Error::other)?;
+    drop(first_writer);
+    thread::spawn("signals", move || arm_after_first(first, &is_armed))
+        .map_err(io::Error::other)?;
     Ok(handlers)
 }
 
-/// The same as Ctrl-C.
+/// Raises SIGINT, as if Ctrl-C had been pressed.
 pub fn interrupt() {
-    let _no_such_signal = low_level::raise(SIGINT);
+    let _ = low_level::raise(SIGINT); // This fails only for an invalid signal number.
 }
 
-/// Waits for the first signal that is typed, and then until another one is a second one.
-fn await_first(mut first: PipeReader, insists: &AtomicBool) {
-    // The handlers keep the other end open as long as there are any.
+/// Waits for the first SIGINT or SIGTERM and for the debounce time, and then arms the forced exit for the next one.
+fn arm_after_first(mut first: PipeReader, is_armed: &AtomicBool) {
+    // The pipe's other end stays open for as long as the handlers are installed.
     if first.read_exact(&mut [0]).is_ok() {
-        let _ = crossbeam_channel::after(ONE_WISH).recv();
-        insists.store(true, Ordering::SeqCst);
+        let _ = crossbeam_channel::after(SIGNAL_DEBOUNCE).recv();
+        is_armed.store(true, Ordering::SeqCst);
     }
 }
 
-/// Whether we were started with `signal` ignored. Linux tells it as a mask; elsewhere we assume not.
+/// Whether the process was started with `signal` ignored. Linux reports this as a mask; elsewhere it is assumed not to be.
 fn is_ignored(signal: i32) -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     ignored_mask(&status) >> (signal - 1) & 1 == 1
@@ -158,7 +162,7 @@ mod tests {
         let waiter = Waiter::new().unwrap();
         let _signals = install(&waiter.waker()).unwrap();
         low_level::raise(SIGTERM).unwrap();
-        hang(SIGINT, ONE_WISH / 2);
+        hang(SIGINT, SIGNAL_DEBOUNCE / 2);
         // Both were one wish. Ends here, or the test fails by another exit code.
         hang(SIGINT, Duration::from_secs(60));
     }
@@ -171,9 +175,9 @@ mod tests {
         }
         let waiter = Waiter::new().unwrap();
         let _signals = install(&waiter.waker()).unwrap();
-        hang(SIGHUP, ONE_WISH * 2);
+        hang(SIGHUP, SIGNAL_DEBOUNCE * 2);
         low_level::raise(SIGINT).unwrap();
-        assert!(hang(SIGHUP, ONE_WISH * 2) >= ONE_WISH * 2);
+        assert!(hang(SIGHUP, SIGNAL_DEBOUNCE * 2) >= SIGNAL_DEBOUNCE * 2);
     }
 
     #[test]

@@ -23,10 +23,10 @@ pub use super::kernel::{give_up_after, has_old_querier, listen_early};
 use super::wait::Source;
 use crate::datagram::Read;
 
-/// What it takes to wait for one UDP socket, and to read it.
+/// The state needed to wait for one UDP socket and to read it.
 #[derive(Debug)]
 pub(crate) struct Reader {
-    /// Room for the control messages of one datagram.
+    /// The buffer for the control messages of one datagram.
     control: Vec<u8>,
     has_stamps: bool,
 }
@@ -39,20 +39,21 @@ impl Reader {
         })
     }
 
-    /// Whether the kernel notes when each datagram arrives. (Linux begins to a moment after the machine's first socket has asked.)
+    /// Whether the kernel timestamps incoming datagrams. Linux enables timestamps shortly after the machine's first request for them.
     pub(crate) fn has_stamps(&self) -> bool {
         self.has_stamps
     }
 
-    /// Ready while a datagram waits.
+    /// The source that is ready while a datagram is waiting.
     pub(crate) fn source<'a>(&'a self, socket: &'a Socket) -> Source<'a> {
         socket.as_fd()
     }
 
-    /// One recvmsg(2), again if a signal came. Never blocks.
+    /// Reads one datagram with recvmsg(2), and retries if a signal interrupts it. Never blocks.
     pub(crate) fn read(&mut self, socket: &Socket, buffer: &mut [u8]) -> Read {
         loop {
-            let (fd, mut parts) = (socket.as_raw_fd(), [IoSliceMut::new(buffer)]);
+            let fd = socket.as_raw_fd();
+            let mut parts = [IoSliceMut::new(buffer)];
             let flags = MsgFlags::MSG_DONTWAIT;
             return match recvmsg::<SockaddrStorage>(fd, &mut parts, Some(&mut self.control), flags)
             {
@@ -102,24 +103,24 @@ pub(super) fn socket_address(address: &SockaddrStorage) -> Option<SocketAddr> {
     })
 }
 
-/// Binds a receiver, beside the other nodes of this machine: to the group's address, so that it gets nothing else.
+/// Binds a receiver to the group's address, so that it receives nothing else. Other nodes on this machine may bind it too.
 pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
     socket.set_reuse_address(true)?;
     kernel::share_group(socket, group)?;
     socket.bind(&group.into())
 }
 
-/// Binds to an address of this computer, beside its other nodes.
+/// Binds to an address of this computer, which its other nodes may bind too.
 pub(crate) fn bind_shared(socket: &Socket, address: SocketAddr) -> io::Result<()> {
     bind_to_group(socket, address)
 }
 
-/// Lets a TCP socket have a port on which connections have just ended.
+/// Lets a TCP socket bind a port that still has recently closed connections.
 pub fn reuse_port_at_once(socket: &Socket) -> io::Result<()> {
     socket.set_reuse_address(true)
 }
 
-/// Whether the interface that a socket was to use is not there.
+/// Whether `error` means that the socket's interface no longer exists.
 pub(crate) fn is_interface_gone(error: &io::Error) -> bool {
     error.raw_os_error() == Some(Errno::ENODEV as i32)
 }

@@ -12,7 +12,7 @@ use super::kernel;
 /// Something to wait for.
 pub type Source<'a> = BorrowedFd<'a>;
 
-/// Ready from when it is set until it is reset. A socket pair, because a signal handler can write to that.
+/// An event that stays ready from `set` until `reset`. It is a socket pair, because a signal handler can write to one.
 #[derive(Debug)]
 pub(crate) struct Event {
     reader: UnixStream,
@@ -28,7 +28,8 @@ impl Event {
     }
 
     pub(crate) fn set(&self) {
-        let _full_if_it_is_set = (&self.writer).write(&[1]);
+        // If the socket's buffer is full, the event is already set.
+        let _ = (&self.writer).write(&[1]);
     }
 
     pub(crate) fn reset(&self) {
@@ -40,13 +41,13 @@ impl Event {
         self.reader.as_fd()
     }
 
-    /// A descriptor that sets it when a byte is written.
+    /// A descriptor that sets the event when a byte is written to it.
     pub(super) fn writer(&self) -> io::Result<OwnedFd> {
         Ok(self.writer.try_clone()?.into())
     }
 }
 
-/// Waits for sixteen `sources` at most, and returns a bit for each that is ready: none after `timeout`, or a signal.
+/// Waits for up to sixteen `sources`, and returns a bit for each that is ready. The result is 0 after `timeout` or a signal.
 pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u16 {
     let Some(first) = sources.first() else {
         return 0;
@@ -54,11 +55,11 @@ pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u16 {
     let to_poll = |at| PollFd::new(*sources.get(at).unwrap_or(first), PollFlags::POLLIN);
     let mut polled: [_; u16::BITS as usize] = std::array::from_fn(to_poll);
     let polled = &mut polled[..sources.len()];
-    // An error is EINTR, or memory pressure: either way the caller looks at its deadlines and comes back.
+    // An error is EINTR or memory pressure. Either way, the caller checks its deadlines and waits again.
     if kernel::poll(polled, timeout).is_err() {
         return 0;
     }
-    // Unknown flags count: whatever happened, a read will tell.
+    // Unknown flags count as ready, because a read will reveal what happened.
     let ready = polled.iter().map(|fd| fd.any().unwrap_or(true));
     ready.rfold(0, |bits, is_ready| bits << 1 | u16::from(is_ready))
 }

@@ -4,28 +4,29 @@
 
 use std::os::windows::io::AsRawHandle;
 
-// They leave `*.mp3` to the program.
+// These shells leave wildcards such as `*.mp3` for the program to expand.
 pub use wild::args_os as arguments;
 use windows_sys::Win32::System::Console::{
     ENABLE_VIRTUAL_TERMINAL_PROCESSING, GetConsoleMode, SetConsoleMode,
 };
 
-/// No log here notes the time by itself.
+/// Always false: Windows has no journal that timestamps standard error.
 pub fn is_journal() -> bool {
     false
 }
 
-/// Whether the console obeys escape sequences, which it has to be asked to.
+/// Enables escape sequences in the console, and returns whether it supports them.
 pub fn obeys_escapes() -> bool {
-    let (console, mut mode) = (std::io::stderr().as_raw_handle(), 0);
-    // SAFETY: both fail for a handle that is no console's; the first writes one integer.
+    let console = std::io::stderr().as_raw_handle();
+    let mut mode = 0;
+    // SAFETY: both calls fail for a handle that is not a console. The first writes one integer.
     unsafe {
         GetConsoleMode(console, &mut mode) != 0
             && SetConsoleMode(console, mode | ENABLE_VIRTUAL_TERMINAL_PROCESSING) != 0
     }
 }
 
-/// `word` in quotes, as cmd takes it for one word.
+/// Quotes `word` so that cmd reads it as one word.
 pub fn quoted(word: &str) -> String {
     format!("\"{}\"", word.replace('"', "\"\""))
 }

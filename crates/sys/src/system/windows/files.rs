@@ -18,12 +18,12 @@ use windows_sys::Win32::Storage::FileSystem::{
 
 use super::succeeded;
 
-/// The user's state directory, which need not be there yet; none if this user has none.
+/// The user's state directory, which may not exist yet; `None` if this user has none.
 pub fn state_folder() -> Option<PathBuf> {
     folder_in("LOCALAPPDATA").map(|path| path.join("lanradio"))
 }
 
-/// The folders of the machine's settings and of the user's.
+/// The system-wide and the per-user configuration folders.
 pub fn settings_folders() -> [Option<PathBuf>; 2] {
     ["PROGRAMDATA", "APPDATA"].map(folder_in)
 }
@@ -33,12 +33,12 @@ fn folder_in(variable: &str) -> Option<PathBuf> {
     value.filter(|path| path.is_absolute())
 }
 
-/// The path that has these bytes. Names are Unicode here: what is not UTF-8 names no file.
+/// Converts `bytes` to a path. Windows file names are Unicode, so bytes that are not UTF-8 cannot name a file.
 pub fn path_of(bytes: &[u8]) -> PathBuf {
     String::from_utf8_lossy(bytes).into_owned().into()
 }
 
-/// Tells a file or folder from another one that takes its place, as a mount point does after unmounting.
+/// An identity that distinguishes a file or folder from one that replaces it, as a mount point does after unmounting.
 pub fn identity(file: &std::fs::Metadata) -> [u64; 2] {
     [file.creation_time(), 0]
 }
@@ -48,7 +48,7 @@ pub fn change_time(file: &std::fs::Metadata) -> u64 {
     file.last_write_time()
 }
 
-/// Whether the Explorer hides it, as it does the recycle bin.
+/// Whether Explorer hides the entry, as it does the recycle bin.
 ///
 /// Samba and Wine mark every name that begins with a dot, such as "...And Justice for All". On those the mark means nothing.
 pub fn is_marked_hidden(entry: &DirEntry) -> bool {
@@ -56,22 +56,22 @@ pub fn is_marked_hidden(entry: &DirEntry) -> bool {
     !entry.file_name().as_encoded_bytes().starts_with(b".") && entry.metadata().is_ok_and(is_marked)
 }
 
-/// A standard stream or a pipe as a file, past the standard library's buffers.
+/// Duplicates a standard stream or a pipe as a file, which bypasses the standard library's buffers.
 pub fn file_of(stream: impl AsHandle) -> io::Result<File> {
     Ok(stream.as_handle().try_clone_to_owned()?.into())
 }
 
-/// Opening a file never waits for a reader here.
+/// The default options, because opening a file never waits for a reader on Windows.
 pub fn never_waiting() -> OpenOptions {
     File::options()
 }
 
-/// A named pipe without a reader does not exist.
+/// Always false, because a named pipe without a reader does not exist.
 pub fn has_no_reader(_: &io::Error) -> bool {
     false
 }
 
-/// A write to a full pipe waits by itself.
+/// Returns at once, because a write to a full pipe blocks by itself.
 pub fn until_writable(_: &File) {}
 
 /// Always true, because a read from an empty pipe waits by itself.
@@ -96,14 +96,14 @@ pub fn write_all_at(mut file: &File, bytes: &[u8], offset: u64) -> io::Result<()
     file.write_all(bytes)
 }
 
-/// Options that make a new file. It has the rights of its folder, which in a profile is for this user alone.
+/// Options that create a new file. It inherits its folder's permissions, which within a user's profile admit only that user.
 pub fn private() -> OpenOptions {
     let mut options = File::options();
     options.write(true).create_new(true);
     options
 }
 
-/// A new file that goes with its last handle, and the path by which it can be opened again while it is held.
+/// Creates a file that is deleted when its last handle closes. Also returns a path by which it can be reopened until then.
 pub fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
     let file = private()
         .custom_flags(FILE_FLAG_DELETE_ON_CLOSE)
@@ -111,11 +111,11 @@ pub fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
     Ok((file, path.to_owned()))
 }
 
-/// The bytes that this user may still write to the disk of `folder`.
+/// The number of bytes that this user may still write to the disk that holds `folder`.
 pub fn free_bytes(folder: &Path) -> io::Result<u128> {
     let name: Vec<u16> = folder.as_os_str().encode_wide().chain([0]).collect();
     let mut free = 0;
-    // SAFETY: the name ends with a zero, and the last two may be null.
+    // SAFETY: the name is zero-terminated, and the last two arguments may be null.
     succeeded(unsafe { GetDiskFreeSpaceExW(name.as_ptr(), &mut free, null_mut(), null_mut()) })?;
     Ok(free.into())
 }

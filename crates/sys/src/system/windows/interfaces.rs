@@ -11,8 +11,8 @@ use netdev::interface::types::InterfaceType;
 use crate::adapter::Interface;
 pub(crate) use crate::system::portable::Changes;
 
-/// Parts of the names and descriptions of adapters that lead to virtual machines or a VPN: many are called `Ethernet 2`. Hyper-V's other
-/// switches may lead to the neighbours.
+/// Substrings that identify adapters of virtual machines and VPNs. Descriptions are searched as well as names, because many are just called
+/// `Ethernet 2`. Hyper-V's other switches are left out, because they may lead to the local network.
 const VIRTUAL: [&str; 12] = [
     "Bluetooth",
     "TAP-",
@@ -28,7 +28,7 @@ const VIRTUAL: [&str; 12] = [
     "vEthernet (WSL",
 ];
 
-/// What was listed last; [`Changes`] does that once a second.
+/// The latest adapter list, which [`Changes`] refreshes once a second.
 static LISTED: RwLock<Vec<netdev::Interface>> = RwLock::new(Vec::new());
 
 /// All interfaces, in any order.
@@ -37,16 +37,18 @@ pub fn list() -> io::Result<Vec<Interface>> {
     if adapters.is_empty() {
         return Err(io::Error::other("Windows reports no network adapters"));
     }
-    let interfaces = adapters.iter().map(described).collect();
+    let interfaces = adapters.iter().map(describe).collect();
     *LISTED.write().unwrap_or_else(PoisonError::into_inner) = adapters;
     Ok(interfaces)
 }
 
-/// Each address of this machine, with the mask of its network. From the last list: to make one for each command of a phone would delay frames.
+/// Each address of this machine, with the mask of its network. It uses the cached list, because listing the adapters for each command from
+/// a phone would delay frames.
 pub fn networks() -> impl Iterator<Item = (IpAddr, IpAddr)> {
     let listed = LISTED.read().unwrap_or_else(PoisonError::into_inner);
     listed.clone().into_iter().flat_map(|adapter| {
-        let (v4, v6) = (adapter.ipv4.into_iter(), adapter.ipv6.into_iter());
+        let v4 = adapter.ipv4.into_iter();
+        let v6 = adapter.ipv6.into_iter();
         let v4 = v4.map(|net| (net.addr().into(), net.netmask().into()));
         v4.chain(v6.map(|net| (net.addr().into(), net.netmask().into())))
     })
@@ -55,12 +57,12 @@ pub fn networks() -> impl Iterator<Item = (IpAddr, IpAddr)> {
 /// The name and hardware address of each adapter that has one.
 pub fn hardware_addresses() -> Vec<(String, [u8; 6])> {
     let adapters = netdev::get_interfaces().into_iter();
-    let all = adapters.filter_map(|one| Some((described(&one).name, one.mac_addr?.octets())));
+    let all = adapters.filter_map(|one| Some((describe(&one).name, one.mac_addr?.octets())));
     all.filter(|(_, address)| *address != [0; 6]).collect()
 }
 
-/// The address whose route says where `group` belongs. Every adapter has a route to all groups here, the loopback adapter too; so this is
-/// one that nobody has (RFC 5737, RFC 3849), to which the default route leads.
+/// The address whose route determines the interface for `group`. On Windows every adapter, even the loopback adapter, has a route to all
+/// groups. This is therefore a documentation address (RFC 5737, RFC 3849), which takes the default route.
 pub(crate) fn routed_like(group: IpAddr) -> IpAddr {
     match group {
         IpAddr::V4(_) => [203, 0, 113, 1].into(),
@@ -68,23 +70,24 @@ pub(crate) fn routed_like(group: IpAddr) -> IpAddr {
     }
 }
 
-fn described(adapter: &netdev::Interface) -> Interface {
-    let name = match adapter.is_loopback() {
-        true => "lo",
-        false => adapter.friendly_name.as_ref().unwrap_or(&adapter.name),
+fn describe(adapter: &netdev::Interface) -> Interface {
+    let name = if adapter.is_loopback() {
+        "lo"
+    } else {
+        adapter.friendly_name.as_ref().unwrap_or(&adapter.name)
     };
     let description = adapter.description.as_deref().unwrap_or_default();
-    let says = |part: &&str| name.contains(part) || description.contains(part);
+    let mentions = |part: &&str| name.contains(part) || description.contains(part);
     Interface {
         name: name.to_owned(),
         index: adapter.index,
         addresses: adapter.ip_addrs(),
-        up: true, // one that is switched off is not listed
+        up: true, // Disabled adapters are not listed.
         running: adapter.is_up(),
         multicast: adapter.is_multicast(),
         loopback: adapter.is_loopback(),
         point_to_point: adapter.is_point_to_point(),
-        virtual_driver: VIRTUAL.iter().any(says),
+        virtual_driver: VIRTUAL.iter().any(mentions),
         wireless: adapter.if_type == InterfaceType::Wireless80211,
     }
 }
@@ -104,7 +107,7 @@ mod tests {
             let mut adapter = netdev::Interface::dummy();
             adapter.friendly_name = Some(name.into());
             adapter.description = Some(description.into());
-            let interface = described(&adapter);
+            let interface = describe(&adapter);
             assert_eq!(
                 (&*interface.name, interface.virtual_driver),
                 (name, is_virtual)

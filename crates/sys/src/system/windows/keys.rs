@@ -15,10 +15,10 @@ use crate::signals::Signals;
 use crate::wait::Waker;
 use crate::{terminal, thread};
 
-/// Keys that wait to be obeyed. Nobody means more.
+/// The maximum number of queued key presses. Any more are unlikely to be intended, and are dropped.
 const MAX_TYPED: usize = 16;
 
-/// The keys of standard input, until it is dropped.
+/// Key presses from standard input. Dropping this stops the reading thread.
 #[derive(Debug)]
 pub struct Keys {
     typed: Receiver<char>,
@@ -26,10 +26,10 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// Reads keys until the program is asked to end, and wakes `waker` for each; none if standard input is no console.
+    /// Reads keys until a stop is requested, and wakes `waker` for each. Returns `None` if standard input is not a console.
     ///
     /// # Errors
-    /// If the system has no event or thread for it.
+    /// If the event or the thread cannot be created.
     pub fn start(signals: &Signals, waker: Waker) -> io::Result<Option<Keys>> {
         const ONLY_INPUT: u16 = 0b10;
         if !terminal::stdin_is_terminal() {
@@ -37,9 +37,11 @@ impl Keys {
         }
         let (to, typed) = bounded(MAX_TYPED);
         let end = Arc::new(Event::new()?);
-        let (over, signals, stdin) = (Arc::clone(&end), signals.clone(), io::stdin());
+        let shutdown = Arc::clone(&end);
+        let signals = signals.clone();
+        let stdin = io::stdin();
         let read = move || {
-            while poll(&[over.source(), stdin.as_handle()], None) == ONLY_INPUT
+            while poll(&[shutdown.source(), stdin.as_handle()], None) == ONLY_INPUT
                 && !signals.stop_asked()
                 && let Ok(key) = read_event(&stdin)
             {
@@ -52,7 +54,7 @@ impl Keys {
         Ok(Some(Keys { typed, end }))
     }
 
-    /// The next key.
+    /// The next key press, if one is queued.
     pub fn typed(&self) -> Option<char> {
         self.typed.try_recv().ok()
     }
@@ -64,10 +66,11 @@ impl Drop for Keys {
     }
 }
 
-/// Takes one event; its character, if a key that has one was pressed.
+/// Reads one console event. Returns its character if it is the press of a key that has one.
 fn read_event(stdin: &io::Stdin) -> io::Result<Option<char>> {
-    let (mut record, mut count) = (INPUT_RECORD::default(), 0);
-    // SAFETY: it writes one record at most.
+    let mut record = INPUT_RECORD::default();
+    let mut count = 0;
+    // SAFETY: the call writes at most one record.
     succeeded(unsafe { ReadConsoleInputW(stdin.as_raw_handle(), &mut record, 1, &mut count) })?;
     // SAFETY: all fields of these unions are integers, and the record was zeroed.
     let (down, unit) = unsafe {

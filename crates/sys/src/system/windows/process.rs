@@ -20,7 +20,7 @@ use super::succeeded;
 /// The command that installs a program, without the program's name.
 pub const INSTALL_COMMAND: &str = "winget install";
 
-/// Standard input has no path here.
+/// `None`, because standard input has no path on Windows.
 pub const STDIN_PATH: Option<&str> = None;
 
 /// Makes `command` start outside this console, so that it gets no Ctrl-C. [`Group::of`] sets its limits.

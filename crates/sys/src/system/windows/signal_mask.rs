@@ -2,7 +2,7 @@
 
 use std::io;
 
-/// Starts a thread. No signal interrupts one here.
+/// Calls `start`. No mask is needed, because signals do not interrupt threads on Windows.
 pub(crate) fn masked<T>(start: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
     start()
 }

@@ -14,10 +14,10 @@ use std::time::Duration;
 use windows_sys::Win32::System::Console::{CTRL_BREAK_EVENT, CTRL_C_EVENT, SetConsoleCtrlHandler};
 
 use super::{succeeded, uptime};
-use crate::system::{FORCED_EXIT_CODE, ONE_WISH};
+use crate::system::{FORCED_EXIT_CODE, SIGNAL_DEBOUNCE};
 use crate::wait::Waker;
 
-/// A node of this process that wants to be told.
+/// A node in this process that wants to be notified of stop requests.
 struct Subscriber {
     asked: Arc<AtomicBool>,
     waker: Waker,
@@ -25,26 +25,28 @@ struct Subscriber {
     typed_at: Option<Duration>,
 }
 
-/// Removed when it is dropped.
+/// A subscription to stop requests, which ends when this is dropped.
 #[derive(Debug)]
 pub(crate) struct Handlers(Arc<AtomicBool>);
 
 impl Handlers {
-    /// Whether there was a Ctrl-C.
+    /// Whether Ctrl-C has been pressed.
     pub(crate) fn was_typed(&self) -> bool {
-        (subscribers().iter()).any(|one| Arc::ptr_eq(&one.asked, &self.0) && one.typed_at.is_some())
+        subscribers().iter().any(|subscriber| {
+            Arc::ptr_eq(&subscriber.asked, &self.0) && subscriber.typed_at.is_some()
+        })
     }
 }
 
 impl Drop for Handlers {
     fn drop(&mut self) {
-        subscribers().retain(|one| !Arc::ptr_eq(&one.asked, &self.0));
+        subscribers().retain(|subscriber| !Arc::ptr_eq(&subscriber.asked, &self.0));
     }
 }
 
-/// From now on a signal sets `asked` and calls `waker`.
+/// Arranges for a stop request to set `asked` and call `waker`.
 pub(crate) fn register(asked: &Arc<AtomicBool>, waker: &Waker) -> io::Result<Handlers> {
-    // The handler stays: to remove it would wait for the one that holds a closing console open.
+    // The handler is never removed, because removing it would block on a running handler that keeps a closing console open.
     static IS_SET: AtomicBool = AtomicBool::new(false);
     if !IS_SET.swap(true, Ordering::SeqCst) {
         // SAFETY: `handle` may run on any thread at any time.
@@ -58,33 +60,34 @@ pub(crate) fn register(asked: &Arc<AtomicBool>, waker: &Waker) -> io::Result<Han
     Ok(Handlers(Arc::clone(asked)))
 }
 
-/// The same as Ctrl-C.
+/// Requests a stop, as if Ctrl-C had been pressed.
 pub fn interrupt() {
     handle(CTRL_C_EVENT);
 }
 
-/// Answers zero if nobody wants to be told: then Windows ends the process.
+/// The console control handler. It returns zero if there are no subscribers, and Windows then ends the process.
 extern "system" fn handle(event: u32) -> i32 {
     let is_typed = matches!(event, CTRL_C_EVENT | CTRL_BREAK_EVENT);
-    let is_heard = tell(is_typed);
-    if is_heard && !is_typed {
-        // The process ends when this returns, or after five seconds. Those are for the handover.
+    let is_handled = request_stop(is_typed);
+    if is_handled && !is_typed {
+        // The process ends when this handler returns, or after five seconds. Block, so that the handover can use that time.
         loop {
             std::thread::park();
         }
     }
-    is_heard.into()
+    is_handled.into()
 }
 
-/// Asks all subscribers to end; false if there is none.
-fn tell(is_typed: bool) -> bool {
-    let (mut all, now) = (subscribers(), uptime());
-    for one in all.iter_mut() {
-        if is_typed && now >= *one.typed_at.get_or_insert(now) + ONE_WISH {
+/// Asks all subscribers to stop. Returns false if there are none.
+fn request_stop(is_typed: bool) -> bool {
+    let mut all = subscribers();
+    let now = uptime();
+    for subscriber in all.iter_mut() {
+        if is_typed && now >= *subscriber.typed_at.get_or_insert(now) + SIGNAL_DEBOUNCE {
             std::process::exit(FORCED_EXIT_CODE);
         }
-        one.asked.store(true, Ordering::SeqCst);
-        one.waker.wake();
+        subscriber.asked.store(true, Ordering::SeqCst);
+        subscriber.waker.wake();
     }
     !all.is_empty()
 }

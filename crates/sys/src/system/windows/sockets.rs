@@ -18,15 +18,15 @@ pub(crate) use crate::system::portable::{
 };
 pub use crate::system::portable::{give_up_after, has_old_querier, listen_early};
 
-/// What it takes to wait for one UDP socket, and to read it.
+/// The state needed to wait for one UDP socket and to read it.
 #[derive(Debug)]
 pub(crate) struct Reader {
     readable: Event,
-    /// `WSARecvMsg`, which no library exports: a socket has to be asked for it.
+    /// `WSARecvMsg`, which no library exports. Its address has to be queried from a socket.
     receive: winsock::LPFN_WSARECVMSG,
 }
 
-/// The only control message that is asked for. `IN_PKTINFO` and `IN6_PKTINFO` both begin with the destination.
+/// The only control message that is requested. `IN_PKTINFO` and `IN6_PKTINFO` both begin with the destination address.
 #[derive(Default)]
 #[repr(C)]
 struct PacketInfo {
@@ -36,13 +36,15 @@ struct PacketInfo {
 
 impl Reader {
     pub(crate) fn new(socket: &Socket) -> io::Result<Reader> {
-        let (raw, readable) = (socket.as_raw_socket() as winsock::SOCKET, Event::new()?);
+        let raw = socket.as_raw_socket() as winsock::SOCKET;
+        let readable = Event::new()?;
         let event = readable.source().as_raw_handle() as winsock::WSAEVENT;
-        // SAFETY: both are open.
+        // SAFETY: the socket and the event are both open.
         checked(unsafe { winsock::WSAEventSelect(raw, event, winsock::FD_READ as i32) })?;
-        let (name, mut length) = (winsock::WSAID_WSARECVMSG, 0);
+        let name = winsock::WSAID_WSARECVMSG;
+        let mut length = 0;
         let mut receive: winsock::LPFN_WSARECVMSG = None;
-        // SAFETY: each buffer comes with its size, and the answer is a function of that type.
+        // SAFETY: each buffer is passed with its size, and the result is a function pointer of the type of `receive`.
         checked(unsafe {
             winsock::WSAIoctl(
                 raw,
@@ -59,24 +61,24 @@ impl Reader {
         Ok(Reader { readable, receive })
     }
 
-    /// Whether the kernel notes when each datagram arrives.
+    /// Whether the kernel timestamps incoming datagrams, which Windows does not.
     pub(crate) fn has_stamps(&self) -> bool {
         false
     }
 
-    /// Ready while a datagram waits.
+    /// The source that is ready while a datagram is waiting.
     pub(crate) fn source<'a>(&'a self, _: &'a Socket) -> Source<'a> {
         self.readable.source()
     }
 
-    /// One datagram. Never blocks.
+    /// Reads one datagram. Never blocks.
     pub(crate) fn read(&mut self, socket: &Socket, buffer: &mut [u8]) -> Read {
-        // A read sets it again if it leaves something behind.
+        // The read sets the event again if more datagrams are waiting.
         self.readable.reset();
         match self.read_message(socket, buffer) {
             Ok(read) => read,
             Err(error) => match error.raw_os_error() {
-                // The last two are the ICMP of an earlier send.
+                // The last two errors report an ICMP reply to an earlier send.
                 Some(winsock::WSAEWOULDBLOCK | winsock::WSAECONNRESET | winsock::WSAENETRESET) => {
                     Read::Empty
                 }
@@ -87,15 +89,17 @@ impl Reader {
 
     fn read_message(&self, socket: &Socket, buffer: &mut [u8]) -> io::Result<Read> {
         let receive = self.receive.ok_or(ErrorKind::Unsupported)?;
-        let (mut from, mut info, mut len) = (SockAddrStorage::zeroed(), PacketInfo::default(), 0);
-        let room = from.size_of();
+        let mut from = SockAddrStorage::zeroed();
+        let mut info = PacketInfo::default();
+        let mut len = 0;
+        let capacity = from.size_of();
         let mut part = winsock::WSABUF {
             len: buffer.len() as u32,
             buf: buffer.as_mut_ptr(),
         };
         let mut message = winsock::WSAMSG {
             name: (&raw mut from).cast(),
-            namelen: room,
+            namelen: capacity,
             lpBuffers: &mut part,
             dwBufferCount: 1,
             Control: winsock::WSABUF {
@@ -105,14 +109,14 @@ impl Reader {
             dwFlags: 0,
         };
         let raw = socket.as_raw_socket() as winsock::SOCKET;
-        // SAFETY: each buffer comes with its size, and the call is not overlapped: it is done with them when it returns.
+        // SAFETY: each buffer is passed with its size. The call is not overlapped, so it does not use them after it returns.
         let truncated =
             match checked(unsafe { receive(raw, &mut message, &mut len, null_mut(), None) }) {
                 Err(error) if error.raw_os_error() == Some(winsock::WSAEMSGSIZE) => true,
                 done => done.map(|()| false)?,
             };
-        // SAFETY: the storage holds the address that the system wrote, or zeros, which are of no family.
-        let from = unsafe { SockAddr::new(from, message.namelen.min(room)) }.as_socket();
+        // SAFETY: the storage holds the address that the system wrote, or zeros, which denote no address family.
+        let from = unsafe { SockAddr::new(from, message.namelen.min(capacity)) }.as_socket();
         Ok(Read::Datagram {
             from: from.unwrap_or((Ipv4Addr::UNSPECIFIED, 0).into()),
             to: info.destination(),
@@ -141,7 +145,8 @@ impl PacketInfo {
     }
 }
 
-/// Binds a receiver, beside the other nodes of this machine: to the group's port, and asks for the destination of each datagram.
+/// Binds a receiver to the group's port, and requests the destination address of each datagram. Other nodes on this machine may bind the
+/// port too.
 pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
     let (any, level, option) = match group {
         SocketAddr::V4(_) => (
@@ -155,8 +160,9 @@ pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
             winsock::IPV6_PKTINFO,
         ),
     };
-    let (raw, on) = (socket.as_raw_socket() as winsock::SOCKET, 1_u32);
-    // SAFETY: the value comes with its size.
+    let raw = socket.as_raw_socket() as winsock::SOCKET;
+    let on = 1_u32;
+    // SAFETY: the value is passed with its size.
     checked(unsafe {
         winsock::setsockopt(
             raw,
@@ -169,23 +175,25 @@ pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
     socket.set_reuse_address(true)?;
     let bound = socket.bind(&SocketAddr::new(any, group.port()).into());
     bound.map_err(|error| match error.kind() {
-        ErrorKind::PermissionDenied => ErrorKind::AddrInUse.into(), // its holder does not share it
+        ErrorKind::PermissionDenied => ErrorKind::AddrInUse.into(), // Its owner does not share the port.
         _ => error,
     })
 }
 
-/// Binds to an address of this computer, beside its other nodes. Unicast prefers this socket to those that are bound to any address.
+/// Binds to an address of this computer, which its other nodes may bind too. Unicast prefers this socket to those that are bound to the
+/// wildcard address.
 pub(crate) fn bind_shared(socket: &Socket, address: SocketAddr) -> io::Result<()> {
     socket.set_reuse_address(true)?;
     socket.bind(&address.into())
 }
 
-/// A port on which connections have just ended is free anyway. `SO_REUSEADDR` would take one that another program listens on.
+/// Does nothing. On Windows, a port with recently closed connections is free anyway, and `SO_REUSEADDR` would take over one on which
+/// another program listens.
 pub fn reuse_port_at_once(_: &Socket) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether the interface that a socket was to use is not there.
+/// Whether `error` means that the socket's interface no longer exists.
 pub(crate) fn is_interface_gone(error: &io::Error) -> bool {
     matches!(
         error.raw_os_error(),

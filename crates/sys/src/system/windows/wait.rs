@@ -17,13 +17,13 @@ use windows_sys::Win32::System::Threading::{
 /// Something to wait for.
 pub type Source<'a> = BorrowedHandle<'a>;
 
-/// Ready from when it is set until it is reset.
+/// An event that stays ready from `set` until `reset`.
 #[derive(Debug)]
 pub(crate) struct Event(OwnedHandle);
 
 impl Event {
     pub(crate) fn new() -> io::Result<Event> {
-        // SAFETY: it needs neither attributes nor a name, and nobody else has the handle.
+        // SAFETY: the attributes and the name may be null, and nothing else owns the new handle.
         let event = unsafe { HandleOrNull::from_raw_handle(CreateEventW(null(), 1, 0, null())) };
         event
             .try_into()
@@ -46,7 +46,7 @@ impl Event {
     }
 }
 
-/// Waits for sixteen `sources` at most, and returns a bit for each that is ready: none after `timeout`.
+/// Waits for up to sixteen `sources`, and returns a bit for each that is ready. The result is 0 after `timeout`.
 pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u16 {
     thread_local!(static TIMER: Option<Timer> = Timer::new());
     let mut next = TIMER.with(|timer| match (timer, timeout) {
@@ -64,11 +64,12 @@ pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u16 {
     bits
 }
 
-/// The lowest place of a source that is ready within `timeout`.
+/// The lowest index of a source that is ready within `timeout`.
 fn first_ready(sources: &[Source<'_>], timeout: Option<Duration>) -> Option<usize> {
     let ms = timeout.and_then(|time| time.as_micros().div_ceil(1_000).try_into().ok());
-    let (count, handles) = (sources.len() as u32, sources.as_ptr().cast());
-    // SAFETY: a `BorrowedHandle` is open, and has the layout of a handle. With none the call fails.
+    let count = sources.len() as u32;
+    let handles = sources.as_ptr().cast();
+    // SAFETY: a `BorrowedHandle` is open, and has the layout of a handle. If there are no handles, the call fails.
     let answer = unsafe { WaitForMultipleObjects(count, handles, 0, ms.unwrap_or(INFINITE)) };
     Some((answer - WAIT_OBJECT_0) as usize).filter(|at| *at < sources.len())
 }
@@ -76,10 +77,10 @@ fn first_ready(sources: &[Source<'_>], timeout: Option<Duration>) -> Option<usiz
 struct Timer(OwnedHandle);
 
 impl Timer {
-    /// None before Windows 10 of April 2018.
+    /// Returns `None` before the Windows 10 update of April 2018, which added high-resolution timers.
     fn new() -> Option<Timer> {
         let flags = CREATE_WAITABLE_TIMER_HIGH_RESOLUTION;
-        // SAFETY: it needs neither attributes nor a name, and nobody else has the handle.
+        // SAFETY: the attributes and the name may be null, and nothing else owns the new handle.
         let timer = unsafe {
             HandleOrNull::from_raw_handle(CreateWaitableTimerExW(
                 null(),
@@ -91,11 +92,11 @@ impl Timer {
         timer.try_into().ok().map(Timer)
     }
 
-    /// Makes it ready after `time`, and no sooner; false if the system refuses.
+    /// Makes the timer ready after `time`, and no sooner. Returns false if the system refuses.
     fn set(&self, time: Duration) -> bool {
         // In units of 100 ns; a negative time counts from now.
         let due = -i64::try_from(time.as_nanos().div_ceil(100)).unwrap_or(i64::MAX);
-        // SAFETY: the handle is open, and there is no routine to call.
+        // SAFETY: the handle is open, and no completion routine is passed.
         unsafe { SetWaitableTimer(self.0.as_raw_handle(), &due, 0, None, null(), 0) != 0 }
     }
 }

@@ -24,7 +24,7 @@ pub(crate) struct Bundle {
 }
 
 impl Bundle {
-    /// Each member has a number below 16. `None` if the system refuses.
+    /// Bundles `members`, each with a number below 16. Returns `None` if the system refuses.
     pub(crate) fn of<'a>(members: impl Iterator<Item = (usize, Source<'a>)>) -> Option<Bundle> {
         let epoll = Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC).ok()?;
         for (number, source) in members {
@@ -41,10 +41,11 @@ impl Bundle {
         self.epoll.0.as_fd()
     }
 
-    /// A bit for the number of each member that is ready. After an error all are set, and reading them will tell.
+    /// A mask with the bit of each member that is ready. After an error all bits are set, so that reading reveals each member's state.
     pub(crate) fn ready(&self) -> u16 {
         let mut events = [EpollEvent::empty(); MAX_MEMBERS];
-        (self.epoll.wait(&mut events, EpollTimeout::ZERO))
+        self.epoll
+            .wait(&mut events, EpollTimeout::ZERO)
             .map_or(u16::MAX, |count| bits(&events[..count]))
     }
 
@@ -79,7 +80,9 @@ impl Bundle {
                 self.source().as_raw_fd(),
                 events.as_mut_ptr(),
                 events.len(),
-                (timespec.as_ref()).map_or(std::ptr::null(), |timespec| timespec.as_ptr()),
+                timespec
+                    .as_ref()
+                    .map_or(std::ptr::null(), |timespec| timespec.as_ptr()),
                 std::ptr::null::<libc::sigset_t>(),
                 0_usize,
             )
@@ -89,7 +92,9 @@ impl Bundle {
 }
 
 fn bits(events: &[EpollEvent]) -> u16 {
-    (events.iter()).fold(0, |bits, event| bits | event.data() as u16)
+    events
+        .iter()
+        .fold(0, |bits, event| bits | event.data() as u16)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use crate::adapter::Interface;
 
-/// Whether others would be told that this node leaves `group`, if it did. Where that is not known it counts as so.
+/// Whether leaving `group` would be announced to the network. Returns true if that is unknown.
 pub(crate) fn announces_leaving(group: IpAddr, interface: &Interface) -> bool {
     let table = match group {
         IpAddr::V4(_) => "/proc/thread-self/net/igmp",
@@ -20,23 +20,23 @@ pub(crate) fn announces_leaving(group: IpAddr, interface: &Interface) -> bool {
     }
 }
 
-/// Whether the kernel has lately heard a querier of IGMP 1 or 2. Of version 3 it says nothing.
+/// Whether the kernel has recently heard an IGMPv1 or IGMPv2 querier. It does not report IGMPv3 queriers.
 pub fn has_old_querier(interface: &Interface) -> bool {
     let text = std::fs::read_to_string("/proc/thread-self/net/igmp").unwrap_or_default();
     querier_of(&text, interface.index).is_some_and(|version| version != "V3")
 }
 
-/// In a line of `igmp6`: this node has answered a querier, and would take leave of one that speaks MLDv1.
+/// A flag in `igmp6`: this node has answered a querier, and would send a leave message to one that uses MLDv1.
 const LAST_REPORTER: u32 = 2;
 
-/// The version of IGMP that is spoken on an interface: `V3`, unless an older querier was heard in the last minutes.
+/// The IGMP version in use on an interface: `V3`, unless an older querier was heard in the last few minutes.
 fn querier_of(igmp: &str, index: u32) -> Option<&str> {
     let mut lines = igmp.lines().filter(|line| !line.starts_with('\t'));
     let line = lines.find(|line| line.split_whitespace().next() == Some(&index.to_string()))?;
     line.split_whitespace().last()
 }
 
-/// The flags of a group, named as the kernel does, on an interface.
+/// The flags of `group` on an interface. The group is written in hexadecimal, as the kernel lists it.
 fn flags_of(igmp6: &str, index: u32, group: &str) -> Option<u32> {
     igmp6.lines().find_map(|line| {
         let fields: Vec<&str> = line.split_whitespace().collect();

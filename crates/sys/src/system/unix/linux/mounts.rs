@@ -21,7 +21,7 @@ use nix::unistd::{Uid, setfsuid, syncfs};
 
 use super::super::files::identity;
 
-/// A change of the mount table is noticed at once, and a folder that is created or replaced within this many milliseconds.
+/// The interval at which created or replaced folders are noticed. A change of the mount table is noticed at once.
 const CHECK_EVERY_MS: u16 = 5_000;
 /// The kernel's own limit for the symbolic links in a path.
 const MAX_LINKS: usize = 40;
@@ -43,12 +43,16 @@ pub fn mirror(root: &Path, folders: &[PathBuf], warn: fn(&str)) -> io::Result<()
     let options = Some("mode=0750,size=1m");
     mount(Some("lanradio"), root, Some("tmpfs"), flags, options)?;
     let mut mirrors: Vec<_> = folders.iter().map(|path| Mirror::new(root, path)).collect();
-    mirrors.iter_mut().for_each(|mirror| mirror.update(warn));
+    for mirror in &mut mirrors {
+        mirror.update(warn);
+    }
     notify_ready()?;
     loop {
         let mut changes = [PollFd::new(mount_table.as_fd(), PollFlags::POLLPRI)];
-        let _interrupted = poll(&mut changes, CHECK_EVERY_MS);
-        mirrors.iter_mut().for_each(|mirror| mirror.update(warn));
+        let _ = poll(&mut changes, CHECK_EVERY_MS); // An interruption only causes an early check.
+        for mirror in &mut mirrors {
+            mirror.update(warn);
+        }
     }
 }
 
@@ -71,7 +75,7 @@ impl Mirror {
         }
     }
 
-    /// Warns only of the first in a run of failures.
+    /// Brings the mount up to date. It warns only about the first in a run of failures.
     fn update(&mut self, warn: fn(&str)) {
         let result = self.follow_source();
         let was_failing = std::mem::replace(&mut self.is_failing, result.is_err());
@@ -108,7 +112,7 @@ impl Mirror {
     fn unmount(&mut self) -> io::Result<()> {
         // This mount has kept the user's own `umount` from flushing the disk, and an open song may keep the file system alive.
         if let Ok(folder) = File::open(&self.target) {
-            let _unless_the_disk_is_gone = syncfs(&folder);
+            let _ = syncfs(&folder); // This fails if the disk is already gone.
         }
         umount2(&self.target, MntFlags::MNT_DETACH)?;
         self.mounted = None;
@@ -159,7 +163,7 @@ fn open_without_lending_privileges(path: &Path) -> io::Result<OwnedFd> {
     Err(Errno::ELOOP.into())
 }
 
-/// The shortest beginning of `path` that is a symbolic link, and the link's owner.
+/// The shortest prefix of `path` that is a symbolic link, and the link's owner.
 fn first_link(path: &Path) -> Option<(&Path, Uid)> {
     let links = path.ancestors().filter_map(|start| {
         let link = fs::symlink_metadata(start)

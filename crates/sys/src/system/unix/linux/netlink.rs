@@ -7,17 +7,17 @@ use nix::sys::socket::{
     self, AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType,
 };
 
-/// rtnetlink(7): links, IPv4 addresses and routes, IPv6 addresses and routes.
+/// The rtnetlink(7) groups for links, and for the addresses and routes of both IP versions.
 const GROUPS: u32 = 0x1 | 0x10 | 0x40 | 0x100 | 0x400;
-/// Messages read at a time; what is left ends the next wait at once.
-const AT_A_TIME: usize = 64;
+/// The maximum number of messages read in one call. Any that remain end the next wait at once.
+const MAX_READS: usize = 64;
 
-/// A socket on which the kernel tells of changes.
+/// A socket on which the kernel reports changes.
 #[derive(Debug)]
 pub(crate) struct Changes(pub OwnedFd);
 
 impl Changes {
-    /// None where it is not allowed.
+    /// Returns `None` if netlink sockets are not permitted.
     pub(crate) fn open() -> Option<Changes> {
         let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
         let protocol = SockProtocol::NetlinkRoute;
@@ -30,11 +30,11 @@ impl Changes {
         self.0.as_fd()
     }
 
-    /// Whether there was a message, or too many. They are not read: the list of interfaces says the same, and all of it. An error means
-    /// that the socket is of no use.
+    /// Drains the socket, and returns whether it had any message or has overflowed. The messages are not parsed, because the interface list
+    /// holds the complete state. An error means that the socket is unusable.
     pub(crate) fn has_news(&self) -> Result<bool, Errno> {
         let mut start = [0; 16];
-        for count in 0..AT_A_TIME {
+        for count in 0..MAX_READS {
             match socket::recv(self.0.as_raw_fd(), &mut start, MsgFlags::MSG_DONTWAIT) {
                 Ok(_) | Err(Errno::ENOBUFS | Errno::EINTR) => {}
                 Err(Errno::EAGAIN) => return Ok(count > 0),

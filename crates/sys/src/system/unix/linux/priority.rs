@@ -31,7 +31,7 @@ fn set_policy(policy: i32, priority: i32) -> bool {
     }
 }
 
-/// Leaves a nice value alone that the user or the service has chosen.
+/// Raises the thread's priority through its nice value, unless the user or the service has already set one.
 #[expect(unsafe_code, reason = "nix does not wrap setpriority")]
 fn raise_nice_value() -> bool {
     // SAFETY: both calls take only numbers. On Linux, the id 0 means the calling thread.

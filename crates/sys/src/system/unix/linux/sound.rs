@@ -38,7 +38,7 @@ pub fn cards() -> Vec<Card> {
 
 /// The rate nearest to `wanted_hz` at which the card behind `device` plays without ALSA's resampler.
 ///
-/// Returns `None` if the device cannot be opened, or does not lead to a card, as a sound server does not.
+/// Returns `None` if the device cannot be opened, or is not backed by a card, as with a sound server.
 pub fn card_rate(device: &str, wanted_hz: u32) -> Option<u32> {
     let pcm = PCM::new(device, Direction::Playback, true).ok()?;
     if pcm.info().ok()?.get_card() < 0 {
@@ -51,7 +51,9 @@ pub fn card_rate(device: &str, wanted_hz: u32) -> Option<u32> {
 
 /// The setting of the mixer that belongs to `device`; `None` if there is none.
 pub fn mixer_level(device: &str) -> Option<MixerLevel> {
-    let card = (device.split_once("CARD=")).and_then(|(_, rest)| rest.split(',').next());
+    let card = device
+        .split_once("CARD=")
+        .and_then(|(_, rest)| rest.split(',').next());
     let name = card.map_or(device.into(), |card| format!("hw:{card}"));
     let mixer = Mixer::new(&name, false).ok()?;
     let level = |name: &str| Some(level_of(&mixer.find_selem(&SelemId::new(name, 0))?));

@@ -19,15 +19,15 @@ use crate::clock::HARDWARE_CLOCK_TOLERANCE_S;
 use crate::process::{Child, Limits};
 use lanradio_wire::site::time::PLAUSIBLE_US;
 
-/// systemd-timesyncd touches this at each answer of its server.
+/// systemd-timesyncd touches this file whenever its server answers.
 const MARKER: &str = "run/systemd/timesync/synchronized";
-/// It asks every 34 minutes. The kernel gives up on a daemon after about as long as this.
+/// How long the marker stays valid. timesyncd polls every 34 minutes, and the kernel gives up on a daemon after about this long.
 const MARKER_LASTS_S: u64 = 9 * 3_600;
 /// The kernel's maximum error is 16 s until a daemon lowers it, and grows back to that within 9 hours. timedated uses the same test.
 const UNSYNCHRONISED_ERROR_US: libc::c_long = 16_000_000;
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
-/// Whether systemd-timesyncd has synchronised the clock lately.
+/// Whether systemd-timesyncd has synchronised the clock recently.
 pub(crate) fn is_marked_synchronised(wall_s: u64) -> bool {
     is_marked(Path::new("/"), wall_s)
 }
@@ -91,7 +91,7 @@ fn ask_kernel_in_child() -> Option<bool> {
     }
 }
 
-/// For units that forbid `adjtimex`. D-Bus refuses a dynamic user, so `timedatectl` may fail too.
+/// Asks the time daemons' own tools, for units that forbid `adjtimex`. D-Bus refuses a dynamic user, so `timedatectl` may fail too.
 fn ask_programs() -> Option<bool> {
     output_of("timedatectl", &["show", "--property=NTPSynchronized"])
         .map(|text| text.trim() == "NTPSynchronized=yes")
@@ -103,8 +103,8 @@ fn is_marked(root: &Path, wall_s: u64) -> bool {
         .is_ok_and(|marker| marker.mtime().abs_diff(wall_s as i64) <= MARKER_LASTS_S)
 }
 
-/// The smallest difference between a hardware clock and `wall_s`. One without a battery starts from zero after a power cut, and is
-/// ignored. The system clock may have been restored from a file, even over a right time.
+/// The smallest difference between a hardware clock and `wall_s`. A hardware clock without a battery starts from zero after a power cut,
+/// and is ignored. The system clock may have been restored from a file, even if that overwrote the correct time.
 fn nearest_hardware_clock(root: &Path, wall_s: u64, zone: fn() -> TimeZone) -> Option<i64> {
     let clocks = fs::read_dir(root.join("sys/class/rtc")).ok()?.flatten();
     let shown = clocks.filter_map(|clock| {
@@ -126,9 +126,10 @@ fn nearest_hardware_clock(root: &Path, wall_s: u64, zone: fn() -> TimeZone) -> O
 fn is_virtual(root: &Path) -> bool {
     let has_word = |path: &str, words: &[&str]| {
         let mut text = String::new();
-        // The first processor is enough, and the kernel takes its time over each.
+        // The first processor's entry is enough, and the kernel is slow to produce each one.
         _ = fs::File::open(root.join(path)).map(|file| file.take(4_096).read_to_string(&mut text));
-        (text.split_whitespace()).any(|word| words.iter().any(|known| word.starts_with(known)))
+        text.split_whitespace()
+            .any(|word| words.iter().any(|known| word.starts_with(known)))
     };
     let sources = "sys/devices/system/clocksource/clocksource0/available_clocksource";
     has_word(sources, &["kvm-clock", "xen", "hyperv"])
@@ -136,7 +137,7 @@ fn is_virtual(root: &Path) -> bool {
         || root.join("proc/device-tree/hypervisor").exists()
 }
 
-/// Reads `chronyc -c tracking`. The reference 7F7F0101 is chrony's own clock.
+/// Whether the output of `chronyc -c tracking` shows a synchronised clock. The reference 7F7F0101 is chrony's own clock.
 fn is_tracking(report: &str) -> bool {
     !report.starts_with("7F7F0101") && report.trim_end().ends_with(",Normal")
 }

@@ -1,4 +1,4 @@
-//! The time since the boot, at the pace of the computer's own quartz.
+//! The time since boot, at the uncorrected rate of the computer's oscillator.
 //!
 //! NTP corrects a small error by slewing `CLOCK_MONOTONIC` and `CLOCK_BOOTTIME`, at first by several per cent. No sound card follows
 //! that. `CLOCK_MONOTONIC_RAW` is never slewed, but it stands still during a suspend, so the time spent suspended is added to it.
