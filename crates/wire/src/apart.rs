@@ -1,39 +1,39 @@
 //! Extra frames that let a track play without the neighbour that it was encoded with.
 //!
-//! Files that are sent together have no gap between them: the first frame of a track also holds the end of the one before it. As
-//! long as both follow each other, that is all. If another track comes between them, two pieces are put in: the end of the first
-//! one alone, and the beginning of the second one alone. They are planned, copied and kept like all frames, under a name of their own
-//! and with numbers that no track reaches. Which tracks have them is a hint for whoever copies.
+//! Files that are sent together play without a gap: the first frame of a track also holds the end of the previous one. That is enough while
+//! they play in order. If another track comes between them, two pieces are inserted: the end of the first track and the beginning of the
+//! second, each encoded alone. These pieces are planned, copied and stored like other frames, under a track id of their own and with frame
+//! numbers that no track reaches. Which tracks have them is only a hint for the nodes that copy.
 //!
-//! Nodes of the first release do not copy them. Should one of them lead before it has heard them, it passes over a track that is not in
-//! the list; for frames of one that is, it would wait for ever.
+//! Nodes of the first release do not copy the pieces. If such a node leads before it has received them, it skips them, because their id is
+//! not in the playlist. Under the id of a listed track, it would wait for them for ever.
 
 use crate::TrackId;
 
-/// The name of what a track needs to sound right alone; and of the track, if that is given.
+/// Maps a track's id to the id of its extra pieces, and back.
 pub fn pieces_of(track: TrackId) -> TrackId {
     TrackId(track.0.map(|byte| !byte))
 }
 
-/// The number of the first frame that ends a track alone, after its last one. A track of so many would last 460 days.
+/// The first frame number of the piece that ends a track alone, after its last frame. A track this long would last 460 days.
 pub const ENDING: u64 = 2_000_000_000;
-/// The number of the first frame that begins a track alone, in place of its first ones.
+/// The first frame number of the piece that begins a track alone, in place of its first frames.
 pub const BEGINNING: u64 = ENDING + 1_000;
-/// How many frames begin a track alone. After these 160 ms nothing is left of the sound before it in the encoder, whose slowest
-/// part is a filter that takes away what is below 3 Hz.
+/// The length of that piece. After these 160 ms, the encoder retains nothing of the preceding audio; its longest memory is a 3 Hz high-pass
+/// filter.
 pub const BEGINNING_FRAMES: u64 = 8;
-/// The number of the first frame with which a loop goes on after its last track, in place of the first ones of its first track. It
-/// is a frame of the last one.
+/// The first frame number of the piece that continues a loop after its last track, in place of the first frames of its first track. The
+/// piece belongs to the last track.
 pub const LAP: u64 = BEGINNING + 1_000;
-/// How many frames of the first track these replace. The loop's length is no whole number of frames: in these 3.8 s its sound is
-/// made up to 10 ms longer or shorter, which is 0.3 % of its pitch, a twentieth of a semitone.
+/// The number of frames of the first track that this piece replaces. A loop is not a whole number of frames long, so these 3.8 s are
+/// stretched or shortened by up to 10 ms. That changes the pitch by 0.3 %, a twentieth of a semitone.
 pub const LAP_FRAMES: u64 = 190;
 
-/// Two tracks that were encoded as one sound, each without the other.
+/// The pieces that separate two tracks which were encoded as one stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Apart {
-    /// What plays after the last packet of the first one.
+    /// The packets that follow the last packet of the first track.
     pub ending: Vec<Vec<u8>>,
-    /// What plays instead of the first [`BEGINNING_FRAMES`] packets of the second one.
+    /// The packets that replace the first [`BEGINNING_FRAMES`] packets of the second track.
     pub beginning: Vec<Vec<u8>>,
 }

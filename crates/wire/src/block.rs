@@ -1,7 +1,7 @@
 //! Blocks of frames for bulk transfer, with their integrity check.
 //!
-//! A block is up to [`BLOCK_FRAMES`] consecutive frames of one track, with a BLAKE3 hash over what it says: a copy is checked second by
-//! second while the track still grows. All numbers are big-endian:
+//! A block is up to [`BLOCK_FRAMES`] consecutive frames of one track, with a BLAKE3 hash of its contents. A copy can thus be verified
+//! second by second while the track is still growing. All numbers are big-endian:
 //!
 //! `track 16 · first u64 · count u8 · hash 32 · count × (length u16 · packet)`
 
@@ -12,43 +12,43 @@ use super::media::MAX_PAYLOAD_BYTES;
 
 /// Frames in a block: one second.
 pub const BLOCK_FRAMES: u64 = 50;
-/// Track, first frame, count and hash.
+/// The size of the header: track, first frame, count and hash.
 const HEADER_BYTES: usize = 16 + 8 + 1 + 32;
-/// Frames that a track can have: an index fits 32 bits.
+/// The maximum number of frames in a track, so that an index fits in 32 bits.
 pub const MAX_TRACK_FRAMES: u64 = 1 << 32;
 
-/// Some frames of one track.
+/// Consecutive frames of one track.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Block<'a> {
-    /// Which track.
+    /// The track that the frames belong to.
     pub track: TrackId,
-    /// The number of the first packet in it.
+    /// The frame number of the first packet.
     pub first: u64,
     /// The packets, 1 to [`BLOCK_FRAMES`].
     pub packets: Vec<&'a [u8]>,
 }
 
-/// Why bytes are no block.
+/// The reason why a block was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum BlockError {
-    /// Fewer bytes than it says.
+    /// The input ends before the block does.
     #[error("block of frames cut short: {0} bytes")]
     Truncated(usize),
-    /// No packets, or too many, or a packet of an impossible length, or beyond the end of any track.
+    /// The packet count, a packet's length or the first frame number is out of range.
     #[error("block of frames with {what} of {value}")]
     Range {
-        /// What is wrong.
+        /// The field that is out of range.
         what: &'static str,
         /// Its value.
         value: u64,
     },
-    /// Damaged on its way.
+    /// The contents do not match the hash.
     #[error("block from frame {0} does not match its hash")]
     Hash(u64),
 }
 
 impl BlockError {
-    /// The name under which it is counted.
+    /// The name of the counter for this error.
     pub const fn reason(&self) -> &'static str {
         match self {
             BlockError::Truncated(_) => "block_truncated",
@@ -59,17 +59,18 @@ impl BlockError {
 }
 
 impl<'a> Block<'a> {
-    /// Reads the block that `bytes` begin with; answers it and what comes after it.
+    /// Parses the block at the start of `bytes`, and returns it with the remaining bytes.
     ///
     /// # Errors
-    /// Says why that is no block; never panics.
+    /// If the block is truncated, out of range or corrupt. It never panics.
     pub fn parse(bytes: &'a [u8]) -> Result<(Block<'a>, &'a [u8]), BlockError> {
         let truncated = BlockError::Truncated(bytes.len());
         let (header, mut rest) = bytes.split_at_checked(HEADER_BYTES).ok_or(truncated)?;
         let (track, header) = header.split_first_chunk::<16>().ok_or(truncated)?;
         let (first, header) = header.split_first_chunk::<8>().ok_or(truncated)?;
         let (count, hash) = header.split_first().ok_or(truncated)?;
-        let (first, count) = (u64::from_be_bytes(*first), *count);
+        let first = u64::from_be_bytes(*first);
+        let count = *count;
         if count == 0 || u64::from(count) > BLOCK_FRAMES {
             let value = u64::from(count);
             return Err(BlockError::Range {

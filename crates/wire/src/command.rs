@@ -1,140 +1,140 @@
 //! Commands that change a station's queue, and their outcomes.
 //!
-//! A command goes by unicast to the leader, again and again until that has answered. It is known by its number, so that it is done once,
-//! whoever leads by then. It names songs by their tracks: two people who change the queue at the same time do not meet at positions.
+//! A command is sent to the leader by unicast, and repeated until the leader answers. Its number identifies it, so it is executed once even
+//! if the leader changes. It refers to songs by track id rather than by position, so concurrent edits do not hit the wrong song.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::ids::{FrameIndex, NodeId, StationId, Term, TrackId};
 
-/// "Change the queue".
+/// A request to change the queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
-    /// Of which station.
+    /// The station whose queue is to change.
     pub station: StationId,
-    /// Who asks.
+    /// The requesting node.
     pub node: NodeId,
-    /// Names this command; drawn at random.
+    /// A random number that identifies this command.
     pub number: u64,
-    /// What is to be done.
+    /// The requested change.
     pub change: Change,
 }
 
-/// "This came of it": the answer, once another node could go on with the changed queue.
+/// The answer to a command. It is sent once another node could take over with the changed queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Done {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// The command's.
+    /// The number of the command that this answers.
     pub number: u64,
-    /// What came of it.
+    /// The command's result.
     pub outcome: Outcome,
 }
 
-/// "These frames are not to be heard": from the leader to all, when something else is to play. So everybody hears at once that somebody has
-/// skipped a song, though the change of the plan is still on its way to the loudspeakers.
+/// Tells all listeners to mute a range of frames, because something else is to play. A skip is thus audible at once, although the frames of
+/// the new plan have not reached the loudspeakers yet. The leader sends it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hush {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// Who says so.
+    /// The term of the leader that sends it.
     pub term: Term,
-    /// The first of them.
+    /// The first frame to mute.
     pub from: FrameIndex,
-    /// One past the last.
+    /// One past the last frame to mute.
     pub until: FrameIndex,
 }
 
-/// What came of a command.
+/// The result of a command.
 pub type Outcome = Result<(), Refusal>;
 
-/// What is to be done with the queue. Frames last 20 ms.
+/// A change to the queue or its playback. Frames last 20 ms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
-    /// Go on with the next song, if this one is heard; with none, whichever is.
+    /// Skip to the next song. If a track is given, skip only while that track is playing.
     Next(Option<TrackId>),
-    /// Go back to the song before the one that is heard.
+    /// Go back to the song before the current one.
     Previous,
     /// Play this song now.
     Play(TrackId),
-    /// Play the song that is heard from this frame on.
+    /// Seek to this frame of the current song.
     Seek(u64),
-    /// The same, so many frames later (or earlier) than what is heard.
+    /// Seek by this many frames from the current position; backwards if negative.
     SeekBy(i64),
-    /// Nothing plays until somebody resumes.
+    /// Pause until somebody resumes.
     Pause,
-    /// Go on after a pause.
+    /// Resume after a pause.
     Resume,
-    /// Pause, or resume.
+    /// Pause if playing, and resume if paused.
     Toggle,
-    /// Take this song out.
+    /// Remove this song.
     Remove(TrackId),
-    /// Put a song before another one, or at the end.
+    /// Move a song before another one, or to the end.
     Move {
-        /// Which.
+        /// The song to move.
         song: TrackId,
-        /// Before which one; none: at the end.
+        /// The song that is to follow it; `None` moves it to the end.
         before: Option<TrackId>,
     },
-    /// Take out all that is not heard yet.
+    /// Remove all upcoming songs.
     Clear,
-    /// Put what comes into a random order.
+    /// Shuffle the upcoming songs.
     Shuffle,
-    /// Play again what was played, or not.
+    /// Set the repeat mode.
     Repeat(Repeat),
-    /// Speak over the music. Said again, it tells the length that was not known.
+    /// Play an announcement over the music. The command is sent again to supply a length that was unknown at first.
     Announce {
-        /// The track.
+        /// The announcement's track.
         voice: TrackId,
-        /// Who has it.
+        /// The node that holds the track.
         owner: NodeId,
-        /// Its length; none while it grows.
+        /// Its length; `None` while it is still growing.
         frames: Option<u64>,
     },
 }
 
-/// What is played again.
+/// The repeat mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Repeat {
-    /// Nothing.
+    /// Repeat nothing.
     #[default]
     Off,
-    /// The queue, from its beginning.
+    /// Repeat the queue from its beginning.
     All,
-    /// The song that plays.
+    /// Repeat the current song.
     One,
 }
 
-/// Why a command was not done.
+/// The reason why a command was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum Refusal {
-    /// There is nothing that it could be about.
+    /// The command needs a current song, and there is none.
     #[error("nothing is playing")]
     NothingPlays,
-    /// It may have been played, or taken out by somebody else.
+    /// The song has been played, or somebody else has removed it.
     #[error("this song is not in the queue any more")]
     NoSuchSong,
-    /// Only its title is left.
+    /// The song is still listed, but no node holds its frames.
     #[error(
         "no computer has a copy of this song; restart its sender if that is gone, or else add the song again"
     )]
     NotHeld,
-    /// The computer that is meant has no loudspeaker that plays.
+    /// The addressed computer is not playing through a loudspeaker.
     #[error("that computer is not a listening room; `lanradio volume` lists the rooms")]
     NoRoom,
-    /// Nobody leads, or the leader does not answer.
+    /// There is no leader, or the leader does not answer.
     #[error("the station did not respond; try again")]
     NoAnswer,
-    /// That place is far beyond what is encoded of the song.
+    /// The position is far beyond the part of the song that has been encoded.
     #[error(
         "that part of the song has not been encoded yet; seek in steps of 15 minutes, or try again later"
     )]
     NotReady,
-    /// Live sound comes before the queue.
+    /// Live sound is on air, and takes precedence over the queue.
     #[error("live sound is on air; skip it first (lanradio next)")]
     Live,
-    /// No more can wait.
+    /// The queue of announcements is full.
     #[error("too many announcements are waiting; try again after one has played")]
     TooManyVoices,
 }

@@ -1,7 +1,7 @@
 //! Messages on the control port.
 //!
-//! A version byte, then one postcard enum, at most [`MAX_BYTES`]. A version or a variant that we do not know is
-//! counted, never guessed at: a newer node on the same network must not disturb an older one.
+//! A datagram is a version byte followed by one postcard enum, at most [`MAX_BYTES`] in all. Unknown versions and variants are counted and
+//! dropped, so that a newer node on the same network cannot disturb an older one.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -23,65 +23,66 @@ use super::subscription::{Forwarded, Subscribe, Subscription};
 
 /// The first byte of every control datagram.
 pub const VERSION: u8 = 1;
-/// The largest control datagram: fits in every MTU unfragmented. (One with a media packet may be [`MAX_REPAIR_BYTES`] long.)
+/// The size limit of a control datagram, which fits every MTU without fragmentation. One that carries a media packet may be up to
+/// [`MAX_REPAIR_BYTES`] long.
 pub const MAX_BYTES: usize = 1_200;
 /// The longest node name, in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
 /// The longest title or artist, in bytes.
 pub const MAX_TEXT_BYTES: usize = 128;
 
-/// Everything that a control datagram can say.
+/// A control message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Message {
-    /// "I lead this station": multicast every 100 ms, and unicast in answer to a hello.
+    /// The leader's heartbeat. It is multicast every 100 ms, and sent by unicast in answer to a hello.
     Heartbeat(Box<Heartbeat>),
-    /// "Who is on air?", and "I am here".
+    /// A node announces itself, and asks which station is on air.
     Hello(Hello),
-    /// "I hear you", from an heir to its leader.
+    /// An heir confirms that it hears its leader.
     Confirm(Confirm),
     /// A candidate asks for votes.
     Ask(VoteRequest),
     /// A voter answers.
     Reply(VoteResponse),
-    /// "Your term is over".
+    /// Tells a leader that its term is over.
     Stale(Stale),
-    /// "I have missed these frames".
+    /// A request for missed frames.
     Nack(Nack),
-    /// "Here is one".
+    /// A frame that is resent in answer to a NACK.
     Repair(Repair),
-    /// "This is how I fare", to the leader.
+    /// A node's health report, to the leader.
     Report(Box<NodeReport>),
-    /// "What time is it?", to the leader.
+    /// A clock probe, to the leader.
     Probe(Probe),
-    /// "It is".
+    /// The answer to a clock probe.
     Time(Time),
-    /// "Change the queue", to the leader.
+    /// A request to change the queue, to the leader.
     Command(Command),
-    /// "This came of it".
+    /// The result of a command.
     Done(Done),
-    /// "These frames are not to be heard".
+    /// Tells listeners to mute a range of frames.
     Hush(Hush),
-    /// "Be so loud", to the node in a room.
+    /// A request to change the volume, to a room's node.
     SetVolume(SetVolume),
-    /// "It is so loud here".
+    /// A room reports its volume.
     Loudness(Loudness),
-    /// "I hold your tracks", to their owner.
+    /// Tells the owner of some tracks how many of them the sender holds.
     Held(Held),
-    /// "I leave on purpose".
+    /// The sender is leaving on purpose.
     Goodbye(Goodbye),
-    /// "These listeners are missing".
+    /// The leader lists the listeners that are missing.
     Missing(Missing),
-    /// "Who hears this?"
+    /// A reachability test.
     Ping(Ping),
-    /// "I do".
+    /// The answer to a ping.
     Pong(Pong),
-    /// "Let me lead".
+    /// A request to take over as leader.
     Lead(LeadRequest),
-    /// "I send this station to a server".
+    /// The sender is relaying the station to a server.
     Relaying(Relaying),
     /// A request for delivery by unicast.
     Subscribe(Subscribe),
-    /// The answer to it.
+    /// The answer to a subscription request.
     Subscription(Subscription),
     /// A media packet, sent to a subscriber.
     Frame(Repair),
@@ -91,45 +92,45 @@ pub enum Message {
     Cuts(Cuts),
 }
 
-/// How far a node holds the tracks of one owner, where that is further than its hello says of all tracks.
+/// How far a node has copied one owner's tracks. It is sent when that is further than the node's hello reports for all tracks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Held {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// Who holds them.
+    /// The node that holds the tracks.
     pub node: NodeId,
-    /// The last one of the owner's in the list, up to which none of the owner's is missing.
+    /// The node holds all of the owner's tracks in the playlist, up to and including this one.
     pub to: TrackId,
 }
 
-/// A leader's sign of life, with all that a joiner needs.
+/// A leader's periodic sign of life, with everything that a joining node needs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Heartbeat {
-    /// Which station.
+    /// The station.
     pub station: StationId,
-    /// In which term.
+    /// The leader's term.
     pub term: Term,
-    /// Rises with every heartbeat of the term; an older one than the newest seen says nothing.
+    /// Rises with every heartbeat of the term. A heartbeat older than the newest one seen is ignored.
     pub number: u64,
-    /// When it was sent: microseconds on the station clock.
+    /// When it was sent, in microseconds on the station clock.
     pub sent_at_us: u64,
-    /// Founded less than 2 s ago: it yields to a station that is older.
+    /// The station was founded less than 2 s ago, so it yields to an older one.
     pub young: bool,
-    /// Playing, idle or over.
+    /// Whether the station is playing, idle or over.
     pub state: State,
     /// The next frame that the leader will send.
     pub next: FrameIndex,
-    /// The station's buffer in milliseconds.
+    /// The station's playout buffer in milliseconds.
     pub buffer_ms: u32,
-    /// Names the plan.
+    /// The digest of the current plan.
     pub plan: PlanDigest,
-    /// The run that plays or played last; none before the first.
+    /// The current or most recent run; `None` before the first.
     pub run: Option<RunInfo>,
     /// The track that `next` belongs to, and the one after it as soon as it is planned.
     pub tracks: [Option<TrackInfo>; 2],
     /// The leader's name.
     pub name: String,
-    /// For those that may take over.
+    /// Information for the nodes that may take over.
     pub succession: Succession,
 }
 
@@ -138,9 +139,9 @@ pub struct Heartbeat {
 pub enum State {
     /// Frames are on air.
     Playing,
-    /// Waiting for the source; frame indices stand still.
+    /// The station is waiting for its source, and frame indices do not advance.
     Idle,
-    /// The programme is over; the station with it, unless somebody starts another one.
+    /// The programme is over. The station ends with it, unless somebody starts another one.
     Over(EndReason),
 }
 
@@ -153,12 +154,12 @@ pub enum EndReason {
     Stopped,
     /// The leader left and nobody could take over.
     Left,
-    /// Its source is gone, and what was copied of it has been played.
+    /// Its source is gone, and everything that had been copied from it has been played.
     SourceLost,
 }
 
 impl EndReason {
-    /// The word of the `off_air` event.
+    /// The reason's name in the `off_air` event.
     pub const fn as_str(self) -> &'static str {
         match self {
             EndReason::Ended => "ended",
@@ -187,63 +188,63 @@ pub struct TrackInfo {
     pub first: FrameIndex,
     /// Its length, as soon as that is known.
     pub frames: Option<u64>,
-    /// Its title (the file's name, if it has none).
+    /// Its title, or the file's name if it has none.
     pub title: String,
-    /// Who plays; may be empty.
+    /// Its artist, which may be empty.
     pub artist: String,
 }
 
-/// Says that a node is there, and asks who is on air: a leader answers a node that follows no station with a heartbeat by unicast.
+/// Announces a node, and asks which station is on air. If the node follows no station, a leader answers with a unicast heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
-    /// Who asks.
+    /// The sending node.
     pub node: NodeId,
     /// Its name.
     pub name: String,
-    /// It will found a station if nobody answers: of founders that hear each other, the one with the lowest id goes first. With a
-    /// station: its leader asks for a hello to all, and to itself alone.
+    /// Without a `station`, the node will found one if nobody answers; among founders that hear each other, the lowest id goes first.
+    /// With a `station`, this is a released leader's call for hellos, both to the group and by unicast. Current nodes ignore that call.
     pub founding: bool,
     /// The station that it follows.
     pub station: Option<StationId>,
-    /// Whether it could take over.
+    /// The node's readiness to take over.
     pub standing: TakeoverReadiness,
-    /// The last track of the play list up to which it holds all that is still to be played; none if not even the first. Nodes
-    /// copy in play order, so one name says it of a list of any length, also to those whose list has been pruned or has grown.
+    /// The last track of the playlist up to which the node holds everything still to be played; `None` if it lacks even the first. Nodes
+    /// copy in play order, so one id describes a playlist of any length, even to a node whose own list has been pruned or has grown.
     pub held_to: Option<TrackId>,
 }
 
 impl Hello {
-    /// Whether a leader asks for hellos by this one. A founder has no station yet, so the two share a bit on the wire.
+    /// Whether this is a leader's request for hellos. A founder has no station yet, so the two meanings share one bit on the wire.
     pub fn is_call(&self) -> bool {
         self.founding && self.station.is_some()
     }
 }
 
-/// Why a datagram on the control port says nothing to us.
+/// The reason why a datagram on the control port was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ControlError {
-    /// Nothing in it.
+    /// The datagram is empty.
     #[error("empty control datagram")]
     Empty,
-    /// From another generation of the program.
+    /// It uses another version of the protocol.
     #[error("control version {0} instead of {VERSION}")]
     Version(u8),
-    /// More than any message of ours has.
+    /// It exceeds the size limit.
     #[error("control datagram of {0} bytes, more than {MAX_BYTES}")]
     TooLong(usize),
-    /// A variant that we do not know.
+    /// Its variant is unknown to this release.
     #[error("unknown control message {0}")]
     Unknown(u32),
-    /// Not a message.
+    /// It cannot be decoded, or has trailing bytes.
     #[error("malformed control message of {0} bytes")]
     Malformed(usize),
-    /// A name or title longer than agreed, or an index beyond 40 bits.
+    /// A field is out of range, such as a name or title that is too long, or an index beyond 40 bits.
     #[error("control message with {0} out of range")]
     Range(&'static str),
 }
 
 impl ControlError {
-    /// The name under which it is counted.
+    /// The name of the counter for this error.
     pub const fn reason(&self) -> &'static str {
         match self {
             ControlError::Empty => "control_empty",
@@ -259,13 +260,13 @@ impl ControlError {
 impl Message {
     /// How many variants this release knows.
     const VARIANTS: u32 = 28;
-    /// Those that carry a media packet, and so may be longer than the others.
+    /// The variants that carry a media packet, and so may be longer than the others.
     const WITH_MEDIA: [u32; 2] = [7, 25];
 
-    /// Reads a datagram of the control port.
+    /// Parses a datagram from the control port.
     ///
     /// # Errors
-    /// Says why it is not a message of ours; never panics.
+    /// If it is not a valid message of this release. It never panics.
     pub fn parse(datagram: &[u8]) -> Result<Message, ControlError> {
         let (&version, body) = datagram.split_first().ok_or(ControlError::Empty)?;
         if version != VERSION {
@@ -286,18 +287,18 @@ impl Message {
         if !rest.is_empty() {
             return Err(ControlError::Malformed(datagram.len()));
         }
-        // Whoever goes on with what it has heard must have something to spare.
+        // Accept only half the range, which leaves headroom for a node that counts on from a received value.
         message.check(FrameIndex::LIMIT / 2)?;
         Ok(message)
     }
 
-    /// The datagram.
+    /// Encodes the message as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
         debug_assert_eq!(self.check(FrameIndex::LIMIT), Ok(()));
         postcard::to_extend(self, vec![VERSION]).unwrap_or_default()
     }
 
-    /// Whether everything is in its range: frames and slots below `limit`.
+    /// Checks that every field is in range. Frame indices and slots must be below `limit`.
     fn check(&self, limit: u64) -> Result<(), ControlError> {
         let within = |ok: bool, what| {
             if ok {
@@ -308,7 +309,7 @@ impl Message {
         };
         match self {
             Message::Hello(hello) => within(hello.name.len() <= MAX_NAME_BYTES, "name"),
-            Message::Report(told) => told.report.check().map_err(ControlError::Range),
+            Message::Report(message) => message.report.check().map_err(ControlError::Range),
             Message::Confirm(confirm) => within(confirm.plan.0 < 1 << 24, "plan"),
             Message::Ask(ask) => {
                 within(ask.plan.0 < 1 << 24, "plan")?;
@@ -330,11 +331,13 @@ impl Message {
             Message::Missing(Missing { absences, .. }) => {
                 within(absences.len() <= MAX_ABSENCES, "absences")?;
                 within(
-                    absences.iter().all(|one| one.name.len() <= MAX_NAME_BYTES),
+                    absences
+                        .iter()
+                        .all(|absence| absence.name.len() <= MAX_NAME_BYTES),
                     "name",
                 )
             }
-            Message::Loudness(told) => within(told.volume.percent <= MAX_VOLUME, "volume"),
+            Message::Loudness(loudness) => within(loudness.volume.percent <= MAX_VOLUME, "volume"),
             Message::SetVolume(asked) => match asked.change {
                 VolumeChange::To(percent) | VolumeChange::MutedAt(percent) => {
                     within(percent <= MAX_VOLUME, "volume")
@@ -373,8 +376,8 @@ impl Message {
                     within(track.title.len() <= MAX_TEXT_BYTES, "title")?;
                     within(track.artist.len() <= MAX_TEXT_BYTES, "artist")?;
                     let frames = track.frames.unwrap_or_default();
-                    let in_time = track.first.0 < limit && frames <= limit;
-                    within(in_time, "track")
+                    let in_range = track.first.0 < limit && frames <= limit;
+                    within(in_range, "track")
                 })
             }
         }

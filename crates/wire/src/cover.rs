@@ -1,8 +1,8 @@
 //! Artwork, replicated as one more piece of its track (see [`apart`](super::apart)).
 //!
-//! The picture is cut into packets. They are copied and kept like frames, under a name of their own and with numbers that no track
-//! reaches. The name is a hash of the picture, so a node holds the cover of an album once, whatever number of its songs are in the list.
-//! Nothing waits for a picture: a song whose cover is lost plays as any other.
+//! The picture is split into packets. They are copied and stored like frames, under a track id of their own and with frame numbers that no
+//! track reaches. The id is a hash of the picture, so a node holds an album's artwork once, however many of its songs are in the playlist.
+//! Playback never waits for a picture: a song whose artwork is lost plays like any other.
 
 use std::num::NonZeroU16;
 use std::ops::Range;
@@ -14,11 +14,11 @@ use super::apart::{LAP, LAP_FRAMES};
 use crate::TrackId;
 use crate::media::MAX_PAYLOAD_BYTES;
 
-/// The largest cover that is sent with a song, in bytes.
+/// The largest picture that is sent with a song, in bytes.
 pub const MAX_COVER_BYTES: usize = 1 << 20;
 /// The number of a picture's first packet.
 pub const COVER: u64 = 2_000_003_000;
-/// The most that a picture has.
+/// The maximum number of packets in a picture.
 const MAX_PACKETS: u16 = MAX_COVER_BYTES.div_ceil(MAX_PAYLOAD_BYTES) as u16;
 
 const _: () = assert!(
@@ -26,16 +26,16 @@ const _: () = assert!(
     "pieces of a track have these numbers"
 );
 
-/// Which picture belongs to a song, and how many packets it has.
+/// A reference to a song's artwork: its id and its number of packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cover {
-    /// Under which name its packets are held: the first half of the picture's BLAKE3 hash.
+    /// The id under which its packets are stored, which is the first half of the picture's BLAKE3 hash.
     pub id: TrackId,
     packets: NonZeroU16,
 }
 
 impl Cover {
-    /// That of a picture; none if this is empty or too large.
+    /// The reference to `picture`; `None` if that is empty or too large.
     pub fn of(picture: &[u8]) -> Option<Cover> {
         let packets = packets(picture).len().try_into().ok();
         let packets = packets.and_then(NonZeroU16::new)?;
@@ -44,7 +44,7 @@ impl Cover {
         Some(Cover { id, packets }).filter(Cover::is_possible)
     }
 
-    /// Whether there can be such a picture: this may have come from anybody.
+    /// Whether the packet count is within the limit. A value from the network may not be.
     pub fn is_possible(&self) -> bool {
         self.packets.get() <= MAX_PACKETS
     }

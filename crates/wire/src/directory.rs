@@ -9,24 +9,24 @@ use super::control::{ControlError, MAX_NAME_BYTES, MAX_TEXT_BYTES};
 
 /// The first byte of every notice.
 const VERSION: u8 = b'D';
-/// Among the ports that firewalls let in for the default group.
+/// The directory's port. It lies in the range that firewalls already allow for the default group.
 const PORT: u16 = 5_007;
-/// Groups that a name can have.
+/// The number of candidate groups for each station name.
 const CHOICES: u8 = 8;
 
-/// What is said on the directory's group.
+/// A message on the directory's group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Notice {
-    /// "What is on air?"
+    /// Asks which stations are on air.
     Query,
-    /// "This is."
+    /// Describes a station that is on air.
     Listing(Listing),
 }
 
 /// A station, as its leader describes it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
-    /// What it is called; empty if it has no name.
+    /// The station's name; empty if it has none.
     pub name: String,
     /// Its group and media port.
     pub group: SocketAddr,
@@ -34,11 +34,11 @@ pub struct Listing {
     pub station: StationId,
     /// The leader's name.
     pub leader: String,
-    /// What plays; may be empty.
+    /// The title of the current song, which may be empty.
     pub title: String,
-    /// Who plays; may be empty.
+    /// The artist of the current song, which may be empty.
     pub artist: String,
-    /// How many nodes listen.
+    /// The number of listening nodes.
     pub listeners: u16,
     /// It has a passphrase.
     pub has_key: bool,
@@ -47,15 +47,15 @@ pub struct Listing {
 }
 
 impl Notice {
-    /// The datagram.
+    /// Encodes the notice as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
         postcard::to_extend(self, vec![VERSION]).unwrap_or_default()
     }
 
-    /// Reads a datagram. What follows the known fields is skipped: later releases may add some.
+    /// Parses a datagram. Bytes after the known fields are skipped, so later releases may add fields.
     ///
     /// # Errors
-    /// If it is no notice, or has a value out of range.
+    /// If it is not a notice, or has a value out of range.
     pub fn parse(datagram: &[u8]) -> Result<Notice, ControlError> {
         let notice = datagram
             .strip_prefix(&[VERSION])
@@ -72,32 +72,32 @@ impl Notice {
     }
 }
 
-/// The directory that lists `group`: one for IPv4, and one for each scope of IPv6.
+/// The address of the directory that lists `group`. There is one for IPv4, and one for each IPv6 scope.
 pub fn directory_of(group: SocketAddr) -> SocketAddr {
-    SocketAddr::new(like(group, *b"lr"), PORT)
+    SocketAddr::new(group_ending_in(group, *b"lr"), PORT)
 }
 
-/// Whether two names mean one station.
+/// Whether two names refer to the same station. Case is ignored.
 pub fn is_same_name(one: &str, other: &str) -> bool {
     one.to_lowercase() == other.to_lowercase()
 }
 
-/// The groups of the station called `name`, in the order in which they are tried. All have the port of `home`, the group without a name, so
-/// a second station needs no second hole in the firewalls.
+/// The candidate groups of the station called `name`, in the order in which they are tried. All use the port of `home`, the unnamed
+/// station's group, so a second station needs no further firewall rule.
 pub fn groups_of(name: &str, home: SocketAddr) -> impl Iterator<Item = SocketAddr> + Clone + use<> {
     let hash = blake3::derive_key(
         "lanradio 2026 groups of a name",
         name.to_lowercase().as_bytes(),
     );
     (0..usize::from(CHOICES)).map(move |choice| {
-        // Clear of the default group and the directory below, and of what RFC 2365 reserves above.
+        // Stay above the default group and the directory, and below the range that RFC 2365 reserves.
         let last = [128 + hash[2 * choice] % 127, hash[2 * choice + 1]];
-        SocketAddr::new(like(home, last), home.port())
+        SocketAddr::new(group_ending_in(home, last), home.port())
     })
 }
 
-/// An address of the family and scope of `group` that ends in these bytes.
-fn like(group: SocketAddr, last: [u8; 2]) -> IpAddr {
+/// A multicast address with the IP version and scope of `group`, which ends in the bytes `last`.
+fn group_ending_in(group: SocketAddr, last: [u8; 2]) -> IpAddr {
     match group.ip() {
         IpAddr::V4(_) => [239, 255, last[0], last[1]].into(),
         IpAddr::V6(ip) => [

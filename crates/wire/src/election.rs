@@ -1,7 +1,7 @@
 //! Election messages, other than the leader's heartbeat.
 //!
-//! Followers confirm a leader, or tell it that it is stale, and vote for another one when it is silent. These messages are variants of
-//! [`super::control::Message`]; here is what each of them carries, and the times by which listeners and followers alike judge a leader.
+//! Followers confirm a leader, tell it that it is stale, or vote for another one when it is silent. These messages are variants of
+//! [`super::control::Message`]. This module defines their contents, and the timeouts by which both listeners and followers judge a leader.
 
 use std::time::Duration;
 
@@ -9,60 +9,60 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::{FrameIndex, NodeId, PlanDigest, StationId, Term, TrackId};
 
-// The names that programs know from the first release.
+// The first release exported these types under other names, which remain part of the API.
 pub use {TakeoverReadiness as Standing, VoteRequest as Ask, VoteResponse as Reply};
 
-/// A leader is silent after 2.5 frames.
+/// A leader counts as silent after 2.5 frames.
 pub const SILENT_AFTER: Duration = Duration::from_millis(50);
-/// How long a higher term must be heard while the followed leader lives.
+/// How long a higher term must be heard before it is accepted while the current leader is still alive.
 pub const GRACE: Duration = Duration::from_millis(200);
-/// A silence after which a leader may be replaced, and solo packets count.
+/// After this much silence, a leader may be replaced and solo packets are accepted.
 pub const CLAIM_AFTER: Duration = Duration::from_millis(200);
-/// How far a term's counter may be above the highest one that a node knows. It rises by one with each takeover: a node that was away
-/// for a week has missed fewer, even if a leader died every ten minutes. Without a limit one forged packet with the highest
-/// counter would forbid every later claim.
+/// How far a term's counter may exceed the highest one that a node knows. It rises by one with each takeover, so a node that was away for a
+/// week has missed fewer terms, even if a leader died every ten minutes. Without a limit, one forged packet with the maximum counter would
+/// block every later claim.
 pub const MAX_LEAP: u32 = 1_024;
-/// A heartbeat's number may have risen by this much more than by [`NUMBERS_PER_SECOND`].
+/// The slack by which a heartbeat's number may exceed what [`NUMBERS_PER_SECOND`] allows.
 const NUMBER_STEP: u64 = 32;
-/// Heartbeats come ten times a second, with a quorum fifty times, and in answer to hellos twenty times.
+/// The highest heartbeat rate: ten a second, or fifty with a quorum, and twenty more in answer to hellos.
 const NUMBERS_PER_SECOND: u64 = 80;
 
-/// Whether a heartbeat's number cannot have followed on `last` within this time: believed, it would make all others look old.
+/// Whether `number` is too far ahead of `last` to have been reached in `waited`. Accepting it would make all genuine heartbeats look old.
 pub fn is_number_leap(last: u64, number: u64, waited: Duration) -> bool {
     let most = (waited.as_millis() as u64).saturating_mul(NUMBERS_PER_SECOND) / 1_000;
     number.saturating_sub(last) > most.saturating_add(NUMBER_STEP)
 }
 
-/// The most heirs that a leader names.
+/// The maximum number of heirs that a leader names.
 pub const MAX_HEIRS: usize = 8;
-/// The largest quorum: more nodes than a station counts cannot agree.
+/// The largest quorum, which is the most nodes that a station keeps track of.
 pub const MAX_QUORUM: u16 = 1_024;
 
-/// What a heartbeat says for those that may take over.
+/// The part of a heartbeat that concerns the nodes which may take over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Succession {
     /// The first frame index of the leader's term.
     pub first: FrameIndex,
-    /// The plan's version: an order within one term, never a name (that is the digest).
+    /// The plan's version. It orders plans within one term, but only the digest identifies one.
     pub version: u64,
-    /// Those that take over, best first; at most [`MAX_HEIRS`].
+    /// The nodes that would take over, best first; at most [`MAX_HEIRS`].
     pub heirs: Vec<NodeId>,
-    /// The leader wants to leave.
+    /// Set while the leader wants to hand over.
     pub offer: Option<Offer>,
-    /// How many nodes (the leader included) have to agree for somebody to lead, 1 to [`MAX_QUORUM`].
+    /// How many nodes, including the leader, must agree on a leader; 1 to [`MAX_QUORUM`].
     pub quorum: u16,
     /// How many other nodes confirm this leader.
     pub supporters: u16,
-    /// In a contest between two leaders: the other one's term, which is over.
+    /// When two leaders compete, the rival's term, which this leader declares over.
     pub over: Option<Term>,
-    /// The TCP port of the leader's node API, on the address that the heartbeat came from; 0: none.
+    /// The TCP port of the leader's node API, at the heartbeat's source address; 0 if there is none.
     pub http_port: u16,
-    /// As in a hello, of the leader: where others have added to the list, up to which track it holds all of it.
+    /// The track up to which the leader holds the whole playlist, as in a hello. It matters once other nodes have added to the list.
     pub held_to: Option<TrackId>,
 }
 
 impl Succession {
-    /// What a bridge says: nobody takes over, nothing can be copied, and more support it than a station has nodes.
+    /// The succession that a bridge passes on. It has no heirs, no API to copy from, and more supporters than a station can have nodes.
     #[must_use]
     pub fn bridged(&self) -> Succession {
         Succession {
@@ -73,7 +73,7 @@ impl Succession {
         }
     }
 
-    /// Whether a bridge has said it.
+    /// Whether this comes from a bridge.
     pub fn is_bridged(&self) -> bool {
         self.supporters == u16::MAX && self.http_port == 0
     }
@@ -95,137 +95,137 @@ impl Default for Succession {
     }
 }
 
-/// "From frame `first` on, `successor` leads".
+/// A leader's offer to hand over to `successor` from frame `first` on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
-    /// Who.
+    /// The node that is to lead.
     pub successor: NodeId,
-    /// Its first frame.
+    /// The successor's first frame.
     pub first: FrameIndex,
-    /// With a quorum, once the successor has accepted: until when, in microseconds on the station clock, the others have promised
-    /// to vote for nobody else. That promise is the successor's from its first frame on.
+    /// The time until which the other nodes have promised to vote for nobody else, in microseconds on the station clock. It is set only
+    /// with a quorum, once the successor has accepted. The successor inherits this lease from its first frame on.
     pub lease_until_us: Option<u64>,
 }
 
-/// "Let me lead: I have live sound", by unicast to the leader.
+/// A request to take over because the sender has live sound. It is sent to the leader by unicast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeadRequest {
-    /// Which station.
+    /// The station.
     pub station: StationId,
-    /// Who asks.
+    /// The requesting node.
     pub node: NodeId,
     /// The plan that it holds.
     pub plan: PlanDigest,
-    /// For how many milliseconds it has had that sound: the newer one goes first.
+    /// How long it has had live sound, in milliseconds. The more recent source takes precedence.
     pub live_for_ms: u64,
 }
 
-/// How far a node could take over, in its own words.
+/// A node's own assessment of its readiness to take over.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TakeoverReadiness {
-    /// It takes over if it has to (not `--no-standby`).
+    /// It is willing to take over, which `--no-standby` turns off.
     pub standby: bool,
-    /// It holds what plays in the next 5 s, and knows the station clock to 5 ms.
+    /// It holds the frames of the next 5 s, and knows the station clock to within 5 ms.
     pub eligible: bool,
     /// It holds all of the programme.
     pub complete: bool,
-    /// As its user set it; higher goes first.
+    /// The priority that its user has set. Higher goes first.
     pub priority: i16,
-    /// Seconds since it started; older goes first.
+    /// The time since it started, in seconds. Older goes first.
     pub age_s: u32,
-    /// The TCP port of its node API, on the address that this came from; 0: none.
+    /// The TCP port of its node API, at the message's source address; 0 if there is none.
     pub http_port: u16,
 }
 
 /// An heir's answer to each heartbeat, by unicast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Confirm {
-    /// Which station.
+    /// The station.
     pub station: StationId,
-    /// Who confirms.
+    /// The confirming node.
     pub node: NodeId,
-    /// Whom.
+    /// The term of the leader that it confirms.
     pub term: Term,
-    /// Which heartbeat of that term.
+    /// The number of the heartbeat that it answers.
     pub number: u64,
     /// The plan that it holds.
     pub plan: PlanDigest,
-    /// Whether it could take over.
+    /// Its readiness to take over.
     pub standing: TakeoverReadiness,
-    /// It has seen the offer that names it, and leads from there on.
+    /// Set if it accepts an offer that names it. It will lead from this frame on.
     pub accepts: Option<FrameIndex>,
 }
 
 /// The two rounds of a claim (Raft thesis section 9.6: a pre-vote disturbs nobody).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Round {
-    /// "Would you vote for me?"
+    /// Asks whether the voter would grant its vote.
     PreVote,
-    /// "Vote for me in this counter."
+    /// Asks for the vote itself.
     Vote {
         /// The counter of the term that the candidate would lead in.
         counter: u32,
     },
 }
 
-/// A candidate asks.
+/// A candidate's request for votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VoteRequest {
-    /// Which station.
+    /// The station.
     pub station: StationId,
-    /// Who asks.
+    /// The candidate.
     pub node: NodeId,
     /// The term that it follows.
     pub term: Term,
-    /// Tells its attempts apart.
+    /// Distinguishes the candidate's attempts.
     pub attempt: u32,
-    /// What is asked.
+    /// Whether this is a pre-vote or a vote.
     pub round: Round,
-    /// Its place among the heirs; [`MAX_HEIRS`] if it has none.
+    /// Its rank among the heirs; [`MAX_HEIRS`] if it is not one.
     pub rank: u8,
-    /// It holds what plays in the next 5 s.
+    /// It holds the frames of the next 5 s.
     pub eligible: bool,
     /// The plan that it holds.
     pub plan: PlanDigest,
     /// That plan's version.
     pub version: u64,
-    /// How many have to agree, 1 to [`MAX_QUORUM`]: with more than 1, nodes that follow no station vote, too.
+    /// How many nodes must agree; 1 to [`MAX_QUORUM`]. With more than 1, nodes that follow no station vote too.
     pub quorum: u16,
 }
 
 /// Why a voter refuses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Refusal {
-    /// It leads itself.
+    /// The voter is the leader.
     Leads,
     /// It heard the leader a moment ago.
     LeaderHeard,
-    /// It holds a newer plan of that term; the candidate fetches it there.
+    /// It holds a newer plan of that term, which the candidate then fetches from it.
     NewerPlan,
-    /// It stands for election itself, with a better rank.
+    /// It is a candidate itself, with a better rank.
     BetterCandidate,
-    /// It has confirmed the leader a moment ago, and a quorum is asked for.
+    /// A quorum is required, and it confirmed the leader a moment ago.
     Confirmed,
-    /// It has given its vote to another a moment ago, or in this counter.
+    /// It granted its vote to another candidate a moment ago, or has already voted for this counter.
     Granted,
-    /// It has just started, and may have voted before.
+    /// It has just started, and may have voted before its restart.
     Young,
 }
 
 /// A voter's answer, by unicast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VoteResponse {
-    /// Which station.
+    /// The station.
     pub station: StationId,
-    /// Who answers.
+    /// The voter.
     pub node: NodeId,
     /// The candidate.
     pub candidate: NodeId,
-    /// Its attempt.
+    /// The attempt that this answers.
     pub attempt: u32,
-    /// Its question.
+    /// The round that this answers.
     pub round: Round,
-    /// None: granted.
+    /// The reason for refusing; `None` if the vote is granted.
     pub refusal: Option<Refusal>,
     /// The highest counter that the voter has seen or voted in.
     pub counter: u32,
@@ -233,18 +233,18 @@ pub struct VoteResponse {
     pub plan: PlanDigest,
     /// That plan's version.
     pub version: u64,
-    /// Where it can be fetched: the TCP port of the voter's node API; 0: nowhere.
+    /// The TCP port of the voter's node API, from which the plan can be fetched; 0 if there is none.
     pub http_port: u16,
 }
 
-/// "Your term is over": to a leader that was away.
+/// Tells a leader that has been out of contact that its term is over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stale {
-    /// Which station.
+    /// The station.
     pub station: StationId,
-    /// Who says so.
+    /// The sending node.
     pub node: NodeId,
-    /// The term that it follows.
+    /// The term that the sender follows.
     pub term: Term,
 }
 

@@ -1,16 +1,16 @@
 //! Fades for concealed frames and for the edges of a gap.
 //!
-//! libopus extrapolates a missing frame well for a few frames and then goes on humming: it does not fade in 800 ms. So
-//! the first 60 ms of a hole are played as the decoder makes them, the next 60 ms fade out along a raised cosine, and then there is
-//! silence, without asking the decoder. Samples are interleaved stereo at 48 kHz.
+//! libopus extrapolates well for a few missing frames, but then keeps humming, and has not faded after 800 ms. So the first 60 ms of a gap
+//! are played as the decoder produces them, and the next 60 ms fade out along a raised cosine. The rest is silence, for which the decoder
+//! is not called. Samples are interleaved stereo at 48 kHz.
 
 use std::f32::consts::PI;
 
-/// Concealed frames at full volume.
+/// The number of concealed frames that play at full volume.
 const FULL: u64 = 3;
-/// Concealed frames that fade to silence after them.
+/// The number of concealed frames that then fade to silence.
 const FADING: u64 = 3;
-/// From this many concealed frames on, the last sample heard was silence.
+/// After this many concealed frames, the output has reached silence.
 pub const SILENT_AFTER: u64 = FULL + FADING;
 /// Samples of one channel in a frame.
 const FRAME_SAMPLES: u64 = 960;
@@ -28,18 +28,18 @@ pub enum Concealment {
         /// Gain after its last sample.
         to_gain: f32,
     },
-    /// A block of zeros; the decoder is not asked.
+    /// A block of zeros, for which the decoder is not called.
     Silence,
 }
 
 impl Concealment {
-    /// What to play when `before` frames right before this one were concealed too.
+    /// The concealment for a frame that follows `before` consecutive concealed frames.
     pub fn after(before: u64) -> Concealment {
         Concealment::within(before.saturating_mul(FRAME_SAMPLES), FRAME_SAMPLES)
     }
 
-    /// The same for a piece of `samples` samples, `before` samples into a hole. A piece must not reach over a multiple of a
-    /// frame: the fade is a curve between such points.
+    /// The concealment for a piece of `samples` samples that starts `before` samples into a gap. A piece must not cross a frame boundary,
+    /// because the fade is interpolated between those points.
     pub fn within(before: u64, samples: u64) -> Concealment {
         debug_assert!(before % FRAME_SAMPLES + samples <= FRAME_SAMPLES);
         if before >= SILENT_AFTER * FRAME_SAMPLES {
@@ -51,7 +51,7 @@ impl Concealment {
         }
     }
 
-    /// Whether its last sample is silence: the block after it must fade in.
+    /// Whether the block ends in silence, in which case the next one must fade in.
     pub fn ends_in_silence(self) -> bool {
         match self {
             Concealment::Silence => true,
@@ -59,7 +59,7 @@ impl Concealment {
         }
     }
 
-    /// Brings a block to its volume: the decoder's extrapolation, or (silence) whatever was in it.
+    /// Applies the fade to a block that holds the decoder's extrapolation. For silence, it zeroes the block.
     pub fn apply(self, block: &mut [f32]) {
         match self {
             Concealment::Silence => block.fill(0.0),
@@ -72,19 +72,19 @@ impl Concealment {
     }
 }
 
-/// How loud the sample is that lies this many samples behind the beginning of a hole.
+/// The gain at this many samples after the start of a gap.
 fn gain(samples: u64) -> f32 {
     let faded = samples.saturating_sub(FULL * FRAME_SAMPLES) as f32;
     0.5 + 0.5 * (PI * faded / (FADING * FRAME_SAMPLES) as f32).cos()
 }
 
-/// Fades the first 5 ms of a block in: what follows silence must not begin with a click.
+/// Fades in the first 5 ms of a block, so that sound after silence does not begin with a click.
 pub fn fade_in_5ms(block: &mut [f32]) {
     let samples = block.len().min(FADE_SAMPLES * CHANNELS);
     ramp(&mut block[..samples], 0.0, 1.0);
 }
 
-/// Fades the last 5 ms of a block out: nothing comes after it.
+/// Fades out the last 5 ms of a block that silence will follow.
 pub fn fade_out_5ms(block: &mut [f32]) {
     let start = block.len().saturating_sub(FADE_SAMPLES * CHANNELS);
     ramp(&mut block[start..], 1.0, 0.0);
@@ -95,7 +95,7 @@ pub fn fade_out(block: &mut [f32]) {
     ramp(block, 1.0, 0.0);
 }
 
-/// Fades the first 5 ms of a block out and silences the rest: it is left out, and what was before it must not end with a click.
+/// Fades out the first 5 ms of a block and silences the rest. This skips the block without ending the previous one with a click.
 pub fn fade_out_at_once(block: &mut [f32]) {
     let samples = block.len().min(FADE_SAMPLES * CHANNELS);
     ramp(&mut block[..samples], 1.0, 0.0);
@@ -105,11 +105,14 @@ pub fn fade_out_at_once(block: &mut [f32]) {
 /// Multiplies by a raised cosine that passes through `from` before the first sample and reaches `to` after the last one.
 fn ramp(block: &mut [f32], from: f32, to: f32) {
     let phase = |gain: f32| (2.0 * gain.clamp(0.0, 1.0) - 1.0).acos();
-    let (start, end) = (phase(from), phase(to));
+    let start = phase(from);
+    let end = phase(to);
     let samples = (block.len() / CHANNELS).max(1) as f32;
     for (k, sample) in block.chunks_mut(CHANNELS).enumerate() {
         let gain = 0.5 + 0.5 * (start + (end - start) * (k as f32 + 0.5) / samples).cos();
-        sample.iter_mut().for_each(|value| *value *= gain);
+        for value in sample {
+            *value *= gain;
+        }
     }
 }
 
@@ -117,8 +120,9 @@ fn ramp(block: &mut [f32], from: f32, to: f32) {
 pub fn linear_ramp(samples: &mut [f32], [from, to]: [f32; 2]) {
     let step = (to - from) / (samples.len() / 2).max(1) as f32;
     for (k, pair) in samples.chunks_exact_mut(2).enumerate() {
-        pair.iter_mut()
-            .for_each(|value| *value *= from + step * k as f32);
+        for value in pair {
+            *value *= from + step * k as f32;
+        }
     }
 }
 

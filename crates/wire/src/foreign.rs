@@ -1,8 +1,8 @@
 //! Parser for Opus RTP packets from other programs.
 //!
-//! Plain RTP (RFC 3550) with Opus (RFC 7587) as ffmpeg, GStreamer and others send it: any dynamic payload type, marker or not,
-//! contributing sources, extensions and padding skipped. A payload type says nothing by itself without a session description,
-//! so the payload must be a whole Opus packet, and `playout` asks for several that follow each other.
+//! This is plain RTP (RFC 3550) with Opus (RFC 7587), as ffmpeg, GStreamer and others send it. Any dynamic payload type is accepted, with
+//! or without a marker. Contributing sources, extensions and padding are skipped. Without a session description, the payload type does not
+//! identify the codec. The payload must therefore be a valid Opus packet, and `playout` requires several consecutive ones.
 
 use thiserror::Error;
 
@@ -11,40 +11,40 @@ use super::ids::{RtpTimestamp, Seq};
 use super::media::{MediaError, parse_rtp};
 use super::opus::{self, FramingError};
 
-/// Payload types that a session may give any meaning (RFC 3551 section 3).
+/// The dynamic payload types, whose meaning each session defines (RFC 3551 section 3).
 const DYNAMIC: std::ops::RangeInclusive<u8> = 96..=127;
 
-/// One packet of a foreign stream, its payload still where the datagram lies.
+/// One packet of a foreign stream. Its payload borrows from the datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ForeignPacket<'a> {
-    /// Whose it is (its SSRC).
+    /// The stream's SSRC.
     pub source: StationId,
     /// RTP sequence number.
     pub seq: Seq,
     /// RTP timestamp of its first sample.
     pub timestamp: RtpTimestamp,
-    /// How long it sounds, in samples at 48 kHz: 120 to 5,760.
+    /// Its duration in samples at 48 kHz: 120 to 5,760.
     pub samples: u32,
     /// One whole Opus packet.
     pub payload: &'a [u8],
 }
 
-/// Why a datagram is no Opus stream of another program.
+/// The reason why a datagram was rejected as a packet of a foreign Opus stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum ForeignError {
-    /// Not even RTP.
+    /// It is not valid RTP.
     #[error(transparent)]
     Rtp(#[from] MediaError),
     /// A payload type that stands for another codec.
     #[error("RTP payload type {0} instead of 96 to 127")]
     PayloadType(u8),
-    /// The payload is no Opus packet.
+    /// The payload is not an Opus packet.
     #[error("RTP of source {0}: {1}")]
     Opus(StationId, FramingError),
 }
 
 impl ForeignError {
-    /// The name under which it is counted.
+    /// The name of the counter for this error.
     pub const fn reason(&self) -> &'static str {
         match self {
             ForeignError::Rtp(error) => error.reason(),
@@ -55,10 +55,10 @@ impl ForeignError {
 }
 
 impl<'a> ForeignPacket<'a> {
-    /// Reads a datagram of the media port that has no header element of ours.
+    /// Parses a datagram from the media port that lacks lanradio's header element.
     ///
     /// # Errors
-    /// Says why it is not Opus in RTP; never panics.
+    /// If it is not Opus in RTP. It never panics.
     pub fn parse(datagram: &'a [u8]) -> Result<ForeignPacket<'a>, ForeignError> {
         let (rtp, payload) = parse_rtp(datagram)?;
         if !DYNAMIC.contains(&rtp.payload_type()) {

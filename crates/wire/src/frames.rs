@@ -10,20 +10,21 @@ use crate::time::Instant;
 /// The most encodings of which a node holds copies.
 pub const MAX_TRACKS: usize = 4_096;
 
-/// Where the encoded frames are.
+/// Read access to the store of encoded frames.
 pub trait Frames {
     /// Frame `k` of a track, if it is held.
     fn packet(&self, track: TrackId, k: u64) -> Option<&[u8]>;
-    /// How many frames of a track are held without a hole, from frame `k` on.
+    /// The number of consecutive frames of a track that are held, from frame `k` on.
     fn held_from(&self, track: TrackId, k: u64) -> u64;
     /// One past the last frame of a track that is held.
     fn end(&self, track: TrackId) -> u64;
-    /// Whether there is room for a picture, beside the music.
+    /// Whether there is room for a picture in addition to the music.
     fn has_room_for(&self, _cover: Cover) -> bool {
         true
     }
-    /// Mixes frame `index`, for which the recipes of its neighbours may be needed, too. What is not held is silence. Live sound is used up by
-    /// this, so it is taken only with `live_due`, the time at which the frame is due. None where nothing can be mixed.
+    /// Mixes frame `index`, which may also need the recipes of its neighbours. Frames that are not held count as silence. Mixing consumes
+    /// live sound, so that is included only if `live_due`, the time at which the frame is due, is given. Returns `None` if this store
+    /// cannot mix.
     fn mix(
         &self,
         _index: FrameIndex,
@@ -32,7 +33,7 @@ pub trait Frames {
     ) -> Option<Vec<u8>> {
         None
     }
-    /// Whether live sound flows, and not all of its next frame has come yet.
+    /// Whether live sound is flowing, but its next frame is still incomplete.
     fn is_live_late(&self) -> bool {
         false
     }
@@ -60,9 +61,9 @@ impl Asset {
     }
 }
 
-/// Where frames that were heard are kept, to be played again, repaired from and copied.
+/// A store for received frames, from which they can be replayed, resent as repairs and copied.
 pub trait Replica: Frames {
-    /// Frame `k` of a track was heard.
+    /// Stores frame `k` of a track.
     fn store(&mut self, track: TrackId, k: u64, packet: &[u8]);
 }
 
@@ -73,23 +74,23 @@ pub enum Sound {
     Stored(Asset, u64),
     /// This frame of the leader's live input.
     Live(u64),
-    /// None.
+    /// No sound.
     Silence,
 }
 
-/// What one frame is mixed of.
+/// The ingredients of one mixed frame.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Recipe {
     /// The music.
     pub music: Sound,
-    /// Its factor at the beginning of the frame, and at the end; 0 to 1.
+    /// The music's gain at the start and at the end of the frame, from 0 to 1.
     pub gain: [f32; 2],
-    /// The track and frame that are spoken over it.
+    /// The track and frame of the announcement that is mixed over the music.
     pub voice: Option<(TrackId, u64)>,
 }
 
 impl Recipe {
-    /// Whether it is a song's frame as that was encoded.
+    /// Whether this is a song's frame exactly as it was encoded, which needs no mixing.
     pub fn is_plain(&self) -> bool {
         self.gain == [1.0; 2] && matches!(self.music, Sound::Stored(..))
     }

@@ -1,8 +1,8 @@
 //! Identifiers and counters in packets, and their extension from 16 and 32 bits to 64.
 //!
-//! Inside the program a frame is a [`FrameIndex`] and never wraps. The sequence number and the timestamp of RTP are
-//! functions of it, with offsets that are hashes of the SSRC: a joiner places a packet from the packet
-//! alone, and two nodes that hold the same programme send the same bytes.
+//! Inside the program, a frame is identified by a [`FrameIndex`], which never wraps. RTP's sequence number and timestamp are derived from
+//! it, with offsets that are hashes of the SSRC. A joining node can thus place a packet without any other state, and two nodes that hold
+//! the same programme send the same bytes.
 
 use std::fmt;
 use std::time::Duration;
@@ -16,7 +16,8 @@ pub const FRAME_MICROS: u64 = 20_000;
 /// Ticks of the RTP clock (48 kHz, RFC 7587 section 4.1) in one frame.
 pub const FRAME_TICKS: u64 = 960;
 
-/// Frames sent since the station was founded; contiguous for ever. 40 bits of it fit in a packet: 697 years.
+/// The number of frames sent since the station was founded, which never skips or restarts. A packet carries 40 bits of it, enough for 697
+/// years.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -48,15 +49,15 @@ impl fmt::Display for FrameIndex {
     }
 }
 
-/// Frame-sized steps of the station clock since the founding: a frame index plus the idle frames before it.
-/// `due = slot · 20 ms`, so a slot is where a frame stands in time, as the index is where it stands in the programme.
+/// The number of frame periods on the station clock since the founding: a frame index plus the idle periods before it. A frame is due at
+/// `slot · 20 ms`, so the slot is its position in time, and the index is its position in the programme.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Slot(pub u64);
 
 impl Slot {
-    /// When it falls due: microseconds on the station clock.
+    /// When the slot is due, in microseconds on the station clock.
     pub const fn due_us(self) -> u64 {
         self.0.saturating_mul(FRAME_MICROS)
     }
@@ -70,7 +71,7 @@ pub struct Seq(pub u16);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RtpTimestamp(pub u32);
 
-/// A station is its SSRC (RFC 3550 section 3): one for the station's life.
+/// A station's id, which is its SSRC (RFC 3550 section 3). It stays the same for the station's whole life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct StationId(pub u32);
 
@@ -101,7 +102,7 @@ impl fmt::Display for StationId {
     }
 }
 
-/// The offsets of one station, computed once: packets are placed and built with them.
+/// A station's sequence number and timestamp offsets, computed once for building and placing packets.
 #[derive(Clone, Copy, Debug)]
 pub struct Numbering {
     station: StationId,
@@ -119,7 +120,7 @@ impl Numbering {
         }
     }
 
-    /// Whose numbering it is.
+    /// The station that this numbering belongs to.
     pub fn station(&self) -> StationId {
         self.station
     }
@@ -144,11 +145,11 @@ impl Numbering {
         )
     }
 
-    /// The slot of frame `index`, from its timestamp.
+    /// Recovers a frame's slot from its timestamp.
     ///
-    /// A timestamp fixes the slot modulo 2²⁶ (960 = 15·2⁶, and 15 is invertible modulo 2²⁶): the smallest slot not before
-    /// `at_least` is taken, which is exact as long as a station is idle for less than 15 days at a time. `None` if the
-    /// timestamp is not a whole number of frames from the station's first one.
+    /// A timestamp determines the slot modulo 2²⁶ (960 = 15·2⁶, and 15 is invertible modulo 2²⁶). The result is the smallest such slot not
+    /// before `at_least`, which is exact as long as a station is idle for less than 15 days at a time. Returns `None` if the timestamp is
+    /// not a whole number of frames from the station's first one.
     pub fn slot(&self, at_least: Slot, timestamp: RtpTimestamp) -> Option<Slot> {
         const MODULUS: u64 = 1 << 26;
         const INVERSE_OF_15: u64 = inverse(15, MODULUS);
@@ -173,7 +174,7 @@ const fn inverse(odd: u64, modulus: u64) -> u64 {
     x % modulus
 }
 
-/// One running process; drawn at random at every start.
+/// The id of one running process, drawn at random at every start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId(pub u64);
 
@@ -191,7 +192,7 @@ impl NodeId {
         self.0 & 0xff_ffff == NodeId::MARK
     }
 
-    /// The high half, which media packets carry: order in media is order in control.
+    /// The high half of the id, which media packets carry. It sorts like the full id in control messages.
     pub const fn short(self) -> u32 {
         (self.0 >> 32) as u32
     }
@@ -208,12 +209,12 @@ impl fmt::Display for NodeId {
 pub struct Term {
     /// Rises with every claim.
     pub counter: u32,
-    /// Who leads.
+    /// The node that leads in this term.
     pub leader: NodeId,
 }
 
 impl Term {
-    /// As media packets carry it.
+    /// The shortened form that media packets carry.
     pub const fn short(self) -> ShortTerm {
         ShortTerm {
             counter: self.counter,
@@ -228,7 +229,7 @@ impl fmt::Display for Term {
     }
 }
 
-/// A [`Term`] with the high half of its leader: what a media packet has room for. Ordered like the term itself.
+/// A [`Term`] with only the high half of its leader's id, so that it fits in a media packet. It sorts like the full term.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ShortTerm {
     /// The term's counter.
@@ -237,11 +238,11 @@ pub struct ShortTerm {
     pub leader: u32,
 }
 
-/// The first 24 bits of a plan's BLAKE3 hash: names a plan without a version number that two leaders could both give out.
+/// The first 24 bits of a plan's BLAKE3 hash. Unlike a version number, which two leaders could both issue, it identifies the plan.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PlanDigest(pub u32);
 
-/// The encoded frames of one source; random, since tracks are shared while they grow.
+/// The id of one source's encoded frames. It is random rather than a hash, because tracks are shared while they are still growing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TrackId(pub [u8; 16]);
 

@@ -1,6 +1,6 @@
 //! The keys derived from one passphrase.
 //!
-//! Each purpose has its own key, so what is overheard of one is useless against another.
+//! Each purpose has its own key, so traffic captured for one purpose is useless against another.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -8,39 +8,39 @@ use std::net::{IpAddr, SocketAddr};
 use blake3::{Hash, Hasher, derive_key};
 use constant_time_eq::constant_time_eq;
 
-/// Crockford's base 32: no two of its characters are easily mixed up.
+/// Crockford's base 32 alphabet, in which no two characters are easily confused.
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 
-/// Characters of a password: 80 bits, no less than the passphrase has.
+/// The number of characters in a password. They hold 80 bits, at least as many as the passphrase.
 const PASSWORD_LENGTH: usize = 16;
 
-/// What nodes vouch for.
+/// The kind of traffic that a key protects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
     /// RTP packets.
     Media,
     /// All other datagrams of a station.
     Control,
-    /// Requests to the node API, and their answers.
+    /// Requests to the node API, and their responses.
     Http,
-    /// The password of a relay, which is encrypted.
+    /// A relay's password, which is encrypted.
     Relay,
 }
 
-/// Who gets in by a password, without knowing the passphrase.
+/// The kinds of client that authenticate with a derived password instead of the passphrase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Password {
-    /// Browsers. They sign with it; the others send theirs in clear.
+    /// Browsers. They sign requests with their password, whereas the other clients send theirs in clear text.
     Page,
     /// Scripts that use the HTTP API.
     Api,
-    /// Apps for MPD.
+    /// MPD clients.
     Mpd,
     /// Prometheus, which only reads `/metrics`.
     Metrics,
 }
 
-/// All that is derived from one passphrase.
+/// The keys and passwords derived from one passphrase.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Key {
     secret: [u8; 32],
@@ -48,7 +48,7 @@ pub struct Key {
 }
 
 impl Key {
-    /// From what Argon2id has made of a passphrase.
+    /// Derives the keys from `secret`, the Argon2id hash of a passphrase.
     pub fn new(secret: [u8; 32]) -> Key {
         let contexts = [
             "lanradio 2026 media",
@@ -60,7 +60,7 @@ impl Key {
         Key { secret, by_purpose }
     }
 
-    /// Keyed BLAKE3 over `parts`, end to end. At most one of them may vary in length.
+    /// The keyed BLAKE3 hash of `parts`, concatenated. At most one of them may vary in length.
     pub fn tag(&self, purpose: Purpose, parts: &[&[u8]]) -> Hash {
         let mut hasher = Hasher::new_keyed(&self.by_purpose[purpose as usize]);
         for part in parts {
@@ -69,7 +69,7 @@ impl Key {
         hasher.finalize()
     }
 
-    /// Sixteen letters and digits.
+    /// The password for one kind of client: sixteen letters and digits.
     pub fn password(&self, of: Password) -> String {
         let context = match of {
             Password::Page => "lanradio 2026 password page",
@@ -92,9 +92,9 @@ impl fmt::Debug for Key {
 /// The keys of a computer. It has two while the passphrase is being changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Keyring {
-    /// Tags what is sent.
+    /// The key that tags outgoing traffic.
     pub first: Key,
-    /// Is accepted, too.
+    /// Another key that is accepted for incoming traffic.
     pub second: Option<Key>,
 }
 
@@ -104,7 +104,7 @@ impl Keyring {
         std::iter::once(&self.first).chain(&self.second)
     }
 
-    /// Whether `tag` is the beginning of what one of them makes of `parts`; `N` is 32 at most.
+    /// Whether `tag` is a prefix of the tag that any accepted key gives for `parts`. `N` must be at most 32.
     pub fn accepts<const N: usize>(
         &self,
         purpose: Purpose,
@@ -115,7 +115,7 @@ impl Keyring {
             .any(|key| constant_time_eq(&key.tag(purpose, parts).as_bytes()[..N], tag))
     }
 
-    /// Whether `said` is this password of one of them.
+    /// Whether `said` is the password of this kind for any accepted key.
     pub fn has_password(&self, of: Password, said: &str) -> bool {
         self.all()
             .any(|key| constant_time_eq(key.password(of).as_bytes(), said.as_bytes()))
@@ -131,7 +131,8 @@ impl From<Key> for Keyring {
     }
 }
 
-/// An address as tags cover it: IPv6, or IPv4 mapped to that, and the port. A scope means nothing on another machine.
+/// The form in which tags cover an address: IPv6 or IPv4-mapped, followed by the port. The scope is left out, because it means nothing on
+/// another machine.
 pub(super) fn address_bytes(address: SocketAddr) -> [u8; 18] {
     let ip = match address.ip() {
         IpAddr::V4(ip) => ip.to_ipv6_mapped(),

@@ -1,20 +1,21 @@
-//! Packets, messages and time: how values become bytes, but not when or why they are sent.
+//! Packets, messages and time types. This crate defines how values are encoded, but not when or why they are sent.
 //!
-//! * [`ids`]: frame index, sequence number, RTP timestamp, station, node, term; wrap-around is dealt with here, once
-//! * [`media`]: one RTP packet with the header element of the protocol
-//! * [`control`]: what nodes say to each other on the control port, and [`election`]: what of it is about who leads
-//! * [`command`]: what people ask of the queue, and [`room`]: how loud it is to be
-//! * [`repair`]: which frames a node has missed, and what it gets for them
+//! * [`ids`]: frame indices, sequence numbers, RTP timestamps, and the ids of stations, nodes and terms; all wrap-around is handled here
+//! * [`media`]: RTP packets with lanradio's header element
+//! * [`control`]: messages on the control port, and [`election`]: those that choose the leader
+//! * [`command`]: changes to the queue, and [`room`]: changes to the volume
+//! * [`repair`]: requests for missed frames, and their answers
 //! * [`subscription`]: delivery by unicast
-//! * [`report`]: how a node fares, as it tells its leader
+//! * [`report`]: the health report that a node sends to its leader
 //! * [`block`]: frames in bulk
-//! * [`foreign`]: one RTP packet of another program, and [`opus`]: how long it sounds
-//! * [`rtcp`]: sender reports and goodbyes, for standard players and from them
-//! * [`sdp`]: the session description for standard players, and [`sap`]: how it is announced; [`mdns`]: how phones find a node
-//! * [`directory`]: which stations are on air, and [`presence`]: who is there
-//! * [`keys`]: what comes of a passphrase; [`seal`]: how datagrams show it, and [`signature`]: how requests do
+//! * [`foreign`]: RTP packets from other programs, and [`opus`]: their framing and duration
+//! * [`rtcp`]: sender reports and goodbyes, for standard players and from other senders
+//! * [`sdp`]: the session description for standard players, and [`sap`]: its announcement
+//! * [`mdns`]: the records by which phones find a node
+//! * [`directory`]: the list of stations on air, and [`presence`]: goodbyes, missing listeners and pings
+//! * [`keys`]: keys derived from a passphrase, with which [`seal`] authenticates datagrams and [`signature`] authenticates requests
 //!
-//! Every parser answers with a value or with an error that says what was wrong, in numbers; none panics, whatever comes.
+//! Every parser returns a value or an error that describes the fault, with the offending numbers. None of them panics on any input.
 
 #[doc(hidden)]
 pub mod apart;
@@ -66,30 +67,29 @@ pub use ids::{
     TrackId,
 };
 
-/// By which of a node's ports a datagram comes.
+/// The port of a node on which a datagram arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Channel {
-    /// group:port.
+    /// Media, at group:port.
     Media,
-    /// group:port+1.
+    /// RTCP, at group:port+1.
     Rtcp,
-    /// group:port+2.
+    /// Control messages, at group:port+2.
     Control,
     /// The group on which all stations are listed.
     Directory,
-    /// The node's own address: for it alone.
+    /// The node's own unicast address.
     Unicast,
 }
 
-/// Another port of the host that `addr` leads to. (An IPv6 address of one link means nothing without the interface that stands beside
-/// it: `SocketAddr::new` would lose that.)
+/// `addr` with another port. Unlike `SocketAddr::new`, this keeps the scope, without which a link-local IPv6 address is meaningless.
 pub fn at_port(mut addr: SocketAddr, port: u16) -> SocketAddr {
     addr.set_port(port);
     addr
 }
 
-/// The longest beginning of `text` that has at most `limit` bytes and ends between characters.
-/// (`str::floor_char_boundary` is newer than our oldest compiler.)
+/// The longest prefix of `text` that has at most `limit` bytes and ends at a character boundary. `str::floor_char_boundary` would do this,
+/// but is newer than the oldest supported compiler.
 pub fn clip(text: &str, limit: usize) -> &str {
     let fits = (0..=text.len().min(limit))
         .rev()
@@ -97,10 +97,10 @@ pub fn clip(text: &str, limit: usize) -> &str {
     &text[..fits.unwrap_or(0)]
 }
 
-/// Reads a field at the end of a datagram or a record, which an older release does not write.
+/// Deserialises a field at the end of a datagram or a record, which an older release does not write.
 ///
 /// # Errors
-/// Never: a field that is missing has its default.
+/// It never fails: a missing field gets its default value.
 #[doc(hidden)]
 pub fn appended<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
     deserializer: D,

@@ -3,14 +3,14 @@
 /// The state of an interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Link {
-    /// As it should be.
+    /// The interface is usable.
     There,
-    /// Switched on, but the cable is out, or no access point is there.
+    /// It is up, but its cable is unplugged or no access point is connected.
     NoCarrier,
-    /// Switched off.
+    /// It is administratively down.
     SwitchedOff,
-    /// It has no address of the group's family.
+    /// It has no address of the group's IP version.
     NoAddress,
-    /// There is none of that name.
+    /// No interface has that name.
     Gone,
 }

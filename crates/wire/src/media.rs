@@ -1,8 +1,8 @@
 //! The media packet: RTP with lanradio's header extension.
 //!
-//! Plain RTP (RFC 3550) with one Opus frame (RFC 7587) and one header element (RFC 8285, one-byte form) that places the
-//! packet in station, term and programme. Standard players skip the element. Its 15 bytes are:
-//! counter u32 · leader u32 · plan digest u24 · flags u8 · index>>16 u24, all big-endian.
+//! It is plain RTP (RFC 3550) with one Opus frame (RFC 7587) and one header element (RFC 8285, one-byte form), which gives the packet's
+//! term, plan and position in the programme. Standard players skip the element. Its 15 bytes are: counter u32 · leader u32 · plan digest
+//! u24 · flags u8 · index>>16 u24, all big-endian.
 
 use rtp_types::{RtpPacket, RtpPacketBuilder, RtpParseError};
 use thiserror::Error;
@@ -15,7 +15,7 @@ use super::ids::{
 pub const PAYLOAD_TYPE: u8 = 96;
 /// The largest Opus frame (RFC 6716 section 3.4, requirement R2).
 pub const MAX_PAYLOAD_BYTES: usize = 1275;
-/// RTP header, extension header, element: what comes before the payload.
+/// The size of everything before the payload: RTP header, extension header and element.
 pub const HEADER_BYTES: usize = 12 + 4 + 16;
 /// The largest packet that we send.
 pub const MAX_PACKET_BYTES: usize = HEADER_BYTES + MAX_PAYLOAD_BYTES;
@@ -35,15 +35,15 @@ impl Flags {
     pub const SOLO: Flags = Flags(2);
     /// Digital silence.
     pub const SILENCE: Flags = Flags(4);
-    /// A sound ends with this frame: decoders may start afresh with the next one.
+    /// A track ends with this frame, so decoders may be reset before the next one.
     pub const LAST_OF_TRACK: Flags = Flags(8);
 
-    /// Live sound, or music that was faded or spoken over: no frame of a track.
+    /// The frame belongs to no track, because it is live sound, or music that was faded or spoken over.
     pub const MIXED: Flags = Flags(16);
-    /// It has crossed a bridge, and crosses no other.
+    /// The packet has crossed a bridge, and must not cross another.
     pub const BRIDGED: Flags = Flags(32);
 
-    /// Whether another node than the leader has sent it.
+    /// Whether a node other than the leader sent the packet.
     pub const fn stands_in(self) -> bool {
         self.has(Flags::COVER) || self.has(Flags::SOLO)
     }
@@ -53,16 +53,16 @@ impl Flags {
         self.0 & other.0 == other.0
     }
 
-    /// Both.
+    /// The union of both sets of flags.
     pub const fn with(self, other: Flags) -> Flags {
         Flags(self.0 | other.0)
     }
 }
 
-/// The header element: where a packet belongs.
+/// The header element, which says where a packet belongs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Element {
-    /// The leader's period in office (of the covered leader, on a cover).
+    /// The leader's term. A cover packet carries the term of the leader that it stands in for.
     pub term: ShortTerm,
     /// The plan that the sender of this packet follows.
     pub plan: PlanDigest,
@@ -100,10 +100,10 @@ impl Element {
     }
 }
 
-/// One media packet, its payload still where the datagram lies.
+/// One media packet. Its payload borrows from the datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MediaPacket<'a> {
-    /// Whose it is.
+    /// The station, which is the SSRC.
     pub station: StationId,
     /// RTP sequence number.
     pub seq: Seq,
@@ -117,10 +117,10 @@ pub struct MediaPacket<'a> {
     pub payload: &'a [u8],
 }
 
-/// Why a datagram on the media port is none of ours.
+/// The reason why a datagram on the media port was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum MediaError {
-    /// Shorter than its header or its padding says.
+    /// It is shorter than its header or its padding claims.
     #[error("RTP packet of {bytes} bytes is cut short")]
     Truncated {
         /// Size of the datagram.
@@ -129,25 +129,25 @@ pub enum MediaError {
     /// Not RTP version 2.
     #[error("RTP version {0} instead of 2")]
     Version(u8),
-    /// Padding of no length, which RFC 3550 section 5.1 forbids.
+    /// Its padding has a length of zero, which RFC 3550 section 5.1 forbids.
     #[error("RTP padding of {0} bytes")]
     Padding(u8),
-    /// Another codec, or another program's number for it.
+    /// It has another payload type than ours.
     #[error("RTP payload type {0} instead of {PAYLOAD_TYPE}")]
     PayloadType(u8),
-    /// RTP without our header element: another program's stream.
+    /// It is RTP without our header element, so it belongs to another program's stream.
     #[error("RTP of source {0:08x} without a lanradio header element")]
     Foreign(u32),
-    /// An extension whose elements run over its end.
+    /// An element overruns the end of the header extension.
     #[error("RTP header extension of {0} bytes with elements beyond its end")]
     Extension(usize),
-    /// No payload, or more than an Opus frame can have.
+    /// The payload is empty, or longer than an Opus frame can be.
     #[error("payload of {0} bytes instead of 1 to {MAX_PAYLOAD_BYTES}")]
     Payload(usize),
 }
 
 impl MediaError {
-    /// The name under which it is counted.
+    /// The name of the counter for this error.
     pub const fn reason(&self) -> &'static str {
         match self {
             MediaError::Truncated { .. } => "truncated",
@@ -162,10 +162,10 @@ impl MediaError {
 }
 
 impl<'a> MediaPacket<'a> {
-    /// Reads a datagram of the media port.
+    /// Parses a datagram from the media port.
     ///
     /// # Errors
-    /// Says why it is not a media packet of ours; never panics.
+    /// If it is not a valid lanradio media packet. It never panics.
     pub fn parse(datagram: &'a [u8]) -> Result<MediaPacket<'a>, MediaError> {
         let (rtp, payload) = parse_rtp(datagram)?;
         let element = match rtp.extension() {
@@ -191,14 +191,14 @@ impl<'a> MediaPacket<'a> {
         })
     }
 
-    /// The packet as it travels.
+    /// Encodes the packet as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(HEADER_BYTES + self.payload.len());
         self.write(&mut bytes);
         bytes
     }
 
-    /// Appends the packet to `out`. A payload beyond [`MAX_PAYLOAD_BYTES`] is our own bug.
+    /// Appends the packet to `out`. The caller must keep the payload within [`MAX_PAYLOAD_BYTES`].
     pub fn write(&self, out: &mut Vec<u8>) {
         debug_assert!(!self.payload.is_empty() && self.payload.len() <= MAX_PAYLOAD_BYTES);
         let element = self.element.to_bytes();
@@ -213,7 +213,7 @@ impl<'a> MediaPacket<'a> {
             .write_into_vec_unchecked(out);
     }
 
-    /// The packet of frame `index` in `slot`.
+    /// Builds the packet for frame `index` in `slot`.
     pub fn place(
         numbering: &Numbering,
         index: FrameIndex,
@@ -238,7 +238,7 @@ impl<'a> MediaPacket<'a> {
     }
 }
 
-/// Any program's RTP packet, and its payload where the datagram lies.
+/// Parses any program's RTP packet, and returns it with its payload, which borrows from the datagram.
 pub(super) fn parse_rtp(datagram: &[u8]) -> Result<(RtpPacket<'_>, &[u8]), MediaError> {
     let rtp = RtpPacket::parse(datagram).map_err(|error| match error {
         RtpParseError::UnsupportedVersion(version) => MediaError::Version(version),
@@ -252,14 +252,16 @@ pub(super) fn parse_rtp(datagram: &[u8]) -> Result<(RtpPacket<'_>, &[u8]), Media
     Ok((rtp, payload))
 }
 
-/// Walks the elements of a one-byte header extension (RFC 8285 section 4.2) to ours.
+/// Finds our element in a one-byte header extension (RFC 8285 section 4.2).
 fn find_element(bytes: &[u8]) -> Result<Option<Element>, MediaError> {
     let mut rest = bytes;
     while let [head, tail @ ..] = rest {
-        let (id, length) = (head >> 4, usize::from(head & 0x0f) + 1);
+        let id = head >> 4;
+        let length = usize::from(head & 0x0f) + 1;
         match id {
             0 if length == 1 => rest = tail, // padding
-            0 | 15 => break, // padding has no length, and 15 is reserved: what follows is not to be read
+            // Padding with a length is invalid, and 15 is reserved. Both end the parsing.
+            0 | 15 => break,
             _ => {
                 let Some((data, after)) = tail.split_at_checked(length) else {
                     return Err(MediaError::Extension(bytes.len()));

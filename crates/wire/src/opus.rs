@@ -1,7 +1,7 @@
 //! Duration and framing check of an Opus packet.
 //!
-//! Read from the packet's own framing (RFC 6716 section 3), without a decoder: the player of foreign streams must know where a
-//! packet ends before it decodes it, and random bytes must not become noise. The requirements R1 to R7 of section 3.4 are held.
+//! The duration is read from the packet's own framing (RFC 6716 section 3), without a decoder. The player of foreign streams must know
+//! where a packet ends before decoding it, and random bytes must not become noise. Requirements R1 to R7 of section 3.4 are enforced.
 
 use thiserror::Error;
 
@@ -12,40 +12,40 @@ pub const GRAIN_SAMPLES: u32 = 120;
 /// The largest frame in bytes (R2).
 const MAX_FRAME_BYTES: usize = 1_275;
 
-/// Why bytes are no Opus packet.
+/// The reason why some bytes are not a valid Opus packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum FramingError {
-    /// Not even the first byte (R1).
+    /// The packet is empty (R1).
     #[error("Opus packet of 0 bytes")]
     Empty,
-    /// A frame longer than a frame can be (R2).
+    /// A frame exceeds the maximum length (R2).
     #[error("Opus frame of {0} bytes: at most {MAX_FRAME_BYTES}")]
     FrameTooLong(usize),
-    /// Frames of equal size that do not divide what there is (R3, R6).
+    /// The payload cannot be divided into the stated number of equal frames (R3, R6).
     #[error("{frames} equal Opus frames in {bytes} bytes")]
     Uneven {
-        /// Frames.
+        /// The number of frames.
         frames: usize,
-        /// Bytes that they should share.
+        /// The number of bytes that they should share.
         bytes: usize,
     },
-    /// A length or a frame runs over the end (R4, R6, R7).
+    /// A length field or a frame overruns the end of the packet (R4, R6, R7).
     #[error("Opus packet of {0} bytes is cut short")]
     CutShort(usize),
-    /// No frame at all, or more than 120 ms (R5).
+    /// The packet has no frames, or lasts more than 120 ms (R5).
     #[error("{frames} Opus frames of {samples} samples: from one frame to 120 ms is allowed")]
     Duration {
-        /// Frames.
+        /// The number of frames.
         frames: u32,
-        /// Samples of each.
+        /// The number of samples in each frame.
         samples: u32,
     },
 }
 
-/// How long `packet` sounds, in samples at 48 kHz: 120 to [`MAX_SAMPLES`].
+/// The duration of `packet` in samples at 48 kHz: 120 to [`MAX_SAMPLES`].
 ///
 /// # Errors
-/// Says what contradicts RFC 6716 section 3.
+/// If the framing violates RFC 6716 section 3.
 pub fn samples(packet: &[u8]) -> Result<u32, FramingError> {
     let [toc, body @ ..] = packet else {
         return Err(FramingError::Empty);
@@ -62,7 +62,7 @@ pub fn samples(packet: &[u8]) -> Result<u32, FramingError> {
     }
 }
 
-/// The samples of one frame (section 3.1, table 2).
+/// The number of samples in one frame (section 3.1, table 2).
 fn frame_samples(toc: u8) -> u32 {
     let config = usize::from(toc >> 3);
     match config {
@@ -87,11 +87,13 @@ fn check_equal(body: &[u8], frames: usize) -> Result<(), FramingError> {
     check_frame(body.len() / frames)
 }
 
-/// Code 3: a count byte, maybe padding, then frames of equal or told lengths (section 3.2.5).
-fn check_many(body: &[u8], frame: u32, whole: usize) -> Result<u32, FramingError> {
-    let cut_short = FramingError::CutShort(whole);
+/// Checks a code 3 packet: a count byte, optional padding, and frames of equal or explicit lengths (section 3.2.5).
+fn check_many(body: &[u8], frame: u32, packet_len: usize) -> Result<u32, FramingError> {
+    let cut_short = FramingError::CutShort(packet_len);
     let (head, mut rest) = body.split_first().ok_or(cut_short)?;
-    let (frames, has_padding, has_lengths) = (head & 0x3f, head & 0x40 != 0, head & 0x80 != 0);
+    let frames = head & 0x3f;
+    let has_padding = head & 0x40 != 0;
+    let has_lengths = head & 0x80 != 0;
     let samples = u32::from(frames) * frame;
     if !(1..=MAX_SAMPLES).contains(&samples) {
         return Err(FramingError::Duration {
@@ -103,7 +105,7 @@ fn check_many(body: &[u8], frame: u32, whole: usize) -> Result<u32, FramingError
         rest = strip_padding(rest).ok_or(cut_short)?;
     }
     if has_lengths {
-        let last = check_lengths(rest, usize::from(frames) - 1, whole)?;
+        let last = check_lengths(rest, usize::from(frames) - 1, packet_len)?;
         check_frame(last)?;
     } else {
         check_equal(rest, frames.into())?;
@@ -111,7 +113,7 @@ fn check_many(body: &[u8], frame: u32, whole: usize) -> Result<u32, FramingError
     Ok(samples)
 }
 
-/// The bytes between the padding's length and the padding. A 255 stands for 254 and another byte of length.
+/// Returns the bytes between the padding's length field and the padding. A length byte of 255 means 254, and that another follows.
 fn strip_padding(mut rest: &[u8]) -> Option<&[u8]> {
     let mut padding = 0;
     loop {
@@ -124,11 +126,12 @@ fn strip_padding(mut rest: &[u8]) -> Option<&[u8]> {
     }
 }
 
-/// Reads `count` lengths (section 3.2.1), each with its frame behind all of them or right behind it (code 2), and says how
-/// many bytes are left for the last frame, which has no length.
-fn check_lengths(body: &[u8], count: usize, whole: usize) -> Result<usize, FramingError> {
-    let cut_short = FramingError::CutShort(whole);
-    let (mut rest, mut told) = (body, 0);
+/// Reads `count` frame lengths (section 3.2.1), which precede the frames. Returns the number of bytes left for the last frame, whose length
+/// is implicit.
+fn check_lengths(body: &[u8], count: usize, packet_len: usize) -> Result<usize, FramingError> {
+    let cut_short = FramingError::CutShort(packet_len);
+    let mut rest = body;
+    let mut total = 0;
     for _ in 0..count {
         let (length, tail) = match rest {
             [first, tail @ ..] if *first < 252 => (usize::from(*first), tail),
@@ -136,10 +139,10 @@ fn check_lengths(body: &[u8], count: usize, whole: usize) -> Result<usize, Frami
             _ => return Err(cut_short),
         };
         check_frame(length)?;
-        told += length;
+        total += length;
         rest = tail;
     }
-    rest.len().checked_sub(told).ok_or(cut_short)
+    rest.len().checked_sub(total).ok_or(cut_short)
 }
 
 #[cfg(test)]

@@ -4,61 +4,61 @@ use serde::{Deserialize, Serialize};
 
 use super::{NodeId, StationId};
 
-/// Absences in one datagram.
+/// The maximum number of absences in one datagram.
 pub const MAX_ABSENCES: usize = 12;
 
-/// "I leave on purpose": to all, as the last thing.
+/// Says that a node is leaving on purpose. It is the node's last message to the group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Goodbye {
-    /// Who.
+    /// The leaving node.
     pub node: NodeId,
 }
 
-/// "These listeners are missing": from the leader to all, so that the next leader knows it. A long list comes in parts.
+/// The leader's list of missing listeners. It goes to all nodes, so that the next leader knows it. A long list is sent in parts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Missing {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// This part replaces what is known from this node on.
+    /// This part replaces the known entries from this node id on.
     pub from: NodeId,
-    /// By node; [`MAX_ABSENCES`] at most.
+    /// At most [`MAX_ABSENCES`] entries, sorted by node id.
     pub absences: Vec<Absence>,
 }
 
-/// A listener that should be heard, and is not.
+/// A listener that should be playing, but is not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Absence {
-    /// Which.
+    /// The listener.
     pub node: NodeId,
     /// Its name.
     pub name: String,
-    /// It is there, and has no sound. Otherwise it is gone.
+    /// True if the node is present but has no sound, and false if it is gone.
     pub is_silent: bool,
-    /// For how many seconds.
+    /// How long this has lasted, in seconds.
     pub for_s: u32,
 }
 
-/// "Who hears this?", to all or to one node.
+/// A reachability test, sent to the group or to one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ping {
-    /// Names this question.
+    /// Identifies this ping.
     pub number: u64,
-    /// The answer is to go to the group, too.
+    /// Whether the answer should also go to the group.
     pub to_all: bool,
 }
 
-/// "I do."
+/// The answer to a ping.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pong {
-    /// The question's.
+    /// The number of the ping that this answers.
     pub number: u64,
-    /// The name of who answers.
+    /// The name of the answering node.
     pub name: String,
-    /// Its release.
+    /// Its version of lanradio.
     pub version: String,
-    /// Its wall clock: seconds since 1970.
+    /// Its wall clock, in seconds since 1970.
     pub wall_s: u64,
-    /// The TCP port of its node API; 0: none.
+    /// The TCP port of its node API; 0 if there is none.
     pub http_port: u16,
     /// It has a loudspeaker.
     pub listens: bool,

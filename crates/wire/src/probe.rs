@@ -1,43 +1,43 @@
 //! Clock probes, with which a node asks its leader for the time.
 //!
-//! Four time stamps, as in NTP (RFC 5905 section 8): the asker keeps when it sent the probe and when the answer came, the answer says when
-//! the probe came and when the answer left, both on the station clock. The number is drawn at random, so that only who has seen the
-//! probe can answer it.
+//! An exchange yields four timestamps, as in NTP (RFC 5905 section 8). The follower notes when it sent the probe and when the answer
+//! arrived. The answer says when the probe arrived and when the answer left, both on the station clock. The probe's number is random, so
+//! only a node that has seen the probe can answer it.
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::{NodeId, StationId, Term};
 
-/// "What time is it on the station?", by unicast to the leader.
+/// A request for the station clock's time, sent to the leader by unicast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Probe {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// Who asks.
+    /// The probing node.
     pub node: NodeId,
-    /// Names this probe; drawn at random.
+    /// A random number that identifies this probe.
     pub number: u64,
-    /// By how many microseconds the last answer was ahead of all that can be true, if what the asker knew before is: one of both clocks
-    /// has jumped. If it is the leader's, most who ask say so at once.
+    /// How far the last answer was ahead of the range that the sender's earlier estimate allows, in microseconds. It is set when one of the
+    /// two clocks has jumped. If that is the leader's, most probing nodes report it at the same time.
     pub apart_us: Option<i64>,
 }
 
-/// "It is": the answer, by unicast.
+/// The answer to a probe, sent by unicast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Time {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// Whose clock this is.
+    /// The term of the leader whose clock this is.
     pub term: Term,
-    /// The probe's.
+    /// The number of the probe that this answers.
     pub number: u64,
-    /// When the probe came: microseconds on the station clock.
+    /// When the probe arrived, in microseconds on the station clock.
     pub received_us: u64,
     /// How many microseconds later this answer left.
     pub waited_us: u32,
-    /// How well the leader knows how fast the station clock goes: standard deviation in parts per billion; 0 of a founder, whose own
-    /// clock it is.
+    /// The leader's uncertainty about the station clock's rate, as a standard deviation in parts per billion. It is 0 for a founder, whose
+    /// own clock is the station clock.
     pub rate_sigma_ppb: u32,
-    /// Most who ask say that this clock has jumped: it is not to be followed.
+    /// Most probing nodes report that this clock has jumped, so it must not be followed.
     pub doubted: bool,
 }

@@ -7,26 +7,26 @@ use serde::{Deserialize, Serialize};
 use super::ids::NodeId;
 use super::keys::{Key, Purpose};
 
-/// The longest address of a server, with its password, in bytes.
+/// The length limit of a server's address, including its password, in bytes.
 pub const MAX_TARGET_BYTES: usize = 512;
 
-/// "I send this station to a server".
+/// Says that the sender is relaying this station to a server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Relaying {
-    /// Who does.
+    /// The relaying node.
     pub node: NodeId,
-    /// Names server and mount: a hash.
+    /// A hash that identifies the server and the mount point.
     pub mount: u64,
-    /// The node that was started for it, which goes before its standbys.
+    /// The node that was started for this relay. It takes precedence over its standbys.
     pub origin: NodeId,
-    /// The address with its password, through [`cipher`].
+    /// The server's address and password, encrypted with [`cipher`].
     pub target: Vec<u8>,
-    /// It was stopped on purpose: nobody is to go on.
+    /// The relay was stopped on purpose, so no standby should take over.
     pub ends: bool,
 }
 
-/// Encrypts or decrypts the target of `origin`, whose random id is the nonce: XOR with BLAKE3's output stream. The datagram's tag vouches
-/// for it. Without a key this only keeps it from being read in passing: at an open station, anybody can be a standby.
+/// Encrypts or decrypts a relay's target by XOR with BLAKE3's output stream. The nonce is `origin`, a random id, and the datagram's tag
+/// authenticates the result. Without a key this only prevents casual reading, since anybody can be a standby of an open station.
 pub fn cipher(target: &[u8], origin: NodeId, key: Option<&Key>) -> Vec<u8> {
     let nonce = origin.0.to_be_bytes();
     let secret = key.map_or_else(

@@ -1,36 +1,36 @@
 //! Requests for missed frames (Nacks), and the repairs that answer them.
 //!
-//! A NACK names frames by the first one and a bitmap of those after it, as RFC 4585 section 6.2.1 does; the answer is the frame's
-//! RTP packet as it was (or would have been) on the media port, so that whoever gets it needs nothing else to place it. Both travel
-//! on the control port: on the media port, repeats would make standard players stutter. A NACK always is for one node;
-//! an answer is for the one that asked, or for the group if several did.
+//! A NACK lists frames as a first index and a bitmap of those after it, as in RFC 4585 section 6.2.1. The answer is the frame's RTP packet
+//! as it was, or would have been, sent on the media port, so the receiver needs nothing else to place it. Both use the control port,
+//! because repeats on the media port would make standard players stutter. A NACK always goes to one node. The answer goes to the node that
+//! asked, or to the group if several did.
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::{FrameIndex, NodeId, StationId};
 use super::media::MAX_PACKET_BYTES;
 
-/// Frames that one NACK can name.
+/// The maximum number of frames in one NACK.
 pub const MAX_NACKED: u64 = 1 + u64::BITS as u64;
-/// The largest datagram with a repair: version, variant, the packet's length, and the packet. It is larger than other
-/// messages may be, but not than the media packets, which pass wherever it does.
+/// The size of the largest repair datagram: version, variant, length and packet. It exceeds the limit for other control messages, but is
+/// about the size of a media packet, which has to pass over the same path.
 pub const MAX_REPAIR_BYTES: usize = 1 + 1 + 2 + MAX_PACKET_BYTES;
 
-/// "I have missed these frames."
+/// A request for missed frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Nack {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// Who asks.
+    /// The requesting node.
     pub node: NodeId,
     /// The first missing frame.
     pub first: FrameIndex,
-    /// Bit k: frame `first + 1 + k` is missing, too.
+    /// Bit `k` is set if frame `first + 1 + k` is missing too.
     pub bitmap: u64,
 }
 
 impl Nack {
-    /// As few NACKs as name all of these frames, which are in order.
+    /// The fewest NACKs that cover `frames`, which must be sorted.
     pub fn of(station: StationId, node: NodeId, frames: &[FrameIndex]) -> Vec<Nack> {
         let mut nacks: Vec<Nack> = Vec::new();
         for &index in frames {
@@ -50,14 +50,14 @@ impl Nack {
         nacks
     }
 
-    /// The frames that it names, in order.
+    /// The requested frames, in order.
     pub fn frames(self) -> impl Iterator<Item = FrameIndex> {
         let more = (0..u64::from(u64::BITS)).filter(move |k| self.bitmap >> k & 1 == 1);
         std::iter::once(self.first).chain(more.map(move |k| self.first.plus(1 + k)))
     }
 }
 
-/// "Here is one."
+/// A resent frame.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repair {
     /// The frame's RTP packet (see [`super::media::MediaPacket`]).

@@ -1,8 +1,8 @@
 //! The health report that a node sends to its leader.
 //!
-//! Every few seconds, by unicast: the totals since it started, what happened in the last ten seconds, and how repairs do. The
-//! leader keeps the newest one of each node, so that `status` can show who suffers and why. All numbers are in a range
-//! ([`Report::check`]): whoever shows them can add them up and divide by them.
+//! A report is sent by unicast every few seconds. It holds the totals since the node started, the counts of the last ten seconds, and
+//! repair latencies. The leader keeps each node's latest report, so that `status` can show which rooms are degraded and why. All numbers
+//! are range-checked ([`Report::check`]), so code that displays them can safely add them up and divide by them.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -13,29 +13,29 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::ids::{NodeId, StationId};
 
-/// Buffers that a station can have, in milliseconds.
+/// The range of a station's playout buffer, in milliseconds.
 pub const BUFFER_MS: RangeInclusive<u32> = 40..=5_000;
-/// A total is below this: 20,000 packets a second for 446 years.
+/// Every total is below this limit, which allows for 20,000 packets a second for 446 years.
 pub const COUNT_LIMIT: u64 = 1 << 48;
-/// The longest repair latency that can be told, in microseconds: 33 s, longer than the longest buffer.
+/// The longest reportable repair latency, in microseconds. These 33 s exceed the longest buffer.
 pub const MAX_REPAIR_US: u32 = 1 << 25;
-/// The largest jitter that can be told, in microseconds.
+/// The largest reportable jitter, in microseconds.
 pub const MAX_JITTER_US: u32 = MAX_REPAIR_US;
-/// How far from its time what is heard can be told to leave, earlier or later, in microseconds.
+/// The largest reportable synchronisation error in either direction, in microseconds.
 pub const MAX_SYNC_US: u32 = MAX_REPAIR_US;
-/// The largest drift that can be told, either way, in parts per billion: 1 %, far beyond what any sound device drifts.
+/// The largest reportable drift in either direction, in parts per billion. This 1 % is far beyond the drift of any sound device.
 pub const MAX_DRIFT_PPB: u32 = 10_000_000;
-/// Loss bursts are counted in so many classes: of 1 frame, of 2, of 3 and 4, of 5 to 8 and so on.
+/// The number of length classes for loss bursts: 1 frame, 2 frames, 3 to 4, 5 to 8, and so on.
 pub const BURST_CLASSES: usize = 7;
 
-/// A report, and whose it is.
+/// A health report with its sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeReport {
-    /// In which station.
+    /// The sender's station.
     pub station: StationId,
-    /// Who fares like this.
+    /// The reporting node.
     pub node: NodeId,
-    /// How.
+    /// The node's report.
     pub report: Report,
 }
 
@@ -50,39 +50,39 @@ pub struct Cuts {
     pub total: u32,
 }
 
-/// How a node fares.
+/// A node's reception and playback health.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// It plays (a node that only sends does not).
+    /// Whether the node plays sound. A node that only sends does not.
     pub listens: bool,
-    /// Since it started.
+    /// The counters since the node started.
     pub totals: Totals,
-    /// In the last ten seconds.
+    /// The counters for the last ten seconds.
     pub lately: Lately,
-    /// The most frames in a row that did not come by the stream.
+    /// The longest run of consecutive frames that were missing from the stream.
     pub longest_burst: u32,
-    /// How often how many in a row did not, since it started.
+    /// A histogram of the lengths of such runs, since the node started.
     pub bursts: Bursts,
-    /// How long repairs took, since it started; none if there were none.
+    /// The repair latencies since the node started; `None` if there were no repairs.
     pub repair: Option<RepairTimes>,
-    /// How much the way of the packets varies (RFC 3550 section 6.4.1), in microseconds.
+    /// The interarrival jitter (RFC 3550 section 6.4.1), in microseconds.
     pub jitter_us: u32,
     /// Its play-out delay in milliseconds.
     pub buffer_ms: u32,
     /// How much of the programme it holds, in per cent.
     pub replica_percent: u8,
-    /// How well what it plays is in step; none while it plays nothing, or does not know yet.
+    /// Its synchronisation error and drift; `None` while it plays nothing, or has not measured them yet.
     pub timing: Option<Timing>,
 }
 
 impl Report {
-    /// Whether nothing at all was heard there in the last ten seconds: its device does not play, or no music arrives.
+    /// Whether the room was completely silent in the last ten seconds, because its device does not play or no music arrives.
     pub fn is_silent(&self) -> bool {
         let missed = self.lately.concealed.max(self.lately.underruns);
         self.listens && missed > 0 && missed >= self.lately.frames
     }
 
-    /// Whether somebody hears that something is missing: a gap, or no sound at all, in the last ten seconds.
+    /// Whether the room had an audible gap, or no sound at all, in the last ten seconds.
     pub fn suffers(&self) -> bool {
         self.listens && (self.lately.concealed > 0 || self.lately.underruns > 0)
     }
@@ -99,31 +99,31 @@ pub struct Totals {
     pub lost: u64,
     /// Frames that came from this node's own copy of the programme.
     pub repaired_by_replica: u64,
-    /// By a repair for this node alone, or copied for it because it hears nothing.
+    /// Frames recovered by a unicast repair, or copied for this node because it receives no stream.
     pub repaired_by_unicast: u64,
-    /// By a repair for several.
+    /// Frames recovered by a multicast repair.
     pub repaired_by_multicast: u64,
     /// Frames played without data.
     pub concealed: u64,
-    /// Further copies, by the stream or by a repair for this node alone.
+    /// Redundant copies that came in the stream or as a unicast repair.
     pub duplicate: u64,
     /// First copies that came after a frame with a higher index.
     pub reordered: u64,
-    /// How often the device wanted samples that were not there.
+    /// How often the device ran out of samples.
     pub underruns: u64,
-    /// Packets that were not used, for whatever reason.
+    /// Packets that were rejected for any reason.
     pub rejected: u64,
 }
 
 impl Totals {
-    /// Frames that the network lost and that were played all the same.
+    /// The number of frames that the network lost, but that were recovered in time.
     pub const fn repaired(&self) -> u64 {
         self.repaired_by_replica
             .saturating_add(self.repaired_by_unicast)
             .saturating_add(self.repaired_by_multicast)
     }
 
-    fn each(&mut self) -> [&mut u64; 11] {
+    fn counters_mut(&mut self) -> [&mut u64; 11] {
         [
             &mut self.received,
             &mut self.late,
@@ -145,10 +145,10 @@ impl Totals {
 pub struct Lately {
     /// Frames played, with data or without.
     pub frames: u32,
-    /// Of these, frames that the network lost: they did not come by the stream, whether they were repaired or not. (What was on
-    /// air before the listener tuned in is none of them.)
+    /// How many of those frames were missing from the stream, whether or not they were repaired. Frames sent before the listener tuned in
+    /// do not count.
     pub missed: u32,
-    /// Of these, frames played without data.
+    /// How many of the frames played had no data.
     pub concealed: u32,
     /// First copies that came too late.
     pub late: u32,
@@ -157,12 +157,12 @@ pub struct Lately {
 }
 
 impl Lately {
-    /// How much of what was sent did not come by the stream in time, in per cent; none if nothing was played.
+    /// The percentage of frames that the stream did not deliver in time; `None` if nothing was played.
     pub fn loss_percent(&self) -> Option<f64> {
         self.percent(self.missed.max(self.concealed))
     }
 
-    /// How much of it could not be repaired either, and was heard as a hole.
+    /// The percentage of frames that could not be repaired either, and were concealed.
     pub fn concealed_percent(&self) -> Option<f64> {
         self.percent(self.concealed)
     }
@@ -174,19 +174,19 @@ impl Lately {
 
 /// How many loss bursts there were of each class.
 ///
-/// Nearly all listeners have few or none, so only what is not zero travels: a byte that says which classes these are, and their
-/// counts. There is one way to write each.
+/// Nearly all listeners have few bursts or none, so only non-zero counts are sent: a bitmask of their classes, followed by the counts. Each
+/// value has exactly one encoding.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bursts(pub [u64; BURST_CLASSES]);
 
 impl Serialize for Bursts {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let told = self.0.iter().filter(|count| **count > 0);
+        let nonzero = self.0.iter().filter(|count| **count > 0);
         let classes = (0..).zip(self.0).filter(|(_, count)| *count > 0);
         let classes = classes.fold(0u8, |bits, (class, _)| bits | 1 << class);
-        let mut tuple = serializer.serialize_tuple(1 + told.clone().count())?;
+        let mut tuple = serializer.serialize_tuple(1 + nonzero.clone().count())?;
         tuple.serialize_element(&classes)?;
-        for count in told {
+        for count in nonzero {
             tuple.serialize_element(count)?;
         }
         tuple.end()
@@ -209,15 +209,15 @@ impl<'de> Visitor<'de> for BurstsVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Bursts, A::Error> {
-        let few = || A::Error::custom("too few counts");
-        let classes: u8 = seq.next_element()?.ok_or_else(few)?;
+        let too_few = || A::Error::custom("too few counts");
+        let classes: u8 = seq.next_element()?.ok_or_else(too_few)?;
         if classes >> BURST_CLASSES != 0 {
             return Err(A::Error::custom("a class of bursts that there is not"));
         }
         let mut bursts = Bursts::default();
         for (class, count) in bursts.0.iter_mut().enumerate() {
             if classes >> class & 1 == 1 {
-                *count = seq.next_element()?.ok_or_else(few)?;
+                *count = seq.next_element()?.ok_or_else(too_few)?;
                 if *count == 0 {
                     return Err(A::Error::custom("a class that is told and empty"));
                 }
@@ -230,18 +230,18 @@ impl<'de> Visitor<'de> for BurstsVisitor {
 /// How long it takes from the first NACK for a frame to its repair, in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RepairTimes {
-    /// Of half of all repairs, at most.
+    /// The median.
     pub p50_us: u32,
-    /// Of 99 in a hundred.
+    /// The 99th percentile.
     pub p99_us: u32,
 }
 
-/// How well a listener is in step, as the event `stats` tells it: both are known together, or neither is.
+/// A listener's synchronisation, as in the `stats` event. Either both values are known, or neither is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timing {
-    /// How much later than it should what is heard leaves the device, averaged over a second, in microseconds; negative if earlier.
+    /// How late the sound leaves the device, in microseconds, averaged over a second; negative if it is early.
     pub sync_us: i32,
-    /// How much faster than the device the station's clock goes, in parts per billion; negative if slower.
+    /// How much faster the station clock runs than the device, in parts per billion; negative if it is slower.
     pub drift_ppb: i32,
 }
 
@@ -260,16 +260,19 @@ impl Timing {
 }
 
 impl Report {
-    /// Whether everything is in its range.
+    /// Checks that every field is in range.
     ///
     /// # Errors
-    /// Names what is not.
+    /// The name of the first field that is out of range.
     pub fn check(&self) -> Result<(), &'static str> {
         let mut totals = self.totals;
         let lately = &self.lately;
         let table = [
             (
-                totals.each().iter().all(|count| **count < COUNT_LIMIT),
+                totals
+                    .counters_mut()
+                    .iter()
+                    .all(|count| **count < COUNT_LIMIT),
                 "count",
             ),
             (
@@ -293,9 +296,9 @@ impl Report {
             .try_for_each(|(ok, what)| if ok { Ok(()) } else { Err(what) })
     }
 
-    /// The same in its range: what is out of it is cut.
+    /// The report with every field clamped to its range.
     pub fn bounded(mut self) -> Report {
-        for count in self.totals.each() {
+        for count in self.totals.counters_mut() {
             *count = (*count).min(COUNT_LIMIT - 1);
         }
         for count in &mut self.bursts.0 {
@@ -333,7 +336,7 @@ mod tests {
 
     fn largest() -> Report {
         let mut totals = Totals::default();
-        for count in totals.each() {
+        for count in totals.counters_mut() {
             *count = u64::MAX;
         }
         Report {
@@ -496,9 +499,9 @@ mod tests {
     fn each_total_is_checked_and_cut() {
         for at in 0..11 {
             let mut report = Report::default();
-            *report.totals.each()[at] = COUNT_LIMIT;
+            *report.totals.counters_mut()[at] = COUNT_LIMIT;
             assert_eq!(report.check(), Err("count"), "{at}");
-            *report.totals.each()[at] -= 1;
+            *report.totals.counters_mut()[at] -= 1;
             assert_eq!(report.check(), Ok(()), "{at}");
         }
     }
@@ -547,7 +550,7 @@ mod tests {
                 timing: timing.map(|(sync_us, drift_ppb)| Timing { sync_us, drift_ppb }),
                 ..Report::default()
             };
-            for (count, value) in report.totals.each().into_iter().zip(counts) {
+            for (count, value) in report.totals.counters_mut().into_iter().zip(counts) {
                 *count = value;
             }
             let cut = report.bounded();

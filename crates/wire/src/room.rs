@@ -4,10 +4,10 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::{NodeId, StationId};
 
-/// The loudest, in per cent; 100 leaves the sound as it is.
+/// The maximum volume, in per cent. At 100, the sound is unchanged.
 pub const MAX_VOLUME: u16 = 200;
 
-/// How loud a node is heard.
+/// A room's volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Volume {
     /// 0 to [`MAX_VOLUME`].
@@ -23,44 +23,44 @@ impl Volume {
     }
 }
 
-/// "Be so loud": to the node in that room.
+/// A request to change a room's volume, sent to its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetVolume {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// Who asks.
+    /// The requesting node.
     pub node: NodeId,
     /// Identifies this command. It is random, and may carry a [`Weight`].
     pub number: u64,
-    /// What is to be done.
+    /// The requested change.
     pub change: VolumeChange,
 }
 
-/// What is to be done with a volume.
+/// A change to a volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum VolumeChange {
-    /// So many per cent.
+    /// Set it to this percentage.
     To(u16),
-    /// So many more, or less.
+    /// Raise it by this many percentage points, or lower it if negative.
     By(i16),
-    /// Silent, or as loud as before.
+    /// Mute the room, or restore its previous volume.
     Mute(bool),
-    /// So many per cent, and silent until it is unmuted.
+    /// Set it to this percentage, but keep the room silent until it is unmuted.
     MutedAt(u16),
 }
 
-/// "It is so loud here": the answer, and what everybody is told now and then.
+/// A room's volume report. It answers a volume change, and is also sent to all nodes from time to time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Loudness {
-    /// Of which station.
+    /// The station.
     pub station: StationId,
-    /// Where.
+    /// The room's node.
     pub node: NodeId,
     /// The command that is answered, or else the command with a [`Weight`] that set this volume.
     pub number: Option<u64>,
-    /// How loud.
+    /// The room's current volume.
     pub volume: Volume,
-    /// Somebody there hears gaps, or nothing.
+    /// The room has audible gaps, or no sound at all.
     pub suffers: bool,
 }
 
@@ -88,7 +88,8 @@ impl Weight {
     }
 }
 
-/// What each of several rooms is asked for, if all together are to be so loud. They keep their proportions: the loudest one is the measure.
+/// Splits a change for all rooms into one change for each of `volumes`. An absolute volume applies to the loudest room, and the others keep
+/// their proportion to it.
 pub fn together(volumes: &[Volume], change: VolumeChange) -> Vec<VolumeChange> {
     let loudest = volumes
         .iter()
@@ -96,12 +97,14 @@ pub fn together(volumes: &[Volume], change: VolumeChange) -> Vec<VolumeChange> {
         .max()
         .unwrap_or_default();
     let share = |percent: u16, to: u16| {
-        let (percent, to, loudest) = (u32::from(percent), u32::from(to), u32::from(loudest));
+        let percent = u32::from(percent);
+        let to = u32::from(to);
+        let loudest = u32::from(loudest);
         let share = (percent * to + loudest / 2).checked_div(loudest);
         share.unwrap_or(to).min(MAX_VOLUME.into()) as u16
     };
     let change = |volume: &Volume| match change {
-        // What is muted stays so.
+        // A muted room stays muted.
         VolumeChange::To(to) if volume.is_muted && volumes.len() > 1 => {
             VolumeChange::MutedAt(share(volume.percent, to))
         }

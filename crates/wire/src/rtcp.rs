@@ -1,9 +1,9 @@
 //! RTCP sender reports and goodbyes, for standard players and from other senders.
 //!
-//! Sender reports tie the timestamps to a clock and SDES gives the source a name (RFC 3550 sections 6.4.1 and 6.5); both
-//! travel in one compound packet, as section 6.1 demands. A BYE is sent only when the station ends: GStreamer's rtpbin and
-//! ffmpeg take a source off at a BYE, so one at a takeover would silence them. Of what others send only the
-//! goodbyes matter to us: a stream that says one has ended and was not lost.
+//! Sender reports tie the timestamps to a clock, and SDES gives the source a name (RFC 3550 sections 6.4.1 and 6.5). Both travel in one
+//! compound packet, as section 6.1 requires. A BYE is sent only when the station ends. GStreamer's rtpbin and ffmpeg drop a source at a
+//! BYE, so one at a takeover would silence them. Of the RTCP that other programs send, only the goodbyes matter: they show that a stream
+//! has ended rather than been lost.
 
 use rtcp_types::prelude::*;
 use rtcp_types::{
@@ -19,8 +19,8 @@ pub const MAX_CNAME_BYTES: usize = 255;
 
 /// A sender report with the canonical name of the source: SR + SDES/CNAME.
 ///
-/// `ntp_us` is the station clock in microseconds at the instant that `rtp` stands for; `packets` and `octets` count what
-/// was sent since the founding, payload only, modulo 2³² (RFC 3550 section 6.4.1).
+/// `ntp_us` is the station clock, in microseconds, at the instant of the timestamp `rtp`. `packets` and `octets` count the packets and
+/// payload bytes sent since the founding, modulo 2³² (RFC 3550 section 6.4.1).
 pub fn sender_report(
     station: StationId,
     ntp_us: u64,
@@ -53,31 +53,31 @@ pub fn bye(station: StationId, cname: &str) -> Vec<u8> {
     )
 }
 
-/// Why a datagram is no RTCP.
+/// The reason why a datagram is not valid RTCP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum RtcpError {
     /// Not version 2.
     #[error("RTCP version {0} instead of 2")]
     Version(u8),
-    /// Shorter than a header or than its packets say.
+    /// It is shorter than a header, or than its packets claim.
     #[error("RTCP of {bytes} bytes is cut short")]
     Truncated {
         /// Size of the datagram.
         bytes: usize,
     },
-    /// Padding where or as none can be (RFC 3550 section 6.4.1).
+    /// Its padding is misplaced or has an invalid length (RFC 3550 section 6.4.1).
     #[error("RTCP of {bytes} bytes with false padding")]
     Padding {
         /// Size of the datagram.
         bytes: usize,
     },
-    /// One of its packets contradicts its own type.
+    /// One of its packets is invalid for its type.
     #[error("RTCP packet number {0} is malformed")]
     Malformed(usize),
 }
 
 impl RtcpError {
-    /// The name under which it is counted.
+    /// The name of the counter for this error.
     pub const fn reason(&self) -> &'static str {
         match self {
             RtcpError::Version(_) => "rtcp_version",
@@ -88,10 +88,10 @@ impl RtcpError {
     }
 }
 
-/// What a source says that it has sent since it began (RFC 3550 section 6.4.1).
+/// The totals that a source reports to have sent since it started (RFC 3550 section 6.4.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sent {
-    /// Which source.
+    /// The source's SSRC.
     pub source: StationId,
     /// Packets, modulo 2³².
     pub packets: u32,
@@ -99,7 +99,7 @@ pub struct Sent {
     pub octets: u32,
 }
 
-/// What the sender report says with which a datagram of the RTCP port begins, if it does.
+/// The totals from the sender report at the start of an RTCP datagram; `None` if it does not start with one.
 pub fn sent(datagram: &[u8]) -> Option<Sent> {
     let Ok(Packet::Sr(report)) = Compound::parse(datagram).ok()?.next()? else {
         return None;
@@ -111,10 +111,10 @@ pub fn sent(datagram: &[u8]) -> Option<Sent> {
     })
 }
 
-/// Whose goodbyes a datagram of the RTCP port carries; usually nobody's. At most the 31 sources of each BYE (RFC 3550 section 6.6).
+/// The sources that say goodbye in an RTCP datagram, which are usually none. Each BYE lists at most 31 (RFC 3550 section 6.6).
 ///
 /// # Errors
-/// Says why it is no RTCP: nothing in it is believed then. Never panics.
+/// If the datagram is not valid RTCP, in which case all of it is discarded. It never panics.
 pub fn goodbyes(datagram: &[u8]) -> Result<Vec<StationId>, RtcpError> {
     let bytes = datagram.len();
     let compound = Compound::parse(datagram).map_err(|error| match error {
@@ -131,14 +131,15 @@ pub fn goodbyes(datagram: &[u8]) -> Result<Vec<StationId>, RtcpError> {
     Ok(sources)
 }
 
-/// Microseconds as NTP's seconds and 2⁻³² seconds (RFC 3550 section 4); the seconds count from the station's founding, not
-/// from 1900, which section 4 allows to senders without wall-clock time.
+/// Converts microseconds to NTP's seconds and 2⁻³² seconds (RFC 3550 section 4). The seconds count from the station's founding rather than
+/// from 1900, which section 4 allows for senders without wall-clock time.
 fn ntp_timestamp(us: u64) -> u64 {
-    let (seconds, rest) = (us / 1_000_000, us % 1_000_000);
+    let seconds = us / 1_000_000;
+    let rest = us % 1_000_000;
     ((seconds & 0xffff_ffff) << 32) | ((rest << 32) / 1_000_000)
 }
 
-/// The builders can only fail on padding or lengths that we never ask for.
+/// Encodes `compound`. The builders can fail only on padding or lengths that we never ask for.
 fn to_bytes(compound: &CompoundBuilder<'_>) -> Vec<u8> {
     let size = compound.calculate_size().unwrap_or_default();
     let mut bytes = vec![0; size];

@@ -30,11 +30,11 @@ pub fn destinations(group: SocketAddr) -> Vec<SocketAddr> {
         .collect()
 }
 
-/// The announcement of the station called `name`; if it `is_over`, its deletion.
+/// The announcement of the station called `name`, or its deletion if `is_over` is set.
 pub fn announcement(name: &str, group: SocketAddr, ttl: u32, is_over: bool) -> Vec<u8> {
     let hash = blake3::hash(format!("{group} {name}").as_bytes());
     let [a, b, c, d, ..] = *hash.as_bytes();
-    // No computer's address (RFC 2544), as no computer owns the station.
+    // No computer owns the station, so the origin is from a range that no computer uses (RFC 2544).
     let origin = Ipv4Addr::new(198, 18, c, d);
     let description = Description {
         origin: u32::from_be_bytes([a, b, c, d]).into(),

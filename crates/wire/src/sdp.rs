@@ -1,8 +1,8 @@
 //! The session description (SDP) with which a standard player finds the station.
 //!
-//! By a session description (RFC 8866) with the payload format of RFC 7587. No `source-filter` and no `a=ssrc`: with either
-//! one ffmpeg, GStreamer or VLC would stay with the first sender and not follow a takeover; `opus` is written in lower case
-//! because some players compare it so.
+//! The description follows RFC 8866, with the payload format of RFC 7587. It has no `source-filter` and no `a=ssrc`, because with either
+//! one, ffmpeg, GStreamer or VLC would stay with the first sender and not follow a takeover. `opus` is in lower case, because some players
+//! compare it case-sensitively.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -12,24 +12,23 @@ use super::media::PAYLOAD_TYPE;
 /// The session name of a station that has none.
 const DEFAULT_NAME: &str = "lanradio";
 
-/// What a description says; its `Display` is the file, each line ended by CRLF.
+/// A session description. `Display` writes the file, with CRLF line endings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Description {
-    /// Names the session, with `address`: one number for the station's life.
+    /// Identifies the session, together with `address`. It stays the same for the station's whole life.
     pub origin: u64,
-    /// Where the sender is; unspecified (`0.0.0.0`, `::`) if nobody is on air.
+    /// The sender's address; unspecified (`0.0.0.0` or `::`) if the station is not on air.
     pub address: IpAddr,
     /// The group and the port of the media.
     pub group: SocketAddr,
-    /// How many routers the packets pass, plus one; said for IPv4 only (RFC 8866 section 5.7).
+    /// The multicast TTL, which is one more than the number of routers passed. It is written only for IPv4 (RFC 8866 section 5.7).
     pub ttl: u32,
-    /// What the station is called; control characters are left out.
+    /// The station's name. Control characters are left out.
     pub name: String,
 }
 
 impl Description {
-    /// The file as its `version`: whoever describes a session again has to count up if something in it has changed (RFC 8866 section
-    /// 5.2).
+    /// The description with the session version `version`, which must rise whenever the contents change (RFC 8866 section 5.2).
     pub fn edition(&self, version: u64) -> Edition<'_> {
         Edition {
             description: self,

@@ -2,8 +2,8 @@
 //!
 //! A stamp and a tag prove that a member sent the datagram, by which route, and when.
 //!
-//! The tag covers the addresses, too (a pseudo-header, as in RFC 8967), so a copy that is sent from elsewhere or to somebody else is
-//! worthless. Nothing is hidden. RTP carries both in header elements and RTCP in an APP packet, which other players skip.
+//! The tag also covers the addresses (a pseudo-header, as in RFC 8967), so a copy that is sent from elsewhere or to another node is
+//! rejected. Nothing is encrypted. RTP carries stamp and tag in header elements, and RTCP in an APP packet, which other players skip.
 
 use std::net::SocketAddr;
 
@@ -13,38 +13,42 @@ use super::keys::{Key, Keyring, Purpose, address_bytes};
 use super::media::HEADER_BYTES;
 use super::{Channel, at_port};
 
-/// The first byte of a control datagram with a tag, where an open station's has its version.
+/// The first byte of a sealed control datagram. An open station's datagrams have their version there.
 const SEALED: u8 = b'K';
-/// That of a greeting.
+/// The first byte of a greeting.
 const GREETING: u8 = b'G';
 
 const MEDIA_TAG_BYTES: usize = 12;
 const TAG_BYTES: usize = 16;
 
-/// Element 2 has the tag. Element 3 has the stamp's low 16 bits, in what would otherwise be padding.
+/// Header element 2 holds the tag. Element 3 holds the stamp's low 16 bits, in what would otherwise be padding.
 const TAG_ELEMENT: u8 = 2 << 4 | (MEDIA_TAG_BYTES as u8 - 1);
 const STAMP_ELEMENT: u8 = 3 << 4 | 1;
-/// Where an RTP packet says how many words its extension has, and how many those are with both.
-const EXTENSION_WORDS: (usize, u8) = (15, 8);
+/// The offset of the low byte of an RTP packet's extension length.
+const EXTENSION_LENGTH_AT: usize = 15;
+/// The extension's length in words, once both elements have been added.
+const SEALED_EXTENSION_WORDS: u8 = 8;
 
-/// Version 2, APP, nine words (RFC 3550 section 6.7), and its name.
-const APP: ([u8; 4], &[u8; 4]) = ([0x80, 204, 0, 8], b"LRAD");
+/// The header of the RTCP packet that holds a seal: version 2, APP, nine words (RFC 3550 section 6.7).
+const APP_HEADER: [u8; 4] = [0x80, 204, 0, 8];
+/// The name field of that packet.
+const APP_NAME: &[u8; 4] = b"LRAD";
 
-/// From where to where a datagram goes.
+/// The source and destination of a datagram.
 #[derive(Clone, Copy, Debug)]
 pub struct Route {
-    /// To which port.
+    /// The port to which it is sent.
     pub channel: Channel,
     /// The sender's own address.
     pub from: SocketAddr,
-    /// The receiver's; it counts for [`Channel::Unicast`] only.
+    /// The receiver's address, which is used only for [`Channel::Unicast`].
     pub to: SocketAddr,
     /// The station's group and media port.
     pub group: SocketAddr,
 }
 
 impl Route {
-    /// That a process is alive is true on every group.
+    /// The route for a greeting. It is independent of the station's group, because a process's liveness holds on every group.
     fn of_greeting(self) -> Route {
         Route {
             group: directory_of(self.group),
@@ -53,11 +57,11 @@ impl Route {
     }
 
     fn pseudo_header(&self, stamp: u64) -> [u8; 62] {
-        let beside = |offset| at_port(self.group, self.group.port().wrapping_add(offset));
+        let group_port_plus = |offset| at_port(self.group, self.group.port().wrapping_add(offset));
         let to = match self.channel {
             Channel::Media => self.group,
-            Channel::Rtcp => beside(1),
-            Channel::Control => beside(2),
+            Channel::Rtcp => group_port_plus(1),
+            Channel::Control => group_port_plus(2),
             Channel::Directory => directory_of(self.group),
             Channel::Unicast => self.to,
         };
@@ -73,55 +77,55 @@ impl Route {
     }
 }
 
-/// "I have just heard you": by repeating a stamp that nobody could have foreseen, a node shows that it is no recording.
+/// A proof of liveness. By echoing a stamp that nobody could have predicted, a node shows that its traffic is not a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Greeting {
-    /// A stamp of the receiver's.
+    /// A recent stamp of the receiver.
     pub echo: u64,
-    /// The receiver is to show the same.
+    /// Whether the receiver should answer with a greeting of its own.
     pub asks: bool,
 }
 
-/// What a member has sent.
+/// An authenticated datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opened<'a> {
-    /// Its own address. A greeting leaves from another port, and names this one.
+    /// The sender's own address. A greeting is sent from another port, and names this one.
     pub from: SocketAddr,
-    /// When, on its own clock.
+    /// When it was sent, on the sender's clock.
     pub stamp: u64,
-    /// What it says.
+    /// The datagram's content.
     pub content: Content<'a>,
 }
 
-/// What is under a seal.
+/// The content of a sealed datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content<'a> {
-    /// A datagram for the parsers of an open station.
+    /// An ordinary datagram, to be parsed like those of an open station.
     Plain(&'a [u8]),
     /// A greeting.
     Greeting(Greeting),
 }
 
-/// Why a datagram is no member's.
+/// The reason why a datagram failed authentication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SealError {
     /// It has no tag.
     Missing,
-    /// Another key has made its tag, or something was changed.
+    /// Its tag was made with another key, or the datagram was altered.
     Wrong,
 }
 
-/// `plain`, a datagram that this program has written, with stamp and tag.
+/// Adds a stamp and a tag to `plain`, which must be a datagram that this program has written.
 pub fn seal(key: &Key, route: Route, stamp: u64, plain: &[u8]) -> Vec<u8> {
     let body = match route.channel {
         Channel::Media => return seal_media(key, route, stamp, plain),
-        Channel::Rtcp => [plain, &APP.0, &plain[4..8], APP.1].concat(),
+        Channel::Rtcp => [plain, &APP_HEADER, &plain[4..8], APP_NAME].concat(),
         _ => [&[SEALED], plain].concat(),
     };
     with_trailer(key, route, stamp, body)
 }
 
-/// A greeting as it travels.
+/// Encodes and seals a greeting.
 pub fn greet(key: &Key, route: Route, stamp: u64, greeting: Greeting) -> Vec<u8> {
     let mut body = vec![GREETING, greeting.asks.into()];
     body.extend(route.from.port().to_be_bytes());
@@ -129,7 +133,7 @@ pub fn greet(key: &Key, route: Route, stamp: u64, greeting: Greeting) -> Vec<u8>
     with_trailer(key, route.of_greeting(), stamp, body)
 }
 
-/// Checks a datagram of any port but the media port.
+/// Authenticates a datagram from any port but the media port.
 ///
 /// # Errors
 /// If none of `keys` has sealed it for this route.
@@ -140,7 +144,7 @@ pub fn open<'a>(
 ) -> Result<Opened<'a>, SealError> {
     let (body, stamp, tag) = split_trailer(datagram).ok_or(SealError::Missing)?;
     let content = match (route.channel, body) {
-        (Channel::Rtcp, _) if body.ends_with(APP.1) => Content::Plain(datagram),
+        (Channel::Rtcp, _) if body.ends_with(APP_NAME) => Content::Plain(datagram),
         (Channel::Control | Channel::Unicast | Channel::Directory, [SEALED, plain @ ..]) => {
             Content::Plain(plain)
         }
@@ -165,7 +169,8 @@ pub fn open<'a>(
     })
 }
 
-/// Checks an RTP packet, and returns its stamp. As with SRTP's index, the upper bits do not travel: the one nearest to `expected` is meant.
+/// Authenticates an RTP packet, and returns its stamp. As with SRTP's index, the upper bits are not sent, so the stamp nearest to
+/// `expected` is assumed.
 ///
 /// # Errors
 /// If none of `keys` has sealed it for this route, within 2¹⁵ of `expected`.
@@ -183,20 +188,22 @@ pub fn open_media(
         &packet[..HEADER_BYTES],
         payload,
     ];
-    (keys.accepts(Purpose::Media, &parts, tag).then_some(stamp)).ok_or(SealError::Wrong)
+    keys.accepts(Purpose::Media, &parts, tag)
+        .then_some(stamp)
+        .ok_or(SealError::Wrong)
 }
 
-/// Whether an RTP packet has a tag, right or wrong.
+/// Whether an RTP packet has a tag, valid or not.
 pub fn is_tagged(packet: &[u8]) -> bool {
     split_media(packet).is_some()
 }
 
-/// What a sealed control datagram says, for somebody who cannot check it.
+/// Parses a sealed control datagram without authenticating it, for a node that lacks the key.
 pub fn overhear(datagram: &[u8]) -> Option<Message> {
     Message::parse(unchecked(datagram)?).ok()
 }
 
-/// The same as bytes; none if it is not sealed.
+/// The contents of a sealed control datagram, without authenticating them; `None` if it is not sealed.
 pub fn unchecked(datagram: &[u8]) -> Option<&[u8]> {
     split_trailer(datagram)?.0.strip_prefix(&[SEALED])
 }
@@ -205,7 +212,7 @@ fn seal_media(key: &Key, route: Route, stamp: u64, plain: &[u8]) -> Vec<u8> {
     let (header, payload) = plain.split_at(HEADER_BYTES);
     let mut packet = Vec::with_capacity(plain.len() + MEDIA_TAG_BYTES + 4);
     packet.extend(header);
-    packet[EXTENSION_WORDS.0] = EXTENSION_WORDS.1;
+    packet[EXTENSION_LENGTH_AT] = SEALED_EXTENSION_WORDS;
     let tag = key.tag(
         Purpose::Media,
         &[&route.pseudo_header(stamp), &packet, payload],

@@ -24,7 +24,7 @@ pub enum SearchMessage {
     Query {
         /// A random number that a referral must repeat.
         token: u64,
-        /// Every node answers with a referral. Otherwise only leaders answer.
+        /// Whether every node should answer with a referral. Otherwise only leaders answer.
         wants_referral: bool,
     },
     /// The sender leads a station.
@@ -57,7 +57,7 @@ impl SearchMessage {
         datagram.starts_with(MAGIC)
     }
 
-    /// The datagram.
+    /// Encodes the message as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = postcard::to_extend(self, MAGIC.to_vec()).unwrap_or_default();
         if matches!(self, SearchMessage::Query { .. }) {

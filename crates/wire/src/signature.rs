@@ -2,8 +2,9 @@
 //!
 //! A signature proves that the client has the key, for this server and this one request, without revealing the key.
 //!
-//! Its target ends in `signature=NONCE.SALT.BODY.TAG`. The nonce is the server's and lasts half a minute, the salt is the client's, as in
-//! Digest authentication (RFC 7616). It stands in the target since a browser sets no header for pictures and events.
+//! The request target ends in `signature=NONCE.SALT.BODY.TAG`. As in Digest authentication (RFC 7616), the server issues the nonce, which
+//! lasts half a minute, and the client chooses the salt. The signature is part of the target because browsers cannot set headers for images
+//! and event streams.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -13,37 +14,37 @@ use blake3::{Hash, Hasher, keyed_hash};
 use super::keys::{Key, Keyring, Password, Purpose, address_bytes};
 use crate::time::Instant;
 
-/// The header in which an answer to a node has its tag.
+/// The header that carries the tag of a response to a node.
 pub const ANSWER_TAG: &str = "x-lanradio-tag";
 
 const PARAMETER: &str = "signature=";
-/// For how long a nonce is taken.
+/// How long a nonce is accepted.
 const NONCE_LIFE_S: u32 = 30;
-/// Requests that are remembered: 2,000 a second. More are refused.
+/// The number of requests remembered to detect replays, which allows for 2,000 a second. Further requests are refused.
 const MAX_SEEN: usize = 65_536;
 
-/// Who has signed.
+/// The kind of client that signed a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signer {
     /// A computer that has the passphrase.
     Node,
-    /// A browser that has the page's password.
+    /// A browser that has the web page's password.
     Page,
 }
 
-/// A request with a right signature.
+/// A request with a valid signature.
 #[derive(Clone, Copy)]
 pub struct Signed {
-    /// Whose it is.
+    /// The kind of client that signed it.
     pub by: Signer,
-    /// The hash that its body must have; none if the signer has left that open, as the page does for songs.
+    /// The hash that its body must have; `None` if the signature does not cover the body, as when the web page uploads a song.
     pub body: Option<Hash>,
     secret: [u8; 32],
     tag: Hash,
 }
 
 impl Signed {
-    /// The tag of an answer to this very request.
+    /// The tag for a response, which binds `body` to this particular request.
     pub fn answer_tag(&self, body: &[u8]) -> Hash {
         let mut hasher = Hasher::new_keyed(&self.secret);
         hasher
@@ -54,7 +55,8 @@ impl Signed {
     }
 }
 
-/// Signs a node's request to the server at `to`: GET without a body, else POST. Returns the target to ask for. `salt` has to be random.
+/// Signs a node's request to the server at `to`, and returns the target to request. The method is POST if there is a body, and GET
+/// otherwise. `salt` must be random.
 pub fn sign(
     key: &Key,
     to: SocketAddr,
@@ -62,9 +64,10 @@ pub fn sign(
     path: &str,
     body: Option<&[u8]>,
 ) -> (String, Signed) {
-    let (secret, hash) = (of_node(key, to), blake3::hash(body.unwrap_or_default()));
-    let mark = if path.contains('?') { '&' } else { '?' };
-    let target = format!("{path}{mark}{PARAMETER}{nonce:x}.{salt:x}.{hash}");
+    let secret = node_secret(key, to);
+    let hash = blake3::hash(body.unwrap_or_default());
+    let separator = if path.contains('?') { '&' } else { '?' };
+    let target = format!("{path}{separator}{PARAMETER}{nonce:x}.{salt:x}.{hash}");
     let tag = tag_of(
         &secret,
         if body.is_some() { "POST" } else { "GET" },
@@ -79,15 +82,15 @@ pub fn sign(
     (format!("{target}.{tag}"), signed)
 }
 
-/// A server's side. It keeps nothing for those who only ask for a nonce.
+/// The server's side of the scheme. It keeps no state for clients that only ask for a nonce.
 pub struct Verifier {
     secret: [u8; 32],
-    /// Second and salt of the requests that were taken.
+    /// The nonce's second and the salt of each accepted request.
     seen: BTreeSet<(u32, u64)>,
 }
 
 impl Verifier {
-    /// `secret` has to be drawn by the system for each server.
+    /// Creates a verifier. `secret` must come from the system's random generator, and be new for each server.
     pub fn new(secret: [u8; 32]) -> Verifier {
         Verifier {
             secret,
@@ -95,12 +98,12 @@ impl Verifier {
         }
     }
 
-    /// What clients sign with now.
+    /// The nonce with which clients should sign now.
     pub fn nonce(&self, now: Instant) -> u128 {
         self.nonce_of(second_of(now))
     }
 
-    /// Checks a request that has come to the address `at`; none if it is not signed, wrongly, too long ago or was here before.
+    /// Verifies a request that arrived at the address `at`. Returns `None` if its signature is missing, invalid, expired or replayed.
     pub fn verify(
         &mut self,
         keys: &Keyring,
@@ -113,21 +116,20 @@ impl Verifier {
         let mut fields = covered.rsplit_once(PARAMETER)?.1.splitn(3, '.');
         let nonce = u128::from_str_radix(fields.next()?, 16).ok()?;
         let salt = u64::from_str_radix(fields.next()?, 16).ok()?;
-        let (body, tag) = (
-            Hash::from_hex(fields.next()?).ok(),
-            Hash::from_hex(tag).ok()?,
-        );
+        let body = Hash::from_hex(fields.next()?).ok();
+        let tag = Hash::from_hex(tag).ok()?;
 
         let mut secrets = keys.all().flat_map(|key| {
             [
-                (Signer::Node, of_node(key, at)),
-                (Signer::Page, of_page(key)),
+                (Signer::Node, node_secret(key, at)),
+                (Signer::Page, page_secret(key)),
             ]
         });
         // Hashes compare in constant time.
         let (by, secret) = secrets.find(|(_, secret)| tag_of(secret, method, covered) == tag)?;
 
-        let (second, oldest) = (nonce as u32, second_of(now).saturating_sub(NONCE_LIFE_S));
+        let second = nonce as u32;
+        let oldest = second_of(now).saturating_sub(NONCE_LIFE_S);
         self.seen = self.seen.split_off(&(oldest, 0));
         let is_fresh = second >= oldest && nonce == self.nonce_of(second);
         let is_first = is_fresh && self.seen.len() < MAX_SEEN && self.seen.insert((second, salt));
@@ -139,7 +141,7 @@ impl Verifier {
         })
     }
 
-    /// The second, behind 96 bits that nobody can tell in advance.
+    /// The nonce for `second`: 96 unpredictable bits, followed by the second itself.
     fn nonce_of(&self, second: u32) -> u128 {
         let mut bytes = [0; 16];
         bytes[..12]
@@ -148,11 +150,11 @@ impl Verifier {
     }
 }
 
-fn of_node(key: &Key, server: SocketAddr) -> [u8; 32] {
+fn node_secret(key: &Key, server: SocketAddr) -> [u8; 32] {
     key.tag(Purpose::Http, &[&address_bytes(server)]).into()
 }
 
-fn of_page(key: &Key) -> [u8; 32] {
+fn page_secret(key: &Key) -> [u8; 32] {
     blake3::hash(key.password(Password::Page).as_bytes()).into()
 }
 

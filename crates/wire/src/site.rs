@@ -22,13 +22,13 @@ pub use presence::{
     Channel, Fixed, MAX_DELAY_US, Playback, Presence, ReleasedRoom, Speaker, SpeakerId, is_name,
 };
 
-/// The first bytes of every datagram. Released nodes ignore it as a malformed notice.
+/// The first bytes of every datagram. Released nodes ignore such a datagram as a malformed notice.
 const MAGIC: &[u8] = b"Slr";
-/// A query is padded to this length, so that its answer amplifies little.
+/// A query is padded to this length, so that a forged source address gains little amplification.
 const QUERY_BYTES: usize = 160;
 /// The document is compared in this many parts.
 pub const BUCKETS: usize = 64;
-/// The most released rooms in one datagram.
+/// The maximum number of released rooms in one datagram.
 pub const MAX_RELEASED_ROOMS: usize = 12;
 
 /// Tells apart the sites that share a directory. Nodes with the same `--group` form one site.
@@ -72,7 +72,7 @@ pub enum Body {
     },
     /// Fields to merge.
     Fields(Vec<(Key, Field)>),
-    /// Listeners of an earlier release in the sender's station, which cannot speak for themselves.
+    /// Listeners of an earlier release in the sender's station, which send no beacons of their own.
     Released(Vec<ReleasedRoom>),
     /// Agreement on what to resume after a power cut.
     Resume(resume::Message),
@@ -97,11 +97,11 @@ pub struct Beacon {
     pub digest: u64,
     /// Whether that document is on its disk.
     pub storage: Storage,
-    /// What it is and does. This stays the last field, so that it can grow at its end.
+    /// The node's description and state. This must stay the last field, so that it can grow at its end.
     pub presence: Presence,
 }
 
-/// The way that a beacon takes.
+/// How a beacon is delivered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Route {
     /// To all nodes, by multicast and broadcast.
@@ -124,12 +124,12 @@ pub enum Storage {
 }
 
 impl Packet {
-    /// Whether a datagram claims to be one of these.
+    /// Whether a datagram claims to be a site packet.
     pub fn is_one(datagram: &[u8]) -> bool {
         datagram.starts_with(MAGIC)
     }
 
-    /// The datagram.
+    /// Encodes the packet as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = postcard::to_extend(self, MAGIC.to_vec()).unwrap_or_default();
         if self.body == Body::Query {
@@ -141,9 +141,10 @@ impl Packet {
     /// Reads a datagram. Bytes after the known fields are skipped, so later releases may add fields.
     ///
     /// # Errors
-    /// If it is not one of these, or has a value out of range.
+    /// If it is not a site packet, or has a value out of range.
     pub fn parse(datagram: &[u8]) -> Result<Packet, ControlError> {
-        let packet: Packet = (datagram.strip_prefix(MAGIC))
+        let packet: Packet = datagram
+            .strip_prefix(MAGIC)
             .and_then(|body| postcard::from_bytes(body).ok())
             .ok_or(ControlError::Malformed(datagram.len()))?;
         let is_valid = match &packet.body {

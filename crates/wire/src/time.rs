@@ -1,18 +1,17 @@
 //! Time types without a clock: the current time is always an argument.
 //!
-//! `Instant` is a plain integer with no `now()`: the state machines of `station` and `playout` get it from their caller, so
-//! that the simulator owns time and the compiler, not discipline, keeps clocks out of them (the model is smoltcp's
-//! `time.rs`). Only `io::clock` reads a real clock.
+//! `Instant` is a plain integer with no `now()`, as in smoltcp's `time.rs`. The state machines of `station` and `playout` get it from their
+//! caller, so the simulator controls time, and the compiler keeps real clocks out of them. Only `sys::clock` reads a real clock.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
 
 const BILLION: i128 = 1_000_000_000;
-/// No clock goes slower beside the local one, in parts per billion.
+/// The lowest skew that a map accepts, in parts per billion: half the speed of the local clock.
 const LEAST_SKEW_PPB: i32 = -500_000_000;
 
-/// A point on the local clock: microseconds of a clock that also counts while the machine sleeps, and that NTP does not slew.
+/// A point on the local clock, in microseconds. That clock keeps counting while the machine sleeps, and NTP does not slew it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instant(u64);
 
@@ -37,7 +36,7 @@ impl Instant {
         self.0.wrapping_sub(other.0) as i64
     }
 
-    /// The instant `us` microseconds away, clamped to what the clock can say.
+    /// The instant `us` microseconds away, saturating at the ends of the clock's range.
     pub const fn offset_by(self, us: i64) -> Instant {
         Instant(self.0.saturating_add_signed(us))
     }
@@ -69,21 +68,21 @@ impl fmt::Display for Instant {
     }
 }
 
-/// An affine map from the local clock to another one: what that shows, and how fast it goes.
+/// An affine map from the local clock to another clock, given by an offset and a rate.
 ///
-/// Times before either clock's zero exist in between: a station may be older than the machine's last start.
+/// The map's fields are signed, because a time may precede either clock's zero: a station may be older than the machine's last boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClockMap {
     /// A local time in microseconds.
     local_us: i64,
-    /// What the other clock shows then, in microseconds.
+    /// The other clock's reading at that time, in microseconds.
     shown_us: i64,
-    /// How much faster it goes, in parts per billion.
+    /// How much faster the other clock runs, in parts per billion.
     skew_ppb: i32,
 }
 
 impl ClockMap {
-    /// The clock whose zero was at this time of the local one, in microseconds, and that goes as fast.
+    /// A clock that read zero at the local time `zero_at_us`, and runs at the same rate as the local one.
     pub const fn with_zero_at(zero_at_us: i64) -> ClockMap {
         ClockMap {
             local_us: zero_at_us,
@@ -92,8 +91,8 @@ impl ClockMap {
         }
     }
 
-    /// The clock that shows `shown_us` at the local time `at`, and goes faster by so many parts per million: at least half as fast as the
-    /// local one, since one that stands still cannot be mapped back.
+    /// A clock that reads `shown_us` at the local time `at`, and runs `skew_ppm` parts per million faster. Its rate is clamped to at least
+    /// half that of the local clock, because a clock that stands still cannot be mapped back.
     pub fn new(at: Instant, shown_us: f64, skew_ppm: f64) -> ClockMap {
         ClockMap {
             local_us: at.0 as i64,
@@ -102,7 +101,7 @@ impl ClockMap {
         }
     }
 
-    /// The same clock, but it shows everything so much earlier.
+    /// The same clock, but reaching every reading `us` microseconds earlier.
     pub const fn earlier_by(self, us: i64) -> ClockMap {
         ClockMap {
             local_us: self.local_us.saturating_sub(us),
@@ -110,12 +109,12 @@ impl ClockMap {
         }
     }
 
-    /// How much faster it goes than the local clock, in parts per million.
+    /// How much faster the other clock runs than the local one, in parts per million.
     pub fn skew_ppm(&self) -> f64 {
         f64::from(self.skew_ppb) / 1e3
     }
 
-    /// What it shows at a local time, in microseconds; negative before its zero.
+    /// The other clock's reading at a local time, in microseconds; negative before its zero.
     pub fn shown_us(&self, at: Instant) -> i64 {
         let at = i128::from(at.0).min(i64::MAX.into());
         let passed = at - i128::from(self.local_us);
@@ -124,18 +123,18 @@ impl ClockMap {
         shown.clamp(i64::MIN.into(), i64::MAX.into()) as i64
     }
 
-    /// The first local microsecond at which it shows this; the local clock's zero, if it was before that.
+    /// The first local microsecond at which the other clock reads `shown_us`; the local clock's zero if that was earlier.
     pub fn local(&self, shown_us: u64) -> Instant {
         let passed = i128::from(shown_us) - i128::from(self.shown_us);
-        // Rounded up, as what is shown is rounded down.
+        // Round up, because `shown_us` rounds down.
         let passed = -(-passed * BILLION).div_euclid(BILLION + i128::from(self.skew_ppb));
         let local = i128::from(self.local_us) + passed;
         Instant(local.clamp(0, i64::MAX.into()) as u64)
     }
 }
 
-/// Whether what comes first can come so long after a clock says that it was sent, in µs: clocks and minima are a little off, and networks
-/// have their delay; otherwise one of the machines stood still, and its clock with it.
+/// True if the minimum one-way delay, in microseconds, is plausible. The range allows for small errors in the clock estimate and in the
+/// minimum, and for the network's delay. Outside it, one of the machines has stalled, and its clock with it.
 pub const fn is_plausible(arrives_after_us: i64) -> bool {
     const BEFORE_US: i64 = -30_000;
     const AFTER_US: i64 = 300_000;

@@ -83,12 +83,15 @@ impl Query {
     /// What the query wants of `ours`, or `None` if there is nothing to answer.
     pub fn request(&self, ours: &Records) -> Option<Request> {
         let answers = self.answers(ours);
-        let denials = answers.iter().filter(|one| kind(one) == TYPE::NSEC);
-        let is_proposed = |name: &UniqueName| self.proposed.iter().any(|one| one.name == name.0);
+        let denials = answers.iter().filter(|record| kind(record) == TYPE::NSEC);
+        let is_proposed =
+            |name: &UniqueName| self.proposed.iter().any(|record| record.name == name.0);
         (!answers.is_empty()).then(|| Request {
-            denied: denials.map(|one| UniqueName(one.name.clone())).collect(),
+            denied: denials
+                .map(|record| UniqueName(record.name.clone()))
+                .collect(),
             is_probe: ours.names().any(is_proposed),
-            is_shared: answers.iter().any(|one| kind(one) == TYPE::PTR),
+            is_shared: answers.iter().any(|record| kind(record) == TYPE::PTR),
         })
     }
 
@@ -119,14 +122,17 @@ impl Query {
     fn answers(&self, ours: &Records) -> Vec<ResourceRecord<'static>> {
         let mut answers = Vec::new();
         for asked in &self.questions {
-            let named = ours.all().filter(|one| one.name == asked.qname);
-            let named = named.filter(|one| one.match_qclass(asked.qclass));
-            let (found, other): (Vec<_>, Vec<_>) =
-                named.partition(|one| [QTYPE::ANY, QTYPE::TYPE(kind(one))].contains(&asked.qtype));
+            let named = ours.all().filter(|record| record.name == asked.qname);
+            let named = named.filter(|record| record.match_qclass(asked.qclass));
+            let (found, other): (Vec<_>, Vec<_>) = named
+                .partition(|record| [QTYPE::ANY, QTYPE::TYPE(kind(record))].contains(&asked.qtype));
             let lacks_type = found.is_empty() && !other.is_empty();
             let denial = lacks_type.then(|| ours.denial(&asked.qname)).flatten();
             for answer in found.into_iter().cloned().chain(denial) {
-                let is_known = (self.known.iter()).any(|one| *one == answer && !is_expiring(one));
+                let is_known = self
+                    .known
+                    .iter()
+                    .any(|record| *record == answer && !is_expiring(record));
                 if !is_known && !answers.contains(&answer) {
                     answers.push(answer);
                 }
@@ -139,38 +145,47 @@ impl Query {
 impl Response {
     /// The names in `ours` for which the sender has a different record of any type. A probe for them has failed (RFC 6762 section 8.1).
     pub fn taken(&self, ours: &Records) -> Vec<UniqueName> {
-        let is_taken = |name: &&UniqueName| self.rivals(ours).any(|one| one.name == name.0);
+        let is_taken = |name: &&UniqueName| self.rivals(ours).any(|record| record.name == name.0);
         ours.names().filter(is_taken).cloned().collect()
     }
 
     /// The names in `ours` for which the sender has different data of the same type (RFC 6762 section 9).
     pub fn contradicted(&self, ours: &Records) -> Vec<UniqueName> {
         let is_contradicted = |name: &&UniqueName| {
-            let has_type = |of| (ours.all()).any(|one| one.name == name.0 && kind(one) == of);
-            (self.rivals(ours)).any(|one| one.name == name.0 && has_type(kind(one)))
+            let has_type = |of| {
+                ours.all()
+                    .any(|record| record.name == name.0 && kind(record) == of)
+            };
+            self.rivals(ours)
+                .any(|record| record.name == name.0 && has_type(kind(record)))
         };
         ours.names().filter(is_contradicted).cloned().collect()
     }
 
     /// True if the response would make caches drop one of `ours` early, as a goodbye does (RFC 6762 section 6.6).
     pub fn expires(&self, ours: &Records) -> bool {
-        let mut expiring = self.0.iter().filter(|one| is_expiring(one));
-        expiring.any(|theirs| ours.all().any(|one| one == theirs))
+        let mut expiring = self.0.iter().filter(|record| is_expiring(record));
+        expiring.any(|theirs| ours.all().any(|record| record == theirs))
     }
 
     /// True if the sender may be a node of the release b316df9 that renames itself once it hears the announcement of `ours`.
     pub fn yields_to(&self, ours: &Records) -> bool {
         self.rivals(ours).any(|theirs| {
-            let own = ours.all().filter(|one| one.name == theirs.name);
-            let mut places = own.filter_map(place).zip(place(theirs));
-            places.any(|(own, theirs)| theirs.0.starts_with(HOST_PREFIX) && own < theirs)
+            let own = ours.all().filter(|record| record.name == theirs.name);
+            let mut endpoints = own.filter_map(place).zip(place(theirs));
+            endpoints.any(|(own, theirs)| theirs.0.starts_with(HOST_PREFIX) && own < theirs)
         })
     }
 
-    /// The records that are not also ours. A goodbye claims nothing, and neither does a negative answer.
+    /// The response's records that are not also ours. Goodbyes and negative answers are left out, because they claim no name.
     fn rivals(&self, ours: &Records) -> impl Iterator<Item = &ResourceRecord<'static>> {
-        let claims = (self.0.iter()).filter(|one| one.ttl > 0 && kind(one) != TYPE::NSEC);
-        claims.filter(|theirs| theirs.class == CLASS::IN && !ours.all().any(|one| one == *theirs))
+        let claims = self
+            .0
+            .iter()
+            .filter(|record| record.ttl > 0 && kind(record) != TYPE::NSEC);
+        claims.filter(|theirs| {
+            theirs.class == CLASS::IN && !ours.all().any(|record| record == *theirs)
+        })
     }
 }
 
@@ -203,15 +218,24 @@ fn tie_break_order<'a>(
     records: impl Iterator<Item = &'a ResourceRecord<'static>>,
     name: &UniqueName,
 ) -> Vec<(u16, u16, Vec<u8>)> {
-    let key = |one: &ResourceRecord<'static>| {
+    let key = |record: &ResourceRecord<'static>| {
         // simple-dns writes only whole packets.
-        let (mut packet, root) = (Packet::new_reply(0), Name::new_with_labels(&[]));
-        (packet.answers).push(ResourceRecord::new(root, one.class, 0, one.rdata.clone()));
+        let mut packet = Packet::new_reply(0);
+        let root = Name::new_with_labels(&[]);
+        packet.answers.push(ResourceRecord::new(
+            root,
+            record.class,
+            0,
+            record.rdata.clone(),
+        ));
         let bytes = packet.build_bytes_vec().unwrap_or_default();
         let data = bytes.into_iter().skip(HEADER_BYTES + ROOT_RECORD_BYTES);
-        (one.class as u16, u16::from(kind(one)), data.collect())
+        (record.class as u16, u16::from(kind(record)), data.collect())
     };
-    let mut keys: Vec<_> = records.filter(|one| one.name == name.0).map(key).collect();
+    let mut keys: Vec<_> = records
+        .filter(|record| record.name == name.0)
+        .map(key)
+        .collect();
     keys.sort();
     keys
 }
@@ -219,7 +243,8 @@ fn tie_break_order<'a>(
 /// Overwrites the question types that would make simple-dns reject the whole packet. Returns, for each question, the overwritten type.
 fn mask_unknown_types(datagram: &mut [u8]) -> Option<Vec<Option<QTYPE>>> {
     let count = u16::from_be_bytes(*datagram.get(4..)?.first_chunk()?);
-    let (mut at, mut types) = (HEADER_BYTES, Vec::new());
+    let mut at = HEADER_BYTES;
+    let mut types = Vec::new();
     for _ in 0..count {
         // A name is a series of labels that ends with a zero, or with a pointer of two bytes.
         while let length @ 1..64 = *datagram.get(at)? {
@@ -293,10 +318,12 @@ mod tests {
 
     /// The names of the NSEC records in a section, each with the types that it lists.
     fn denials(section: &[ResourceRecord<'_>]) -> Vec<String> {
-        let denials = section.iter().filter_map(|one| match &one.rdata {
-            RData::NSEC(nsec) if nsec.next_name == one.name => {
-                Some(format!("{} {:?}", one.name, Vec::from_iter(nsec.types())))
-            }
+        let denials = section.iter().filter_map(|record| match &record.rdata {
+            RData::NSEC(nsec) if nsec.next_name == record.name => Some(format!(
+                "{} {:?}",
+                record.name,
+                Vec::from_iter(nsec.types())
+            )),
             _ => None,
         });
         denials.collect()
@@ -349,7 +376,9 @@ mod tests {
             ("_http._tcp.local", TYPE::PTR),
         ];
         assert_eq!(query(&ask(&questions, &known)).request(&page(1)), None);
-        known.iter_mut().for_each(|one| one.ttl = TTL_S / 2 - 1);
+        known
+            .iter_mut()
+            .for_each(|record| record.ttl = TTL_S / 2 - 1);
         let request = query(&ask(&questions, &known)).request(&page(1)).unwrap();
         assert!(request.is_shared && !request.is_probe && request.denied.len() == 1);
     }
@@ -365,7 +394,7 @@ mod tests {
             assert_eq!(packet.answers[0].rdata.type_code(), answer);
             assert_eq!(denials(&packet.additional_records).len(), additional);
             let mut records = packet.answers.iter().chain(&packet.additional_records);
-            assert!(records.all(|one| one.ttl == 10 && !one.cache_flush));
+            assert!(records.all(|record| record.ttl == 10 && !record.cache_flush));
         }
         let unknown = TYPE::Unknown(65_280);
         let question = &ask(&[(HOST, unknown)], &[])[HEADER_BYTES..];
@@ -401,7 +430,7 @@ mod tests {
         );
         let proposed = Vec::from_iter(probe.proposed.iter().map(kind));
         assert_eq!(proposed, [TYPE::A, TYPE::SRV, TYPE::TXT]);
-        assert!(probe.proposed.iter().all(|one| !one.cache_flush));
+        assert!(probe.proposed.iter().all(|record| !record.cache_flush));
         assert!(probe.request(&page(1)).unwrap().is_probe);
     }
 
@@ -413,7 +442,7 @@ mod tests {
         assert_eq!(conflicts(&response(&page(1).announcement())), [0, 0]);
         let mut rival = response(&page(2).announcement());
         assert_eq!(conflicts(&rival), [1, 1]);
-        rival.0.iter_mut().for_each(|one| one.ttl = 0);
+        rival.0.iter_mut().for_each(|record| record.ttl = 0);
         assert_eq!(conflicts(&rival), [0, 0]);
 
         // A record of another type fails a probe, but does not dispute an established name.

@@ -7,13 +7,13 @@ use simple_dns::{CLASS, Label, Name, Packet, PacketFlag, QTYPE, Question, Resour
 
 use crate::clip;
 
-/// Caches forget a computer that has lost power after this time. The usual 75 minutes suit printers.
+/// Caches forget a computer that has lost power after this time. The usual TTL of 75 minutes suits printers, but is too long here.
 pub(super) const TTL_S: u32 = 60;
 /// The longest TTL that a plain DNS resolver may be given (RFC 6762 section 6.7).
 const PLAIN_TTL_S: u32 = 10;
-/// A label has 63 bytes, and must leave room for the suffix " (256)".
+/// The length limit of an instance name. A label holds 63 bytes, and must leave room for the suffix " (256)".
 const MAX_INSTANCE_BYTES: usize = 57;
-/// Begins the host name. The computer's own name belongs to Avahi or Bonjour, which would see our records as a conflict.
+/// The prefix of our host name. The computer's own name belongs to Avahi or Bonjour, which would see our records as a conflict.
 pub(super) const HOST_PREFIX: &str = "lanradio-";
 
 /// One service of this computer.
@@ -75,8 +75,8 @@ impl Records {
     pub fn with_host_conflicts(offer: &Offer, conflicts: u8) -> Records {
         let host = format!("{HOST_PREFIX}{}", offer.address).replace(['.', ':'], "-");
         let host = match conflicts {
-            0 => within(host, "local"),
-            _ => within(format!("{host}-{}", u16::from(conflicts) + 1), "local"),
+            0 => name_in(host, "local"),
+            _ => name_in(format!("{host}-{}", u16::from(conflicts) + 1), "local"),
         };
         let instance = match (clip(&offer.instance, MAX_INSTANCE_BYTES), offer.conflicts) {
             (name, 0) => name.to_owned(),
@@ -140,12 +140,16 @@ impl Records {
         let listings = gone.0.into_iter();
         let listings = listings.filter_map(|entry| entry.shared.into_iter().next());
         let mut packet = Packet::new_reply(0);
-        (packet.answers).extend(listings.map(|one| ResourceRecord { ttl: 0, ..one }));
+        packet
+            .answers
+            .extend(listings.map(|one| ResourceRecord { ttl: 0, ..one }));
         (!packet.answers.is_empty()).then(|| write_response(packet))
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = &ResourceRecord<'static>> {
-        (self.0.iter()).flat_map(|entry| entry.unique.iter().chain(&entry.shared))
+        self.0
+            .iter()
+            .flat_map(|entry| entry.unique.iter().chain(&entry.shared))
     }
 
     /// The NSEC record that lists the types which `name` has. Only the owner of a unique name knows that the list is complete.
@@ -156,7 +160,7 @@ impl Records {
         Some(record(&name.0, RData::NSEC(types)))
     }
 
-    /// An address comes with the statement that the host has none of the other IP version (RFC 6762 section 6.2).
+    /// If `packet` answers with an address, adds a denial of the other IP version's address type (RFC 6762 section 6.2).
     pub(super) fn deny_other_address_type(&self, packet: &mut Packet<'static>) {
         let mut answers = packet.answers.iter();
         let address = answers.find(|one| matches!(one.rdata, RData::A(_) | RData::AAAA(_)));
@@ -180,10 +184,10 @@ impl Entry {
     }
 
     fn service(service: &Service, instance: &str, host: &Name<'static>) -> Entry {
-        let name = within(instance.to_owned(), service.kind);
+        let name = name_in(instance.to_owned(), service.kind);
         let kind = Name::new_unchecked(service.kind);
         let all_kinds = Name::new_unchecked("_services._dns-sd._udp.local");
-        let place = SRV {
+        let endpoint = SRV {
             priority: 0,
             weight: 0,
             port: service.port,
@@ -196,7 +200,7 @@ impl Entry {
         let text = strings.fold(TXT::new(), TXT::with_char_string);
         Entry {
             unique: vec![
-                record(&name, RData::SRV(place)),
+                record(&name, RData::SRV(endpoint)),
                 record(&name, RData::TXT(text)),
             ],
             shared: vec![
@@ -209,7 +213,7 @@ impl Entry {
 }
 
 /// Prepends `label`, which may contain dots and spaces, to `domain`.
-fn within(label: String, domain: &'static str) -> Name<'static> {
+fn name_in(label: String, domain: &'static str) -> Name<'static> {
     let mut labels = vec![Label::new_unchecked(label.into_bytes())];
     labels.extend(
         domain
@@ -219,7 +223,7 @@ fn within(label: String, domain: &'static str) -> Name<'static> {
     Name::new_with_labels(&labels)
 }
 
-/// Pointers are shared with other computers. Any other record is unique, and replaces what caches hold.
+/// Builds a record. Pointers are shared with other computers. Any other record is unique, and replaces what caches hold.
 fn record(name: &Name<'static>, data: RData<'static>) -> ResourceRecord<'static> {
     let is_unique = !matches!(data, RData::PTR(_));
     ResourceRecord::new(name.clone(), CLASS::IN, TTL_S, data).with_cache_flush(is_unique)
@@ -232,8 +236,13 @@ fn write_response(mut packet: Packet<'_>) -> Vec<u8> {
 
 /// Writes a response for a plain DNS resolver, which knows no cache-flush bit and hears no updates (RFC 6762 section 6.7).
 pub(super) fn write_plain_response(mut packet: Packet<'_>) -> Vec<u8> {
-    for record in (packet.answers.iter_mut()).chain(&mut packet.additional_records) {
-        (record.ttl, record.cache_flush) = (PLAIN_TTL_S, false);
+    for record in packet
+        .answers
+        .iter_mut()
+        .chain(&mut packet.additional_records)
+    {
+        record.ttl = PLAIN_TTL_S;
+        record.cache_flush = false;
     }
     write_response(packet)
 }

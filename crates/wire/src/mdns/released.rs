@@ -11,7 +11,7 @@ use super::records::{Records, write_plain_response};
 /// What a received packet calls for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reaction {
-    /// Multicast the announcement: it was asked for, or a rival for the name has to give way.
+    /// Multicast the announcement, because a query asked for it or a rival for the name has to give way.
     Announce,
     /// Send this packet to the sender alone.
     Answer(Vec<u8>),
@@ -24,11 +24,19 @@ impl Records {
     pub fn hear(&self, datagram: &[u8], is_plain: bool) -> Option<Reaction> {
         let packet = Packet::parse(datagram).ok()?;
         if packet.has_flags(PacketFlag::RESPONSE) {
-            return (packet.answers.iter()).find_map(|theirs| self.conflict(theirs));
+            return packet
+                .answers
+                .iter()
+                .find_map(|theirs| self.conflict(theirs));
         }
         let is_wanted = |ours: &&ResourceRecord<'_>| {
-            let is_known = (packet.answers.iter()).any(|one| one == *ours && !is_expiring(one));
-            let is_asked = (packet.questions.iter())
+            let is_known = packet
+                .answers
+                .iter()
+                .any(|one| one == *ours && !is_expiring(one));
+            let is_asked = packet
+                .questions
+                .iter()
                 .any(|asked| asked.qname == ours.name && ours.match_qtype(asked.qtype));
             is_asked && !is_known
         };

@@ -13,7 +13,7 @@ pub const MAX_FRAMES: u32 = 30_500;
 pub const WINDOW: u32 = u64::BITS;
 /// The most ids in one [`Message::Cancelled`].
 pub const MAX_CANCELLED: usize = 32;
-/// No clock runs this much faster or slower than another, in parts per billion.
+/// The largest plausible difference between the rates of two clocks, in parts per billion.
 pub const MAX_SKEW_PPB: i32 = 1_000_000;
 
 /// One message about clips. New variants go at the end.
@@ -53,7 +53,7 @@ pub enum Message {
 pub struct Offer {
     /// The clip.
     pub clip: TrackId,
-    /// The addressed process. Another one may have its port by now.
+    /// The addressed process. Another process may have taken over its port.
     pub to: NodeId,
     /// Counts the offers of this clip to this room.
     pub round: u32,
@@ -98,11 +98,11 @@ pub struct Status {
     pub arrived_us: u64,
     /// When this answer was sent, on the room's clock.
     pub sent_us: u64,
-    /// How far the room is.
+    /// The room's progress with the clip.
     pub state: State,
 }
 
-/// How far a room is with a clip.
+/// A room's progress with a clip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
     /// The clip is waiting or playing.
@@ -131,7 +131,7 @@ pub struct Progress {
 /// Whether a room's output can play.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Sound {
-    /// It can.
+    /// The output is ready to play.
     #[default]
     Ready,
     /// Its sound device is being opened, which is worth waiting for.

@@ -6,19 +6,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::NodeId;
 
-/// The limit for the three parts of a key together.
+/// The size limit of a key's three parts together, in bytes.
 pub const MAX_KEY_BYTES: usize = 160;
-/// The limit for a text.
+/// The size limit of a text value, in bytes.
 pub const MAX_VALUE_BYTES: usize = 512;
 
 /// Names a field, such as the `volume` of one row in the table `speakers`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Key {
-    /// The kind of thing.
+    /// The kind of object, such as `speakers`.
     pub table: String,
-    /// The thing.
+    /// The object within the table.
     pub row: String,
-    /// Its property.
+    /// The object's property.
     pub column: String,
 }
 
@@ -45,11 +45,11 @@ pub struct Stamp {
 /// The content of a field.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Value {
-    /// Yes or no.
+    /// A boolean.
     Flag(bool),
     /// A whole number.
     Number(i64),
-    /// At most [`MAX_VALUE_BYTES`].
+    /// A text of at most [`MAX_VALUE_BYTES`].
     Text(String),
 }
 
@@ -58,7 +58,7 @@ pub enum Value {
 pub struct Field {
     /// The edit that wrote it.
     pub stamp: Stamp,
-    /// `None` is a tombstone.
+    /// The value; `None` is a tombstone.
     pub value: Option<Value>,
 }
 

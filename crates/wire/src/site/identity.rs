@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A site's id, and what decides between two sites that meet. All nodes with one id converge on the same values.
+/// A site's id, and the facts that decide which of two sites prevails when they meet. All nodes with one id converge on the same values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
     /// Chosen by the site's first resident.

@@ -27,7 +27,7 @@ pub struct Presence {
     pub station: Option<String>,
     /// What that station is doing.
     pub playback: Playback,
-    /// `None` if it plays no sound.
+    /// Its loudspeaker; `None` if it plays no sound.
     pub speaker: Option<Speaker>,
     /// The digest of what it offers to the library; 0 if that is nothing.
     pub library: u64,
@@ -37,10 +37,10 @@ pub struct Presence {
     pub clock: ClockOffer,
     /// The digest of the timetable's sounds that it holds; 0 if it holds none.
     pub sounds: u64,
-    /// Its version of lanradio; empty for 16134ff4, whose beacons end before this field.
+    /// Its version of lanradio; empty for release 16134ff4, whose beacons end before this field.
     #[serde(deserialize_with = "appended")]
     pub version: String,
-    /// The site that it belongs to; `None` for 16134ff4, and until it has met a resident.
+    /// The site that it belongs to; `None` for release 16134ff4, and until the node has met a resident.
     #[serde(deserialize_with = "appended")]
     pub identity: Option<Identity>,
 }
@@ -60,7 +60,7 @@ pub enum Playback {
 /// A node's loudspeaker and its settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Speaker {
-    /// Stays the same across restarts.
+    /// Its id, which stays the same across restarts.
     pub id: SpeakerId,
     /// Its id was stored on hardware that may be another computer, so it gives way to any speaker with the same id.
     pub is_id_doubtful: bool,
@@ -68,7 +68,7 @@ pub struct Speaker {
     pub is_named: bool,
     /// Its volume.
     pub volume: Volume,
-    /// The limit for that, in per cent.
+    /// The highest volume that it may be set to, in per cent.
     pub max_volume: u16,
     /// It plays this much later than the others.
     pub delay_us: i64,
@@ -81,17 +81,17 @@ pub struct Speaker {
 /// The settings of a speaker that the site cannot change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fixed {
-    /// By `--name`.
+    /// The name is fixed by `--name`.
     pub name: bool,
-    /// By `--station` or `--group`, or because the node is a sender.
+    /// The station is fixed by `--station` or `--group`, or because the node is a sender.
     pub station: bool,
-    /// By `--delay`.
+    /// The delay is fixed by `--delay`.
     pub delay: bool,
-    /// By `--channel`.
+    /// The channel is fixed by `--channel`.
     pub channel: bool,
 }
 
-/// Names a loudspeaker for as long as it exists.
+/// The permanent id of a loudspeaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SpeakerId(pub u64);
 
@@ -117,7 +117,7 @@ pub struct ReleasedRoom {
     pub node: NodeId,
     /// Its name.
     pub name: String,
-    /// `None` for the first release, which does not report it.
+    /// Its volume; `None` for the first release, which does not report it.
     pub volume: Option<Volume>,
 }
 
@@ -142,7 +142,10 @@ impl Presence {
 
 impl ReleasedRoom {
     pub(super) fn is_valid(&self) -> bool {
-        is_name(&self.name) && (self.volume).is_none_or(|volume| volume.percent <= MAX_VOLUME)
+        is_name(&self.name)
+            && self
+                .volume
+                .is_none_or(|volume| volume.percent <= MAX_VOLUME)
     }
 }
 

@@ -15,7 +15,7 @@ pub enum Message {
         /// The state that the sender has stored.
         version: Version,
     },
-    /// The sender leads a station, and has heard another leader. 16134ff4 rejects this as malformed.
+    /// The sender leads a station, and has heard another leader. Release 16134ff4 rejects this as malformed.
     Claim {
         /// The station's name.
         station: String,
@@ -28,27 +28,27 @@ pub enum Message {
     },
 }
 
-/// One part of a network that was split, with what decides whether its music continues.
+/// One side of a network partition, with the facts that decide whether its music continues after the merge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Side {
     /// How many speakers play the station there.
     pub rooms: u16,
     /// The last command of a user; `None` without a trusted time.
     pub command: Option<Command>,
-    /// Its state.
+    /// The version of this side's station state.
     pub version: Version,
 }
 
 /// A command of a user, as a node has seen it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
-    /// Tells it from other commands.
+    /// Distinguishes it from other commands.
     pub number: u64,
     /// It was given at this time or before, in milliseconds since 1970.
     pub at_ms: u64,
 }
 
-/// Names a queue from the founding of its station to its end, through any number of power cuts.
+/// Identifies a queue from the founding of its station to its end, through any number of power cuts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Lineage {
     /// A logical clock: it is higher than that of every earlier queue of the same station name that its author knew.

@@ -4,14 +4,14 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-/// The times that a right clock can show, in microseconds since 1970: from 2026, as none is older than this program, until 2200.
+/// The times that a correct clock can show, in microseconds since 1970. They range from 2026, when this program was written, to 2200.
 pub const PLAUSIBLE_US: Range<u64> = 1_767_225_600_000_000..7_258_118_400_000_000;
-/// No clock runs this much faster or slower than another, in parts per billion.
+/// The largest plausible difference between the rates of two clocks, in parts per billion.
 pub const MAX_SKEW_PPB: i32 = 1_000_000;
-/// No local clock shows more: 285 years, and exact in an `f64`.
+/// The limit of a local clock's reading, which is 285 years and still exact in an `f64`.
 const MAX_LOCAL_US: u64 = 1 << 53;
 
-/// Where a time comes from, the worst first.
+/// The source of a time, from the least to the most trusted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Source {
@@ -51,10 +51,10 @@ pub enum Message {
     Probe {
         /// The sender's local clock.
         sent_us: u64,
-        /// Zeros, so that the reply amplifies little.
+        /// Zeros that pad the probe, so that a forged source address gains little amplification.
         padding: [u8; 32],
     },
-    /// The answer.
+    /// The answer to a probe.
     Reply(Reply),
 }
 
@@ -73,7 +73,7 @@ pub struct Reply {
     pub offer: ClockOffer,
     /// The site's time in microseconds since 1970, if the offer has one.
     pub site_us: u64,
-    /// How much faster that runs than its local clock.
+    /// How much faster the site's time runs than the replier's local clock, in parts per billion.
     pub skew_ppb: i32,
     /// The site's time when a trusted clock or staff last confirmed it.
     pub confirmed_us: u64,
@@ -99,9 +99,12 @@ impl Message {
 
 impl Reply {
     fn is_valid(&self) -> bool {
-        let fits = |us: u64, is_trusted: bool| match is_trusted {
-            true => PLAUSIBLE_US.contains(&us),
-            false => us < PLAUSIBLE_US.end,
+        let fits = |us: u64, is_trusted: bool| {
+            if is_trusted {
+                PLAUSIBLE_US.contains(&us)
+            } else {
+                us < PLAUSIBLE_US.end
+            }
         };
         let offer = self.offer;
         offer.is_valid()
