@@ -19,7 +19,7 @@ use lanradio_wire::time::{ClockMap, Instant};
 use lanradio_wire::{FRAME, FrameIndex, NodeId, TrackId};
 use reader::{FRAME_SAMPLES, Reader};
 
-/// Clips that wait, play, or still hold the music down. Beyond that, the oldest one that has ended is dropped.
+/// The limit for clips that are waiting, playing or still ducking the music. Beyond it, the clip with the earliest end is dropped.
 const MAX_CLIPS: usize = 2 * MAX_VOICES;
 /// A clip may be this many samples out of step (42 µs) before it is stretched.
 const TOLERANCE: i64 = 2;
@@ -39,10 +39,10 @@ pub(crate) struct ClipMixer {
 struct Clip {
     id: TrackId,
     reader: Reader,
-    /// Shows the position that is to be heard; `None` until the clip is scheduled.
+    /// Maps local time to the position that should be heard; `None` until the clip is scheduled.
     clock: Option<ClockMap>,
     frames: Option<u64>,
-    /// The sample that follows the last block; `None` until the music begins to go down for this clip.
+    /// The sample that follows the last block; `None` until ducking begins for this clip.
     cursor: Option<i64>,
     /// The next block is placed exactly, even if that makes the clip jump.
     must_realign: bool,
@@ -68,10 +68,11 @@ impl ClipMixer {
         self.clip(id).reader.period = std::num::NonZeroU64::new(period_frames);
     }
 
-    /// Plays a clip at the positions that `clock` shows. The music stays down until the length is known. Both may be updated at any time.
+    /// Plays a clip at the positions that `clock` gives. The music stays ducked until the length is known. Both may be updated at any time.
     pub(crate) fn schedule(&mut self, id: TrackId, clock: ClockMap, frames: Option<u64>) {
         let clip = self.clip(id);
-        (clip.clock, clip.frames) = (Some(clock), frames);
+        clip.clock = Some(clock);
+        clip.frames = frames;
         if let Some(frames) = frames {
             clip.reader.truncate(frames);
         }
@@ -91,7 +92,7 @@ impl ClipMixer {
         });
     }
 
-    /// The next block does not continue the last one, so clips may jump to their exact positions.
+    /// Notes that the next block does not continue the last one, so clips may jump to their exact positions.
     pub(crate) fn realign(&mut self) {
         for clip in &mut self.clips {
             clip.must_realign = true;
@@ -125,7 +126,8 @@ impl ClipMixer {
             return;
         }
         let mut voice = [0.0; FRAME_VALUES];
-        let (mut gain, mut is_speaking) = ([self.gain, 1.0], false);
+        let mut gain = [self.gain, 1.0];
+        let mut is_speaking = false;
         for clip in &mut self.clips {
             is_speaking |= clip.add_to(&mut voice, at);
             gain[1] = gain[1].min(clip.music_gain());
@@ -189,7 +191,7 @@ impl Clip {
         let playing = self.cursor.filter(|cursor| *cursor > 0);
         let continued = playing.filter(|cursor| (wanted - cursor).abs() <= max_error);
         if let (Some(cursor), None) = (playing, continued) {
-            // A jump is a crossfade. A device that cuts here also relies on each block to continue the last one.
+            // Crossfade at a jump. A device that cuts here also relies on each block continuing the last one.
             let mut rest = self.reader.read(cursor, FRAME_SAMPLES);
             fade_out_at_once(&mut rest);
             add(voice, &rest);
@@ -249,8 +251,9 @@ fn samples(us: i64) -> i64 {
 
 /// The extra samples to read for one block, when the clip is `behind` by this many.
 fn slip(behind: i64) -> i64 {
-    match behind.abs() > TOLERANCE {
-        true => behind.signum() * (1 + behind.abs() / 16).min(MAX_SLIP),
-        false => 0,
+    if behind.abs() > TOLERANCE {
+        behind.signum() * (1 + behind.abs() / 16).min(MAX_SLIP)
+    } else {
+        0
     }
 }

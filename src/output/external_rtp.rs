@@ -12,21 +12,21 @@ use lanradio_media::opus::{Decoder, FRAME_VALUES, LONGEST_VALUES};
 use lanradio_wire::fade::{self, Concealment};
 use lanradio_wire::time::Instant;
 
-/// The decoder of foreign streams and what of its sound is not a whole block yet.
+/// The decoder for foreign streams, with the decoded samples that do not fill a block yet.
 pub(crate) struct ExternalDecoder {
     decoder: Decoder,
     scratch: Box<[f32; LONGEST_VALUES]>,
-    /// At most the longest packet and a block.
+    /// Decoded samples that wait to be played: at most the longest packet plus a block.
     waiting: VecDeque<f32>,
     block: Box<[f32; FRAME_VALUES]>,
-    /// The last samples were silence, for want of packets: what follows fades in.
+    /// Whether the last samples were silence because packets were missing. The next sound then fades in.
     silent: bool,
     /// The next block is the last one, and fades out.
     is_leaving: bool,
 }
 
 impl ExternalDecoder {
-    /// Nothing decoded yet.
+    /// Creates a decoder with no queued samples.
     ///
     /// # Errors
     /// Only if memory is exhausted.
@@ -41,7 +41,7 @@ impl ExternalDecoder {
         })
     }
 
-    /// Does what was decided.
+    /// Carries out one of the player's decisions.
     pub(crate) fn play(
         &mut self,
         decision: Decision,
@@ -66,7 +66,8 @@ impl ExternalDecoder {
                 concealment,
             } => self.conceal(samples, concealment),
             Decision::Pad { samples } => {
-                (self.waiting).extend(std::iter::repeat_n(0.0, 2 * samples as usize))
+                self.waiting
+                    .extend(std::iter::repeat_n(0.0, 2 * samples as usize));
             }
             Decision::Play { due, silence, .. } => {
                 // No other room has to be in step, so the block is heard when the device is ready.
@@ -85,12 +86,12 @@ impl ExternalDecoder {
         }
     }
 
-    /// What is played from now on is the last block.
+    /// Makes the next block the last one, which fades out.
     pub(crate) fn leave(&mut self) {
         self.is_leaving = true;
     }
 
-    /// The first packet heard is usually one from the middle: it must not begin with a click.
+    /// Prepares for a new stream. The first packet usually comes from its middle, so it fades in to avoid a click.
     fn begin(&mut self) {
         self.decoder.reset();
         self.waiting.clear();
@@ -100,7 +101,7 @@ impl ExternalDecoder {
     fn decode(&mut self, payload: &[u8], samples: u32, skip: u32) -> bool {
         let values = 2 * samples as usize;
         let decoded = self.decoder.decode_any(payload, &mut self.scratch);
-        if !decoded.is_ok_and(|made| made == values) {
+        if !decoded.is_ok_and(|count| count == values) {
             return false;
         }
         let heard = &mut self.scratch[2 * skip as usize..values];
@@ -113,22 +114,22 @@ impl ExternalDecoder {
 
     fn conceal(&mut self, samples: u32, concealment: Concealment) {
         let values = 2 * samples as usize;
-        let spoken = match concealment {
+        let is_extrapolated = match concealment {
             Concealment::Silence => false,
             Concealment::Extrapolate { .. } => {
-                let made = self
+                let concealed = self
                     .decoder
                     .conceal_any(samples as usize, &mut self.scratch);
-                made.is_ok_and(|made| made == values)
+                concealed.is_ok_and(|count| count == values)
             }
         };
         let sound = &mut self.scratch[..values];
-        if spoken {
+        if is_extrapolated {
             concealment.apply(sound);
         } else {
             sound.fill(0.0);
         }
-        self.silent = !spoken || concealment.ends_in_silence();
+        self.silent = !is_extrapolated || concealment.ends_in_silence();
         self.waiting.extend(sound.iter());
     }
 

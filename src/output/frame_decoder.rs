@@ -16,11 +16,11 @@ use lanradio_wire::time::Instant;
 pub(crate) struct FrameDecoder {
     decoder: Decoder,
     block: [f32; FRAME_VALUES],
-    /// The last block ended in silence, for want of a packet or of one that decodes.
+    /// Whether the last block ended in silence because a packet was missing or undecodable.
     silent: bool,
-    /// What is played now is the last block.
+    /// Whether the next block is the last one, and fades out.
     leaving: bool,
-    /// The last block was not to be heard.
+    /// Whether the last block was muted by a hush.
     hushed: bool,
 }
 
@@ -28,7 +28,7 @@ impl FrameDecoder {
     /// A decoder that has played nothing yet.
     ///
     /// # Errors
-    /// If the decoder cannot be made.
+    /// If the Opus decoder cannot be created.
     pub(crate) fn new() -> Result<FrameDecoder, AppError> {
         Ok(FrameDecoder {
             decoder: Decoder::new()?,
@@ -39,27 +39,28 @@ impl FrameDecoder {
         })
     }
 
-    /// What is played from now on is the last block: it fades out.
+    /// Makes the next block the last one, which fades out.
     pub(crate) fn leave(&mut self) {
         self.leaving = true;
     }
 
-    /// The programme is over. What plays next is a beginning, not the end of a hole.
+    /// Notes that the programme is over. The next sound is a fresh start rather than the end of a gap, so it does not fade in.
     pub(crate) fn end(&mut self) {
         self.silent = false;
     }
 
-    /// Does what the player has decided of a frame; `false` if it is about something else.
+    /// Carries out the player's decision about a frame. Returns false if the decision is about something else.
     pub(crate) fn act(
         &mut self,
         decision: &Decision,
         selector: &mut StationSelector,
-        (output, now): (&mut Output, Instant),
+        output: &mut Output,
+        now: Instant,
     ) -> bool {
         match *decision {
             Decision::Reset => self.decoder.reset(),
-            Decision::Preroll { index } => self.decode_unheard(index, selector),
-            Decision::Play { index } => self.play(index, selector, (output, now)),
+            Decision::Preroll { index } => self.preroll(index, selector),
+            Decision::Play { index } => self.play(index, selector, output, now),
             Decision::Conceal { index, concealment } => {
                 self.conceal(concealment, output, due(selector, index, now));
             }
@@ -73,8 +74,8 @@ impl FrameDecoder {
         payload.is_some_and(|payload| self.decoder.decode(payload, &mut self.block).is_ok())
     }
 
-    /// Brings the decoder to where it would be if it had listened all along; a hole there is a hole, too.
-    fn decode_unheard(&mut self, index: FrameIndex, selector: &StationSelector) {
+    /// Decodes a frame only to prime the decoder's state, and discards the sound. A missing frame is concealed as usual.
+    fn preroll(&mut self, index: FrameIndex, selector: &StationSelector) {
         if !self.decode(index, selector) {
             drop(self.decoder.conceal(&mut self.block));
         }
@@ -84,7 +85,8 @@ impl FrameDecoder {
         &mut self,
         index: FrameIndex,
         selector: &mut StationSelector,
-        (output, now): (&mut Output, Instant),
+        output: &mut Output,
+        now: Instant,
     ) {
         if !self.decode(index, selector) {
             let concealment = selector
@@ -109,17 +111,17 @@ impl FrameDecoder {
     }
 
     fn conceal(&mut self, concealment: Concealment, output: &mut Output, due: Due) {
-        let spoken = match concealment {
+        let is_extrapolated = match concealment {
             Concealment::Extrapolate { .. } => self.decoder.conceal(&mut self.block).is_ok(),
             Concealment::Silence => false,
         };
-        if spoken {
+        if is_extrapolated {
             concealment.apply(&mut self.block);
             self.write_block(output, due);
         } else {
             output.write_silence(due);
         }
-        self.silent = !spoken || concealment.ends_in_silence();
+        self.silent = !is_extrapolated || concealment.ends_in_silence();
     }
 
     fn write_block(&mut self, output: &mut Output, due: Due) {

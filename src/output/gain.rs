@@ -3,61 +3,78 @@
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::Channel;
 
-/// Samples of one channel, at 48 kHz, from silence to full volume.
+/// The length of a gain ramp in samples per channel: 50 ms at 48 kHz.
 const RAMP: f32 = 2_400.0;
 
-/// What samples are multiplied by.
+/// The channel selection and gain that are applied to samples.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Gain {
-    now: f32,
-    to: f32,
+    current: f32,
+    target: f32,
     step: f32,
     pub(crate) channel: Channel,
 }
 
 impl Gain {
-    /// A volume in per cent from the first sample on; 100 leaves samples as they are, bit for bit.
+    /// Starts at a volume in per cent, without a ramp. At 100, samples are unchanged bit for bit.
     pub(crate) fn new(percent: u16) -> Gain {
         let gain = f32::from(percent) / 100.0;
         Gain {
-            now: gain,
-            to: gain,
+            current: gain,
+            target: gain,
             step: 0.0,
             channel: Channel::Stereo,
         }
     }
 
-    /// Another volume from now on.
+    /// Starts a ramp to a new volume.
     pub(crate) fn set(&mut self, volume: Volume) {
-        self.to = match volume.is_muted {
-            true => 0.0,
-            false => f32::from(volume.percent) / 100.0,
+        self.target = if volume.is_muted {
+            0.0
+        } else {
+            f32::from(volume.percent) / 100.0
         };
-        self.step = (self.to - self.now).abs() / RAMP;
+        self.step = (self.target - self.current).abs() / RAMP;
     }
 
-    /// Brings interleaved stereo samples to their channel and volume.
+    /// Applies the channel selection and the gain to interleaved stereo samples.
     pub(crate) fn apply(&mut self, samples: &mut [f32]) {
-        let pairs = samples.as_chunks_mut().0.iter_mut();
+        let (pairs, _) = samples.as_chunks_mut::<2>();
         match self.channel {
             Channel::Stereo => {}
             Channel::Mono => {
-                pairs.for_each(|pair: &mut [f32; 2]| *pair = [(pair[0] + pair[1]) / 2.0; 2])
+                for pair in pairs {
+                    *pair = [(pair[0] + pair[1]) / 2.0; 2];
+                }
             }
-            Channel::Left => pairs.for_each(|pair| pair[1] = pair[0]),
-            Channel::Right => pairs.for_each(|pair| pair[0] = pair[1]),
+            Channel::Left => {
+                for pair in pairs {
+                    pair[1] = pair[0];
+                }
+            }
+            Channel::Right => {
+                for pair in pairs {
+                    pair[0] = pair[1];
+                }
+            }
         }
-        if self.now == self.to {
-            // Nearly always; here no sample waits for the one before it.
-            return samples.iter_mut().for_each(|sample| *sample *= self.to);
+        if self.current == self.target {
+            // The usual case, in which no sample depends on the previous one.
+            for sample in samples {
+                *sample *= self.target;
+            }
+            return;
         }
         for pair in samples.chunks_mut(2) {
-            let left = self.to - self.now;
-            self.now = match left.abs() <= self.step {
-                true => self.to,
-                false => self.now + self.step.copysign(left),
+            let remaining = self.target - self.current;
+            self.current = if remaining.abs() <= self.step {
+                self.target
+            } else {
+                self.current + self.step.copysign(remaining)
             };
-            pair.iter_mut().for_each(|sample| *sample *= self.now);
+            for sample in pair {
+                *sample *= self.current;
+            }
         }
     }
 }

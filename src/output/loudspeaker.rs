@@ -16,24 +16,24 @@ use lanradio_wire::FrameIndex;
 use lanradio_wire::room::Volume;
 use lanradio_wire::time::Instant;
 
-/// The decoder, and where its sound goes.
+/// A decoder and the output that it plays to.
 pub(crate) struct Loudspeaker {
     decoder: FrameDecoder,
     /// Created for the first stream from another program, which most rooms never receive.
     external: Option<ExternalDecoder>,
     pub(crate) output: Output,
     remedy: &'static str,
-    /// Where its volume is kept for the next time.
+    /// Stores the volume for the next run.
     memory: Option<RoomMemory>,
-    /// The hush that the output was last told of.
+    /// The first frame of the last hush that was passed to the output.
     hushed_from: Option<FrameIndex>,
 }
 
 impl Loudspeaker {
-    /// Opens the output; a sound device need not be there yet, and `remedy` says how this command can do without it.
+    /// Opens the output. A sound device need not be present yet; `remedy` tells the user how to run this command without one.
     ///
     /// # Errors
-    /// If the output cannot be opened, the system refuses a thread, or the decoder cannot be made.
+    /// If the output cannot be opened, a thread cannot be started, or the decoder cannot be created.
     pub(crate) fn open(
         config: &OutputConfig,
         (volume, memory): (Volume, Option<RoomMemory>),
@@ -52,7 +52,7 @@ impl Loudspeaker {
         })
     }
 
-    /// Somebody wants it louder, or less loud.
+    /// Changes the volume, and stores it for the next run.
     pub(crate) fn set_volume(&mut self, volume: Volume) {
         self.output.set_volume(volume);
         if let Some(memory) = &mut self.memory {
@@ -60,14 +60,14 @@ impl Loudspeaker {
         }
     }
 
-    /// Does what the player has decided.
+    /// Carries out one of the player's decisions.
     pub(crate) fn play(
         &mut self,
         decision: &Decision,
         selector: &mut StationSelector,
         now: Instant,
     ) {
-        if (self.decoder).act(decision, selector, (&mut self.output, now)) {
+        if self.decoder.act(decision, selector, &mut self.output, now) {
             return;
         }
         match decision {
@@ -77,7 +77,7 @@ impl Loudspeaker {
                 self.output.prepare();
             }
             Decision::OffAir { .. } => {
-                // What plays next is a beginning, not the end of a hole.
+                // The next sound is a fresh start, not the end of a gap.
                 self.decoder.end();
                 self.output.pause();
             }
@@ -108,7 +108,8 @@ impl Loudspeaker {
         self.output.poll_notice(self.remedy)
     }
 
-    /// Rests the device when nothing follows, and gives the player the device's latency. Call it after all decisions of a turn.
+    /// Passes the player's hushes, pauses and gaps to the output, and the output's latency to the player. Call it after all decisions of a
+    /// turn.
     pub(crate) fn follow(&mut self, selector: &mut StationSelector) {
         if let Some(player) = selector.player()
             && let Some(from) = player.hushed_from()
@@ -130,7 +131,7 @@ impl Loudspeaker {
         selector.handle_output_latency(self.output.output_latency());
     }
 
-    /// The room's delay has changed: a sound device jumps to the new time, instead of drifting there.
+    /// Handles a change of the room's delay. A sound device jumps to the new time instead of drifting there.
     pub(crate) fn realign(&mut self) {
         self.output.realign();
     }
@@ -138,15 +139,16 @@ impl Loudspeaker {
     /// Gets ready for another station, after [`Loudspeaker::leave`].
     ///
     /// # Errors
-    /// If the decoder cannot be made.
+    /// If the decoder cannot be created.
     pub(crate) fn restart(&mut self) -> Result<(), AppError> {
-        (self.decoder, self.external) = (FrameDecoder::new()?, None);
+        self.decoder = FrameDecoder::new()?;
+        self.external = None;
         self.hushed_from = None;
         self.output.pause();
         Ok(())
     }
 
-    /// What is played from now on is the last block.
+    /// Makes the next block the last one, which fades out.
     pub(crate) fn leave(&mut self) {
         self.decoder.leave();
         if let Some(external) = &mut self.external {

@@ -17,13 +17,13 @@ pub struct PcmStdout {
     bytes: Vec<u8>,
 }
 
-/// A block could not be written, and not because the reader left.
+/// A block could not be written, for a reason other than the reader leaving.
 #[derive(Debug, thiserror::Error)]
 #[error("writing sound to stdout: {0}")]
 pub struct PcmError(#[source] io::Error);
 
 impl PcmStdout {
-    /// Stdout, past the standard library's line buffer.
+    /// Opens standard output, bypassing the standard library's line buffer.
     pub fn open() -> Result<PcmStdout, PcmError> {
         files::file_of(io::stdout())
             .map(PcmStdout::to)
@@ -37,12 +37,12 @@ impl PcmStdout {
         }
     }
 
-    /// Whether it is a file, which takes its time, and not a pipe, which is read in real time.
+    /// Whether standard output is a file, which may be slow, rather than a pipe, which is read in real time.
     pub fn is_file(&self) -> bool {
         self.out.metadata().is_ok_and(|metadata| metadata.is_file())
     }
 
-    /// Writes one block; waits while a pipe is full. [`Written::Closed`] when nobody reads any more.
+    /// Writes one block, and blocks while a pipe is full. Returns [`Written::Closed`] if the reader has gone.
     pub fn write_block(&mut self, block: &[i16; BLOCK_SAMPLES]) -> Result<Written, PcmError> {
         self.bytes.clear();
         self.bytes
@@ -53,7 +53,7 @@ impl PcmStdout {
                 Ok(count) => rest = &rest[count..],
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(Written::Closed),
-                // Somebody who shares this pipe has made it non-blocking.
+                // Another process that shares this pipe has made it non-blocking.
                 Err(error) if error.kind() == ErrorKind::WouldBlock => until_writable(&self.out),
                 Err(error) => return Err(PcmError(error)),
             }

@@ -5,14 +5,14 @@ use crate::console::Console;
 use crate::output::room_memory::RoomMemory;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 
-/// How loud a room may be, and how loud it is at first.
+/// The settings for a room's maximum and initial volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Room {
-    /// In per cent, whoever wants more.
+    /// The maximum volume in per cent, which no request can exceed.
     pub most: u16,
-    /// Its volume is kept for the next time.
+    /// Whether the volume is stored for the next run.
     pub remembers: bool,
-    /// It begins as the configuration says, however loud it was the last time.
+    /// Whether the room starts at the configured volume instead of the stored one.
     pub begins_anew: bool,
 }
 
@@ -27,7 +27,7 @@ impl Default for Room {
 }
 
 impl Room {
-    /// Begins to read how loud this output was.
+    /// Starts reading the stored volume of `output`; `None` if its volume is not stored.
     pub(crate) fn memory(self, output: &OutputConfig) -> Option<RoomMemory> {
         output
             .name()
@@ -35,7 +35,7 @@ impl Room {
             .map(RoomMemory::of_user)
     }
 
-    /// The volume that is remembered, or else `percent`.
+    /// The initial volume: the stored one if it applies, or else `percent`.
     pub(crate) fn first_volume(
         self,
         percent: u16,

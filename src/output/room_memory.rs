@@ -13,14 +13,14 @@ use lanradio_sys::system::files::state_folder;
 use lanradio_sys::thread;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 
-/// No file of ours is longer.
+/// The size limit of a file. Anything longer was not written by lanradio.
 const MAX_BYTES: u64 = 4_096;
-/// Volumes that wait for a slow disk; more than people set meanwhile are left out.
+/// The number of volume changes that may wait for a slow disk. Further ones are not saved.
 const MAX_WAITING: usize = 64;
-/// For so long the music waits for the disk.
+/// How long playback waits for the stored volume to be read.
 const READ_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// What a file says.
+/// The contents of a file.
 #[derive(Serialize, Deserialize)]
 struct Remembered {
     percent: u16,
@@ -35,17 +35,17 @@ pub struct RoomMemory {
 }
 
 impl RoomMemory {
-    /// That of the output that is called so, in the user's state directory; it is read from now on.
+    /// The memory for the output called `output`, in the user's state directory. Reading starts at once, on its own thread.
     pub fn of_user(output: &str) -> RoomMemory {
-        let (says, known) = bounded(1);
+        let (stored_sender, known) = bounded(1);
         let (kept, volumes) = bounded::<Volume>(MAX_WAITING);
         let name = file_name(output);
         let remember = move || {
             let Some(path) = state_folder().map(|folder| folder.join(name)) else {
                 return;
             };
-            let _nobody_waits = read(&path).map(|volume| says.send(volume));
-            drop(says);
+            let _ = read(&path).map(|volume| stored_sender.send(volume)); // The receiver may be gone.
+            drop(stored_sender);
             for volume in volumes {
                 if let Err(error) = write(&path, volume) {
                     tracing::debug!(%error, "not remembered");
@@ -58,14 +58,14 @@ impl RoomMemory {
         RoomMemory { known, kept }
     }
 
-    /// How loud it was; none if that is not known, or the disk takes too long to say it.
+    /// The stored volume; `None` if there is none, or the disk takes too long.
     pub fn recall(&self) -> Option<Volume> {
         self.known.recv_timeout(READ_TIMEOUT).ok()
     }
 
-    /// Keeps it. What cannot be written is not remembered, and playing goes on.
+    /// Queues `volume` to be saved. If that fails, the volume is forgotten and playback continues.
     pub fn keep(&mut self, volume: Volume) {
-        let _left_out = self.kept.try_send(volume);
+        let _ = self.kept.try_send(volume);
     }
 }
 
@@ -78,20 +78,20 @@ fn read(path: &Path) -> Option<Volume> {
     if fs::metadata(path).ok()?.len() > MAX_BYTES {
         return None;
     }
-    let said: Remembered = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
-    (said.percent <= MAX_VOLUME).then_some(Volume {
-        percent: said.percent,
-        is_muted: said.muted,
+    let stored: Remembered = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
+    (stored.percent <= MAX_VOLUME).then_some(Volume {
+        percent: stored.percent,
+        is_muted: stored.muted,
     })
 }
 
-/// The file is there whole or not at all, whenever the machine stops.
+/// Replaces the file atomically.
 fn write(path: &Path, volume: Volume) -> std::io::Result<()> {
-    let said = Remembered {
+    let stored = Remembered {
         percent: volume.percent,
         muted: volume.is_muted,
     };
-    let text = serde_json::to_string(&said)? + "\n";
+    let text = serde_json::to_string(&stored)? + "\n";
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }

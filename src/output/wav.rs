@@ -17,10 +17,10 @@ use lanradio_sys::system::files;
 pub const HEADER_BYTES: u64 = 44;
 /// Size of one block in bytes.
 pub const BLOCK_BYTES: u64 = BLOCK_SAMPLES as u64 * 2;
-/// The size that the RIFF header can say: it counts all but its first 8 bytes in 32 bits.
+/// The largest file that a RIFF header can describe. Its 32-bit size field counts all but the first 8 bytes.
 pub const MAX_FILE_BYTES: u64 = u32::MAX as u64 + 8;
 
-/// After a failure so many blocks are dropped before the next one is tried: 10 s.
+/// After a failure, writing is retried every this many blocks (10 s), and the blocks in between are dropped.
 const TRY_EVERY: u32 = 500;
 
 const SAMPLE_RATE: u32 = 48_000;
@@ -36,15 +36,15 @@ pub struct WavFile {
     opener: Opener,
     store: Box<dyn Store>,
     data_bytes: u64,
-    /// Blocks that were dropped since the last one could not be written.
+    /// The number of blocks dropped since a write failed; `None` while writing works.
     dropped: Option<u32>,
     bytes: Vec<u8>,
 }
 
-/// Why a WAV file cannot be made or continued.
+/// The reason why a WAV file cannot be created or continued.
 #[derive(Debug, thiserror::Error)]
 pub enum WavError {
-    /// The folder is not there.
+    /// The file's folder does not exist.
     #[error("cannot create {path}: the folder {folder} does not exist (create it first)")]
     NoFolder {
         /// The file.
@@ -52,44 +52,44 @@ pub enum WavError {
         /// Its folder.
         folder: PathBuf,
     },
-    /// A folder, FIFO or device has this name; its header could not be kept valid.
+    /// The path names a folder, a FIFO or a device, in which the header could not be kept valid.
     #[error(
         "cannot create {path}: {what} already has this name (choose another name; for a pipe, use --output - )"
     )]
     NotAFile {
         /// The file.
         path: PathBuf,
-        /// What is there.
+        /// The kind of object that has this name.
         what: &'static str,
     },
-    /// The system refused it.
+    /// The file could not be created.
     #[error("cannot create {path}: {source}")]
     Create {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The system's error.
         source: io::Error,
     },
-    /// A block could not be written. The file is valid up to the block before.
+    /// A block could not be written. The file is valid up to the previous block.
     #[error(
         "cannot write {path}: {source}; the recording holds {seconds:.2} s, and resumes as soon as this is fixed"
     )]
     Write {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The system's error.
         source: io::Error,
-        /// What it holds, in seconds.
+        /// The length of the recording so far, in seconds.
         seconds: f64,
     },
 }
 
-/// What is needed of a file, so that a test can make it fail.
+/// The file operations that the writer needs, as a trait so that tests can make them fail.
 trait Store: Send {
     fn write_all_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()>;
     fn truncate(&mut self, length: u64) -> io::Result<()>;
 
-    /// Whether nothing is in it that somebody may want to keep.
+    /// Whether the file has no contents, so that overwriting it loses nothing.
     fn is_empty(&self) -> io::Result<bool>;
 }
 
@@ -110,11 +110,11 @@ impl Store for File {
 }
 
 impl WavFile {
-    /// Creates `path` with a header that says "empty". A file of that name is kept until there is a block to write: perhaps nothing
-    /// comes. The next part begins at `max_file_bytes`, the header included: [`MAX_FILE_BYTES`] at most.
+    /// Creates `path` with the header of an empty recording. An existing file is left intact until there is a block to write, since none
+    /// may come. A new part begins at `max_file_bytes`, which includes the header and is capped at [`MAX_FILE_BYTES`].
     ///
     /// # Errors
-    /// If its folder is missing, if it is no regular file, or if the system refuses it.
+    /// If its folder is missing, it is not a regular file, or it cannot be created.
     pub fn create(path: &Path, max_file_bytes: u64) -> Result<WavFile, WavError> {
         WavFile::create_in(path, max_file_bytes, open_file)
     }
@@ -125,7 +125,7 @@ impl WavFile {
             first_path: path.to_owned(),
             path: path.to_owned(),
             part: 1,
-            // A part holds one block at least, whatever the limit.
+            // A part holds at least one block, whatever the limit.
             max_file_bytes: max_file_bytes.clamp(HEADER_BYTES + BLOCK_BYTES, MAX_FILE_BYTES),
             opener,
             store,
@@ -145,8 +145,8 @@ impl WavFile {
         self.dropped.is_some()
     }
 
-    /// Appends one block. The first failure is returned and leaves the file valid to the last whole block; after it, blocks are dropped
-    /// and `Ok` is returned, as playing goes on, until one can be written again.
+    /// Appends one block. The first failure is returned, and leaves the file valid up to the last whole block. After that, blocks are
+    /// dropped and `Ok` is returned until writing works again, so that playback continues.
     pub fn write_block(&mut self, block: &[i16; BLOCK_SAMPLES]) -> Result<(), WavError> {
         if let Some(dropped) = &mut self.dropped {
             *dropped += 1;
@@ -190,7 +190,7 @@ impl WavFile {
                 .write_all_at(&header(self.data_bytes + BLOCK_BYTES), 0)
         });
         if let Err(source) = written {
-            // If these fail too, the file has a tail that its header does not mention: still valid.
+            // If these fail too, the file is still valid, because its header does not cover the partial block.
             let _ = self.store.write_all_at(&header(self.data_bytes), 0);
             let _ = self.store.truncate(end);
             return Err(WavError::Write {
@@ -223,16 +223,16 @@ fn begin(path: &Path, opener: Opener) -> Result<Box<dyn Store>, WavError> {
     Ok(store)
 }
 
-/// Leaves a header that says so.
+/// Resets the file to an empty recording.
 fn empty(store: &mut dyn Store) -> io::Result<()> {
     store.write_all_at(&header(0), 0)?;
     store.truncate(HEADER_BYTES)
 }
 
-/// Whether a WAV file can be made at `path`, as far as can be known without touching it.
+/// Checks that a WAV file can be created at `path`, as far as that is possible without touching it.
 ///
 /// # Errors
-/// If its folder is missing, or if there is something else than a regular file.
+/// If its folder is missing, or the path names something other than a regular file.
 pub fn check(path: &Path) -> Result<(), WavError> {
     if let Ok(metadata) = std::fs::metadata(path) {
         refuse_special(path, &metadata)
@@ -246,14 +246,14 @@ pub fn check(path: &Path) -> Result<(), WavError> {
     }
 }
 
-/// A regular file, new or not.
+/// Opens or creates a regular file, without truncating it.
 fn open_file(path: &Path) -> Result<Box<dyn Store>, WavError> {
     let create = |source| WavError::Create {
         path: path.to_owned(),
         source,
     };
     check(path)?;
-    // Non-blocking: a FIFO that took the name since must not hang us.
+    // Open without blocking, in case a FIFO has taken the name since the check.
     let file = files::never_waiting()
         .write(true)
         .create(true)

@@ -31,41 +31,41 @@ use lanradio_sys::wait::Waker;
 use lanradio_sys::{Written, thread};
 use lanradio_wire::room::Volume;
 
-/// Blocks between the listener and its writer: 30 s, 5.8 MB when full.
+/// The capacity of the queue from the listener to its writer: 30 s, or 5.8 MB when full.
 const QUEUE_BLOCKS: usize = 1_500;
-/// A pipe with more than this waiting (200 ms) gets no made-up silence.
+/// A pipe with more blocks than this waiting (200 ms) gets no filler silence.
 const PIPE_BACKLOG: usize = 10;
-/// A disk that works takes a block in this time, however much it has to do.
+/// The grace period for a file. A working disk accepts a block within this time, however busy it is.
 const DISK_TIMEOUT: Duration = Duration::from_millis(200);
-/// Blocks that their lateness is averaged over: a second.
-const TOLD_BLOCKS: f64 = 50.0;
-/// How long a pipe's reader may take for what is left when the listener stops.
-const LAST_WORDS: Duration = Duration::from_millis(500);
+/// The reported lateness is averaged over this many blocks, which is a second.
+const AVERAGED_BLOCKS: f64 = 50.0;
+/// How long a pipe's reader may take to drain the queue when the listener stops.
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Where the sound goes.
+/// The destination of the sound.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OutputConfig {
-    /// To a sound device.
+    /// A sound device.
     Device(DeviceChoice),
-    /// Nowhere: decoded and thrown away.
+    /// No output: the sound is decoded and discarded.
     Null,
-    /// Into a WAV file.
+    /// A WAV file.
     File(PathBuf),
     /// s16le 48 kHz stereo on standard output.
     Stdout,
 }
 
-/// What is said of a recording that a disk was too slow for.
-const HOLE: &str = "part of the recording is missing: the disk accepted no data for 30 seconds (is it busy or disconnected?)";
+/// The warning for a recording that lost blocks to a slow disk.
+const HOLE_WARNING: &str = "part of the recording is missing: the disk accepted no data for 30 seconds (is it busy or disconnected?)";
 
 type Block = Box<[i16; FRAME_VALUES]>;
 
-/// What the writer has to say.
+/// A report from the writer thread.
 enum Report {
-    /// It could not write; said once.
+    /// Writing has failed. This is reported once.
     Failed(String),
-    /// It can write again.
-    Again,
+    /// Writing works again.
+    Recovered,
     /// The reader of standard output has gone.
     Closed,
     /// Everything is written.
@@ -75,9 +75,9 @@ enum Report {
 enum Sink {
     Null,
     Device(Box<Speaker>),
-    /// Takes its time: a WAV file, or standard output redirected to a file.
+    /// A WAV file, or standard output redirected to a file. It may be slow at times.
     File(Sender<Block>),
-    /// Read in real time.
+    /// A pipe, which is read in real time.
     Pipe(Sender<Block>),
 }
 
@@ -89,22 +89,22 @@ pub struct Output {
     gain: Gain,
     closed: bool,
     failed: bool,
-    /// How late blocks are written, where that is when they are heard.
+    /// How late blocks are written, for sinks where that is also when they are heard.
     in_step: Option<InStep>,
-    /// That the device is missing was said last of it.
-    missing_told: bool,
-    /// That it is heard after the others was said.
-    behind_told: bool,
-    /// Blocks that a pipe's reader or a disk was too slow for.
-    refused: u64,
-    /// The disk did not take the last block in time, and is not waited for until it takes one.
-    hangs: bool,
-    /// That a recording has a hole was said.
-    hole_told: bool,
+    /// Whether the last notice reported the device as missing.
+    reported_missing: bool,
+    /// Whether the user has been warned that this room plays later than the others.
+    reported_behind: bool,
+    /// The number of blocks dropped because a pipe's reader or a disk was too slow.
+    dropped_blocks: u64,
+    /// Whether the last block timed out. A disk then gets no grace period until it accepts a block.
+    is_stalled: bool,
+    /// Whether the user has been warned of a hole in the recording.
+    reported_hole: bool,
 }
 
 impl OutputConfig {
-    /// By what a sound device is known again; none where no room hears it.
+    /// The name that identifies a sound device across runs; `None` for other outputs.
     pub fn name(&self) -> Option<&str> {
         match self {
             OutputConfig::Device(DeviceChoice::Default) => Some("default"),
@@ -113,10 +113,10 @@ impl OutputConfig {
         }
     }
 
-    /// Whether there is any use in joining a station for this output; touches nothing.
+    /// Checks that the output can probably be opened, before a station is joined for it. It changes nothing.
     ///
     /// # Errors
-    /// If the file's folder is missing, or something else than a file has its name.
+    /// If the file's folder is missing, or its path names something other than a file.
     pub fn check(&self) -> Result<(), AppError> {
         match self {
             OutputConfig::File(path) => Ok(wav::check(path)?),
@@ -126,10 +126,10 @@ impl OutputConfig {
 }
 
 impl Output {
-    /// Opens the output; `volume` in percent, 100 leaves samples untouched.
+    /// Opens the output. `volume` is in per cent, and 100 leaves samples unchanged.
     ///
     /// # Errors
-    /// If the file cannot be made (a missing folder, a directory) or standard output is closed.
+    /// If the file cannot be created, as when its folder is missing or it is a directory, or if standard output is closed.
     pub fn open(config: &OutputConfig, volume: u16, waker: Waker) -> Result<Output, AppError> {
         let (reporter, reports) = bounded(4);
         let (sender, blocks) = bounded::<Block>(QUEUE_BLOCKS);
@@ -143,7 +143,7 @@ impl Output {
                 let write = move |block: &Block| {
                     let had_failed = file.has_failed();
                     match file.write_block(block) {
-                        Ok(()) => (had_failed && !file.has_failed()).then_some(Report::Again),
+                        Ok(()) => (had_failed && !file.has_failed()).then_some(Report::Recovered),
                         Err(error) => Some(Report::Failed(error.to_string())),
                     }
                 };
@@ -155,7 +155,7 @@ impl Output {
                 let is_file = pipe.is_file();
                 let mut working = true;
                 let write = move |block: &Block| {
-                    // After a failure the rest is taken and dropped: playing goes on, and one error is enough.
+                    // After a failure, later blocks are discarded. Playback continues, and the error is reported only once.
                     let written = working.then(|| pipe.write_block(block))?;
                     working = matches!(written, Ok(Written::Done | Written::Lost));
                     match written {
@@ -182,22 +182,22 @@ impl Output {
             closed: false,
             failed: false,
             in_step: None,
-            missing_told: false,
-            behind_told: false,
-            refused: 0,
-            hangs: false,
-            hole_told: false,
+            reported_missing: false,
+            reported_behind: false,
+            dropped_blocks: 0,
+            is_stalled: false,
+            reported_hole: false,
         })
     }
 
-    /// There will soon be something to play.
+    /// Notes that there will soon be something to play, so that a sound device opens in time.
     pub fn prepare(&mut self) {
         if let Sink::Device(speaker) = &mut self.sink {
             speaker.want();
         }
     }
 
-    /// The buffer leaves a sound device so much time; none: any.
+    /// Sets the output latency that the playout buffer allows a sound device; `None` means no limit.
     pub(crate) fn set_budget(&mut self, budget: Option<Duration>) {
         if let Sink::Device(speaker) = &mut self.sink {
             speaker.set_budget(budget);
@@ -209,12 +209,12 @@ impl Output {
         self.gain.channel = channel;
     }
 
-    /// It is to be heard at this volume from now on.
+    /// Changes the volume.
     pub fn set_volume(&mut self, volume: Volume) {
         self.gain.set(volume);
     }
 
-    /// No music follows for a while.
+    /// Notes that no music follows for a while.
     pub fn pause(&mut self) {
         if !self.clips.handle_music_end() {
             return;
@@ -225,7 +225,7 @@ impl Output {
         }
     }
 
-    /// What follows comes later than the device has sound for: it ends without a click.
+    /// Ends the sound without a click, because the next block will come only after the device has run out.
     pub fn interrupt(&mut self) {
         if self.clips.handle_music_end()
             && let Sink::Device(speaker) = &mut self.sink
@@ -243,14 +243,14 @@ impl Output {
         }
     }
 
-    /// The next change of the sound device. `remedy` says how the command can do without it.
+    /// The next change of the sound device. `remedy` tells the user how to run the command without one.
     pub(crate) fn poll_notice(&mut self, remedy: &'static str) -> Option<Notice> {
         let Sink::Device(speaker) = &mut self.sink else {
             return None;
         };
         let news = speaker.poll_news()?;
         let is_missing = news.state != "opened" || news.reason.is_some();
-        let was_missing = std::mem::replace(&mut self.missing_told, is_missing);
+        let was_missing = std::mem::replace(&mut self.reported_missing, is_missing);
         Some(Notice::Device {
             news,
             was_missing,
@@ -258,7 +258,7 @@ impl Output {
         })
     }
 
-    /// What has gone wrong since the last call: a device that is late, or a disk that is full.
+    /// The warnings that have arisen since the last call, such as a device that is late or a disk that is full.
     pub(crate) fn poll_warnings(&mut self, player: Option<&Player>) -> Vec<String> {
         let warnings = [self.check_latency(player), self.poll_failure()];
         warnings.into_iter().flatten().collect()
@@ -267,7 +267,7 @@ impl Output {
     /// Warns once of a device whose latency exceeds the buffer, so that it is heard after the others.
     fn check_latency(&mut self, player: Option<&Player>) -> Option<String> {
         let behind = player.map_or(Duration::ZERO, Player::behind);
-        if behind.is_zero() || std::mem::replace(&mut self.behind_told, true) {
+        if behind.is_zero() || std::mem::replace(&mut self.reported_behind, true) {
             return None;
         }
         let output_latency = self.output_latency();
@@ -282,11 +282,11 @@ impl Output {
         Some(text)
     }
 
-    /// How often a device wanted samples that were not there, and blocks that a pipe's reader or a disk was too slow for.
+    /// How often a device ran out of samples or, for a pipe or a file, how many blocks were dropped because it was too slow.
     pub fn underruns(&self) -> u64 {
         match &self.sink {
             Sink::Device(speaker) => speaker.underruns,
-            _ => self.refused,
+            _ => self.dropped_blocks,
         }
     }
 
@@ -298,7 +298,7 @@ impl Output {
         }
     }
 
-    /// Whether no sound comes out, whatever is received.
+    /// Whether the output has failed or is missing, so that nothing is heard.
     pub(crate) fn is_silent(&self) -> bool {
         self.failed || matches!(&self.sink, Sink::Device(speaker) if speaker.is_missing)
     }
@@ -308,12 +308,13 @@ impl Output {
         matches!(&self.sink, Sink::Device(speaker) if speaker.is_opening())
     }
 
-    /// Whether blocks may come before their time: what reads a pipe, or a file as it grows, plays each of them when it comes.
+    /// Whether blocks may be written ahead of their time. A pipe or a growing file does not allow that, because its reader plays each block
+    /// on arrival.
     pub fn takes_early(&self) -> bool {
         matches!(self.sink, Sink::Device(_) | Sink::Null)
     }
 
-    /// How long before it is to be heard a block has to be written.
+    /// How long before its playout time a block has to be written.
     pub fn output_latency(&self) -> Duration {
         match &self.sink {
             Sink::Device(speaker) => speaker.output_latency(),
@@ -321,7 +322,7 @@ impl Output {
         }
     }
 
-    /// How well what is heard is in step; none while nothing plays. Files and pipes are written when it is time to, and that is all.
+    /// The synchronisation error and drift; `None` while nothing plays. For files and pipes, the error is only how late blocks are written.
     pub fn in_step(&self) -> Option<InStep> {
         match &self.sink {
             Sink::Device(speaker) => speaker.in_step(),
@@ -337,7 +338,7 @@ impl Output {
         }
     }
 
-    /// Plays one block of music; it is scratch space afterwards.
+    /// Plays one block of music. `samples` is used as scratch space.
     pub(crate) fn write(&mut self, samples: &mut [f32; FRAME_VALUES], due: Due) {
         if self.mix_clips(samples, due) {
             self.emit(samples, due);
@@ -346,33 +347,33 @@ impl Output {
 
     /// Applies the room's settings to a block, and passes it to the sink.
     fn emit(&mut self, samples: &mut [f32; FRAME_VALUES], due: Due) {
-        // What is written before its time is heard in time.
+        // A block that is written early counts as on time.
         let error_us = due.now.micros_after(due.at).max(0) as f64;
         let before_us = self.in_step.map_or(error_us, |in_step| in_step.error_us);
         self.in_step = Some(InStep {
-            error_us: before_us + (error_us - before_us) / TOLD_BLOCKS,
+            error_us: before_us + (error_us - before_us) / AVERAGED_BLOCKS,
             drift_ppm: due.station_ppm,
         });
         self.gain.apply(samples);
-        (self.clips).put_alarm(samples, self.gain.channel, due.at);
-        let (queue, patience) = match &mut self.sink {
+        self.clips.put_alarm(samples, self.gain.channel, due.at);
+        let (queue, timeout) = match &mut self.sink {
             Sink::Null => return,
             Sink::Device(speaker) => return speaker.write(samples, due),
-            Sink::File(queue) if !self.hangs => (queue, DISK_TIMEOUT),
+            Sink::File(queue) if !self.is_stalled => (queue, DISK_TIMEOUT),
             Sink::File(queue) | Sink::Pipe(queue) => (queue, Duration::ZERO),
         };
         let mut block = Box::new([0i16; FRAME_VALUES]);
         for (to, from) in block.iter_mut().zip(samples) {
             *to = sample_to_i16(*from);
         }
-        self.hangs = queue.send_timeout(block, patience).is_err();
-        self.refused += u64::from(self.hangs);
+        self.is_stalled = queue.send_timeout(block, timeout).is_err();
+        self.dropped_blocks += u64::from(self.is_stalled);
     }
 
-    /// A failure that was not yet told.
+    /// The next failure that has not been reported yet.
     pub fn poll_failure(&mut self) -> Option<String> {
-        if self.finds_hole() {
-            return Some(HOLE.into());
+        if self.take_new_hole() {
+            return Some(HOLE_WARNING.into());
         }
         loop {
             match self.reports.try_recv() {
@@ -380,8 +381,11 @@ impl Output {
                     self.failed = true;
                     return Some(text);
                 }
-                // What is missing was said, and the recording stays incomplete.
-                Ok(Report::Again) => (self.failed, self.hole_told) = (false, true),
+                // The failure has been reported already, and the recording stays incomplete.
+                Ok(Report::Recovered) => {
+                    self.failed = false;
+                    self.reported_hole = true;
+                }
                 Ok(Report::Closed) => self.closed = true,
                 Ok(Report::Done) => {}
                 Err(TryRecvError::Empty | TryRecvError::Disconnected) => return None,
@@ -389,10 +393,10 @@ impl Output {
         }
     }
 
-    /// Whether a recording has its first hole since this was asked last.
-    fn finds_hole(&mut self) -> bool {
-        let has_hole = matches!(self.sink, Sink::File(_)) && self.refused > 0;
-        has_hole && !std::mem::replace(&mut self.hole_told, true)
+    /// Returns true once, when a recording has got its first hole.
+    fn take_new_hole(&mut self) -> bool {
+        let has_hole = matches!(self.sink, Sink::File(_)) && self.dropped_blocks > 0;
+        has_hole && !std::mem::replace(&mut self.reported_hole, true)
     }
 
     /// Whether the reader of standard output has gone.
@@ -400,26 +404,29 @@ impl Output {
         self.closed
     }
 
-    /// Writes what is left. Answers whether anything failed, now or before, and what was not told yet.
+    /// Writes the remaining blocks. Returns whether anything has failed, now or earlier, and any message that has not been reported yet.
     pub fn finish(mut self) -> (bool, Option<String>) {
-        let mut untold = self.finds_hole().then(|| HOLE.to_owned());
-        let waits = match std::mem::replace(&mut self.sink, Sink::Null) {
+        let mut unreported = self.take_new_hole().then(|| HOLE_WARNING.to_owned());
+        let drain_timeout = match std::mem::replace(&mut self.sink, Sink::Null) {
             Sink::Null => None,
             Sink::Device(speaker) => {
                 speaker.finish();
                 None
             }
             Sink::File(_) => Some(Duration::MAX),
-            Sink::Pipe(_) => Some(LAST_WORDS),
+            Sink::Pipe(_) => Some(DRAIN_TIMEOUT),
         };
-        while let Some(patience) = waits {
-            match self.reports.recv_timeout(patience) {
-                Ok(Report::Failed(text)) => untold = Some(text),
-                Ok(Report::Closed | Report::Again) => {}
+        while let Some(timeout) = drain_timeout {
+            match self.reports.recv_timeout(timeout) {
+                Ok(Report::Failed(text)) => unreported = Some(text),
+                Ok(Report::Closed | Report::Recovered) => {}
                 Ok(Report::Done) | Err(_) => break,
             }
         }
-        (self.failed || self.hole_told || untold.is_some(), untold)
+        (
+            self.failed || self.reported_hole || unreported.is_some(),
+            unreported,
+        )
     }
 }
 
@@ -472,11 +479,11 @@ mod tests {
             closed: false,
             failed: false,
             in_step: None,
-            missing_told: false,
-            behind_told: false,
-            refused: 0,
-            hangs: false,
-            hole_told: false,
+            reported_missing: false,
+            reported_behind: false,
+            dropped_blocks: 0,
+            is_stalled: false,
+            reported_hole: false,
         };
         (output, blocks)
     }
@@ -507,7 +514,7 @@ mod tests {
             (output.underruns(), output.poll_failure())
         };
         assert_eq!(write(QUEUE_BLOCKS), (0, None));
-        assert_eq!(write(100), (100, Some(HOLE.into())));
+        assert_eq!(write(100), (100, Some(HOLE_WARNING.into())));
         blocks.recv().unwrap();
         assert_eq!(write(2), (101, None), "there was room for one");
         assert_eq!(output.finish(), (true, None), "it is incomplete");

@@ -14,14 +14,14 @@ const PREROLL: i64 = 4;
 #[derive(Default)]
 pub(super) struct Reader {
     packets: Vec<Vec<u8>>,
-    /// The packets repeat after so many frames.
+    /// If set, the packets repeat after this many frames.
     pub(super) period: Option<NonZeroU64>,
     /// Created with the first read. Without one, the clip is silent.
     decoder: Option<Decoder>,
     /// Whole frames, of which the first has the number `first_frame`.
     decoded: Vec<f32>,
     first_frame: i64,
-    /// The last decoded frame had its packet.
+    /// Whether the last frame was decoded from a packet, rather than concealed or silent.
     has_sound: bool,
 }
 
@@ -55,7 +55,8 @@ impl Reader {
         if !(self.first_frame..=self.next_frame()).contains(&first) || self.decoder.is_none() {
             self.decoder = Decoder::new().ok();
             self.decoded.clear();
-            (self.first_frame, self.has_sound) = (first - PREROLL, false);
+            self.first_frame = first - PREROLL;
+            self.has_sound = false;
         }
         while self.next_frame() <= last {
             let frame = self.decode_next();
@@ -68,7 +69,8 @@ impl Reader {
 
     /// Decodes one frame. The first missing one is extrapolated and faded out, and the first one after a hole is faded in.
     fn decode_next(&mut self) -> [f32; FRAME_VALUES] {
-        let (k, mut frame) = (self.next_frame(), [0.0; FRAME_VALUES]);
+        let k = self.next_frame();
+        let mut frame = [0.0; FRAME_VALUES];
         let Some(decoder) = &mut self.decoder else {
             return frame;
         };

@@ -19,45 +19,47 @@ use super::clock::Tick;
 use lanradio_sys::system;
 use lanradio_wire::time::Instant;
 
-/// Values of the ring that are copied at a time: pairs of left and right.
+/// The number of values copied from the ring at a time. They are interleaved stereo.
 const CHUNK: usize = 512;
-/// Errors without a callback in between from which on each one waits.
-const BRAKE_AFTER: u32 = 20;
-/// Errors without a callback in between that mean that the device is gone.
+/// After this many errors without a callback in between, each further error sleeps.
+const THROTTLE_AFTER: u32 = 20;
+/// After this many errors without a callback in between, the device counts as broken.
 const BROKEN_AFTER: u32 = 100;
-/// How long an error waits, so that a dead device does not cost a core.
-const BRAKE: Duration = Duration::from_millis(2);
+/// How long a throttled error sleeps, so that a dead device does not occupy a core.
+const THROTTLE_DELAY: Duration = Duration::from_millis(2);
 
-/// What a device's thread tells the others.
+/// The state that a device's thread shares with other threads.
 #[derive(Debug, Default)]
 pub struct DeviceHealth {
-    /// How often samples were asked for.
+    /// The number of callbacks so far.
     pub callbacks: AtomicU64,
-    /// Frames that were asked for and not there.
+    /// The number of frames that the device requested while the ring was empty.
     pub missing: AtomicU64,
-    /// There is nothing but errors.
+    /// The device produces only errors.
     pub broken: AtomicBool,
     /// The device's own buffer has run empty, because a callback came too late. The reader resets this.
     pub has_underrun: AtomicBool,
-    /// What of the ring is not to be heard after all.
+    /// The frames in the ring that are to be muted.
     pub hush: Hush,
 }
 
-/// Frames in the ring that fade out instead of playing: who has written them cannot take them back. They are counted from the ring's first.
+/// A range of frames in the ring that fade out instead of playing, since the writer cannot take them back. Frames are numbered from the
+/// first one ever written to the ring.
 #[derive(Debug, Default)]
 pub struct Hush {
     from: AtomicU64,
     until: AtomicU64,
-    /// The device's thread alone counts these: frames that it has popped, and how many of the last ones were hushed.
+    /// The number of frames popped so far. Only the device's thread updates it.
     popped: AtomicU64,
+    /// How many of the latest frames were hushed. Only the device's thread updates it.
     faded: AtomicU64,
 }
 
 impl Hush {
-    /// Frames from full volume to silence: 20 ms at 48 kHz.
+    /// The number of frames from full volume to silence: 20 ms at 48 kHz.
     const FADE: f32 = 960.0;
 
-    /// These are not to be heard. If the device has some of them already, the fade begins with the next one.
+    /// Mutes `frames`. If the device has already taken some of them, the fade begins with the next one.
     pub fn set(&self, frames: Range<u64>) {
         self.from.store(frames.start, Ordering::Relaxed);
         self.until.store(frames.end, Ordering::Release);
@@ -69,14 +71,17 @@ impl Hush {
             .fetch_add(pairs.len() as u64 / 2, Ordering::Relaxed);
         let until = self.until.load(Ordering::Acquire);
         if first >= until {
-            return self.faded.store(0, Ordering::Relaxed);
+            self.faded.store(0, Ordering::Relaxed);
+            return;
         }
         let hushed = self.from.load(Ordering::Relaxed)..until;
         for (pair, frame) in pairs.chunks_exact_mut(2).zip(first..) {
             if hushed.contains(&frame) {
                 let faded = self.faded.fetch_add(1, Ordering::Relaxed);
                 let gain = (1.0 - faded as f32 / Hush::FADE).max(0.0);
-                pair.iter_mut().for_each(|value| *value *= gain);
+                for value in pair {
+                    *value *= gain;
+                }
             }
         }
     }
@@ -119,9 +124,9 @@ impl TickSender {
     }
 }
 
-/// Fills `out`, frames of `channels` values, from a ring of stereo pairs; what is not there becomes silence and is counted.
+/// Fills `out`, which has frames of `channels` values, from a ring of stereo pairs. Missing frames become silence, and are counted.
 ///
-/// One channel gets the mean of both sides, further ones than two get silence. Values beyond ±1 are clamped.
+/// A mono device gets the mean of both sides, and channels beyond the second get silence. Values beyond ±1 are clamped.
 pub fn fill<T: Sample + FromSample<f32>>(
     ring: &mut impl Consumer<Item = f32>,
     out: &mut [T],
@@ -129,13 +134,16 @@ pub fn fill<T: Sample + FromSample<f32>>(
     health: &DeviceHealth,
 ) {
     let mut chunk = [0.0f32; CHUNK];
-    let (channels, mut rest) = (channels.max(1), out);
+    let channels = channels.max(1);
+    let mut rest = out;
     loop {
         let wanted = (rest.len() / channels * 2).min(CHUNK);
         let got = ring.pop_slice(&mut chunk[..wanted]);
         let pairs = &mut chunk[..got];
         health.hush.apply(pairs);
-        (pairs.iter_mut()).for_each(|value| *value = value.clamp(-1.0, 1.0));
+        for value in pairs.iter_mut() {
+            *value = value.clamp(-1.0, 1.0);
+        }
         let frames;
         (frames, rest) = rest.split_at_mut(got / 2 * channels);
         write_frames(frames, channels, pairs);
@@ -152,12 +160,16 @@ pub fn fill<T: Sample + FromSample<f32>>(
 fn write_frames<T: Sample + FromSample<f32>>(out: &mut [T], channels: usize, pairs: &[f32]) {
     // The usual case, as a loop that the compiler vectorises.
     if channels == 2 {
-        return (out.iter_mut().zip(pairs)).for_each(|(to, from)| *to = T::from_sample(*from));
+        for (to, from) in out.iter_mut().zip(pairs) {
+            *to = T::from_sample(*from);
+        }
+        return;
     }
     for (frame, &[left, right]) in out.chunks_exact_mut(channels).zip(pairs.as_chunks().0) {
         match frame {
             [first, second, others @ ..] => {
-                (*first, *second) = (T::from_sample(left), T::from_sample(right));
+                *first = T::from_sample(left);
+                *second = T::from_sample(right);
                 others.fill(T::EQUILIBRIUM);
             }
             mono => mono.fill(T::from_sample(0.5 * (left + right))),
@@ -173,7 +185,7 @@ pub struct Trouble {
 }
 
 impl Trouble {
-    /// One more error. Sleeps when they come hot: the thread that they come on has nothing else to do.
+    /// Counts an error. It sleeps if errors keep coming, which is harmless because their thread has nothing else to do.
     pub fn handle_error(&mut self, health: &DeviceHealth) {
         let callbacks = health.callbacks.load(Ordering::Relaxed);
         if std::mem::replace(&mut self.callbacks, callbacks) != callbacks {
@@ -183,8 +195,8 @@ impl Trouble {
         if self.errors > BROKEN_AFTER {
             health.broken.store(true, Ordering::Relaxed);
         }
-        if self.errors > BRAKE_AFTER {
-            brake();
+        if self.errors > THROTTLE_AFTER {
+            throttle();
         }
     }
 }
@@ -193,8 +205,8 @@ impl Trouble {
     clippy::disallowed_methods,
     reason = "not our thread: the sound library's, spinning on a dead device"
 )]
-fn brake() {
-    std::thread::sleep(BRAKE);
+fn throttle() {
+    std::thread::sleep(THROTTLE_DELAY);
 }
 
 #[cfg(test)]

@@ -31,28 +31,28 @@ mod moving;
 use std::collections::VecDeque;
 
 use line::{Line, Window};
-use moving::{Elsewhere, MOVED_US};
+use moving::{Excursion, MOVED_US};
 
-/// Callbacks to ignore when a stream starts, and the number after those that form the anchor.
-const WRONG: u32 = 3;
-const FIRST: usize = 5;
-/// A card's timestamps need less averaging, and each callback that is saved is 64 ms of the first song.
-const FIRST_OF_CARD: usize = 3;
+/// The number of callbacks to ignore when a stream starts, and the number of following ones that form the anchor.
+const IGNORED_TICKS: u32 = 3;
+const ANCHOR_TICKS: usize = 5;
+/// A card's timestamps need less averaging, and each callback fewer lets 64 ms more of the first song be heard.
+const CARD_ANCHOR_TICKS: usize = 3;
 /// The length of a window, and the number of windows that are kept.
 const WINDOW_S: f64 = 1.0;
 const WINDOWS: usize = 100;
 /// Once the history is full, the line is fitted only every this many windows.
-const LATER_EVERY: u32 = 5;
+const REFIT_EVERY: u32 = 5;
 /// The standard deviation of a quiet window's timestamps, the share of a window's spread that is added to it, and the standard deviation of
 /// the anchor.
-const TOLD_US: f64 = 25.0;
-const OF_RANGE: f64 = 0.5;
-const FIRST_US: f64 = 100.0;
+const QUIET_SIGMA_US: f64 = 25.0;
+const SPREAD_SHARE: f64 = 0.5;
+const ANCHOR_SIGMA_US: f64 = 100.0;
 /// The anchor is dropped after this many windows.
-const ANCHORED: u32 = 12;
+const ANCHOR_WINDOWS: u32 = 12;
 /// After an early anchor, the timestamps overshoot for this many windows. The anchor is kept that long, and the overshoot is not taken for
 /// a jump.
-const OVERSHOOTS: u32 = 19;
+const OVERSHOOT_WINDOWS: u32 = 19;
 /// The time after an early anchor at which the timestamps cross the truth. The anchor was early if they have by then risen by more than any
 /// skew can explain.
 const CAUGHT_UP_S: f64 = 1.25;
@@ -72,17 +72,18 @@ const KNOWN_SKEW_PPM: f64 = 10.0;
 pub const MAX_SKEW_PPM: f64 = 1_000.0;
 /// After this many windows, the skew is known well enough to be stored.
 const KNOWN_AFTER: u32 = 15;
-/// The first fits are checked after this many windows. Each lasts up to a period more than a second, so that is usually just under 15 s.
+/// The first fits are checked after this many windows. A window lasts up to a period more than a second, so that is usually just under 15
+/// s.
 const CHECKED_AFTER: u32 = 14;
 /// The number of callbacks that determine the current position.
 const RECENT: usize = 12;
 /// A new fit counts as a jump if it moves the line by more than `LEAP_US`. So does finding that one of the first fits was off by more than
-/// `ELSEWHERE_US`; the servo corrects a smaller error inaudibly within 20 s of the start.
+/// `MISPLACED_US`; the servo corrects a smaller error inaudibly within 20 s of the start.
 const LEAP_US: f64 = 2_000.0;
-const ELSEWHERE_US: f64 = 1_800.0;
-/// The rate has changed if the timestamps and the callback times of the last `LATELY` windows are both off by more than `BENT_US`. The
+const MISPLACED_US: f64 = 1_800.0;
+/// The rate has changed if the timestamps and the callback times of the last `BEND_WINDOWS` windows are both off by more than `BENT_US`. The
 /// earlier windows are then dropped.
-const LATELY: usize = 8;
+const BEND_WINDOWS: usize = 8;
 const BENT_US: f64 = 250.0;
 /// The device has stalled if no callback runs for this long plus two periods and the queued sound. Some devices take a second at a time.
 const PAUSE_US: f64 = 400_000.0;
@@ -98,7 +99,7 @@ pub struct Learned {
 
 impl Learned {
     /// The estimate as a prior for a new stream, with more uncertainty.
-    fn some_time_ago(self) -> Learned {
+    fn as_prior(self) -> Learned {
         Learned {
             slow_ppm: clamped(self.slow_ppm),
             sigma_ppm: (2.0 * self.sigma_ppm).clamp(KNOWN_SKEW_PPM, FIRST_SKEW_PPM),
@@ -151,7 +152,7 @@ pub struct DeviceClock {
     /// The first fits, each as a position in seconds and the line's value there.
     first_fits: Vec<(f64, f64)>,
     /// The stream has restarted, and has no new anchor yet.
-    is_anew: bool,
+    has_restarted: bool,
     /// When to check whether the anchor was early (`None` once that is done), and the result.
     check_s: Option<f64>,
     was_early: bool,
@@ -161,7 +162,7 @@ pub struct DeviceClock {
     open: Vec<(f64, f64)>,
     /// The distances of the latest timestamps and callback times from their lines.
     recent: VecDeque<(f64, f64)>,
-    elsewhere: Option<Elsewhere>,
+    excursion: Option<Excursion>,
     latency_us: Option<f64>,
     moves: u32,
 }
@@ -169,11 +170,11 @@ pub struct DeviceClock {
 impl DeviceClock {
     /// Creates the clock for a device with this nominal rate, and with the skew from an earlier run if there is one.
     pub fn new(rate_hz: u32, learned: Option<Learned>) -> DeviceClock {
-        let never = Learned {
+        let unknown = Learned {
             slow_ppm: 0.0,
             sigma_ppm: FIRST_SKEW_PPM,
         };
-        let skew = learned.map_or(never, Learned::some_time_ago);
+        let skew = learned.map_or(unknown, Learned::as_prior);
         DeviceClock {
             rate_hz: f64::from(rate_hz.max(1)),
             kind: DeviceKind::Server,
@@ -184,14 +185,14 @@ impl DeviceClock {
             line: None,
             windows: VecDeque::with_capacity(WINDOWS + 1),
             first_fits: Vec::new(),
-            is_anew: false,
+            has_restarted: false,
             check_s: None,
             was_early: false,
             seen: 0,
             from_s: 0.0,
             open: Vec::new(),
             recent: VecDeque::with_capacity(RECENT),
-            elsewhere: None,
+            excursion: None,
             latency_us: None,
             moves: 0,
         }
@@ -206,10 +207,10 @@ impl DeviceClock {
     /// Updates the estimate with one callback.
     pub fn handle_tick(&mut self, tick: &Tick) {
         if self.last.is_some_and(|last| tick.frames == last.frames) {
-            return; // no frames were written
+            return; // No frames were written.
         }
         let last = self.last.replace(*tick);
-        let stood_still = last.is_some_and(|last| {
+        let has_stalled = last.is_some_and(|last| {
             let passed_us = tick.called_us - last.called_us;
             let period_us = tick.frames.saturating_sub(last.frames) as f64 / self.rate_hz * 1e6;
             // A device with a long queue may wait until that runs low.
@@ -217,16 +218,17 @@ impl DeviceClock {
             let longest_us = PAUSE_US + 2.0 * period_us + queued_us;
             !(0.0..=longest_us).contains(&passed_us) || tick.frames < last.frames
         });
-        if stood_still {
+        if has_stalled {
             self.forget();
         }
         let latency_us = (tick.leaves_us - tick.called_us).max(0.0);
         if latency_us < EMPTY_US && self.latency_us.is_some_and(|usual_us| usual_us > QUEUED_US) {
-            (self.ticks, self.is_anew) = (0, true);
+            self.ticks = 0;
+            self.has_restarted = true;
             self.open.clear();
         }
         self.ticks = self.ticks.saturating_add(1);
-        if self.ticks <= WRONG {
+        if self.ticks <= IGNORED_TICKS {
             return;
         }
         let before_us = *self.latency_us.get_or_insert(latency_us);
@@ -237,17 +239,18 @@ impl DeviceClock {
         });
         let at_s = tick.frames.saturating_sub(origin.frames) as f64 / self.rate_hz;
         let nominal_us = origin.called_us + at_s * 1e6;
-        let told_us = tick.leaves_us - nominal_us;
+        let stamp_us = tick.leaves_us - nominal_us;
         let called_us = match self.kind {
-            DeviceKind::Card => told_us,
+            DeviceKind::Card => stamp_us,
             DeviceKind::Server => tick.called_us - nominal_us,
         };
-        self.follow(at_s, called_us, told_us, period_us);
+        self.add_measurement(at_s, called_us, stamp_us, period_us);
     }
 
     /// When frame number `frames` leaves, in µs of the local clock; `None` until there is an anchor.
     pub fn leaves_us(&self, frames: u64) -> Option<f64> {
-        let (line, origin) = (self.line?, self.origin?);
+        let line = self.line?;
+        let origin = self.origin?;
         let at_s = (frames as f64 - origin.frames as f64) / self.rate_hz;
         let nominal_us = origin.called_us + at_s * 1e6;
         Some(nominal_us + line.leaves_us + line.drifted_us(at_s))
@@ -274,54 +277,61 @@ impl DeviceClock {
         self.moves
     }
 
+    /// Discards everything but the skew, after the device has stalled.
     fn forget(&mut self) {
         if let Some(learned) = self.learned() {
-            self.skew = learned.some_time_ago();
+            self.skew = learned.as_prior();
         }
-        (self.origin, self.line, self.latency_us) = (None, None, None);
+        self.origin = None;
+        self.line = None;
+        self.latency_us = None;
         self.first_fits.clear();
-        (self.ticks, self.seen, self.from_s) = (0, 0, 0.0);
-        (self.elsewhere, self.is_anew) = (None, false);
+        self.ticks = 0;
+        self.seen = 0;
+        self.from_s = 0.0;
+        self.excursion = None;
+        self.has_restarted = false;
         self.windows.clear();
         self.open.clear();
         self.recent.clear();
     }
 
-    fn follow(&mut self, at_s: f64, called_us: f64, told_us: f64, period_us: f64) {
-        let Some(line) = self.line.filter(|_| !self.is_anew) else {
+    /// Adds a usable callback to the anchor or to the open window, and refits the line when that window is complete.
+    fn add_measurement(&mut self, at_s: f64, called_us: f64, stamp_us: f64, period_us: f64) {
+        let Some(line) = self.line.filter(|_| !self.has_restarted) else {
             if self.open.is_empty() {
                 self.check_s = Some(at_s + CAUGHT_UP_S);
             }
-            self.open.push((called_us, told_us));
+            self.open.push((called_us, stamp_us));
             let anchor_ticks = match self.kind {
-                DeviceKind::Card => FIRST_OF_CARD,
-                DeviceKind::Server => FIRST,
+                DeviceKind::Card => CARD_ANCHOR_TICKS,
+                DeviceKind::Server => ANCHOR_TICKS,
             };
             if self.open.len() == anchor_ticks || (self.line.is_none() && at_s >= WINDOW_S) {
-                self.begin(at_s);
+                self.set_first_anchor(at_s);
             }
             return;
         };
         let drifted_us = line.drifted_us(at_s);
         let expected_us = line.called_us + drifted_us;
         let called_us = in_period(called_us, expected_us, period_us);
-        self.open.push((called_us, told_us));
+        self.open.push((called_us, stamp_us));
         if self.recent.len() == RECENT {
             self.recent.pop_front();
         }
-        let off_us = told_us - line.leaves_us - drifted_us;
+        let off_us = stamp_us - line.leaves_us - drifted_us;
         self.recent.push_back((off_us, called_us - expected_us));
-        if let Some(early_us) = self.began_early(at_s) {
+        if let Some(early_us) = self.anchor_error_us(at_s) {
             self.move_anchor(line, early_us);
-        } else if let Some(moved_us) = self.moved(at_s, off_us, period_us) {
-            self.begin_elsewhere(at_s, line, moved_us);
+        } else if let Some(moved_us) = self.detect_jump(at_s, off_us, period_us) {
+            self.anchor_after_jump(at_s, line, moved_us);
         } else if at_s - self.from_s >= WINDOW_S {
-            self.close(at_s, line);
+            self.close_window(at_s, line);
             // With a full history, one more window hardly changes the line.
-            if self.windows.len() < WINDOWS || self.seen.is_multiple_of(LATER_EVERY) {
+            if self.windows.len() < WINDOWS || self.seen.is_multiple_of(REFIT_EVERY) {
                 let mut next = Line::through(&self.windows, line, self.skew);
                 if self.is_bent(&next) {
-                    self.windows.drain(..self.windows.len() - LATELY);
+                    self.windows.drain(..self.windows.len() - BEND_WINDOWS);
                     self.skew = next.skew.at_least(FIRST_SKEW_PPM);
                     next = Line::through(&self.windows, next, self.skew);
                 }
@@ -340,24 +350,24 @@ impl DeviceClock {
             return false;
         }
         let mut fits = self.first_fits.drain(..);
-        fits.any(|(at_s, leaves_us)| (leaves_us - line.at(at_s).leaves_us).abs() > ELSEWHERE_US)
+        fits.any(|(at_s, leaves_us)| (leaves_us - line.at(at_s).leaves_us).abs() > MISPLACED_US)
     }
 
     /// Anchors the line at the first usable callbacks.
-    fn begin(&mut self, at_s: f64) {
+    fn set_first_anchor(&mut self, at_s: f64) {
         let line = Line {
             at_s,
-            leaves_us: median(self.open.iter().map(|(_, told_us)| *told_us)),
+            leaves_us: median(self.open.iter().map(|(_, stamp_us)| *stamp_us)),
             called_us: earliest(self.open.iter().map(|(called_us, _)| *called_us)),
             skew: self.skew,
         };
-        self.begin_with(line, FIRST_US);
+        self.set_anchor(line, ANCHOR_SIGMA_US);
     }
 
     /// How early the anchor was, if at all. That is checked once after each start of the stream.
-    fn began_early(&mut self, at_s: f64) -> Option<f64> {
+    fn anchor_error_us(&mut self, at_s: f64) -> Option<f64> {
         self.check_s.take_if(|check_s| at_s >= *check_s)?;
-        let last = self.recent.iter().rev().take(FIRST);
+        let last = self.recent.iter().rev().take(ANCHOR_TICKS);
         Some(median(last.map(|(off_us, _)| *off_us))).filter(|us| *us > CAUGHT_UP_US)
     }
 
@@ -366,8 +376,8 @@ impl DeviceClock {
         line.leaves_us += later_us;
         self.line = Some(line);
         if let Some(anchor) = self.windows.front_mut() {
-            anchor.told_us += later_us;
-            anchor.told_sigma_us = MOVED_SIGMA_US;
+            anchor.stamp_us += later_us;
+            anchor.stamp_sigma_us = MOVED_SIGMA_US;
         }
         self.was_early = true;
         self.first_fits.clear();
@@ -376,30 +386,33 @@ impl DeviceClock {
     }
 
     /// Sets a new anchor after a jump of `moved_us`.
-    fn begin_elsewhere(&mut self, at_s: f64, line: Line, moved_us: f64) {
+    fn anchor_after_jump(&mut self, at_s: f64, line: Line, moved_us: f64) {
         let called = self.recent.iter().map(|(_, called_off_us)| *called_off_us);
         let mut line = line.at(at_s);
         line.leaves_us += moved_us;
         line.called_us += earliest(called);
-        self.begin_with(line, MOVED_SIGMA_US);
+        self.set_anchor(line, MOVED_SIGMA_US);
     }
 
     /// Starts again with `line` as the anchor, and keeps only the skew.
-    fn begin_with(&mut self, line: Line, told_sigma_us: f64) {
+    fn set_anchor(&mut self, line: Line, stamp_sigma_us: f64) {
         if let Some(before) = self.line {
-            self.skew = before.skew.some_time_ago();
+            self.skew = before.skew.as_prior();
         }
         let skew = self.skew;
         self.line = Some(Line { skew, ..line });
         self.moves += 1;
-        (self.seen, self.from_s, self.was_early) = (0, line.at_s, false);
-        (self.elsewhere, self.is_anew) = (None, false);
+        self.seen = 0;
+        self.from_s = line.at_s;
+        self.was_early = false;
+        self.excursion = None;
+        self.has_restarted = false;
         self.windows.clear();
         self.windows.push_back(Window {
             at_s: line.at_s,
             called_us: line.called_us,
-            told_us: line.leaves_us,
-            told_sigma_us,
+            stamp_us: line.leaves_us,
+            stamp_sigma_us,
         });
         self.first_fits.clear();
         self.first_fits.push((line.at_s, line.leaves_us));
@@ -408,27 +421,31 @@ impl DeviceClock {
     }
 
     /// Closes the open window.
-    fn close(&mut self, at_s: f64, line: Line) {
+    fn close_window(&mut self, at_s: f64, line: Line) {
         if self.windows.len() == WINDOWS {
             self.windows.pop_front();
         }
         let middle_s = (self.from_s + at_s) / 2.0;
-        let mut told: Vec<f64> = self.open.iter().map(|(_, told_us)| *told_us).collect();
-        told.sort_by(f64::total_cmp);
-        let few = told.len() / 10;
-        let range_us = told[told.len() - 1 - few] - told[few];
-        let told_us = told[told.len() / 2];
+        let mut stamps: Vec<f64> = self.open.iter().map(|(_, stamp_us)| *stamp_us).collect();
+        stamps.sort_by(f64::total_cmp);
+        let trim = stamps.len() / 10;
+        let range_us = stamps[stamps.len() - 1 - trim] - stamps[trim];
+        let stamp_us = stamps[stamps.len() / 2];
         let changed_us = self.windows.back().map_or(0.0, |before| {
-            told_us - before.told_us - line.skew.slow_ppm * (middle_s - before.at_s)
+            stamp_us - before.stamp_us - line.skew.slow_ppm * (middle_s - before.at_s)
         });
         self.windows.push_back(Window {
             at_s: middle_s,
             called_us: earliest(self.open.iter().map(|(called_us, _)| *called_us)),
-            told_us,
-            told_sigma_us: TOLD_US + changed_us.abs() + OF_RANGE * range_us,
+            stamp_us,
+            stamp_sigma_us: QUIET_SIGMA_US + changed_us.abs() + SPREAD_SHARE * range_us,
         });
         self.seen = self.seen.saturating_add(1);
-        let anchored = if self.was_early { OVERSHOOTS } else { ANCHORED };
+        let anchored = if self.was_early {
+            OVERSHOOT_WINDOWS
+        } else {
+            ANCHOR_WINDOWS
+        };
         if self.seen == anchored {
             self.windows.pop_front();
         }
@@ -439,13 +456,13 @@ impl DeviceClock {
     /// True if the rate has changed, as when NTP corrects the local clock. The latest timestamps and callback times are then both off the
     /// line, in the same direction.
     fn is_bent(&self, line: &Line) -> bool {
-        if self.windows.len() < 2 * LATELY {
+        if self.windows.len() < 2 * BEND_WINDOWS {
             return false;
         }
-        let lately = || self.windows.iter().rev().take(LATELY);
-        let told_us = median(lately().map(|window| line.off_us(window).0));
+        let lately = || self.windows.iter().rev().take(BEND_WINDOWS);
+        let stamp_us = median(lately().map(|window| line.off_us(window).0));
         let called_us = median(lately().map(|window| line.off_us(window).1));
-        told_us.abs().min(called_us.abs()) > BENT_US && told_us.signum() == called_us.signum()
+        stamp_us.abs().min(called_us.abs()) > BENT_US && stamp_us.signum() == called_us.signum()
     }
 }
 

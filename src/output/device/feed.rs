@@ -22,30 +22,30 @@ use lanradio_wire::ids::FRAME;
 use lanradio_wire::report::Timing;
 use lanradio_wire::time::Instant;
 
-/// The 5 ms that fade.
-const ECHO_VALUES: usize = FRAME_VALUES / 4;
-/// Silence that is put into the ring at a time.
+/// The number of values in a 5 ms fade.
+const FADE_VALUES: usize = FRAME_VALUES / 4;
+/// The chunk in which silence is pushed into the ring.
 const SILENCE: [f32; 960] = [0.0; 960];
 
-/// How much later than planned a block may be written and still be there when the device asks: what wake-ups are late, and what a frame
-/// that is missing is waited for.
+/// How much later than planned a block may be written and still reach the device in time. It covers late wake-ups, and the wait for a
+/// missing frame.
 const SLACK: Duration = Duration::from_millis(60);
-/// Blocks are written later only if there is more than a frame and this to spare.
+/// Hysteresis for the output latency, which is lowered only if it has more than a frame plus this to spare.
 const LATENCY_STEP: Duration = Duration::from_millis(10);
 
 /// When a block is to be heard.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Due {
-    /// When its first sample is to leave.
+    /// When its first sample should leave the device.
     pub(crate) at: Instant,
-    /// What time it is now.
+    /// The current time.
     pub(crate) now: Instant,
-    /// How much faster than the local clock the station's goes, in parts per million.
+    /// How much faster the station clock runs than the local one, in parts per million.
     pub(crate) station_ppm: f64,
 }
 
 impl Due {
-    /// What is heard as soon as it is written.
+    /// A block that is due immediately.
     #[cfg(test)]
     pub(crate) fn now(now: Instant) -> Due {
         Due {
@@ -56,17 +56,17 @@ impl Due {
     }
 }
 
-/// How well a device is in step.
+/// A device's synchronisation error and drift.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct InStep {
-    /// How much later than they should samples leave, in µs, averaged over a second.
+    /// How late samples leave the device, in µs, averaged over a second.
     pub error_us: f64,
-    /// How much faster than the device the station's clock goes, in parts per million.
+    /// How much faster the station clock runs than the device, in parts per million.
     pub drift_ppm: f64,
 }
 
 impl InStep {
-    /// The same in whole numbers, as other nodes are told.
+    /// The same values as integers, for reports to other nodes.
     pub(crate) fn timing(self) -> Timing {
         Timing {
             sync_us: self.error_us.round() as i32,
@@ -75,29 +75,29 @@ impl InStep {
     }
 }
 
-/// What the listener's thread needs while the device is there.
+/// The state that the listener's thread keeps for an open device.
 pub(crate) struct DeviceFeed {
     feed: Feed,
     rate: DeviceRate,
     clock: DeviceClock,
     servo: Servo,
-    /// Frames that were put into the ring.
+    /// The number of frames pushed into the ring so far.
     written: u64,
     output_latency: Option<Duration>,
-    /// The time that the buffer leaves the device, if that is short.
+    /// The output latency that the playout buffer allows, if that is shorter than usual.
     pub(crate) budget: Option<Duration>,
     station_ppm: f64,
     missing_seen: u64,
     moves_seen: u32,
-    /// The end of the last block that was played, backwards: where it may have to be faded out without what follows.
-    echo: [f32; ECHO_VALUES],
+    /// The end of the last block, reversed. It supplies a fade-out when the next block does not arrive.
+    reversed_tail: [f32; FADE_VALUES],
 }
 
 impl DeviceFeed {
-    /// The way to a device that was just opened, and what was known of it when it was last heard.
+    /// Creates the feed for a newly opened device. `learned` is the device's skew from an earlier run.
     ///
     /// # Errors
-    /// Its rate, if that is not supported.
+    /// The device's sample rate, if it is not supported.
     pub(crate) fn new(feed: Feed, learned: Option<Learned>) -> Result<DeviceFeed, String> {
         Ok(DeviceFeed {
             rate: DeviceRate::new(feed.rate)?,
@@ -109,12 +109,12 @@ impl DeviceFeed {
             station_ppm: 0.0,
             missing_seen: 0,
             moves_seen: 0,
-            echo: [0.0; ECHO_VALUES],
+            reversed_tail: [0.0; FADE_VALUES],
             feed,
         })
     }
 
-    /// How long it takes from the ring to the air.
+    /// The time from a sample leaving the ring until it is heard.
     pub(crate) fn latency(&self) -> Duration {
         let latency_us = self.clock.latency_us();
         latency_us.map_or(self.feed.period * 3, |us| {
@@ -122,12 +122,12 @@ impl DeviceFeed {
         })
     }
 
-    /// How long before it is to be heard a block has to be written; none while that is not known.
+    /// How long before its playout time a block has to be written; `None` until that is known.
     pub(crate) fn output_latency(&self) -> Option<Duration> {
         self.output_latency
     }
 
-    /// How well it is in step; none while nothing plays.
+    /// The synchronisation error and drift; `None` while nothing plays.
     pub(crate) fn in_step(&self) -> Option<InStep> {
         self.servo.error_us().map(|error_us| InStep {
             error_us,
@@ -135,13 +135,13 @@ impl DeviceFeed {
         })
     }
 
-    /// What is known of the device and will hold the next time.
+    /// The device's measured skew, to be stored for the next run.
     pub(crate) fn learned(&self) -> Option<Learned> {
         self.clock.learned()
     }
 
-    /// Learns what the device has said since it was last asked.
-    pub(crate) fn listen(&mut self) {
+    /// Passes the ticks of new callbacks to the device clock, and updates the output latency.
+    pub(crate) fn process_ticks(&mut self) {
         while let Some(tick) = self.feed.ticks.try_pop() {
             self.clock.handle_tick(&tick);
         }
@@ -153,28 +153,28 @@ impl DeviceFeed {
             if let Some(budget) = self.budget.filter(|budget| needed - SLACK <= *budget) {
                 self.output_latency = Some(budget);
             } else if !self.output_latency.is_some_and(fits) {
-                // Whole frames: then a block is to be written when a packet comes, and that costs no wake-up of its own.
+                // Round up to whole frames, so that a block falls due when a packet arrives and needs no wake-up of its own.
                 let frames = needed.as_micros().div_ceil(FRAME.as_micros());
                 self.output_latency = Some(FRAME * u32::try_from(frames).unwrap_or(u32::MAX));
             }
         }
     }
 
-    /// By how much later than at `at` the first sample of a block would leave that is written now, in µs, if the device has found so many
-    /// frames missing; none while that is not known.
+    /// How long after `at` the first sample of a block written now would leave, in µs; `None` until that is known. `missing` is the number
+    /// of frames that the device has filled with silence.
     fn error_us(&self, at: Instant, missing: u64) -> Option<f64> {
         let leaves_us = self.clock.leaves_us(self.written + missing)?;
         Some(leaves_us + DELAY.as_nanos() as f64 / 1e3 - at.as_micros() as f64)
     }
 
-    /// How long what is in the ring plays.
+    /// The duration of the sound in the ring.
     pub(crate) fn queued(&self) -> Duration {
         let frames = (self.feed.ring.occupied_len() / 2) as u64;
         Duration::from_micros(frames * 1_000_000 / u64::from(self.feed.rate))
     }
 
     /// Whether the ring or the device's own buffer has run empty in the middle of the sound, since the last call.
-    pub(crate) fn found_missing(&mut self) -> bool {
+    pub(crate) fn take_underrun(&mut self) -> bool {
         let was_playing = self.servo.is_playing();
         if self.has_run_dry() && was_playing {
             self.servo.handle_missing();
@@ -190,11 +190,11 @@ impl DeviceFeed {
 
     /// Plays one block.
     pub(crate) fn write(&mut self, block: &mut [f32; FRAME_VALUES], due: Due) {
-        self.listen();
+        self.process_ticks();
         self.station_ppm = due.station_ppm;
         let missing = self.feed.health.missing.load(Ordering::Relaxed);
         if !self.servo.is_playing() {
-            // What the device wanted up to now was silence, and is part of the place.
+            // The silence that the device has played so far is no underrun. It only counts towards the device's position.
             self.missing_seen = missing;
         }
         let Some(error_us) = self.error_us(due.at, missing) else {
@@ -226,14 +226,15 @@ impl DeviceFeed {
                     fade::fade_in_5ms(block);
                 }
                 self.written += push(&mut self.feed, self.rate.process(block, ppm));
-                self.keep_echo(block);
+                self.save_tail(block);
             }
             Placement::Skip { fade_out: true } => drop(self.push_fading(block)),
             Placement::Skip { fade_out: false } => {}
         }
     }
 
-    /// Fades out at `at`, if what is heard then is in the ring already. The blocks that follow have to be silent from the second one on.
+    /// Fades out at `at`, if the sound for that instant is already in the ring. The caller must write silence from the second following
+    /// block on.
     pub(crate) fn hush(&self, at: Instant) {
         let health = &self.feed.health;
         let ahead_us = self.error_us(at, health.missing.load(Ordering::Relaxed));
@@ -252,7 +253,7 @@ impl DeviceFeed {
         self.servo.handle_realign();
     }
 
-    /// Nothing follows for a while: what is left in the resampler is played, unless it is late for that.
+    /// Handles a pause in the blocks. The resampler's remainder is played, unless the ring has already run dry.
     pub(crate) fn pause(&mut self) {
         if self.has_run_dry() && self.servo.is_playing() {
             self.rate.reset();
@@ -262,8 +263,8 @@ impl DeviceFeed {
         self.servo.handle_pause();
     }
 
-    /// Nothing follows in time, and there is no block to fade out in: what was heard last fades out backwards, which begins where it
-    /// ended.
+    /// Handles a gap that leaves no block to fade out. The end of the last block is played backwards and faded instead, which continues the
+    /// waveform without a step.
     pub(crate) fn interrupt(&mut self) {
         if !self.servo.is_playing() {
             return;
@@ -272,15 +273,15 @@ impl DeviceFeed {
             self.rate.reset();
         } else {
             let mut block = [0.0; FRAME_VALUES];
-            block[..ECHO_VALUES].copy_from_slice(&self.echo);
+            block[..FADE_VALUES].copy_from_slice(&self.reversed_tail);
             self.push_fading(&block);
         }
         self.servo.handle_pause();
     }
 
-    fn keep_echo(&mut self, block: &[f32; FRAME_VALUES]) {
+    fn save_tail(&mut self, block: &[f32; FRAME_VALUES]) {
         let last = block.rchunks_exact(2);
-        for (kept, pair) in self.echo.chunks_exact_mut(2).zip(last) {
+        for (kept, pair) in self.reversed_tail.chunks_exact_mut(2).zip(last) {
             kept.copy_from_slice(pair);
         }
     }
@@ -290,7 +291,7 @@ impl DeviceFeed {
         std::mem::replace(&mut self.missing_seen, missing) != missing
     }
 
-    /// The first 5 ms of what is left out, falling to silence, so that the cut is not heard as a click. How long that is.
+    /// Pushes the first 5 ms of a dropped block, faded to silence, so that the cut does not click. Returns the duration that was pushed.
     fn push_fading(&mut self, block: &[f32; FRAME_VALUES]) -> Duration {
         let mut fading = *block;
         fade::fade_out_at_once(&mut fading);
@@ -316,8 +317,8 @@ impl DeviceFeed {
     }
 }
 
-/// As many whole pairs of `samples` as there is room for; how many that are. A full ring is a device that takes nothing: the supervisor
-/// sees that, too.
+/// Pushes as many whole stereo pairs of `samples` as fit, and returns their number. A full ring means that the device has stalled, which
+/// the supervisor detects by itself.
 fn push(feed: &mut Feed, samples: &[f32]) -> u64 {
     let fitting = samples.len().min(feed.ring.vacant_len());
     let pushed = feed.ring.push_slice(&samples[..fitting - fitting % 2]);
@@ -398,7 +399,7 @@ mod tests {
         /// One block, which is `late_us` too late.
         fn write_block(&mut self, block: &mut [f32; FRAME_VALUES], late_us: i64) {
             // As the speaker does it.
-            self.feed.found_missing();
+            self.feed.take_underrun();
             let (at, now) = (self.due.offset_by(-late_us), self.now());
             let due = Due {
                 at,
@@ -540,7 +541,7 @@ mod tests {
             assert!(device.played[quiet..].iter().all(|x| x.abs() < 1e-3));
             play(&mut device, 50..100);
             device.assert_smooth(0);
-            assert!(device.is_loud(quiet) && !device.feed.found_missing());
+            assert!(device.is_loud(quiet) && !device.feed.take_underrun());
             let heard = device.played.iter().filter(|x| x.abs() > 1e-3).count();
             // What waits in the ring is heard later.
             let expected = (100 * 20 - 60) * rate as usize / 1_000;
@@ -554,7 +555,7 @@ mod tests {
     #[test]
     fn what_the_device_wanted_just_before_the_first_block_is_not_missing() {
         let mut device = Device::new(48_000);
-        assert!(!device.feed.found_missing());
+        assert!(!device.feed.take_underrun());
         // It asks between the look at what is missing and the block.
         device.take(PERIOD_MS);
         device.wait(PERIOD_MS as u64);
@@ -564,21 +565,21 @@ mod tests {
             station_ppm: 0.0,
         };
         device.feed.write(&mut [VOLUME; FRAME_VALUES], due);
-        assert!(device.feed.in_step().is_some() && !device.feed.found_missing());
+        assert!(device.feed.in_step().is_some() && !device.feed.take_underrun());
         // What it wants from then on is.
         device.take(500);
-        assert!(device.feed.found_missing());
+        assert!(device.feed.take_underrun());
     }
 
     #[test]
     fn underrun_of_the_device_itself_is_counted_once_and_only_during_sound() {
         let mut device = Device::new(48_000);
         device.health.has_underrun.store(true, Ordering::Relaxed);
-        assert!(!device.feed.found_missing());
+        assert!(!device.feed.take_underrun());
         device.play(50);
         device.health.has_underrun.store(true, Ordering::Relaxed);
-        assert!(device.feed.found_missing());
-        assert!(!device.feed.found_missing());
+        assert!(device.feed.take_underrun());
+        assert!(!device.feed.take_underrun());
     }
 
     #[test]
@@ -682,7 +683,7 @@ mod tests {
     #[test]
     fn what_comes_before_the_device_is_known_is_left_out() {
         let mut device = Device::new(48_000);
-        device.feed.listen();
+        device.feed.process_ticks();
         device.feed.clock = DeviceClock::new(48_000, None);
         device.play(5);
         device.take(300);

@@ -12,18 +12,18 @@ use serde::{Deserialize, Serialize};
 use crate::output::device::clock::{Learned, MAX_SKEW_PPM};
 use lanradio_sys::system::files::state_folder;
 
-/// What is known this well, in ppm, is as good as anything that is.
-const SURE_PPM: f64 = 5.0;
-/// No file of ours is longer.
+/// An estimate with at most this standard deviation, in ppm, may replace any stored one.
+const PRECISE_PPM: f64 = 5.0;
+/// The size limit of a file. Anything longer was not written by lanradio.
 const MAX_BYTES: u64 = 4_096;
 
-/// Remembers sound devices.
+/// The store of sound devices' clock rates.
 #[derive(Clone, Debug)]
 pub struct DeviceMemory {
     folder: Option<PathBuf>,
 }
 
-/// What a file says.
+/// The contents of a file.
 #[derive(Serialize, Deserialize)]
 struct Remembered {
     device: String,
@@ -33,33 +33,33 @@ struct Remembered {
 }
 
 impl DeviceMemory {
-    /// In the user's state directory; nowhere, if there is none.
+    /// The store in the user's state directory. If there is no such directory, nothing is stored.
     pub fn of_user() -> DeviceMemory {
         DeviceMemory {
             folder: state_folder(),
         }
     }
 
-    /// What was known of the device.
+    /// The stored estimate for `device` at this sample rate.
     pub fn recall(&self, device: &str, rate_hz: u32) -> Option<Learned> {
         let path = self.path(device, rate_hz)?;
         if fs::metadata(&path).ok()?.len() > MAX_BYTES {
             return None;
         }
-        let said: Remembered = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
-        let is_same = said.device == device && said.rate_hz == rate_hz;
-        // And they are numbers.
-        let is_sane = said.slow_ppm.abs() <= MAX_SKEW_PPM && said.sigma_ppm >= 0.0;
+        let stored: Remembered = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
+        let is_same = stored.device == device && stored.rate_hz == rate_hz;
+        // These comparisons also reject NaN.
+        let is_sane = stored.slow_ppm.abs() <= MAX_SKEW_PPM && stored.sigma_ppm >= 0.0;
         (is_same && is_sane).then_some(Learned {
-            slow_ppm: said.slow_ppm,
-            sigma_ppm: said.sigma_ppm,
+            slow_ppm: stored.slow_ppm,
+            sigma_ppm: stored.sigma_ppm,
         })
     }
 
-    /// Keeps it, unless something better is known. The file is there whole or not at all, whenever the machine stops.
+    /// Stores the estimate, unless a better one is stored already. The file is replaced atomically.
     ///
     /// # Errors
-    /// If the folder or the file cannot be written, with its name.
+    /// If the folder or the file cannot be written. The message includes its path.
     pub fn keep(&self, device: &str, rate_hz: u32, learned: Learned) -> Result<(), String> {
         let (Some(folder), Some(path)) = (&self.folder, self.path(device, rate_hz)) else {
             return Ok(());
@@ -70,21 +70,23 @@ impl DeviceMemory {
                 path.display()
             )
         };
-        // Another listener, or an earlier one, may have had more time to learn.
+        // Another listener, or an earlier run, may have measured for longer.
         let better = self.recall(device, rate_hz).map(|other| other.sigma_ppm);
-        if learned.sigma_ppm > SURE_PPM && better.is_some_and(|better| better < learned.sigma_ppm) {
+        if learned.sigma_ppm > PRECISE_PPM
+            && better.is_some_and(|better| better < learned.sigma_ppm)
+        {
             return Ok(());
         }
         fs::create_dir_all(folder).map_err(|error| failed(folder, error))?;
-        let said = Remembered {
+        let stored = Remembered {
             device: device.to_owned(),
             rate_hz,
             slow_ppm: hundredths(learned.slow_ppm),
             sigma_ppm: hundredths(learned.sigma_ppm),
         };
-        let mut text = serde_json::to_vec(&said).map_err(|error| error.to_string())?;
+        let mut text = serde_json::to_vec(&stored).map_err(|error| error.to_string())?;
         text.push(b'\n');
-        // Several listeners may have one device: each writes a file of its own first.
+        // Several listeners may share a device, so each writes its own temporary file first.
         let new = path.with_extension(format!("{}.new", std::process::id()));
         let written = fs::write(&new, text).and_then(|()| fs::rename(&new, &path));
         written.map_err(|error| {
@@ -93,7 +95,7 @@ impl DeviceMemory {
         })
     }
 
-    /// The name is the device's as far as a file can be called so, and a sum of it: two devices have two files.
+    /// The file for a device. Its name holds the sanitised device name, and a hash that keeps similar names apart.
     fn path(&self, device: &str, rate_hz: u32) -> Option<PathBuf> {
         let plain = |letter: char| letter.is_ascii_alphanumeric() || "._".contains(letter);
         let letters = device

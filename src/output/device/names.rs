@@ -14,11 +14,11 @@ use lanradio_sys::sound::Card;
 /// An output device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OutputDevice {
-    /// What the system calls it: `default`, `hw:CARD=PCH,DEV=0`.
+    /// The system's name for it, such as `default` or `hw:CARD=PCH,DEV=0`.
     pub id: String,
-    /// What people call it; may be the same for several.
+    /// Its human-readable description, which several devices may share.
     pub description: String,
-    /// The one that is used when nothing else was asked for.
+    /// Whether it is the system's default device.
     pub is_default: bool,
     /// The card that its id names; `None` for a sound server or an alias.
     pub card: Option<Card>,
@@ -28,34 +28,34 @@ pub struct OutputDevice {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeviceList(pub Vec<OutputDevice>);
 
-/// Why a name means no device.
+/// The reason why a name does not identify a device.
 #[derive(Debug, thiserror::Error)]
 pub enum NameError {
-    /// More than one device is called so.
+    /// Several devices match the name.
     #[error(
         "several sound devices match `{wanted}`: {matching}; give more of the name (see `lanradio devices`)"
     )]
     Several {
-        /// What was asked for.
+        /// The name that the user gave.
         wanted: String,
-        /// Those that match.
+        /// The devices that match.
         matching: DeviceList,
     },
-    /// No device is called so.
+    /// No device matches the name.
     #[error(
         "no sound device matches `{wanted}`; available devices: {available} (see `lanradio devices`)"
     )]
     NoneSuch {
-        /// What was asked for.
+        /// The name that the user gave.
         wanted: String,
-        /// What there is.
+        /// The devices that exist.
         available: DeviceList,
     },
 }
 
-/// Names that libasound lists like devices although no sound comes out of them: converters, and bridges to what is rarely there.
-/// They can be asked for by name.
-const NO_DEVICES: [&str; 10] = [
+/// Entries that libasound lists as devices although they produce no sound: converters, and bridges to systems that are rarely installed.
+/// They can still be selected by their full name.
+const PSEUDO_DEVICES: [&str; 10] = [
     "null",
     "lavrate",
     "samplerate",
@@ -92,10 +92,11 @@ impl OutputDevice {
         Address::parse(&self.id)
     }
 
-    /// Only the hardware's entries use its numbers: `hdmi:CARD=PCH,DEV=0` is `hw:CARD=PCH,DEV=3`. So the description tells the outputs
-    /// of a card apart, and the number does only if two of them are described alike.
+    /// Whether both entries lead to the same output of a card. Only hardware entries use the hardware's numbers: `hdmi:CARD=PCH,DEV=0` is
+    /// `hw:CARD=PCH,DEV=3`. Outputs are therefore distinguished by description, and by number only if two have the same description.
     pub(super) fn is_same_output(&self, other: &OutputDevice) -> bool {
-        let (own, others) = (self.address(), other.address());
+        let own = self.address();
+        let others = other.address();
         let are_hardware = own.is_hardware() && others.is_hardware();
         self.card.is_some()
             && self.card == other.card
@@ -118,12 +119,12 @@ impl OutputDevice {
     }
 }
 
-/// Whether a person would call it a device.
+/// Whether the entry is a real output, rather than a converter or a bridge.
 pub fn is_device(device: &OutputDevice) -> bool {
-    !NO_DEVICES.contains(&device.address().kind)
+    !PSEUDO_DEVICES.contains(&device.address().kind)
 }
 
-/// The device of `all` that `wanted` names. An entry that is no device for a person has to be named in full.
+/// The device in `all` that `wanted` names. An entry that is not a real output has to be named in full.
 ///
 /// # Errors
 /// If several devices match, or none does.
@@ -135,7 +136,8 @@ pub fn find<'a>(all: &'a [OutputDevice], wanted: &str) -> Result<&'a OutputDevic
         return Ok(device);
     }
     let devices = || all.iter().filter(|device| is_device(device));
-    let matching = (RULES.iter())
+    let matching = RULES
+        .iter()
         .map(|matches| outputs(devices().filter(|device| matches(device, wanted))))
         .find(|matching| !matching.is_empty())
         .unwrap_or_default();
@@ -156,7 +158,8 @@ pub fn find<'a>(all: &'a [OutputDevice], wanted: &str) -> Result<&'a OutputDevic
 
 /// The other entries of the same output that convert formats, the best one first.
 pub fn alternatives<'a>(all: &'a [OutputDevice], device: &OutputDevice) -> Vec<&'a OutputDevice> {
-    let mut others: Vec<_> = (all.iter())
+    let mut others: Vec<_> = all
+        .iter()
         .filter(|other| *other != device && other.is_same_output(device))
         .filter(|other| CONVERTING.contains(&other.address().kind))
         .collect();
@@ -167,7 +170,9 @@ pub fn alternatives<'a>(all: &'a [OutputDevice], device: &OutputDevice) -> Vec<&
 /// The outputs that can stand in for the default device. Cards that somebody has added come before those that are built in.
 pub fn substitutes(all: &[OutputDevice]) -> Vec<&OutputDevice> {
     let is_real = |card: &Card| !VIRTUAL_CARDS.contains(&card.id.as_str());
-    let on_cards = (all.iter().filter(|device| is_device(device)))
+    let on_cards = all
+        .iter()
+        .filter(|device| is_device(device))
         .filter(|device| device.card.as_ref().is_some_and(is_real));
     let mut substitutes = outputs(on_cards);
     substitutes.sort_by_key(|device| device.is_built_in());
@@ -178,22 +183,37 @@ pub fn substitutes(all: &[OutputDevice]) -> Vec<&OutputDevice> {
 const RULES: [fn(&OutputDevice, &str) -> bool; 5] = [
     |device, name| starts_with(&device.id, name) || starts_with(&device.description, name),
     // Windows writes `Speakers (USB Audio)`.
-    |device, name| (device.description.split('(')).any(|part| starts_with(part, name)),
+    |device, name| {
+        device
+            .description
+            .split('(')
+            .any(|part| starts_with(part, name))
+    },
     has_address,
-    |device, name| (device.card.as_ref()).is_some_and(|card| card.id.eq_ignore_ascii_case(name)),
+    |device, name| {
+        device
+            .card
+            .as_ref()
+            .is_some_and(|card| card.id.eq_ignore_ascii_case(name))
+    },
     has_word,
 ];
 
 /// Whether `name` is ALSA's short form for the device, as `hw:1,0` or `plughw:Headphones` is.
 fn has_address(device: &OutputDevice, name: &str) -> bool {
-    let (own, wanted) = (device.address(), Address::parse(name));
+    let own = device.address();
+    let wanted = Address::parse(name);
     let is_on_card = |(card, name)| is_called(card, name);
     own.kind.eq_ignore_ascii_case(wanted.kind)
         && own.output == wanted.output
-        && (device.card.as_ref().zip(wanted.card)).is_some_and(is_on_card)
+        && device
+            .card
+            .as_ref()
+            .zip(wanted.card)
+            .is_some_and(is_on_card)
 }
 
-/// Whether the card's id, or the description from one of its words on, begins with `name`.
+/// Whether `name` is a prefix of the card's id, or matches the description at the start of a word.
 fn has_word(device: &OutputDevice, name: &str) -> bool {
     let description = &device.description;
     let separators = description.match_indices(|c: char| !c.is_alphanumeric());
@@ -203,7 +223,8 @@ fn has_word(device: &OutputDevice, name: &str) -> bool {
 }
 
 fn starts_with(text: &str, start: &str) -> bool {
-    (text.get(..start.len())).is_some_and(|own| own.eq_ignore_ascii_case(start))
+    text.get(..start.len())
+        .is_some_and(|own| own.eq_ignore_ascii_case(start))
 }
 
 fn is_called(card: &Card, name: &str) -> bool {

@@ -22,7 +22,7 @@ pub(super) trait Devices {
     fn try_entry(&mut self, entry: &OutputDevice) -> Result<Self::Output, SoundError>;
 }
 
-/// When a card may stand in for the default device. None does while another program is using that device, or a better substitute.
+/// When a card may stand in for the default device. None does while another program is using that device or a better substitute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Substitution<'a> {
     /// Whenever the default device does not work.
@@ -86,7 +86,8 @@ impl Substitution<'_> {
         let Substitution::BetterThan(playing) = self else {
             return false;
         };
-        (all.iter()).any(|entry| entry.id == playing && entry.is_same_output(output))
+        all.iter()
+            .any(|entry| entry.id == playing && entry.is_same_output(output))
     }
 }
 
@@ -96,7 +97,8 @@ fn try_substitutes<D: Devices>(
     substitution: Substitution<'_>,
 ) -> Option<Result<D::Output, SoundError>> {
     let all = devices.list().ok()?;
-    (names::substitutes(&all).into_iter())
+    names::substitutes(&all)
+        .into_iter()
         .take_while(|output| !substitution.excludes(output, &all))
         .map(|output| try_output(devices, &all, output))
         .find(|result| result.as_ref().err().is_none_or(SoundError::is_busy))

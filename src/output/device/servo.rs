@@ -21,42 +21,42 @@ const MAX_SLEW_PPM: f64 = 300.0;
 /// The largest change of the rate from one block to the next.
 const MAX_STEP_PPM: f64 = 2.0;
 /// The reported error is averaged over this many blocks, which is a second.
-const TOLD_BLOCKS: f64 = 50.0;
+const AVERAGED_BLOCKS: f64 = 50.0;
 /// The error that causes a cut after a jump of the device clock.
 const MOVED_US: f64 = 1_500.0;
 /// The error that causes a cut after a deliberate change of the blocks' times.
 const REALIGNED_US: f64 = 200.0;
-/// What is played of a block that is cut off: its 5 ms fade and the resampler's delay.
+/// The part of a dropped block that is still played: its 5 ms fade and the resampler's delay.
 pub const TAIL: Duration = Duration::from_millis(7);
 
 /// What to do with a block.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Placement {
-    /// Play it: `pad` of silence first, faded in if it follows silence, at `ppm` above the nominal rate (more input per output).
+    /// Play the block, after any padding and fades.
     Play {
-        /// Silence before it.
+        /// The silence to insert before the block.
         pad: Duration,
-        /// The block before it was played: fade out before the silence, and take that time off it.
+        /// Whether the previous block was played. It must then fade out first, and the fade counts towards `pad`.
         fade_out: bool,
-        /// What is before it is silence, or was cut off.
+        /// Whether to fade in, because the block follows silence or a cut.
         fade_in: bool,
-        /// How much faster than nominal the input is used up, in parts per million.
+        /// How much faster than nominal the input is consumed, in parts per million.
         ppm: f64,
     },
-    /// Leave it out: the sound is behind.
+    /// Drop the block, because playback is late.
     Skip {
-        /// The block before it was played: fade out.
+        /// Whether the previous block was played, and so needs a fade-out.
         fade_out: bool,
     },
 }
 
-/// Keeps one device with the station.
+/// Keeps one device in step with the station.
 #[derive(Debug, Default)]
 pub struct Servo {
     /// The rate of the last block, in ppm.
     ppm: f64,
-    /// The smoothed error in µs; none while nothing plays.
-    told_us: Option<f64>,
+    /// The smoothed error in µs; `None` while nothing plays.
+    mean_error_us: Option<f64>,
     state: State,
     tolerance: Tolerance,
     cuts: u64,
@@ -83,10 +83,10 @@ impl Tolerance {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum State {
-    /// The last thing heard is silence: what comes next is placed exactly.
+    /// The device is playing silence, so the next block is placed exactly.
     #[default]
     Silent,
-    /// The place is wrong: what comes next is placed exactly, after a cut.
+    /// A cut is in progress, after which the next block is placed exactly.
     Cutting,
     Playing,
 }
@@ -111,7 +111,7 @@ impl Servo {
         }
         let fade_out = std::mem::replace(&mut self.state, State::Playing) == State::Playing;
         self.ppm = slow_ppm;
-        self.told_us = Some(0.0);
+        self.mean_error_us = Some(0.0);
         self.tolerance = Tolerance::Usual;
         Placement::Play {
             pad: Duration::from_nanos((-error_us * 1e3) as u64),
@@ -121,7 +121,7 @@ impl Servo {
         }
     }
 
-    /// The device found the queue empty, or stood still: silence was heard.
+    /// Notes that the device has played silence, because its queue ran empty or it stalled.
     pub fn handle_missing(&mut self) {
         self.state = State::Silent;
     }
@@ -136,13 +136,13 @@ impl Servo {
         self.tolerance = Tolerance::Realigned;
     }
 
-    /// Nothing more is written for a while: the queue runs dry, and that is no error.
+    /// Notes that nothing will be written for a while, so an empty queue is not an error.
     pub fn handle_pause(&mut self) {
         self.state = State::Silent;
-        self.told_us = None;
+        self.mean_error_us = None;
     }
 
-    /// Whether blocks are written without a pause: then the device must find samples.
+    /// Whether blocks are being written continuously, in which case an empty queue is an underrun.
     pub fn is_playing(&self) -> bool {
         self.state == State::Playing
     }
@@ -152,20 +152,20 @@ impl Servo {
         self.cuts
     }
 
-    /// How much faster than nominal the input is used up now, in parts per million.
+    /// How much faster than nominal the input is currently consumed, in parts per million.
     pub fn ppm(&self) -> f64 {
         self.ppm
     }
 
-    /// How much later than they should samples leave, in µs, averaged over a second; none while nothing plays.
+    /// How late samples leave the device, in µs, averaged over a second; `None` while nothing plays.
     pub fn error_us(&self) -> Option<f64> {
-        self.told_us
+        self.mean_error_us
     }
 
     fn track(&mut self, error_us: f64, slow_ppm: f64) -> Placement {
-        let told_us = self.told_us.unwrap_or(error_us);
-        self.told_us = Some(told_us + (error_us - told_us) / TOLD_BLOCKS);
-        // µs of error a second are parts per million.
+        let mean_error_us = self.mean_error_us.unwrap_or(error_us);
+        self.mean_error_us = Some(mean_error_us + (error_us - mean_error_us) / AVERAGED_BLOCKS);
+        // Correcting one µs per second is a rate change of one part per million.
         let slew = (error_us / HORIZON_S).clamp(-MAX_SLEW_PPM, MAX_SLEW_PPM);
         let change = (slow_ppm + slew - self.ppm).clamp(-MAX_STEP_PPM, MAX_STEP_PPM);
         self.ppm += change;

@@ -9,13 +9,13 @@ use cpal::traits::{DeviceTrait, HostTrait};
 use super::names::{self, NameError, OutputDevice};
 use lanradio_sys::sound::MixerLevel;
 
-/// What the system's default device is called, whichever it is.
+/// The name that stands for the system's default device.
 pub const DEFAULT: &str = "default";
 
-/// Which device is meant.
+/// The user's choice of device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DeviceChoice {
-    /// What the system plays on.
+    /// The system's default device.
     Default,
     /// A name that [`names::find`] understands.
     Named(String),
@@ -37,16 +37,16 @@ impl Way {
     }
 }
 
-/// Why there is no sound.
+/// The reason why a sound device cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum SoundError {
-    /// No device is meant, or more than one.
+    /// The name matches no device, or more than one.
     #[error(transparent)]
     Name(#[from] NameError),
-    /// The device or the sound server says no.
+    /// The device or the sound server reported an error.
     #[error("the {device} {reason}")]
     Device {
-        /// Which one: `sound device USB`.
+        /// The device as messages name it, such as `sound device USB`.
         device: String,
         /// What is wrong with it.
         reason: Reason,
@@ -85,10 +85,10 @@ impl SoundError {
     }
 }
 
-/// All output devices that a person would call so, the default one first.
+/// All real output devices, the default one first.
 ///
 /// # Errors
-/// If the system does not tell.
+/// If the system cannot list its devices.
 pub fn list() -> Result<Vec<OutputDevice>, SoundError> {
     let listed = quietly(|| list_devices(&host()?, Way::Out))?;
     let devices = listed.into_iter().map(|(device, _)| device);
@@ -98,22 +98,22 @@ pub fn list() -> Result<Vec<OutputDevice>, SoundError> {
 /// The device that `wanted` names.
 ///
 /// # Errors
-/// If several do, or none, or if the system does not tell.
+/// If several devices match or none does, or if the system cannot list its devices.
 pub fn resolve(wanted: &str) -> Result<OutputDevice, SoundError> {
     let (device, _) = quietly(|| find(&host()?, wanted, Way::Out))?;
     Ok(device)
 }
 
-/// The system's way to its devices, which `cpal::default_host` takes for granted: a typo in its settings is enough for there to be none.
+/// The system's audio host. `cpal::default_host` assumes that there is one, but a typo in the sound settings is enough to break it.
 pub(crate) fn host() -> Result<cpal::Host, SoundError> {
-    let mut none = cpal::Error::new(ErrorKind::HostUnavailable);
+    let mut last_error = cpal::Error::new(ErrorKind::HostUnavailable);
     for id in cpal::ALL_HOSTS {
         match cpal::host_from_id(*id) {
             Ok(host) => return Ok(host),
-            Err(error) => none = error,
+            Err(error) => last_error = error,
         }
     }
-    Err(device_error(SYSTEM, &none))
+    Err(device_error(SYSTEM, &last_error))
 }
 
 fn find(
@@ -122,12 +122,12 @@ fn find(
     way: Way,
 ) -> Result<(OutputDevice, cpal::Device), SoundError> {
     let (names, handles): (Vec<_>, Vec<_>) = list_devices(host, way)?.into_iter().unzip();
-    let meant = names::find(&names, wanted)?;
+    let found = names::find(&names, wanted)?;
     let mut pairs = names.iter().zip(handles);
     let (_, handle) = pairs
-        .find(|(name, _)| *name == meant)
-        .ok_or_else(|| refused(&meant.id, Reason::Missing))?;
-    Ok((meant.clone(), handle))
+        .find(|(name, _)| *name == found)
+        .ok_or_else(|| refused(&found.id, Reason::Missing))?;
+    Ok((found.clone(), handle))
 }
 
 pub(crate) fn list_devices(
@@ -135,7 +135,7 @@ pub(crate) fn list_devices(
     way: Way,
 ) -> Result<Vec<(OutputDevice, cpal::Device)>, SoundError> {
     let failed = |error: cpal::Error| device_error(SYSTEM, &error);
-    // The default one first; the system need not list it.
+    // The default device goes first, and the system's list may not include it.
     let default = way.default(host);
     let listed = match way {
         Way::In => host.input_devices(),
@@ -175,8 +175,8 @@ pub(crate) fn chosen(
 ) -> Result<(cpal::Device, String), SoundError> {
     match choice {
         DeviceChoice::Default => {
-            let none = || refused(DEFAULT, Reason::Missing);
-            let device = way.default(host).ok_or_else(none)?;
+            let missing = || refused(DEFAULT, Reason::Missing);
+            let device = way.default(host).ok_or_else(missing)?;
             Ok((device, DEFAULT.to_owned()))
         }
         DeviceChoice::Named(wanted) => {
@@ -186,7 +186,7 @@ pub(crate) fn chosen(
     }
 }
 
-/// The name of what all devices belong to, in errors.
+/// The device name that stands for the whole sound system in errors.
 const SYSTEM: &str = "";
 
 pub(crate) fn refused(device: &str, reason: Reason) -> SoundError {
@@ -205,7 +205,7 @@ pub(crate) fn device_error(device: &str, error: &cpal::Error) -> SoundError {
         ErrorKind::PermissionDenied => {
             Reason::Other("is not accessible to this user (add the user to the group audio)".into())
         }
-        // The library writes sentences; this becomes a part of one.
+        // The library's messages are whole sentences, but this one becomes part of another.
         _ => Reason::Other(format!(
             "does not work: {}",
             error.to_string().trim_end_matches('.')
@@ -214,14 +214,14 @@ pub(crate) fn device_error(device: &str, error: &cpal::Error) -> SoundError {
     refused(device, reason)
 }
 
-/// Runs `body` without what libasound writes to standard error by itself: a missing device is tried four times a second. What that says of a
-/// failure is worth more than its number: which file, which line, which name is wrong.
+/// Runs `body`, and captures what libasound would write to standard error, since a missing device is retried four times a second. On
+/// failure the messages are added to the error, because they name the faulty file, line or device, which an error code does not.
 pub(crate) fn quietly<T>(body: impl FnOnce() -> Result<T, SoundError>) -> Result<T, SoundError> {
     let (result, lines) = lanradio_sys::sound::with_messages(body);
     result.map_err(|error| explained(error, &lines))
 }
 
-/// The error with what libasound wrote about it, a line `function: message` for each step that failed, the innermost first.
+/// Adds libasound's explanation to an error. `lines` has one `function: message` line for each step that failed, the innermost first.
 fn explained(error: SoundError, lines: &str) -> SoundError {
     let messages = || lines.lines().filter_map(|line| line.split_once(": "));
     let mut messages = messages().map(|(_, message)| message);

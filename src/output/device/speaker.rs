@@ -27,18 +27,18 @@ pub use link::DeviceNews;
 use link::{Report, Shared, WAITING};
 use watcher::Watcher;
 
-/// Reports that wait for the listener; it reads them with every block and once a second.
+/// The capacity of the queue of reports. The listener's thread reads it with every block, and once a second.
 const MAX_REPORTS: usize = 16;
-/// Longest time that the end of the sound may take, beyond what is queued.
-const LAST_WORDS: Duration = Duration::from_millis(500);
-/// What is heard a little later than the device says is heard, too.
-const LAST_PERIOD: Duration = Duration::from_millis(50);
-/// After this much of nothing to play, the supervisor may have let the device go: it is woken.
+/// How long shutdown waits for the device's thread, beyond the duration of the queued sound.
+const STOP_TIMEOUT: Duration = Duration::from_millis(500);
+/// Extra time at shutdown, in case the last sound leaves later than the device reports.
+const DRAIN_MARGIN: Duration = Duration::from_millis(50);
+/// After this long with nothing to play, the supervisor may have released the device, so it has to be woken.
 const WAKE_AFTER_US: u64 = 1_000_000;
-/// How long before it is heard a block is written while no device has said how long it takes.
+/// The output latency that is assumed until a device has reported its own.
 const USUAL_LATENCY: Duration = Duration::from_millis(200);
-/// With less than this, a device would run dry all the time.
-const LEAST_LATENCY: Duration = Duration::from_millis(40);
+/// The smallest usable output latency. With less, a device would underrun constantly.
+const MIN_LATENCY: Duration = Duration::from_millis(40);
 
 /// A sound device, as the listener's thread sees it.
 pub struct Speaker {
@@ -47,21 +47,21 @@ pub struct Speaker {
     supervisor: Waker,
     reports: Receiver<Report>,
     open: Option<DeviceFeed>,
-    /// What the device needed when it was last there.
+    /// The device's output latency when it was last open.
     last_latency: Duration,
-    /// The device is not there, or does not work: what is played is heard by nobody.
+    /// Whether the device is missing or broken, so that nothing is heard.
     pub is_missing: bool,
-    /// How often the device wanted samples that were not there.
+    /// How often the device ran out of samples.
     pub underruns: u64,
     /// How often the sound was cut to get back in step.
     pub cuts: u64,
 }
 
 impl Speaker {
-    /// A speaker on the device that is meant; it need not be there.
+    /// Creates a speaker for the chosen device, which need not be present yet.
     ///
     /// # Errors
-    /// If several devices are called so, or the system refuses a thread.
+    /// If several devices match the name, or a thread cannot be started.
     pub fn new(choice: DeviceChoice, waker: Waker) -> Result<Speaker, AppError> {
         if let DeviceChoice::Named(wanted) = &choice
             && let Err(error @ SoundError::Name(NameError::Several { .. })) = sound::resolve(wanted)
@@ -95,7 +95,7 @@ impl Speaker {
         })
     }
 
-    /// There is, or will soon be, something to play.
+    /// Notes that there is, or will soon be, something to play.
     pub fn want(&mut self) {
         let now_us = self.clock.now().as_micros();
         let before_us = self.shared.wanted_at_us.swap(now_us, Ordering::Relaxed);
@@ -104,9 +104,10 @@ impl Speaker {
         }
     }
 
-    /// The buffer leaves the device so much time, or any. For less than usual it is opened anew, if a device can do with that at all.
+    /// Sets the output latency that the playout buffer allows; `None` means no limit. For a budget that is shorter than usual, the device
+    /// is reopened with a smaller buffer. One that no device could meet is ignored.
     pub fn set_budget(&mut self, budget: Option<Duration>) {
-        let budget = budget.filter(|budget| (LEAST_LATENCY..USUAL_LATENCY).contains(budget));
+        let budget = budget.filter(|budget| (MIN_LATENCY..USUAL_LATENCY).contains(budget));
         if budget != self.shared.budget() {
             self.shared.budget_ms.store(
                 budget.unwrap_or_default().as_millis() as u64,
@@ -116,21 +117,21 @@ impl Speaker {
         }
     }
 
-    /// Nothing follows for a while.
+    /// Notes that no blocks follow for a while.
     pub fn pause(&mut self) {
         if let Some(open) = &mut self.open {
             open.pause();
         }
     }
 
-    /// What was written for `at` and later is not to be heard.
+    /// Mutes the sound that was written for `at` and later.
     pub(crate) fn hush(&self, at: Instant) {
         if let Some(open) = &self.open {
             open.hush(at);
         }
     }
 
-    /// What follows comes later than the device has sound for.
+    /// Fades out, because the next block will come only after the device has run out of sound.
     pub fn interrupt(&mut self) {
         if let Some(open) = &mut self.open {
             open.interrupt();
@@ -154,22 +155,22 @@ impl Speaker {
                 .is_none()
     }
 
-    /// How long before it is heard a block is to be written.
+    /// How long before its playout time a block has to be written.
     pub fn output_latency(&self) -> Duration {
         let output_latency = self.open.as_ref().and_then(DeviceFeed::output_latency);
         output_latency.unwrap_or(self.last_latency)
     }
 
-    /// How well what is heard is in step; none while nothing is.
+    /// The synchronisation error and drift; `None` while nothing plays.
     pub fn in_step(&self) -> Option<InStep> {
         self.open.as_ref().and_then(DeviceFeed::in_step)
     }
 
-    /// Plays one block; nowhere, if there is no device.
+    /// Plays one block, or drops it if there is no device.
     pub(crate) fn write(&mut self, block: &mut [f32; FRAME_VALUES], due: Due) {
         self.want();
         if let Some(open) = &mut self.open {
-            self.underruns += u64::from(open.found_missing());
+            self.underruns += u64::from(open.take_underrun());
             let cuts_before = open.cuts();
             open.write(block, due);
             self.cuts += open.cuts() - cuts_before;
@@ -180,16 +181,16 @@ impl Speaker {
         }
     }
 
-    /// What happened to the device since it was last asked.
+    /// Handles the watcher's reports, and returns the next change that the user should be told about.
     pub fn poll_news(&mut self) -> Option<DeviceNews> {
-        // Also while nothing plays: a device that nobody listened to would have to be learned anew.
+        // Read the ticks even while nothing plays, or the device clock would have to start over.
         if let Some(open) = &mut self.open {
-            open.listen();
+            open.process_ticks();
         }
         loop {
             let news = match self.reports.try_recv().ok()? {
                 Report::Opened { feed, news } => {
-                    // What is known of another device does not hold for this one.
+                    // The previous device's skew does not apply to this one.
                     self.shared.slow_ppb.store(i64::MIN, Ordering::Relaxed);
                     self.open = Some(*feed);
                     self.is_missing = false;
@@ -200,7 +201,7 @@ impl Speaker {
                     self.is_missing = true;
                     news
                 }
-                Report::Told(news) => {
+                Report::News(news) => {
                     self.is_missing = news.state == WAITING;
                     Some(news)
                 }
@@ -220,19 +221,19 @@ impl Speaker {
         }
     }
 
-    /// Plays what is queued to its end, and lets the device go.
+    /// Plays the queued sound to its end, and releases the device.
     pub fn finish(mut self) {
         self.pause();
         let open = self.open.as_ref();
         let queued = open.map_or(Duration::ZERO, DeviceFeed::queued);
-        let device = open.map_or(Duration::ZERO, |open| open.latency() + LAST_PERIOD);
+        let device = open.map_or(Duration::ZERO, |open| open.latency() + DRAIN_MARGIN);
         let end = self.clock.now() + queued + device;
         self.shared
             .end_at_us
             .store(end.as_micros(), Ordering::Relaxed);
         self.supervisor.wake();
-        let patience = queued + device + LAST_WORDS;
-        while let Ok(report) = self.reports.recv_timeout(patience) {
+        let timeout = queued + device + STOP_TIMEOUT;
+        while let Ok(report) = self.reports.recv_timeout(timeout) {
             if matches!(report, Report::Stopped) {
                 break;
             }

@@ -23,14 +23,14 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::system;
 use lanradio_sys::thread::{self, Priority};
 
-/// The period that a device is asked for: 64 ms at 48 kHz, of which ALSA's PulseAudio plugin makes two thirds. Half of it is enough on
-/// a machine that never stalls, and costs a fifth more CPU time.
+/// The period to request: 64 ms at 48 kHz, which ALSA's PulseAudio plugin reduces to two thirds. Half as much is enough on a machine that
+/// never stalls, but costs a fifth more CPU time.
 const BUFFER_FRAMES: u32 = 3_072;
 /// The length of the ring. Blocks are written about 0.2 s before they leave the device, and spend part of that in its own buffer.
 const RING_MS: u32 = 500;
-/// The same for a device that chooses its buffer itself: some take a second at a time.
+/// The length of the ring for a device that chooses its own buffer size. Some take a second of sound at a time.
 const LONG_RING_MS: u32 = 8_000;
-/// The callbacks whose timing can wait to be read: two seconds or more.
+/// The capacity of the ring of ticks, which holds at least two seconds of callbacks.
 const MAX_TICKS: usize = 256;
 
 /// How a device is to be opened.
@@ -46,14 +46,14 @@ pub struct Options {
 pub struct OpenDevice {
     /// Its name.
     pub name: String,
-    /// In Hz.
+    /// Its sample rate in Hz.
     pub rate: u32,
     /// The counters of its thread.
     pub health: Arc<DeviceHealth>,
     _stream: cpal::Stream,
 }
 
-/// The ends of a device's ring buffers that belong to the thread that makes the sound.
+/// The ends of a device's ring buffers that belong to the listener's thread.
 pub struct Feed {
     /// Stereo pairs at `rate`.
     pub ring: HeapProd<f32>,
@@ -61,15 +61,15 @@ pub struct Feed {
     pub ticks: HeapCons<Tick>,
     /// Where that timing comes from.
     pub kind: DeviceKind,
-    /// In Hz.
+    /// The sample rate in Hz.
     pub rate: u32,
-    /// How much the device takes at a time.
+    /// The duration of the sound that the device takes in one callback.
     pub period: Duration,
     /// The counters of its thread.
     pub health: Arc<DeviceHealth>,
 }
 
-/// Whether a device is there and could probably be opened now. Nothing is played.
+/// Checks that a device is present and could probably be opened now. Nothing is played.
 ///
 /// # Errors
 /// If it is not available, is busy, or cannot be used.
@@ -91,7 +91,7 @@ pub fn open(
     select(&mut SystemDevices::new(attempt)?, choice, substitution)
 }
 
-/// The system's output devices, with the attempt that is made on them.
+/// The system's output devices, and the function that tries one of them.
 struct SystemDevices<F> {
     host: cpal::Host,
     listed: Vec<(OutputDevice, cpal::Device)>,
@@ -124,7 +124,9 @@ impl<T, F: Fn(&cpal::Device, &str) -> Result<T, cpal::Error>> Devices for System
     }
 
     fn try_entry(&mut self, entry: &OutputDevice) -> Result<T, SoundError> {
-        let (_, device) = (self.listed.iter())
+        let (_, device) = self
+            .listed
+            .iter()
             .find(|(listed, _)| listed == entry)
             .ok_or_else(|| sound::refused(&entry.id, Reason::Missing))?;
         quietly(|| {
@@ -150,7 +152,7 @@ fn start_device(
 ) -> Result<(OpenDevice, Feed), cpal::Error> {
     let supported = device.default_output_config()?;
     let mut config = supported.config();
-    // ALSA's converting devices claim every rate, but its resampler is poor, and it refuses periods that are no whole number of frames.
+    // ALSA's converting devices claim every rate, but its resampler is poor, and it refuses periods that are not a whole number of frames.
     let card_hz = lanradio_sys::sound::card_rate(name, config.sample_rate);
     config.sample_rate = options.rate_hz.or(card_hz).unwrap_or(config.sample_rate);
     let mut frames = options.budget.map_or(BUFFER_FRAMES, |budget| {
@@ -201,10 +203,11 @@ fn start_in_its_format(setup: Setup<'_>) -> Result<(OpenDevice, Feed), cpal::Err
 fn start<T: SizedSample + FromSample<f32>>(
     setup: Setup<'_>,
 ) -> Result<(OpenDevice, Feed), cpal::Error> {
-    let (rate, channels) = (setup.config.sample_rate, usize::from(setup.config.channels));
+    let rate = setup.config.sample_rate;
+    let channels = usize::from(setup.config.channels);
     let frames_in = |ms: u32| ms as usize * rate as usize / 1_000;
     let (asked_frames, ring_frames) = match setup.config.buffer_size {
-        // Some devices cannot take as little as they are asked to.
+        // Some devices use a longer period than was requested.
         BufferSize::Fixed(asked) => (asked, frames_in(RING_MS).max(4 * asked as usize)),
         BufferSize::Default => (BUFFER_FRAMES, frames_in(LONG_RING_MS)),
     };
@@ -212,7 +215,7 @@ fn start<T: SizedSample + FromSample<f32>>(
     let (tick_ring, ticks) = HeapRb::new(MAX_TICKS).split();
     let mut tick_sender = TickSender::new(tick_ring);
     let health = Arc::new(DeviceHealth::default());
-    // A card blocks its thread between periods. A plugin may spin, which in real time would starve the rest of the computer.
+    // A card blocks its thread between periods. A plugin may spin, which at real-time priority would starve the rest of the computer.
     let mut priority = Some(match setup.kind {
         DeviceKind::Card => Priority::RealTime,
         DeviceKind::Server => Priority::High,
@@ -222,12 +225,16 @@ fn start<T: SizedSample + FromSample<f32>>(
     let stream = setup.device.build_output_stream(
         setup.config,
         move |out: &mut [T], info| {
-            // cpal starts the thread, so this is the first chance. The device does not play until its buffer is full.
+            // cpal starts this thread, so the first callback is the earliest chance to raise its priority. The device does not play until
+            // its buffer is full.
             if let Some(priority) = priority.take() {
                 thread::raise_priority(priority);
             }
             let stamp = info.timestamp();
-            let latency_ns = (stamp.playback.as_nanos()).saturating_sub(stamp.callback.as_nanos());
+            let latency_ns = stamp
+                .playback
+                .as_nanos()
+                .saturating_sub(stamp.callback.as_nanos());
             tick_sender.send(clock.now(), latency_ns as u64, out.len() / channels.max(1));
             fill(&mut samples, out, channels, &callback_health);
         },
@@ -258,7 +265,7 @@ fn start<T: SizedSample + FromSample<f32>>(
 fn error_callback(health: Arc<DeviceHealth>) -> impl FnMut(cpal::Error) + Send + 'static {
     let mut trouble = Trouble::default();
     move |error| match error.kind() {
-        // This is reported only once, as when Windows has got another default device.
+        // This error is reported only once, for example when Windows switches to another default device.
         ErrorKind::StreamInvalidated => health.broken.store(true, Ordering::Relaxed),
         ErrorKind::Xrun => {
             health.has_underrun.store(true, Ordering::Relaxed);

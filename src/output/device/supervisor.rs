@@ -1,43 +1,45 @@
 //! Supervision of a sound device: when to open it, give up on it and release it.
 //!
-//! Sound servers are restarted, USB devices unplugged, and neither says so reliably: ALSA reports a million errors a second or
-//! none at all. So the device's health is what counts: it has to take samples. One that takes none for a second, or reports
-//! errors only, is lost; a lost or missing one is tried four times a second, after a while a little less often; one that nobody
-//! needed for 10 s is let go, so that others can have it. What opening and closing means is the caller's affair.
+//! Sound servers restart and USB devices are unplugged, and neither is reported reliably: ALSA returns a million errors a second, or none
+//! at all. A device therefore counts as healthy only while it takes samples. One that takes none for a second, or reports only errors, is
+//! lost. A lost or missing device is retried four times a second, and less often after a while. One that has not been needed for 10 s is
+//! released, so that other programs can use it. The caller does the actual opening and closing.
 //!
-//! People are told once of each change, and a device that comes and goes without ever playing for 2 s is told as lost once:
-//! after that it is tried less and less often, and is news again when it plays.
+//! The user is notified once of each change. A device that keeps failing without ever playing for 2 s is reported as lost only once. It is
+//! then retried with exponential backoff, and reported again when it plays steadily.
 //!
-//! Use: `handle_*`, then [`DeviceSupervisor::poll_action`] until `None`, then sleep until [`DeviceSupervisor::poll_timeout`].
+//! Call the `handle_*` methods, then [`DeviceSupervisor::poll_action`] until it returns `None`, and then sleep until
+//! [`DeviceSupervisor::poll_timeout`].
 
 use std::time::Duration;
 
 use lanradio_wire::time::Instant;
 
-/// How often a missing device is tried.
+/// The initial interval between attempts to open a missing device.
 const RETRY: Duration = Duration::from_millis(250);
-/// How often an open one is looked at.
-const LOOK: Duration = Duration::from_millis(250);
-/// A device that is missing for longer than this is tried every [`LATER_RETRY`].
-const PATIENT_FOR: Duration = Duration::from_secs(5);
-/// To list devices costs more than the little that a failed try does. With it nine of ten returns are heard within a second still.
-const LATER_RETRY: Duration = Duration::from_millis(750);
-/// The longest wait for a device that was lost time and again.
-const LONGEST_RETRY: Duration = Duration::from_secs(4);
+/// The interval between health checks of an open device.
+const HEALTH_CHECK: Duration = Duration::from_millis(250);
+/// A device that has been missing for longer than this is retried every [`SLOW_RETRY`].
+const SLOW_RETRY_AFTER: Duration = Duration::from_secs(5);
+/// The later retry interval. It is longer because listing devices costs more than the failed attempt itself. Nine in ten returning devices
+/// are still heard within a second.
+const SLOW_RETRY: Duration = Duration::from_millis(750);
+/// The limit of the backoff for a device that is lost repeatedly.
+const MAX_RETRY: Duration = Duration::from_secs(4);
 /// A device that took no samples for this long is lost.
 const STUCK_AFTER: Duration = Duration::from_secs(1);
-/// As long as it is younger than this, patience: some servers stand still for 2 s when a stream starts.
+/// A device is not declared stuck this soon after it was opened, because some servers stall for 2 s when a stream starts.
 const SETTLED_AFTER: Duration = Duration::from_secs(3);
-/// A device that still takes samples after this much has really come.
+/// A device that still takes samples this long after it was opened counts as steady.
 const STEADY_AFTER: Duration = Duration::from_secs(2);
-/// Nobody hears that a device is missing while nothing is on air, but it is told: so whether that is still true is looked at so often.
+/// The interval between checks of a missing device while nothing is on air. They keep the state that the user sees up to date.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
 /// While a card stands in for the default device, that device and any better substitutes are tried at this interval.
 const TRY_BETTER_EVERY: Duration = Duration::from_secs(5);
-/// A device is let go when nothing was on air for this long.
+/// A device is released when nothing has been on air for this long.
 const RELEASE_AFTER: Duration = Duration::from_secs(10);
 
-/// How an open device does.
+/// The health of an open device.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Health {
     /// How often it has taken samples.
@@ -46,23 +48,24 @@ pub struct Health {
     pub broken: bool,
 }
 
-/// What to do.
+/// An action for the caller to perform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// See whether the device is there, then tell with [`DeviceSupervisor::handle_found`] or [`DeviceSupervisor::handle_failed`].
+    /// Check whether the device is present, and report the result with [`DeviceSupervisor::handle_found`] or
+    /// [`DeviceSupervisor::handle_failed`].
     Check,
-    /// Try to open the device, then tell with [`DeviceSupervisor::handle_opened`] or [`DeviceSupervisor::handle_failed`].
+    /// Try to open the device, and report the result with [`DeviceSupervisor::handle_opened`] or [`DeviceSupervisor::handle_failed`].
     Open,
     /// Try to open the default device, or a better substitute than the open one. Report success with [`DeviceSupervisor::handle_opened`].
     TryBetter,
-    /// It is lost: close what is left of it.
+    /// Close the device, which has been lost.
     Lost {
-        /// People do not know yet.
+        /// Whether the user has yet to be notified.
         is_news: bool,
     },
-    /// It was told as lost, and has come back for good.
+    /// Notify the user that a device which was reported as lost plays steadily again.
     Returned,
-    /// Nobody needs it: close it.
+    /// Close the device, which is no longer needed.
     Release,
 }
 
@@ -77,79 +80,80 @@ enum State {
         opened_at: Instant,
         callbacks: u64,
         progress_at: Instant,
-        look_at: Instant,
+        check_at: Instant,
         is_steady: bool,
         /// `None` unless the device stands in for the default one.
         try_better_at: Option<Instant>,
     },
 }
 
-/// What people believe of the device.
+/// What the user was last told about the device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Told {
-    /// The truth.
-    Truth,
-    /// That it is waited for.
+enum ReportedState {
+    /// The device's actual state.
+    Current,
+    /// The device is missing, and lanradio is waiting for it.
     Waiting,
-    /// That it is lost, while it comes and goes.
+    /// The device is lost. This report stands while the device keeps reopening and failing.
     Lost,
 }
 
-/// Watches one device.
+/// The state machine that supervises one device.
 #[derive(Debug)]
 pub struct DeviceSupervisor {
     state: State,
     wanted_until: Instant,
-    told: Told,
-    /// How often it was lost since it last was steady.
+    reported: ReportedState,
+    /// How often the device has been lost since it was last steady.
     losses: u32,
     action: Option<Action>,
 }
 
 impl DeviceSupervisor {
-    /// Nothing is open, nothing is wanted; whether the device is there is to be seen at once.
+    /// Starts with the device released and not needed. The first action checks whether it is present.
     pub fn new() -> DeviceSupervisor {
         DeviceSupervisor {
             state: State::Released,
             wanted_until: Instant::default(),
-            told: Told::Truth,
+            reported: ReportedState::Current,
             losses: 0,
             action: Some(Action::Check),
         }
     }
 
-    /// There was something to play at `at`.
+    /// Notes that there was something to play at `at`.
     pub fn handle_wanted(&mut self, at: Instant) {
         if let State::Missing { since, try_at } = &mut self.state
             && at >= self.wanted_until
         {
-            // From now on it is missed.
-            (*since, *try_at) = (at, at);
+            // The device has just become needed, so retry at once and at the fast rate.
+            *since = at;
+            *try_at = at;
         }
         self.wanted_until = self.wanted_until.max(at + RELEASE_AFTER);
     }
 
-    /// It is there, and nobody needs it. Answers whether it was said to be missing.
+    /// Notes that the device is present but not open. Returns whether it had been reported as missing.
     pub fn handle_found(&mut self) -> bool {
         self.state = State::Released;
-        let was_missing = self.told == Told::Waiting;
+        let was_missing = self.reported == ReportedState::Waiting;
         if was_missing {
-            self.told = Told::Truth;
+            self.reported = ReportedState::Current;
         }
         was_missing
     }
 
-    /// The device is open. Answers whether this is news.
+    /// Notes that the device is open. Returns whether the user should be notified.
     pub fn handle_opened(&mut self, now: Instant) -> bool {
         self.state = State::Open {
             opened_at: now,
             callbacks: 0,
             progress_at: now,
-            look_at: now + LOOK,
+            check_at: now + HEALTH_CHECK,
             is_steady: false,
             try_better_at: None,
         };
-        self.told != Told::Lost
+        self.reported != ReportedState::Lost
     }
 
     /// The device that has just been opened stands in for the default one.
@@ -159,28 +163,29 @@ impl DeviceSupervisor {
         }
     }
 
-    /// It is not there, or could not be opened. Answers whether this is news.
+    /// Notes that the device is missing or could not be opened. Returns whether the user should be notified.
     pub fn handle_failed(&mut self, now: Instant) -> bool {
         let since = match self.state {
             State::Missing { since, .. } => since,
             State::Released | State::Open { .. } => now,
         };
-        let is_recent = now.since(since) < PATIENT_FOR;
-        let try_at = now
-            + match is_recent {
-                _ if now >= self.wanted_until => IDLE_CHECK,
-                true => RETRY,
-                false => LATER_RETRY,
-            };
+        let delay = if now >= self.wanted_until {
+            IDLE_CHECK
+        } else if now.since(since) < SLOW_RETRY_AFTER {
+            RETRY
+        } else {
+            SLOW_RETRY
+        };
+        let try_at = now + delay;
         self.state = State::Missing { since, try_at };
-        let is_news = self.told == Told::Truth;
+        let is_news = self.reported == ReportedState::Current;
         if is_news {
-            self.told = Told::Waiting;
+            self.reported = ReportedState::Waiting;
         }
         is_news
     }
 
-    /// How the open device does.
+    /// Handles a health reading of the open device.
     pub fn handle_health(&mut self, now: Instant, health: Health) {
         let State::Open {
             opened_at,
@@ -195,7 +200,8 @@ impl DeviceSupervisor {
         let age = now.since(*opened_at);
         let has_progressed = health.callbacks > *callbacks;
         if has_progressed {
-            (*callbacks, *progress_at) = (health.callbacks, now);
+            *callbacks = health.callbacks;
+            *progress_at = now;
         }
         let is_stuck = now.since(*progress_at) >= STUCK_AFTER && age >= SETTLED_AFTER;
         if health.broken || is_stuck {
@@ -204,16 +210,17 @@ impl DeviceSupervisor {
         } else if has_progressed && age >= STEADY_AFTER && !*is_steady {
             *is_steady = true;
             self.losses = 0;
-            if std::mem::replace(&mut self.told, Told::Truth) == Told::Lost {
+            if std::mem::replace(&mut self.reported, ReportedState::Current) == ReportedState::Lost
+            {
                 self.action = Some(Action::Returned);
             }
         }
     }
 
-    /// Time has come.
+    /// Handles the timers that are due at `now`.
     pub fn handle_timeout(&mut self, now: Instant) {
         if self.action.is_some() {
-            return; // one thing after the other
+            return; // The pending action has to be polled first.
         }
         let is_wanted = now < self.wanted_until;
         match &mut self.state {
@@ -225,7 +232,7 @@ impl DeviceSupervisor {
                 self.action = Some(Action::Open);
             }
             State::Released => {}
-            State::Missing { .. } if !is_wanted && self.told != Told::Waiting => {
+            State::Missing { .. } if !is_wanted && self.reported != ReportedState::Waiting => {
                 self.state = State::Released;
             }
             State::Missing { try_at, .. } if !is_wanted => {
@@ -244,12 +251,12 @@ impl DeviceSupervisor {
                 self.action = Some(Action::Release);
             }
             State::Open {
-                look_at,
+                check_at,
                 try_better_at,
                 ..
             } => {
-                if now >= *look_at {
-                    *look_at = now + LOOK;
+                if now >= *check_at {
+                    *check_at = now + HEALTH_CHECK;
                 }
                 if try_better_at.is_some_and(|at| now >= at) {
                     *try_better_at = Some(now + TRY_BETTER_EVERY);
@@ -259,28 +266,28 @@ impl DeviceSupervisor {
         }
     }
 
-    /// The next thing to do; `None`: wait.
+    /// The next action to perform, if any.
     pub fn poll_action(&mut self) -> Option<Action> {
         self.action.take()
     }
 
-    /// When to come back; `None`: when something is wanted.
+    /// When to call `handle_timeout` next; `None` if nothing is due until the device is wanted.
     pub fn poll_timeout(&self) -> Option<Instant> {
         match self.state {
             State::Released => None,
             State::Missing { try_at, .. } => Some(try_at),
-            State::Open { look_at, .. } => Some(look_at),
+            State::Open { check_at, .. } => Some(check_at),
         }
     }
 
-    /// One that played is tried at once; one that did not is as bad as before, most likely.
+    /// Marks the device as lost. One that was steady is retried at once. Any other is likely to fail again, so it backs off.
     fn lose(&mut self, now: Instant, was_steady: bool) {
-        let is_news = self.told != Told::Lost;
+        let is_news = self.reported != ReportedState::Lost;
         let mut wait = Duration::ZERO;
         if !was_steady {
-            self.told = Told::Lost;
+            self.reported = ReportedState::Lost;
             self.losses = (self.losses + 1).min(4);
-            wait = (RETRY * 2u32.pow(self.losses)).min(LONGEST_RETRY);
+            wait = (RETRY * 2u32.pow(self.losses)).min(MAX_RETRY);
         }
         self.state = State::Missing {
             since: now,
@@ -430,7 +437,7 @@ mod tests {
     /// A minute with a device that opens and then delivers errors only, until `good_ms`: what people are told, and the tries.
     fn flapping(good_ms: u64) -> (Vec<&'static str>, usize) {
         let mut watch = checked();
-        let (mut told, mut tries, mut opened_ms) = (vec![], 0, 0);
+        let (mut reported, mut tries, mut opened_ms) = (vec![], 0, 0);
         for ms in 0..60_000 {
             watch.handle_wanted(at_ms(ms));
             let is_broken = ms < good_ms && ms > opened_ms + 200;
@@ -439,29 +446,29 @@ mod tests {
                 Some(Action::Open) => {
                     (tries, opened_ms) = (tries + 1, ms);
                     if watch.handle_opened(at_ms(ms)) {
-                        told.push("opened");
+                        reported.push("opened");
                     }
                 }
-                Some(Action::Lost { is_news: true }) => told.push("lost"),
-                Some(Action::Returned) => told.push("returned"),
+                Some(Action::Lost { is_news: true }) => reported.push("lost"),
+                Some(Action::Returned) => reported.push("returned"),
                 Some(Action::Lost { is_news: false }) | None => {}
                 other => panic!("{other:?}"),
             }
         }
-        (told, tries)
+        (reported, tries)
     }
 
     #[test]
     fn device_that_opens_and_has_errors_only_is_told_once_and_tried_ever_more_rarely() {
-        let (told, tries) = flapping(60_000);
-        assert_eq!(told, ["opened", "lost"]);
+        let (reported, tries) = flapping(60_000);
+        assert_eq!(reported, ["opened", "lost"]);
         assert!((14..=20).contains(&tries), "{tries}");
     }
 
     #[test]
     fn device_that_came_and_went_is_news_again_when_it_plays() {
-        let (told, tries) = flapping(20_000);
-        assert_eq!(told, ["opened", "lost", "returned"]);
+        let (reported, tries) = flapping(20_000);
+        assert_eq!(reported, ["opened", "lost", "returned"]);
         assert!(tries <= 10, "{tries}");
     }
 

@@ -1,6 +1,6 @@
 //! The alarm in an output: a sound that repeats in place of everything else, at a volume of its own.
 //!
-//! It is played in filler alone, and the music's blocks are dropped meanwhile. A station that stalls or changes thus cannot disturb it.
+//! It plays only in filler blocks, and the music's blocks are dropped meanwhile. A station that stalls or changes thus cannot disturb it.
 
 use std::sync::Arc;
 
@@ -14,20 +14,20 @@ use lanradio_wire::room::Volume;
 use lanradio_wire::site::Channel;
 use lanradio_wire::time::Instant;
 
-/// An alarm that sounds, or still has to fade out.
+/// An alarm that is sounding, or has yet to fade out.
 pub(super) struct Alarm {
-    /// It needs blocks from then on.
+    /// The instant from which it needs blocks.
     pub(super) from: Instant,
-    /// The next block is its last.
+    /// Whether the next block is its last.
     pub(super) is_ending: bool,
-    /// Plays the sound. A former one fades out beside it.
+    /// Plays the alarm's sound, while any previous sound fades out.
     pub(super) mixer: ClipMixer,
     packets: Arc<Vec<Vec<u8>>>,
     /// Counts the sounds, which gives each its id in the mixer.
     number: u128,
     gain: Gain,
     percent: u16,
-    /// The level of what the room would play otherwise, at the end of the last block.
+    /// The gain of the room's normal sound at the end of the last block.
     room_level: f32,
 }
 
@@ -51,8 +51,10 @@ impl Alarm {
         }
         if !Arc::ptr_eq(&self.packets, packets) {
             self.mixer.stop(self.id());
-            (self.packets, self.number) = (Arc::clone(packets), self.number + 1);
-            (self.mixer).repeat(self.id(), packets.to_vec(), repeats.period_frames);
+            self.packets = Arc::clone(packets);
+            self.number += 1;
+            self.mixer
+                .repeat(self.id(), packets.to_vec(), repeats.period_frames);
         }
         self.mixer.schedule(self.id(), repeats.clock, None);
         if std::mem::replace(&mut self.percent, percent) != percent {
@@ -61,7 +63,8 @@ impl Alarm {
         }
     }
 
-    /// Replaces a block that has the room's volume, and whose first sample is heard at `at`.
+    /// Replaces the contents of `block` with the alarm. The block already has the room's volume applied, and its first sample is heard at
+    /// `at`.
     pub(super) fn replace(
         &mut self,
         block: &mut [f32; FRAME_VALUES],

@@ -34,7 +34,7 @@ pub(super) struct Clips {
     filled_until: Instant,
 }
 
-/// Where the next block is expected from.
+/// The source from which the next block is expected.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Flow {
     Nowhere,
@@ -108,11 +108,14 @@ impl Output {
             Flow::Nowhere => now + self.output_latency(),
             Flow::Music | Flow::Filler => self.clips.written_until.max(now - FRAME),
         };
-        let alarm = (self.clips.alarm).get_or_insert_with(|| Box::new(Alarm::new(from)));
+        let alarm = self
+            .clips
+            .alarm
+            .get_or_insert_with(|| Box::new(Alarm::new(from)));
         alarm.is_ending = false;
     }
 
-    /// Repeats a sound at `percent` in that silence, whatever the room's volume. All of it may be updated at any time.
+    /// Repeats a sound at `percent` during that silence, regardless of the room's volume. All arguments may be updated at any time.
     pub(crate) fn sound_alarm(
         &mut self,
         packets: &Arc<Vec<Vec<u8>>>,
@@ -158,11 +161,13 @@ impl Output {
             if self.clips.alarm.is_some() || due.at + FRAME / 2 < self.clips.filled_until {
                 return false;
             }
-            let has_room = |clips: &Clips| {
-                (clips.mixer.next_sound(clips.written_until))
+            let filler_fits = |clips: &Clips| {
+                clips
+                    .mixer
+                    .next_sound(clips.written_until)
                     .is_some_and(|at| at + FRAME / 2 < due.at)
             };
-            while has_room(&self.clips) && self.write_filler(due.now.min(due.at)) {}
+            while filler_fits(&self.clips) && self.write_filler(due.now.min(due.at)) {}
             let follows_filler =
                 self.clips.filled_until == self.clips.written_until && !self.clips.is_empty();
             if std::mem::take(&mut self.clips.has_cut_music) || follows_filler {
@@ -171,16 +176,16 @@ impl Output {
             }
         }
         self.clips.mixer.mix(samples, due.at);
-        // The alarm fades the music out in this block.
-        let flow = match self.clips.alarm {
+        // An alarm fades the music out in this block, so filler comes next.
+        self.clips.flow = match self.clips.alarm {
             Some(_) => Flow::Filler,
             None => Flow::Music,
         };
-        (self.clips.flow, self.clips.written_until) = (flow, due.at + FRAME);
+        self.clips.written_until = due.at + FRAME;
         true
     }
 
-    /// Has a sound device place the next block exactly, with a cut if necessary, instead of drifting towards its time.
+    /// Makes a sound device place the next block exactly, with a cut if necessary, instead of drifting towards its time.
     pub(crate) fn realign(&mut self) {
         if let Sink::Device(speaker) = &mut self.sink {
             speaker.realign();
@@ -201,7 +206,8 @@ impl Output {
         let mut block = [0.0; FRAME_VALUES];
         clips.mixer.mix(&mut block, at);
         clips.flow = Flow::Filler;
-        (clips.written_until, clips.filled_until) = (at + FRAME, at + FRAME);
+        clips.written_until = at + FRAME;
+        clips.filled_until = at + FRAME;
         let due = Due {
             at,
             now,

@@ -9,18 +9,18 @@ use std::collections::VecDeque;
 use super::{Learned, clamped, median};
 
 /// Only this many of the latest windows determine the position, because an error in the slope grows with a window's age.
-const TOLD_WINDOWS: usize = 30;
-/// The slope is estimated once the windows span `LEAST_SPAN_S`. From `TRACKED_SPAN_S` on, each fit starts from the previous one.
-const LEAST_SPAN_S: f64 = 4.0;
+const POSITION_WINDOWS: usize = 30;
+/// The slope is estimated once the windows span `MIN_SPAN_S`. From `TRACKED_SPAN_S` on, each fit starts from the previous one.
+const MIN_SPAN_S: f64 = 4.0;
 const TRACKED_SPAN_S: f64 = 12.0;
 /// The distances from the line beyond which a timestamp or a callback time is an outlier.
-const ASTRAY_US: f64 = 500.0;
-const CALLED_ASTRAY_US: f64 = 1_000.0;
+const STAMP_OUTLIER_US: f64 = 500.0;
+const CALLED_OUTLIER_US: f64 = 1_000.0;
 /// The rounds of reweighting in one fit.
 const ROUNDS: u32 = 3;
 /// The least standard deviation of the earliest callbacks, and the factor from a median absolute deviation to a standard deviation.
-const CALLED_US: f64 = 200.0;
-const SIGMA_OF_MEDIAN: f64 = 1.4826;
+const MIN_CALLED_SIGMA_US: f64 = 200.0;
+const SIGMA_PER_MAD: f64 = 1.4826;
 
 /// One second of callbacks. Instants are in µs since the origin, less the nominal duration of the frames before them.
 #[derive(Clone, Copy, Debug)]
@@ -30,8 +30,8 @@ pub(super) struct Window {
     /// The earliest callback.
     pub(super) called_us: f64,
     /// The median timestamp, and its standard deviation.
-    pub(super) told_us: f64,
-    pub(super) told_sigma_us: f64,
+    pub(super) stamp_us: f64,
+    pub(super) stamp_sigma_us: f64,
 }
 
 /// The fitted lines. Instants are as in a [`Window`].
@@ -52,46 +52,48 @@ impl Line {
             return before;
         };
         let span_s = last.at_s - first.at_s;
-        let is_long = span_s >= LEAST_SPAN_S;
+        let is_long = span_s >= MIN_SPAN_S;
         let mut line = if is_long && span_s < TRACKED_SPAN_S {
-            Line::begun(windows, first, span_s)
+            Line::first_guess(windows, first, span_s)
         } else {
             before
         };
         line = line.at(last.at_s);
         let called = windows.iter().map(|window| line.off_us(window).1.abs());
-        let called_sigma_us = (SIGMA_OF_MEDIAN * median(called)).max(CALLED_US);
-        let told_from = windows.len().saturating_sub(TOLD_WINDOWS);
+        let called_sigma_us = (SIGMA_PER_MAD * median(called)).max(MIN_CALLED_SIGMA_US);
+        let first_stamp = windows.len().saturating_sub(POSITION_WINDOWS);
         let known_weight = known.sigma_ppm.powi(-2);
         for _ in 0..ROUNDS {
             // If the steady timestamps are all far from the line, then the line is wrong, and they are not outliers.
-            let told = windows.iter().skip(told_from);
-            let told =
-                told.map(|window| (line.off_us(window).0.abs(), window.told_sigma_us.powi(-2)));
-            let astray_us = weighted_median(told).max(ASTRAY_US);
-            let (mut told, mut called) = (Moments::default(), Moments::default());
+            let stamps = windows.iter().skip(first_stamp);
+            let stamps =
+                stamps.map(|window| (line.off_us(window).0.abs(), window.stamp_sigma_us.powi(-2)));
+            let outlier_us = weighted_median(stamps).max(STAMP_OUTLIER_US);
+            let mut stamps = Moments::default();
+            let mut called = Moments::default();
             for (n, window) in windows.iter().enumerate() {
                 let after_s = window.at_s - line.at_s;
-                let (told_us, called_us) = line.off_us(window);
-                if n >= told_from {
-                    let weight = weight(told_us, window.told_sigma_us, astray_us);
-                    told.add(after_s, told_us, weight);
+                let (stamp_us, called_us) = line.off_us(window);
+                if n >= first_stamp {
+                    let weight = weight(stamp_us, window.stamp_sigma_us, outlier_us);
+                    stamps.add(after_s, stamp_us, weight);
                 }
-                let weight = weight(called_us, called_sigma_us, CALLED_ASTRAY_US);
+                let weight = weight(called_us, called_sigma_us, CALLED_OUTLIER_US);
                 called.add(after_s, called_us, weight);
             }
-            let mut turn_ppm = 0.0;
+            let mut correction_ppm = 0.0;
             if is_long {
-                let known_co = known_weight * (known.slow_ppm - line.skew.slow_ppm);
-                let square = told.square() + called.square() + known_weight;
-                turn_ppm = (told.co() + called.co() + known_co) / square;
+                let known_product = known_weight * (known.slow_ppm - line.skew.slow_ppm);
+                let square = stamps.square() + called.square() + known_weight;
+                correction_ppm =
+                    (stamps.cross_product() + called.cross_product() + known_product) / square;
             }
-            line.skew.slow_ppm = clamped(line.skew.slow_ppm + turn_ppm);
-            line.leaves_us += told.at_us(turn_ppm);
-            line.called_us += called.at_us(turn_ppm);
+            line.skew.slow_ppm = clamped(line.skew.slow_ppm + correction_ppm);
+            line.leaves_us += stamps.at_us(correction_ppm);
+            line.called_us += called.at_us(correction_ppm);
         }
         line.skew.sigma_ppm = if is_long {
-            let measured_weight = (CALLED_US / span_s).powi(-2);
+            let measured_weight = (MIN_CALLED_SIGMA_US / span_s).powi(-2);
             (known_weight + measured_weight).sqrt().recip()
         } else {
             known.sigma_ppm
@@ -100,14 +102,14 @@ impl Line {
     }
 
     /// A first guess while the slope is unknown. It runs through the anchor, with the slope of the earliest callbacks.
-    fn begun(windows: &VecDeque<Window>, first: &Window, span_s: f64) -> Line {
+    fn first_guess(windows: &VecDeque<Window>, first: &Window, span_s: f64) -> Line {
         let slow_ppm = slope_ppm(windows, span_s / 2.0);
         let called = windows
             .iter()
             .map(|window| window.called_us - slow_ppm * (window.at_s - first.at_s));
         Line {
             at_s: first.at_s,
-            leaves_us: first.told_us,
+            leaves_us: first.stamp_us,
             called_us: median(called),
             skew: Learned {
                 slow_ppm,
@@ -136,7 +138,7 @@ impl Line {
     pub(super) fn off_us(&self, window: &Window) -> (f64, f64) {
         let drifted_us = self.drifted_us(window.at_s);
         (
-            window.told_us - self.leaves_us - drifted_us,
+            window.stamp_us - self.leaves_us - drifted_us,
             window.called_us - self.called_us - drifted_us,
         )
     }
@@ -165,9 +167,9 @@ fn weighted_median(values: impl Iterator<Item = (f64, f64)>) -> f64 {
     reached.map_or(0.0, |(value, _)| *value)
 }
 
-/// The Geman-McClure weight of a point with the residual `off_us`. It falls steeply beyond `astray_us`.
-fn weight(off_us: f64, sigma_us: f64, astray_us: f64) -> f64 {
-    let far = 1.0 + (off_us / astray_us).powi(2);
+/// The Geman-McClure weight of a point with the residual `off_us`. It falls steeply beyond `outlier_us`.
+fn weight(off_us: f64, sigma_us: f64, outlier_us: f64) -> f64 {
+    let far = 1.0 + (off_us / outlier_us).powi(2);
     (sigma_us * far).powi(-2)
 }
 
@@ -196,7 +198,7 @@ impl Moments {
     }
 
     /// The sum of products of times and values, about their means.
-    fn co(&self) -> f64 {
+    fn cross_product(&self) -> f64 {
         self.s_us - self.s * self.us / self.weight
     }
 

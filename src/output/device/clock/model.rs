@@ -3,33 +3,34 @@
 use super::{DeviceKind, Learned, PAUSE_US, Tick};
 use lanradio_core::station::random::Random;
 
-/// Frames of a period.
+/// The number of frames in a period.
 pub(in crate::output::device) const PERIOD: u64 = 2_048;
 pub(super) const RATE: u32 = 48_000;
-/// From the callback until its first frame leaves, in µs.
+/// The time from a callback until its first frame leaves, in µs.
 pub(in crate::output::device) const LATENCY_US: f64 = 110_000.0;
 
-/// How what a device tells is off, in µs.
+/// A model of the error in a device's timestamps. Values are in µs unless stated otherwise.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::output::device) enum Noise {
-    /// By this standard deviation, each time anew.
+    /// Independent errors with this standard deviation.
     White(f64),
-    /// By 30 µs, and now and then by up to this for some seconds.
+    /// Noise of 30 µs, with occasional excursions of up to this size that last some seconds.
     Excursions(f64),
-    /// As PulseAudio's library smooths what its server tells: an answer is off by 20 µs, or, this often, by up to this, and those
-    /// that follow soon with it.
+    /// The smoothing that PulseAudio's library applies to its server's replies. A reply is normally off by 20 µs. With the probability in
+    /// the first field, it is off by up to the second, and replies soon after it tend to be wrong too.
     Smoothed(f64, f64),
-    /// As that library does since version 16 if the first answer is late by this.
+    /// The behaviour of that library since version 16, when the first reply is this late.
     LateAtFirst(f64),
     /// A card whose position moves in steps of this many frames. A callback waits for the next step, and its latency is that of the
     /// step, however late it runs.
     Steps(u64),
-    /// The same with steps of random length, up to this many frames.
+    /// Like `Steps`, but with steps of random length, up to this many frames.
     UnevenSteps(u64),
 }
 
-/// How PulseAudio's library does it since version 16, for small errors: all is counted from the first answer, at a rate that follows the
-/// mean rate since then through three low-pass filters. After five seconds that origin slides along. In s, µs off the truth, and ppm.
+/// The smoothing of PulseAudio's library since version 16, for small errors. It extrapolates from the first reply, at a rate that follows
+/// the mean rate since then through three low-pass filters. After five seconds, the origin slides along. Times are in seconds, errors in µs
+/// and rates in ppm.
 #[derive(Clone, Debug, Default)]
 struct RateFilter {
     origin: (f64, f64),
@@ -42,7 +43,7 @@ impl RateFilter {
     fn at(&mut self, s: f64) -> f64 {
         const WINDOW_S: f64 = 5.0;
         const SLOW_S: f64 = WINDOW_S / std::f64::consts::TAU;
-        // Those of the first tenth of a second are not used.
+        // The replies of the first tenth of a second are not used.
         self.every_s = self.every_s.max(0.16);
         while self.answered_s + self.every_s <= s {
             let step_s = self.every_s;
@@ -62,9 +63,10 @@ impl RateFilter {
     }
 }
 
-/// How PulseAudio's library, before version 16, makes one curve of the server's answers (its `time-smoother`): it asks after 10 ms, 20, 40, … 1,500 and aims at
-/// where the stream will be in a second, by the last answer and by the slope of those of the last five seconds. So an answer
-/// that is wrong leads astray twice: at once, and as long as it is remembered. All in s and in µs off the truth.
+/// The smoothing of PulseAudio's library before version 16 (its `time-smoother`). It polls the server at intervals that double from 10 ms
+/// to 1.5 s. After each reply it aims at where the stream will be in a second, judging by that reply and by the slope of those of the last
+/// five seconds. A wrong reply therefore misleads it twice: at once, and for as long as it is remembered. Times are in seconds, and errors
+/// in µs.
 #[derive(Clone, Debug, Default)]
 struct Smoother {
     from: (f64, f64),
@@ -74,7 +76,7 @@ struct Smoother {
     answers: Vec<(f64, f64)>,
     asks_s: f64,
     every_s: f64,
-    /// What the last answer was off by, if it was wrong.
+    /// The error of the last reply, if it was a wrong one.
     wrong_us: Option<f64>,
 }
 
@@ -85,13 +87,14 @@ impl Smoother {
     const REMEMBERS_S: f64 = 5.0;
     const LEAST: usize = 4;
 
-    /// Where it is, and how steep.
+    /// The curve's value and slope at time `s`.
     fn at(&self, s: f64) -> (f64, f64) {
         if s >= self.to.0 {
             return (self.to.1 + self.to_slope * (s - self.to.0), self.to_slope);
         }
-        // A cubic from here to there, with both slopes.
-        let (span, rise) = (self.to.0 - self.from.0, self.to.1 - self.from.1);
+        // A cubic from `from` to `to` that matches both slopes.
+        let span = self.to.0 - self.from.0;
+        let rise = self.to.1 - self.from.1;
         let b = (3.0 * rise / span - self.to_slope - 2.0 * self.from_slope) / span;
         let c = (self.to_slope + self.from_slope - 2.0 * rise / span) / (span * span);
         let t = s - self.from.0;
@@ -103,10 +106,9 @@ impl Smoother {
 
     fn answer(&mut self, s: f64, off_us: f64) {
         let is_first = self.answers.is_empty();
-        (self.from, self.from_slope) = {
-            let (us, slope) = self.at(s);
-            ((s, if is_first { off_us } else { us }), slope)
-        };
+        let (us, slope) = self.at(s);
+        self.from = (s, if is_first { off_us } else { us });
+        self.from_slope = slope;
         self.answers.push((s, off_us));
         self.answers
             .retain(|(then_s, _)| s - then_s <= Smoother::REMEMBERS_S);
@@ -132,17 +134,17 @@ impl Smoother {
     }
 }
 
-/// A device, which is the truth.
+/// A simulated device, whose state is the ground truth.
 pub(in crate::output::device) struct Device {
     pub(in crate::output::device) slow_ppm: f64,
     noise: Noise,
     random: Random,
-    /// Frames that it took, and when the next one leaves.
+    /// The number of frames that it has taken, and when the next one leaves.
     pub(in crate::output::device) frames: u64,
     pub(in crate::output::device) leaves_us: f64,
     latency_us: f64,
     callbacks: u32,
-    /// The excursion that goes on.
+    /// The current size of the excursion.
     excursion_us: f64,
     smoother: Smoother,
     rate_filter: RateFilter,
@@ -179,39 +181,43 @@ impl Device {
         (0..12).map(|_| self.unit()).sum::<f64>() - 6.0
     }
 
-    /// When the next callback comes.
+    /// When the next callback is due.
     pub(in crate::output::device) fn calls_us(&self) -> f64 {
         self.leaves_us - self.latency_us
     }
 
-    /// When frame `frames` leaves, in truth.
+    /// The true time at which frame `frames` leaves.
     pub(in crate::output::device) fn truth_us(&self, frames: u64) -> f64 {
         let ahead = frames as f64 - self.frames as f64;
         self.leaves_us + ahead / f64::from(RATE) * (1e6 + self.slow_ppm)
     }
 
-    /// The next callback.
+    /// Runs the next callback, and returns its timing.
     pub(in crate::output::device) fn call(&mut self) -> Tick {
         self.callbacks += 1;
         let off_us = match self.noise {
             Noise::White(sigma) => sigma * self.normal(),
             Noise::Excursions(most) => {
-                // Once in half a minute; it dies away in some seconds.
+                // An excursion starts about every half minute, and decays within seconds.
                 self.excursion_us *= 0.992;
                 if self.unit() < PERIOD as f64 / f64::from(RATE) / 30.0 {
                     self.excursion_us = most * (2.0 * self.unit() - 1.0);
                 }
                 self.excursion_us + 30.0 * self.normal()
             }
-            Noise::Smoothed(often, most) => {
+            Noise::Smoothed(probability, most) => {
                 let s = (self.calls_us() - 5e12) / 1e6;
                 while self.smoother.asks_s <= s {
                     let asks_s = self.smoother.asks_s;
-                    // Whatever made the last one wrong goes on for a while.
+                    // Whatever made the last reply wrong persists for a while.
                     let is_soon = self.smoother.every_s < 0.2;
                     let before_us = self.smoother.wrong_us.filter(|_| is_soon);
-                    let often = if before_us.is_some() { 0.5 } else { often };
-                    let wrong_us = (self.unit() < often).then(|| {
+                    let probability = if before_us.is_some() {
+                        0.5
+                    } else {
+                        probability
+                    };
+                    let wrong_us = (self.unit() < probability).then(|| {
                         let us = most * self.unit();
                         let early = before_us.map_or_else(|| self.unit() < 0.5, |us| us < 0.0);
                         if early { -us } else { us }
@@ -233,7 +239,7 @@ impl Device {
             Noise::Steps(_) | Noise::UnevenSteps(_) => 0.0,
         };
         let wrong_us = if self.callbacks <= 3 { -25_000.0 } else { 0.0 };
-        // Called when there is room, or a little later.
+        // The callback runs when there is room, or a little later.
         let late_us = -200.0 * self.unit().ln();
         let frames_to_step = match self.noise {
             Noise::Steps(step) => Some(self.frames.next_multiple_of(step) - self.frames),
@@ -252,7 +258,7 @@ impl Device {
         tick
     }
 
-    /// Everything that follows leaves so much later, and callbacks come that much later.
+    /// Stalls the device, which delays all later frames and callbacks by `us`.
     pub(in crate::output::device) fn stand_still(&mut self, us: f64) {
         self.leaves_us += us;
         if us > PAUSE_US {
@@ -260,7 +266,8 @@ impl Device {
         }
     }
 
-    /// It ran empty, and begins anew after so long: it asks three times at once for what it holds, and tells each time too little.
+    /// Simulates an underrun with a restart after `us`. The device refills its buffer with three callbacks at once, each of which reports
+    /// too little latency.
     pub(super) fn run_empty(&mut self, us: f64) -> Vec<Tick> {
         let called_us = self.leaves_us + us;
         let first = self.frames;
@@ -276,14 +283,14 @@ impl Device {
         (0..3).map(tick).collect()
     }
 
-    /// The way out has become longer, and callbacks come as before.
+    /// Increases the output latency by `us`, without changing the times of the callbacks.
     pub(super) fn lengthen(&mut self, us: f64) {
         self.leaves_us += us;
         self.latency_us += us;
     }
 }
 
-/// What is known from the last time.
+/// A skew estimate as if from an earlier run.
 pub(in crate::output::device) fn known(slow_ppm: f64) -> Learned {
     Learned {
         slow_ppm,

@@ -78,7 +78,7 @@ fn a_device_that_was_never_heard_is_learned_within_a_minute_or_two() {
 fn nothing_is_known_before_the_callbacks_that_count() {
     let mut device = Device::new(0.0, Noise::White(30.0), 1);
     let mut clock = DeviceClock::new(RATE, None);
-    for callback in 1..=WRONG as usize + FIRST {
+    for callback in 1..=IGNORED_TICKS as usize + ANCHOR_TICKS {
         assert_eq!(clock.leaves_us(0), None, "{callback}");
         assert_eq!(clock.latency_us(), None);
         clock.handle_tick(&device.call());
@@ -126,7 +126,7 @@ fn a_stream_that_ran_empty_is_known_again_with_the_callbacks_after_the_first_thr
                     "what is not known yet moves nothing: {off_us} us"
                 );
             }
-            for _ in 0..FIRST {
+            for _ in 0..ANCHOR_TICKS {
                 clock.handle_tick(&device.call());
             }
             assert_eq!(clock.moves(), moves + 1);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::output::device::clock::Learned;
 use crate::output::device::feed::DeviceFeed;
 
-/// The state of a device that is not there.
+/// The value of `DeviceNews::state` for a device that is missing.
 pub(super) const WAITING: &str = "waiting";
 
 /// A change of the device. Only a report with `news` is shown to the user.
@@ -18,7 +18,7 @@ pub(super) enum Report {
     /// The device has gone.
     Lost { news: Option<DeviceNews> },
     /// The user is to be notified, but the feed stays as it is.
-    Told(DeviceNews),
+    News(DeviceNews),
     /// The device was missing and has appeared, but is not needed yet.
     Found,
     /// The device has been closed, because it was not needed or is about to be reopened.
@@ -27,28 +27,28 @@ pub(super) enum Report {
     Stopped,
 }
 
-/// News for people and scripts: the `device` event.
+/// A change of the device that is reported to users and scripts, as the `device` event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeviceNews {
     /// `opened`, `lost` or `waiting`.
     pub state: &'static str,
     /// The device's name.
     pub name: String,
-    /// What went wrong, if it did. For an opened device, why it stands in for the default one.
+    /// What went wrong, if anything. For an opened device, it is the reason why it stands in for the default one.
     pub reason: Option<String>,
 }
 
-/// What the listener's thread and the supervisor share.
+/// The state that the listener's thread shares with the watcher.
 pub(super) struct Shared {
     /// When there was last something to play, in µs of the local clock.
     pub(super) wanted_at_us: AtomicU64,
-    /// When to end, in µs of the local clock; `u64::MAX`: not yet.
+    /// When the watcher should stop, in µs of the local clock; `u64::MAX` until that is decided.
     pub(super) end_at_us: AtomicU64,
-    /// The time that the device may take, in ms; 0: as much as usual.
+    /// The output latency that the device may have, in ms; 0 for the usual latency.
     pub(super) budget_ms: AtomicU64,
-    /// What is known of the device: how much slower than nominal it is, in parts per billion (`i64::MIN`: nothing), and the standard
-    /// deviation of that.
+    /// How much slower than nominal the device runs, in parts per billion; `i64::MIN` if that is unknown.
     pub(super) slow_ppb: AtomicI64,
+    /// The standard deviation of `slow_ppb`.
     pub(super) sigma_ppb: AtomicU64,
 }
 

@@ -7,36 +7,38 @@ use crate::output::device::memory::DeviceMemory;
 use crate::output::device::stream::OpenDevice;
 use lanradio_wire::time::Instant;
 
-/// What is known of a device is written down when its rate has changed by this much, in ppm, and no more often than this.
-const NEWS_PPM: f64 = 0.5;
-const REMEMBER_EVERY: Duration = Duration::from_secs(60);
+/// A device's rate is saved again only if it has changed by this much, in ppm.
+const MIN_CHANGE_PPM: f64 = 0.5;
+/// The interval between checks for such a change.
+const SAVE_EVERY: Duration = Duration::from_secs(60);
 
-/// What is known of devices, on disk.
-pub(super) struct Remembered {
+/// The store of clock rates, and the schedule for saving to it.
+pub(super) struct RateSaver {
     pub(super) memory: DeviceMemory,
-    /// What was written last.
-    kept_ppm: f64,
-    look_at: Instant,
+    /// The rate that was saved last.
+    saved_ppm: f64,
+    save_at: Instant,
 }
 
-impl Remembered {
-    pub(super) fn new() -> Remembered {
-        Remembered {
+impl RateSaver {
+    pub(super) fn new() -> RateSaver {
+        RateSaver {
             memory: DeviceMemory::of_user(),
-            kept_ppm: f64::INFINITY,
-            look_at: Instant::default(),
+            saved_ppm: f64::INFINITY,
+            save_at: Instant::default(),
         }
     }
 
-    /// A device is opened, maybe another one than before.
+    /// Restarts the schedule for a newly opened device, which may differ from the previous one.
     pub(super) fn begin(&mut self, now: Instant) {
-        (self.kept_ppm, self.look_at) = (f64::INFINITY, now + REMEMBER_EVERY);
+        self.saved_ppm = f64::INFINITY;
+        self.save_at = now + SAVE_EVERY;
     }
 
-    /// Writes down what was learned of the device, now and then.
-    pub(super) fn look(&mut self, device: &OpenDevice, shared: &Shared, now: Instant) {
-        if now >= self.look_at {
-            self.look_at = now + REMEMBER_EVERY;
+    /// Saves the device's measured rate if that is due.
+    pub(super) fn save_if_due(&mut self, device: &OpenDevice, shared: &Shared, now: Instant) {
+        if now >= self.save_at {
+            self.save_at = now + SAVE_EVERY;
             self.keep(Some(device), shared);
         }
     }
@@ -45,12 +47,12 @@ impl Remembered {
         let Some((device, learned)) = device.zip(shared.learned()) else {
             return;
         };
-        if (self.kept_ppm - learned.slow_ppm).abs() < NEWS_PPM {
+        if (self.saved_ppm - learned.slow_ppm).abs() < MIN_CHANGE_PPM {
             return;
         }
-        self.kept_ppm = learned.slow_ppm;
+        self.saved_ppm = learned.slow_ppm;
         if let Err(error) = self.memory.keep(&device.name, device.rate, learned) {
-            // It is learned anew the next time; nobody has to do anything about it.
+            // The user need not act, because the next run measures the rate again.
             tracing::debug!(%error, "not remembered");
         }
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use crossbeam_channel::Sender;
 
 use super::link::{DeviceNews, Report, Shared, WAITING};
-use super::remembered::Remembered;
+use super::remembered::RateSaver;
 use crate::debug;
 use crate::output::device::feed::DeviceFeed;
 use crate::output::device::selection::{Selected, Substitution};
@@ -18,10 +18,10 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
 
-/// The least standard deviation of a remembered rate, in ppm, if it may be that of another device.
+/// The minimum standard deviation of a stored rate that may belong to another device, in ppm.
 const UNSURE_PPM: f64 = 15.0;
 
-/// The state of that thread.
+/// The state of the watcher thread.
 pub(super) struct Watcher {
     choice: DeviceChoice,
     shared: Arc<Shared>,
@@ -30,7 +30,7 @@ pub(super) struct Watcher {
     clock: Clock,
     supervisor: DeviceSupervisor,
     device: Option<OpenDevice>,
-    remembered: Remembered,
+    rate_saver: RateSaver,
     /// The budget with which the device is opened.
     budget: Option<Duration>,
     substitution: Substitution<'static>,
@@ -51,13 +51,13 @@ impl Watcher {
             clock: Clock::new(),
             supervisor: DeviceSupervisor::new(),
             device: None,
-            remembered: Remembered::new(),
+            rate_saver: RateSaver::new(),
             budget: None,
             substitution: Substitution::Allowed,
         }
     }
 
-    /// Returns when the speaker is finished or gone.
+    /// Runs until the speaker has finished or been dropped.
     pub(super) fn run(mut self, waiter: &Waiter) {
         loop {
             let now = self.clock.now();
@@ -84,7 +84,8 @@ impl Watcher {
     fn observe(&mut self, now: Instant) {
         let wanted_at_us = self.shared.wanted_at_us.load(Ordering::Relaxed);
         if wanted_at_us > 0 {
-            (self.supervisor).handle_wanted(Instant::from_micros(wanted_at_us));
+            self.supervisor
+                .handle_wanted(Instant::from_micros(wanted_at_us));
         }
         if let Some(device) = &self.device {
             let health = Health {
@@ -92,7 +93,7 @@ impl Watcher {
                 broken: device.health.broken.load(Ordering::Relaxed),
             };
             self.supervisor.handle_health(now, health);
-            self.remembered.look(device, &self.shared, now);
+            self.rate_saver.save_if_due(device, &self.shared, now);
         }
         let budget = self.shared.budget();
         if std::mem::replace(&mut self.budget, budget) != budget && self.device.is_some() {
@@ -101,7 +102,7 @@ impl Watcher {
         }
     }
 
-    /// Returns false if the listener is gone.
+    /// Performs one of the supervisor's actions. Returns false if the listener is gone.
     fn perform(&mut self, action: Action) -> bool {
         let news = |state| DeviceNews {
             state,
@@ -125,7 +126,7 @@ impl Watcher {
                 let news = is_news.then(|| news("lost"));
                 self.close(Report::Lost { news })
             }
-            Action::Returned => self.report(Report::Told(news("opened"))),
+            Action::Returned => self.report(Report::News(news("opened"))),
             Action::Release => self.close(Report::Released),
         }
     }
@@ -141,7 +142,7 @@ impl Watcher {
         let selected = stream::open(&self.choice, substitution, options);
         let selected = selected.map_err(|error| error.to_string())?;
         let (device, feed) = selected.device;
-        let mut feed = device_feed(&device.name, feed, &self.remembered)?;
+        let mut feed = device_feed(&device.name, feed, &self.rate_saver)?;
         feed.budget = self.budget;
         Ok(Selected {
             device: (device, feed),
@@ -151,8 +152,10 @@ impl Watcher {
 
     /// Hands a device that has just been opened to the listener, in place of any other.
     fn play_on(&mut self, opened: Selected<(OpenDevice, DeviceFeed)>) -> bool {
-        let ((device, feed), now) = (opened.device, self.clock.now());
-        let _closed_after_the_report = self.take_device();
+        let (device, feed) = opened.device;
+        let now = self.clock.now();
+        // The old device is dropped only after the report, as in `close`.
+        let _old_device = self.take_device();
         let is_news = self.supervisor.handle_opened(now);
         match opened.default_error {
             Some(_) => self.supervisor.handle_substitute(now),
@@ -163,21 +166,21 @@ impl Watcher {
             name: device.name.clone(),
             reason: opened.default_error.map(|error| error.to_string()),
         });
-        self.remembered.begin(now);
+        self.rate_saver.begin(now);
         self.device = Some(device);
         let feed = Box::new(feed);
         self.report(Report::Opened { feed, news })
     }
 
-    /// The report goes first, because dropping a stream takes as long as its sound server hangs.
+    /// Sends `report` and closes the device. The report goes first, because dropping a stream blocks for as long as its sound server hangs.
     fn close(&mut self, report: Report) -> bool {
-        let _closed_after_the_report = self.take_device();
+        let _old_device = self.take_device();
         self.report(report)
     }
 
-    /// Stores what has been learned about the device, and returns it.
+    /// Saves the device's measured rate, and takes the device out of the watcher.
     fn take_device(&mut self) -> Option<OpenDevice> {
-        self.remembered.keep(self.device.as_ref(), &self.shared);
+        self.rate_saver.keep(self.device.as_ref(), &self.shared);
         self.device.take()
     }
 
@@ -187,10 +190,10 @@ impl Watcher {
             name: self.name(),
             reason: Some(reason),
         };
-        !self.supervisor.handle_failed(self.clock.now()) || self.report(Report::Told(news))
+        !self.supervisor.handle_failed(self.clock.now()) || self.report(Report::News(news))
     }
 
-    /// Returns false if the listener is gone.
+    /// Sends a report, and wakes the listener. Returns false if the listener is gone.
     fn report(&self, report: Report) -> bool {
         let is_sent = self.reports.send(report).is_ok();
         self.listener.wake();
@@ -207,11 +210,11 @@ impl Watcher {
     }
 }
 
-/// The feed of the device called `name`, with what is remembered of its clock. A device whose rate we cannot make counts as missing.
-fn device_feed(name: &str, feed: Feed, remembered: &Remembered) -> Result<DeviceFeed, String> {
-    let mut learned = remembered.memory.recall(name, feed.rate);
+/// Creates the feed for the device called `name`, with its stored clock rate. A device with an unsupported sample rate counts as missing.
+fn device_feed(name: &str, feed: Feed, rate_saver: &RateSaver) -> Result<DeviceFeed, String> {
+    let mut learned = rate_saver.memory.recall(name, feed.rate);
     if name == sound::DEFAULT {
-        // It may be another device today.
+        // The default device may have changed since the rate was stored.
         learned = learned.map(|learned| learned.at_least(UNSURE_PPM));
     }
     DeviceFeed::new(feed, learned)
@@ -237,7 +240,7 @@ mod tests {
                 period: Duration::from_millis(20),
                 health: Arc::default(),
             };
-            device_feed("of a test", feed, &Remembered::new()).err()
+            device_feed("of a test", feed, &RateSaver::new()).err()
         };
         assert_eq!(error_at(44_100), None);
         assert!(error_at(4_000).unwrap().contains("4000 Hz"));
