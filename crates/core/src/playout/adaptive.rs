@@ -1,69 +1,68 @@
 //! Adaptive buffer length: estimates what the network needs, and moves there inaudibly.
 //!
-//! Each frame tells how late it came after it was due, whether by the stream or by a repair: loss, and the time that a repair takes,
-//! count like jitter does. The buffer should be as long as the latest frame needed, and a frame more (`MARGIN`).
+//! Each frame yields a sample of how long after its due time it arrived, in the stream or as a repair. Loss and repair time therefore count
+//! like jitter. The target length is the greatest recent lateness plus one frame (`MARGIN`).
 //!
-//! *It grows at once*: what came after its play time would have been in time, from then on. It grows before that, when what came was
-//! nearly too late. Each step moves all that follows, and what nobody must hear decides how large it is: a sound device's queue
-//! and its servo take up `UNHEARD_STEP` without a cut, and the servo makes up for that with `GLIDE` a frame. As long as nothing is
-//! too late, the buffer takes no larger step than that, and the rest follows as the servo does. A missing frame is
-//! waited for a little beyond its play time ([`MAX_OVERDUE`]; the device's queue plays meanwhile), so a network that becomes slower
-//! costs steps before it costs frames. Only where no such step is enough there is one larger one: a gap that fades out and in, after
-//! which all is in time, is better than a hole for each frame that follows.
+//! *Growth is immediate.* After a late frame, the buffer grows so that the same lateness is in time from then on. It also grows when a
+//! frame is nearly late. A step delays all later frames, so its size is limited by what is audible: the device's queue and the servo absorb
+//! `MAX_INAUDIBLE_STEP` without a cut, and the servo recovers `SLEW` per frame. While no frame is late, the buffer takes no larger step,
+//! and the rest follows at the servo's pace. The player waits for a missing frame a little beyond its play time ([`MAX_OVERDUE`]) while the
+//! device's queue plays, so a network that slows down causes steps before it causes loss. Only if an inaudible step is not enough does the
+//! buffer take a single large one: one faded gap is better than a hole for every later frame.
 //!
-//! *Holes count, too.* Nobody repairs a frame whose play time is over, so one that was asked for too late never tells how late it was.
-//! Where repairs come, a hole that none of them filled makes the buffer longer by a frame, as far as that is not heard.
+//! *Holes count too.* No node repairs a frame after its play time, so a frame that was requested too late never yields a sample. While
+//! repairs are arriving, each unrepaired hole lengthens the buffer by one frame, as far as that is inaudible.
 //!
-//! *It shrinks slowly*: when for ten seconds of sound less was enough, by no more than `GLIDE` a frame: 9 ms a minute, a pitch that
-//! is 0.015 % higher. Where nothing is heard anyway (between programmes) it goes where it should be at once, but looks back further
-//! for that.
+//! *Shrinking is slow.* Once a shorter buffer would have sufficed for ten seconds of sound, the buffer shrinks by at most `SLEW` per frame.
+//! That is 9 ms a minute, and raises the pitch by 0.015 %. During silence between programmes it jumps straight to its target, which is then
+//! taken over a longer history.
 //!
-//! *One frame proves nothing.* One that is far too late is believed if another one was, too: at once up to half a second (a network
-//! that stood still delivers all frames of that time together), and without limit if the other one came at another time. So a single
-//! frame, however late, changes nothing, and a single stall, however long, costs half a second at most.
+//! *Outliers need confirmation.* A frame that is far too late counts only if another one was too. Frames that arrive together, as after a
+//! network stall, confirm each other up to half a second. Frames that arrive at different times confirm each other without limit. So a
+//! single frame changes nothing, however late it is, and a single stall adds at most half a second.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use lanradio_wire::time::Instant;
 
-/// What the buffer is longer than the latest frame needed, in µs: one frame.
+/// Headroom above the greatest lateness, in µs: one frame.
 const MARGIN: i64 = 20_000;
 /// The output corrects a timing error beyond this with a cut, and a smaller one by resampling.
 pub const JUMP: Duration = Duration::from_millis(30);
-/// How far the buffer moves with each frame that is played, in µs: 150 ppm. The servo makes up for
-/// twice that.
-const GLIDE: i64 = 3;
-/// What may be added without a cut, in µs: less than the 30 ms at which the servo makes one.
-const UNHEARD_STEP: i64 = 20_000;
-/// How long a missing frame is waited for after its play time. With a step not made up for yet, half a period of the device (28 ms
-/// usually) and the slack of wake-ups (4 ms) it must be shorter than what waits in the device's queue (80 ms).
+/// How far the buffer length slews per played frame, in µs: 150 ppm. The servo can correct twice that.
+const SLEW: i64 = 3;
+/// The largest step that causes no cut, in µs. It is below the servo's threshold of 30 ms.
+const MAX_INAUDIBLE_STEP: i64 = 20_000;
+/// How long the player waits for a missing frame after its play time. This time, an uncorrected step, half a device period (usually 28 ms)
+/// and the wake-up slack (4 ms) must add up to less than the device's queue holds (80 ms).
 pub const MAX_OVERDUE: Duration = Duration::from_millis(30);
-/// Frames of a second.
-const SECOND: u32 = 50;
-/// The buffer shrinks when for so many seconds of sound less was enough.
+/// The number of frames in one second.
+const FRAMES_PER_SECOND: u32 = 50;
+/// The buffer shrinks once a shorter one would have sufficed for this many seconds of sound.
 const SHRINK_AFTER: usize = 10;
-/// Seconds that are remembered for where the buffer may go at once.
-const SECONDS: usize = 60;
-/// What two frames that came together can prove, in µs: the usual buffer.
-const TOGETHER: i64 = 500_000;
-/// Frames this far apart did not come together.
-const APART: Duration = Duration::from_millis(200);
-/// How long a frame that was far too late is remembered to prove another: at once, and without limit.
-const FAR_SOON: Duration = Duration::from_secs(10);
-const FAR_AGAIN: Duration = Duration::from_secs(60);
-/// How many of them.
-const MAX_FAR: usize = 64;
+/// The seconds of history that set the target when the buffer jumps during silence.
+const HISTORY_SECONDS: usize = 60;
+/// The most lateness that outliers of one burst can confirm, in µs: the default buffer length.
+const MAX_BURST_LATENESS: i64 = 500_000;
+/// Outliers that arrive at least this far apart belong to different bursts.
+const BURST_GAP: Duration = Duration::from_millis(200);
+/// How long an outlier can confirm another one up to `MAX_BURST_LATENESS`.
+const BURST_MEMORY: Duration = Duration::from_secs(10);
+/// How long an outlier can confirm one of a later burst, without limit.
+const OUTLIER_MEMORY: Duration = Duration::from_secs(60);
+/// The most outliers that are remembered.
+const MAX_OUTLIERS: usize = 64;
 
 /// How the buffer of a listener is chosen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BufferChoice {
-    /// The station's.
+    /// Use the station's buffer length.
     #[default]
     Station,
-    /// The listener's own.
+    /// Use a fixed length of the listener's choice.
     Fixed(Duration),
-    /// As long as the network needs it: begins with the station's.
+    /// Adapt to the network, starting from the station's length.
     Auto {
         /// Never shorter than this.
         min: Duration,
@@ -73,7 +72,7 @@ pub enum BufferChoice {
 }
 
 impl BufferChoice {
-    /// The buffer that adapts, if one was chosen; it begins with `start`.
+    /// An adaptive buffer that starts at `start`, if the choice is `Auto`.
     pub fn adaptive(self, start: Duration) -> Option<AdaptiveBuffer> {
         match self {
             BufferChoice::Auto { min, max } => Some(AdaptiveBuffer::new(min, max, start)),
@@ -82,125 +81,127 @@ impl BufferChoice {
     }
 }
 
-/// A buffer that is as long as it has to be. See the module.
+/// A buffer length that follows the measured lateness of frames.
 #[derive(Clone, Debug)]
 pub struct AdaptiveBuffer {
-    // All in µs.
+    // All lengths and latenesses are in µs.
     min: i64,
     max: i64,
     current: i64,
-    /// What can still be added without a cut.
-    unheard: i64,
-    /// Nothing was learned yet.
-    untouched: bool,
-    /// How late the latest believed frame was in each of the last seconds, and in the one that is not over.
+    /// How much can still be added without a cut.
+    step_budget: i64,
+    /// No frame has been measured yet.
+    is_initial: bool,
+    /// The greatest confirmed lateness in each of the last seconds.
     seconds: VecDeque<i64>,
+    /// The greatest confirmed lateness in the current second.
     second: i64,
-    /// Frames played in that.
+    /// The frames played in the current second.
     frames: u32,
-    /// Frames that were far too late, and when they came.
-    far: Vec<(Instant, i64)>,
+    /// The arrival time and lateness of frames that were far too late.
+    outliers: Vec<(Instant, i64)>,
 }
 
 impl AdaptiveBuffer {
-    /// A buffer from `min` to `max` that begins as near to `start` as it may.
+    /// A buffer between `min` and `max` whose initial length is `start`, clamped to that range.
     pub fn new(min: Duration, max: Duration, start: Duration) -> AdaptiveBuffer {
-        let (min, max) = (micros(min), micros(max.max(min)));
+        let max = micros(max.max(min));
+        let min = micros(min);
         AdaptiveBuffer {
             min,
             max,
             current: micros(start).clamp(min, max),
-            unheard: UNHEARD_STEP,
-            untouched: true,
-            seconds: VecDeque::with_capacity(SECONDS + 1),
+            step_budget: MAX_INAUDIBLE_STEP,
+            is_initial: true,
+            seconds: VecDeque::with_capacity(HISTORY_SECONDS + 1),
             second: 0,
             frames: 0,
-            far: Vec::new(),
+            outliers: Vec::new(),
         }
     }
 
-    /// Whether it knows enough of the network to shrink.
+    /// Whether enough history has been collected for the buffer to shrink.
     pub fn has_learned(&self) -> bool {
         self.seconds.len() >= SHRINK_AFTER
     }
 
-    /// How long it is now.
+    /// The current length.
     pub fn current(&self) -> Duration {
         Duration::from_micros(self.current as u64)
     }
 
-    /// The station tells its buffer: where this one begins, if nothing was learned yet.
+    /// Adopts the station's buffer length, unless a frame has already been measured.
     pub fn handle_start(&mut self, start: Duration) {
-        if self.untouched {
+        if self.is_initial {
             self.current = micros(start).clamp(self.min, self.max);
         }
     }
 
-    /// The first copy of a frame came at `arrived`, `late_us` after it was due.
+    /// Records that the first copy of a frame arrived `late_us` after its due time.
     pub fn handle_frame(&mut self, late_us: i64, arrived: Instant) {
-        self.untouched = false;
-        // What no buffer can hold proves that the longest is too short, and no more.
+        self.is_initial = false;
+        // Lateness beyond the maximum only shows that even the longest buffer is too short.
         let late = late_us.clamp(0, self.max);
-        let believed = if late <= self.current + micros(MAX_OVERDUE) {
+        let confirmed = if late <= self.current + micros(MAX_OVERDUE) {
             late
         } else {
-            self.witnessed(late, arrived)
+            self.confirm_outlier(late, arrived)
         };
-        self.second = self.second.max(believed);
-        self.grow(believed);
+        self.second = self.second.max(confirmed);
+        self.grow(confirmed);
     }
 
-    /// A frame that could have been repaired was not in time.
+    /// Records that a repairable frame missed its play time.
     pub fn handle_hole(&mut self) {
         self.second = self.second.max(self.current);
         self.grow(self.current);
     }
 
-    /// One frame that is here is played: time goes by.
+    /// Advances by one frame that was played with data, and moves the length towards its target.
     pub fn handle_played(&mut self) {
-        self.unheard = (self.unheard + GLIDE).min(UNHEARD_STEP);
+        self.step_budget = (self.step_budget + SLEW).min(MAX_INAUDIBLE_STEP);
         self.frames += 1;
-        if self.frames == SECOND {
-            if self.seconds.len() == SECONDS {
+        if self.frames == FRAMES_PER_SECOND {
+            if self.seconds.len() == HISTORY_SECONDS {
                 self.seconds.pop_front();
             }
             self.seconds.push_back(std::mem::take(&mut self.second));
             self.frames = 0;
         }
-        let goal = self.goal(SHRINK_AFTER);
-        if goal > self.current {
-            let step = self.unheard.min(goal - self.current);
-            self.unheard -= step;
+        let target = self.target(SHRINK_AFTER);
+        if target > self.current {
+            let step = self.step_budget.min(target - self.current);
+            self.step_budget -= step;
             self.current += step;
         } else if self.has_learned() {
-            self.current = goal.max(self.current - GLIDE);
+            self.current = target.max(self.current - SLEW);
         }
     }
 
-    /// Nothing is heard now.
+    /// Jumps to the target length. Call it while the output is silent.
     pub fn handle_rest(&mut self) {
-        self.unheard = UNHEARD_STEP;
+        self.step_budget = MAX_INAUDIBLE_STEP;
         if self.has_learned() {
-            self.current = self.goal(SECONDS);
+            self.current = self.target(HISTORY_SECONDS);
         }
     }
 
-    /// The clock by which frames are due has moved by so many µs (positive: they are due later). What is heard shall not.
+    /// Compensates for a step of `us` µs in the due times (positive: later), so that play times stay where they are.
     pub fn handle_shift(&mut self, us: i64) {
         self.current = self.current.saturating_sub(us).clamp(self.min, self.max);
         for second in self.seconds.iter_mut().chain([&mut self.second]) {
             *second = second.saturating_sub(us);
         }
-        self.far.clear();
+        self.outliers.clear();
     }
 
-    /// Where the buffer should be for what came in the last `seconds`.
-    fn goal(&self, seconds: usize) -> i64 {
+    /// The target length for the lateness seen in the last `seconds`.
+    fn target(&self, seconds: usize) -> i64 {
         let latest = self.seconds.iter().rev().take(seconds).max();
         self.needed(latest.map_or(self.second, |latest| self.second.max(*latest)))
     }
 
-    /// The buffer for a frame this late.
+    /// The length that a frame with this lateness requires.
     fn needed(&self, late: i64) -> i64 {
         late.saturating_add(MARGIN).clamp(self.min, self.max)
     }
@@ -210,33 +211,35 @@ impl AdaptiveBuffer {
         if lacking <= 0 {
             return;
         }
-        let step = lacking.min(self.unheard);
+        let step = lacking.min(self.step_budget);
         if late - self.current <= step {
-            self.unheard -= step;
+            self.step_budget -= step;
             self.current += step;
         } else {
-            // It is heard, once: then all is in its place, and the servo has nothing to make up for.
-            self.unheard = UNHEARD_STEP;
+            // One audible cut realigns the output, so the servo has nothing left to correct.
+            self.step_budget = MAX_INAUDIBLE_STEP;
             self.current += lacking;
         }
     }
 
-    /// How much of this much lateness others bear out. See the module.
-    fn witnessed(&mut self, late: i64, arrived: Instant) -> i64 {
+    /// Records an outlier, and returns the part of its lateness that earlier outliers confirm.
+    fn confirm_outlier(&mut self, late: i64, arrived: Instant) -> i64 {
         let age = |at: &Instant| arrived.since(*at);
-        self.far.retain(|(at, _)| age(at) <= FAR_AGAIN);
+        self.outliers.retain(|(at, _)| age(at) <= OUTLIER_MEMORY);
         let latest = |from: Duration, to: Duration| {
             let of_age = |(at, _): &&(Instant, i64)| (from..=to).contains(&age(at));
-            let lates = self.far.iter().filter(of_age).map(|(_, late)| *late);
+            let lates = self.outliers.iter().filter(of_age).map(|(_, late)| *late);
             lates.max().unwrap_or_default()
         };
-        let together = latest(Duration::ZERO, FAR_SOON).min(TOGETHER);
-        let apart = latest(APART, FAR_AGAIN);
-        self.far.push((arrived, late));
-        if self.far.len() > MAX_FAR {
-            // The least of them proves the least.
-            let least = (0..self.far.len()).min_by_key(|at| self.far[*at].1);
-            least.map(|at| self.far.swap_remove(at));
+        let together = latest(Duration::ZERO, BURST_MEMORY).min(MAX_BURST_LATENESS);
+        let apart = latest(BURST_GAP, OUTLIER_MEMORY);
+        self.outliers.push((arrived, late));
+        if self.outliers.len() > MAX_OUTLIERS {
+            // Drop the smallest outlier, which confirms the least.
+            let least = (0..self.outliers.len()).min_by_key(|at| self.outliers[*at].1);
+            if let Some(at) = least {
+                self.outliers.swap_remove(at);
+            }
         }
         late.min(together.max(apart))
     }
@@ -305,12 +308,12 @@ mod tests {
     #[test]
     fn while_nothing_is_too_late_it_takes_no_step_that_a_device_must_cut_for() {
         let mut network = Network::new(START_MS);
-        let (mut before, mut unheard) = (START_MS as i64 * MS, UNHEARD_STEP);
+        let (mut before, mut step_budget) = (START_MS as i64 * MS, MAX_INAUDIBLE_STEP);
         for n in 0..50_000 {
             // The latest frame is never later than the buffer allows: always at its very end.
             let after = network.frame(before / MS - n % 7);
-            unheard = (unheard + GLIDE).min(UNHEARD_STEP) - (after - before);
-            assert!(unheard >= -GLIDE, "frame {n}: {before} to {after}");
+            step_budget = (step_budget + SLEW).min(MAX_INAUDIBLE_STEP) - (after - before);
+            assert!(step_budget >= -SLEW, "frame {n}: {before} to {after}");
             before = after;
         }
         assert!(before > 200 * MS, "{before}");
@@ -393,18 +396,18 @@ mod tests {
         let mut network = Network::new(500);
         network.frame(480);
         assert_eq!(
-            network.frames(SECOND * SHRINK_AFTER as u32 - 2, 5),
+            network.frames(FRAMES_PER_SECOND * SHRINK_AFTER as u32 - 2, 5),
             500 * MS
         );
-        let mut before = network.frames(SECOND + 1, 5);
+        let mut before = network.frames(FRAMES_PER_SECOND + 1, 5);
         assert!(
-            (500 * MS - 2 * GLIDE..=500 * MS).contains(&before),
+            (500 * MS - 2 * SLEW..=500 * MS).contains(&before),
             "{before}"
         );
         for n in 0..160_000 {
             let after = network.frame(if n % 40 == 0 { 30 } else { 5 });
             assert!(
-                (0..=GLIDE).contains(&(before - after)),
+                (0..=SLEW).contains(&(before - after)),
                 "{before} to {after}"
             );
             before = after;
@@ -490,8 +493,8 @@ mod tests {
                     _ => buffer.handle_frame(us % 3_000_000, Instant::from_micros(at)),
                 }
                 prop_assert!(range.contains(&buffer.current()), "{:?}", buffer.current());
-                prop_assert!(buffer.far.len() <= MAX_FAR && buffer.seconds.len() <= SECONDS);
-                prop_assert!((0..=UNHEARD_STEP).contains(&buffer.unheard));
+                prop_assert!(buffer.outliers.len() <= MAX_OUTLIERS && buffer.seconds.len() <= HISTORY_SECONDS);
+                prop_assert!((0..=MAX_INAUDIBLE_STEP).contains(&buffer.step_budget));
             }
         }
     }

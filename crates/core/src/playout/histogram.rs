@@ -4,25 +4,25 @@ use std::time::Duration;
 
 use lanradio_wire::report::BURST_CLASSES;
 
-/// What the buckets of [`LossBursts`] are called: frames in a row.
+/// The labels of the buckets of [`LossBursts`], in consecutive frames.
 pub const BURST_BUCKETS: [&str; BURST_CLASSES] = ["1", "2", "3-4", "5-8", "9-16", "17-32", "33+"];
 
-/// How many frames in a row the network lost, before any repair: frames that had not come by the stream when they were decided,
-/// whether they were repaired or concealed.
+/// Histogram of consecutive frames that the network lost, before repair. A frame counts as lost if it had not arrived in the stream when it
+/// was decided, whether it was then repaired or concealed.
 ///
-/// A burst is counted when it has ended: when the next frame came by the stream. What was on air before a listener tuned in, the
-/// network has not lost: frames count from the first one that came by the stream.
+/// A burst is counted when it ends, which is when a frame arrives in the stream. Counting starts at the first such frame, because the
+/// network did not lose the frames from before the listener tuned in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LossBursts {
     counts: [u64; BURST_CLASSES],
     longest: u64,
     frames: u64,
-    /// Frames of the burst that has not ended; none before the first frame that came by the stream.
+    /// The length of the current burst; `None` until a frame has arrived in the stream.
     open: Option<u64>,
 }
 
 impl LossBursts {
-    /// The next frame was decided: it came by the stream, or not.
+    /// Records the next decided frame. `came` is true if it arrived in the stream.
     pub fn handle_frame(&mut self, came: bool) {
         if came {
             let length = self.open.replace(0).unwrap_or(0);
@@ -36,7 +36,7 @@ impl LossBursts {
         }
     }
 
-    /// The listener tunes in, at first or anew: the next frame is not one that follows on the last one.
+    /// Restarts burst detection when the listener tunes in, because the next frame does not follow the last one.
     pub const fn handle_tuned_in(&mut self) {
         self.open = None;
     }
@@ -51,17 +51,17 @@ impl LossBursts {
         self.counts
     }
 
-    /// Frames that the network lost: those of all bursts, with the one that has not ended.
+    /// The total of lost frames, including those of the current burst.
     pub const fn frames(&self) -> u64 {
         self.frames
     }
 
-    /// The length of the longest one, in frames; 0 if there was none.
+    /// The length of the longest burst, in frames; 0 if there was none.
     pub const fn longest(&self) -> u64 {
         self.longest
     }
 
-    /// Adds what another player counted. A burst that has not ended goes on there.
+    /// Adds another player's counts. Its current burst is not carried over.
     pub fn add(&mut self, other: &LossBursts) {
         for (count, more) in self.counts.iter_mut().zip(other.counts) {
             *count += more;
@@ -71,23 +71,23 @@ impl LossBursts {
     }
 }
 
-/// Lengths 1, 2, 3 to 4, 5 to 8, and so on: by the bits of what is one less.
+/// The bucket for lengths 1, 2, 3 to 4, 5 to 8 and so on: the bit length of `length - 1`.
 fn bucket_of_burst(length: u64) -> usize {
     let bits = u64::BITS - length.saturating_sub(1).leading_zeros();
     (bits as usize).min(BURST_BUCKETS.len() - 1)
 }
 
-/// Buckets in each doubling of a latency. With 16, the middle of a bucket is at most 1/32 of it away from what is in it.
+/// Buckets per doubling of the latency. With 16, a bucket's midpoint is within 1/32 of every value in it.
 const STEPS: u64 = 16;
 /// Latencies of 2²⁴ µs (16.8 s, three of the longest buffers) and more share the last bucket.
 const MAX_BITS: u32 = 24;
-/// One for each of the shortest, then [`STEPS`] for each doubling: 2.6 KiB in all.
+/// One bucket per microsecond for the shortest latencies, then [`STEPS`] per doubling: 2.6 KiB in all.
 const LATENCY_BUCKETS: usize = (STEPS * (MAX_BITS as u64 - STEPS.ilog2() as u64 + 1)) as usize;
 
 /// How long repairs took: from the first NACK for a frame to its repair.
 ///
-/// Kept as counts per bucket, so that any number of them takes the same memory, and none as long as there are none. A quantile is
-/// at most 3.2 % off.
+/// Samples are counted in buckets, so memory is constant, and nothing is allocated before the first one. The error of a quantile is at most
+/// 3.2 %.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RepairLatency {
     /// Empty, or [`LATENCY_BUCKETS`] long.
@@ -96,7 +96,7 @@ pub struct RepairLatency {
 }
 
 impl RepairLatency {
-    /// A frame was repaired this long after it was first asked for.
+    /// Records the time from the first request for a frame to its repair.
     pub fn record(&mut self, latency: Duration) {
         let us = u64::try_from(latency.as_micros()).unwrap_or(u64::MAX);
         self.counts.resize(LATENCY_BUCKETS, 0);
@@ -104,13 +104,12 @@ impl RepairLatency {
         self.total += 1;
     }
 
-    /// How many were recorded.
+    /// The number of recorded repairs.
     pub const fn count(&self) -> u64 {
         self.total
     }
 
-    /// The latency that a share of `q` (0 to 1) of all repairs did not exceed: the nearest rank, so that 0 is the shortest and 1
-    /// the longest; none if there were none.
+    /// The `q` quantile (0 to 1) by nearest rank, so 0 gives the shortest latency and 1 the longest; `None` without samples.
     pub fn quantile(&self, q: f64) -> Option<Duration> {
         let rank = (q.clamp(0.0, 1.0) * self.total as f64).ceil() as u64;
         let mut left = rank.clamp(1, self.total.max(1));
@@ -122,7 +121,7 @@ impl RepairLatency {
         at.map(middle_of_bucket).map(Duration::from_micros)
     }
 
-    /// Adds what another one has recorded.
+    /// Adds another histogram's samples.
     pub fn add(&mut self, other: &RepairLatency) {
         if other.total > 0 {
             self.counts.resize(LATENCY_BUCKETS, 0);
@@ -134,7 +133,7 @@ impl RepairLatency {
     }
 }
 
-/// Below [`STEPS`] µs one bucket each; above, the doubling and the bits after the first one.
+/// Below [`STEPS`] µs, each value has its own bucket. Above, the exponent and the bits after the leading one select the bucket.
 fn bucket_of_latency(us: u64) -> usize {
     let us = us.min((1 << MAX_BITS) - 1);
     let doubling = us

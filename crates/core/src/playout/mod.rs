@@ -1,16 +1,15 @@
 //! The listener's jitter buffer: when each frame plays, and what replaces a missing one.
 //!
-//! * [`store`]: "give me frames lo..hi from a holder", and the received frames as its first holder
-//! * [`station_selector`]: which station, when several are heard
-//! * [`timeline`]: what the station clock says, in local time
-//! * [`adaptive`]: how long the buffer has to be, and how it gets there unheard
-//! * [`player`]: one station's packets in, decisions out: each frame index is played or concealed exactly once, in order
-//! * [`external_rtp`]: what other programs send, with nothing but its packets to go by
-//! * [`statistics`]: the counters, and what exactly they count; [`histogram`]: those that are more than one number;
-//!   [`recent`]: what of it happened in the last ten seconds
-//! * `runs`, `tracks`, `probation`: the three small tables that the player decides from
+//! * [`store`]: the ring of received frames
+//! * [`station_selector`]: the choice of one station when several are heard
+//! * [`timeline`]: the mapping from the station clock to local time
+//! * [`adaptive`]: the buffer length that the network requires, and inaudible changes to it
+//! * [`player`]: the jitter buffer for one station, which plays or conceals each frame exactly once, in order
+//! * [`external_rtp`]: the jitter buffer for RTP streams from other programs
+//! * [`statistics`], [`histogram`], [`recent`]: the counters, the distributions, and the counts of the last ten seconds
+//! * `runs`, `tracks`, `probation`: three small tables that the player uses
 //!
-//! No clock, no decoder, no socket: the caller reads all sockets, says what time it is, and decodes what it is told to.
+//! This module has no clock, decoder or socket. The caller reads the sockets, passes in the time, and decodes the frames that are output.
 
 pub mod adaptive;
 pub mod external_rtp;

@@ -2,11 +2,12 @@
 //!
 //! Packets and heartbeats go in. Each frame index comes out exactly once and in order, played or concealed.
 //!
-//! Who leads is not for the player to say: it gets what the node follows, and hears of another leader by [`Player::handle_leader`].
+//! The player takes no part in the election. It receives the packets of the leader that the node follows, and [`Player::handle_leader`]
+//! notifies it of a change.
 //!
-//! A frame is late when its index has been *decided*, not when a clock says so: callers read all sockets before they call
-//! [`Player::handle_timeout`], so a frame that arrives at its very deadline plays, and one that the program itself was too
-//! slow to read does not count as the network's fault.
+//! A frame is late once its index has been *decided* (played or concealed), regardless of the clock. Callers read all sockets before they
+//! call [`Player::handle_timeout`]. So a frame that arrives exactly at its deadline plays, and a frame that this process was slow to read
+//! is not blamed on the network.
 //!
 //! Use: `handle_*`, then [`Player::poll_output`] until `None`, then sleep until [`Player::poll_timeout`]. Payloads are read with
 //! [`Player::payload`] before the next `handle_*`. Time that goes back is ignored; late and repeated timeouts are no-ops.
@@ -42,39 +43,39 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, Slot, StationId, Term};
 use queue::Queue;
 
-/// A frame is waited for at least so long after its due time.
+/// The minimum time from a frame's due time to its playout.
 pub const LEAST_WAIT: Duration = Duration::from_millis(40);
-/// Frames decoded unheard before the first one that is played.
+/// The number of frames decoded and discarded before the first played one, to prime the decoder.
 pub const PREROLL: u64 = 8;
 /// The longest gap that is concealed: 1 h. After a longer one the player tunes in anew.
 pub const MAX_GAP: u64 = 180_000;
-/// After this much of nothing at all the source is lost.
+/// The source counts as lost after this long without packets or heartbeats.
 pub const SOURCE_LOST_AFTER: Duration = Duration::from_secs(5);
-/// A copy that comes later than this after its play time does not count as late any more: the frame is lost.
+/// A frame that arrives more than this long after its play time counts as lost instead of late.
 pub const LOST_AFTER: Duration = Duration::from_secs(1);
-/// After this much of nothing at all, silence is not decided any more. Longer than the heartbeats' 100 ms.
+/// After this long without packets or heartbeats, no more silent frames are emitted. It exceeds the heartbeat interval of 100 ms.
 const STILL_AFTER: Duration = Duration::from_millis(200);
-/// When a run's announced end was played and nobody says what comes next, the programme is over after this.
+/// How long to wait for news of another run after the announced end of the last one, before the programme counts as over.
 const END_GRACE: Duration = Duration::from_secs(1);
-/// Concealed frames whose copies are waited for; with more, the oldest count as lost early.
+/// The most concealed frames that are tracked for late arrival. Beyond that, the oldest count as lost early.
 const MISSING_LIMIT: usize = 4096;
 
-/// Why a leader is followed when there was none before it.
+/// The reason reported for the first leader.
 const FIRST: &str = "first";
 
-/// What the listener chooses.
+/// The listener's playout settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// The listener's buffer: the station's, or its own.
+    /// How the buffer length is chosen.
     pub buffer: BufferChoice,
-    /// The station's buffer until a heartbeat tells the station's.
+    /// The buffer length to assume until a heartbeat gives the station's.
     pub default_buffer: Duration,
-    /// So many microseconds later than all others this listener is heard: what its room or its amplifier is worth. May be negative.
+    /// How much later than the others this listener plays, in µs, to compensate for its room or amplifier. May be negative.
     pub delay_us: i64,
-    /// So long before it is heard a frame has to be decided: what a sound device takes. No less than [`LEAST_WAIT`] is left of the buffer for
-    /// it, or the device is heard later than it should be.
+    /// The sound device's latency: a frame is decided this long before it is heard. If that would leave less than [`LEAST_WAIT`] of the
+    /// buffer, the listener plays late instead.
     pub output_latency: Duration,
-    /// Where the sound goes takes it earlier, too: several frames are decided at a time.
+    /// The output accepts sound early, so several frames are decided at a time.
     pub batches: bool,
 }
 
@@ -93,25 +94,25 @@ impl Default for Config {
 /// Why a packet or heartbeat was not used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Rejection {
-    /// Another station's.
+    /// It belongs to another station.
     #[error("of station {0}, which is not tuned in")]
     OtherStation(StationId),
     /// Its timestamp is not where the frame's run puts it.
     #[error("timestamp of frame {0} does not fit its run")]
     Timestamp(FrameIndex),
-    /// Beyond the window, and nothing agrees with it.
+    /// It lies beyond the window, and no other packets confirm it.
     #[error("frame {0} is beyond the window")]
     TooFar(FrameIndex),
-    /// Of a frame that is no longer (or never was) waited for.
+    /// Its frame is not, or no longer, expected.
     #[error("frame {0} is no longer waited for")]
     TooOld(FrameIndex),
-    /// The caller polls no outputs.
+    /// The output queue is full, because the caller does not poll it.
     #[error("no room for frame {0}: outputs are not polled")]
     Full(FrameIndex),
 }
 
 impl Rejection {
-    /// The name under which it is counted.
+    /// The name of the counter for this rejection.
     pub const fn reason(&self) -> &'static str {
         match self {
             Rejection::OtherStation(_) => "other_station",
@@ -123,36 +124,36 @@ impl Rejection {
     }
 }
 
-/// What the caller has to do or to tell.
+/// An action or event for the caller.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
-    /// Playing begins, at first or after [`Output::OffAir`].
+    /// Playout begins, for the first time or after [`Output::OffAir`].
     TunedIn {
         /// The first frame played.
         first: FrameIndex,
     },
     /// Reset the decoder.
     Reset,
-    /// Decode unheard; a missing payload is concealed unheard.
+    /// Decode a frame and discard the sound. If the payload is missing, run the decoder's concealment instead.
     Preroll {
-        /// Which frame.
+        /// The frame's index.
         index: FrameIndex,
     },
     /// Decode and play one block.
     Play {
-        /// Which frame.
+        /// The frame's index.
         index: FrameIndex,
     },
-    /// Play one block without data.
+    /// Play one concealed block.
     Conceal {
-        /// Which frame.
+        /// The frame's index.
         index: FrameIndex,
-        /// How.
+        /// How to conceal it.
         concealment: Concealment,
     },
-    /// A track begins with the next block, or was joined there, or became known there.
+    /// The track of the next block, when it begins, is joined midway, or first becomes known.
     Track(TrackInfo),
-    /// Another leader, or the first one.
+    /// The first leader is known, or the leader has changed.
     Leader {
         /// Its term.
         term: Term,
@@ -161,7 +162,7 @@ pub enum Output {
     },
     /// Nothing is played any more, until a [`Output::TunedIn`].
     OffAir {
-        /// Why.
+        /// Why playout ended.
         reason: EndReason,
     },
 }
@@ -170,7 +171,8 @@ pub enum Output {
 enum Phase {
     /// Nothing is known of the station.
     Searching,
-    /// Frames are collected; the lowest one, and (before the first) where the leader is.
+    /// Frames are being collected. `low` is the lowest index received. Until there is one, the window is centred on `near`, the leader's
+    /// position.
     Joining {
         low: Option<FrameIndex>,
         near: FrameIndex,
@@ -183,7 +185,7 @@ enum Phase {
     Finished,
 }
 
-/// The player of one station. See the module.
+/// The jitter buffer of one station.
 #[derive(Debug)]
 pub struct Player {
     config: Config,
@@ -194,30 +196,30 @@ pub struct Player {
     timeline: Timeline,
     runs: Runs,
     tracks: Tracks,
-    /// Whose frames are played, as the node has judged.
+    /// The term of the leader that the node follows.
     leader: Option<ShortTerm>,
-    /// Why that one, and not the one before.
+    /// Why that leader replaced the previous one.
     reason: &'static str,
     /// The term of the last heartbeat.
-    told: Option<Term>,
+    heartbeat_term: Option<Term>,
     probation: Probation,
     queue: Queue,
     statistics: Statistics,
     /// The highest index that was accepted.
     high: Option<FrameIndex>,
-    /// What the leader said last that it will send next.
-    told_next: Option<FrameIndex>,
-    /// Before playing began anew: nothing below it is decided again.
+    /// The next frame to be sent, according to the last heartbeat.
+    leader_next: Option<FrameIndex>,
+    /// The frames below this index were decided before the player last tuned in, and are never decided again.
     floor: FrameIndex,
-    /// A run that was announced to us before its first frame was sent: we are there from its start.
+    /// The first frame of a run that was announced before it began. The player can play such a run from its start.
     awaited: Option<FrameIndex>,
-    /// Concealed, no copy yet, and when each is given up.
+    /// The concealed frames that have not arrived yet, each with the time at which it counts as lost.
     missing: VecDeque<(FrameIndex, Instant)>,
     /// Consecutive frames concealed up to now.
     hole: u64,
-    /// The last payload that did not decode, and how many in a row.
+    /// The last frame that failed to decode, and the number of consecutive failures.
     undecodable: Option<(FrameIndex, u64)>,
-    /// The next frame with data ends an [`Output::OffAir`].
+    /// The next frame with data is preceded by an [`Output::TunedIn`].
     announce: bool,
     announced_track: Option<TrackInfo>,
     heard_at: Instant,
@@ -225,7 +227,7 @@ pub struct Player {
     buffering: Buffering,
     state: Option<State>,
     leader_name: String,
-    /// Frames that are played in silence.
+    /// The frames that are muted.
     hushed: Range<FrameIndex>,
 }
 
@@ -244,12 +246,12 @@ impl Player {
             tracks: Tracks::default(),
             leader: None,
             reason: FIRST,
-            told: None,
+            heartbeat_term: None,
             probation: Probation::default(),
             queue: Queue::default(),
             statistics: Statistics::default(),
             high: None,
-            told_next: None,
+            leader_next: None,
             floor: FrameIndex::default(),
             awaited: None,
             missing: VecDeque::new(),
@@ -270,22 +272,22 @@ impl Player {
         self.numbering.station()
     }
 
-    /// Whether it has proved to be a station: by a heartbeat, or by packets that agree with each other.
+    /// Whether a heartbeat, or packets that agree with each other, have confirmed that the station exists.
     pub fn is_accepted(&self) -> bool {
         !matches!(self.phase, Phase::Searching)
     }
 
-    /// Whether no frame of it is on air as far as it is known: it is idle, or was not heard yet, or is gone.
+    /// Whether the station is not known to be sending frames: it is idle, has not been heard yet, or is gone.
     pub fn is_waiting(&self) -> bool {
         matches!(self.phase, Phase::Joining { low: None, .. }) || self.is_off_air()
     }
 
-    /// Whether it has to be left alone as yet: its frames are on air, or some that it decided were not polled.
+    /// Whether the player must not be replaced yet, because the station is sending frames or decided frames have not been polled.
     pub fn is_busy(&self) -> bool {
         !self.is_waiting() || self.queue.has_frames()
     }
 
-    /// How many packets speak for it while it is not accepted.
+    /// The number of packets on probation.
     pub fn probation(&self) -> usize {
         self.probation.count()
     }
@@ -295,7 +297,7 @@ impl Player {
         matches!(self.phase, Phase::Searching | Phase::OffAir { .. })
     }
 
-    /// The next thing to do or to tell; `None`: wait for packets or for [`Player::poll_timeout`].
+    /// The next action or event. On `None`, wait for a packet or until [`Player::poll_timeout`].
     pub fn poll_output(&mut self) -> Option<Output> {
         self.queue.pop()
     }
@@ -305,28 +307,28 @@ impl Player {
         self.frames.get(index).or_else(|| self.queue.saved(index))
     }
 
-    /// Somebody wants to hear something else: these frames are played in silence.
+    /// Mutes these frames, because a user has asked to hear something else.
     pub fn handle_hush(&mut self, frames: Range<FrameIndex>) {
         self.hushed = frames;
     }
 
-    /// Whether a frame is played in silence.
+    /// Whether a frame is muted.
     pub fn is_hushed(&self, index: FrameIndex) -> bool {
         self.hushed.contains(&index)
     }
 
-    /// The first of these frames, if there are any.
+    /// The first muted frame, if any.
     pub fn hushed_from(&self) -> Option<FrameIndex> {
         (!self.hushed.is_empty()).then_some(self.hushed.start)
     }
 
-    /// The received frames, also those already played.
+    /// The received frames, including those already played.
     pub fn frames(&self) -> &ReceivedFrames {
         &self.frames
     }
 
-    /// The payload of an [`Output::Play`] did not decode: it counts as concealed (and lost: no usable copy came), and this is
-    /// how to conceal it.
+    /// Reports that the payload of an [`Output::Play`] failed to decode, and returns how to conceal it. The frame counts as concealed and
+    /// lost, because no usable copy arrived.
     pub fn undecodable(&mut self, index: FrameIndex) -> Concealment {
         let before = match self.undecodable {
             Some((last, count)) if last.plus(1) == index => count,
@@ -366,17 +368,17 @@ impl Player {
         self.timeline.jitter_us()
     }
 
-    /// The station clock in local time.
+    /// The mapping from the station clock to local time.
     pub fn timeline(&self) -> &Timeline {
         &self.timeline
     }
 
-    /// The leader's term, once a heartbeat told it in full.
+    /// The leader's full term, once a heartbeat has carried it.
     pub fn term(&self) -> Option<Term> {
-        self.told
+        self.heartbeat_term
     }
 
-    /// Whose frames are played; none before somebody is known to lead.
+    /// The term whose frames are played; `None` until a leader is known.
     pub fn leader(&self) -> Option<ShortTerm> {
         self.leader
     }
@@ -386,7 +388,7 @@ impl Player {
         &self.leader_name
     }
 
-    /// What the station last said it does.
+    /// The station's state in the last heartbeat.
     pub fn state(&self) -> Option<State> {
         self.state
     }
@@ -408,7 +410,7 @@ impl Player {
         self.tracks.at(index)
     }
 
-    /// How far in its track the playing frame is.
+    /// The position of the playing frame in its track.
     pub fn track_position(&self) -> Option<Duration> {
         let index = self.position()?;
         let frames = index.since(self.tracks.at(index)?.first);

@@ -1,7 +1,7 @@
 //! Probation of a packet that does not fit the stream, which is accepted once two more agree with it.
 //!
-//! A station that was never heard, an index beyond the window, a timestamp of another run: any single packet may be garbage.
-//! Three in a row that are neighbours of each other with the same idle time are a station that knows where it is.
+//! A single packet may be garbage if it comes from an unknown station, has an index beyond the window, or has another run's timestamp.
+//! Three packets in a row with nearby indices and the same idle time are accepted as the station's true position.
 
 use super::store::Via;
 use lanradio_wire::FrameIndex;
@@ -10,12 +10,12 @@ use lanradio_wire::ids::{PlanDigest, ShortTerm};
 use lanradio_wire::media::Flags;
 use lanradio_wire::time::Instant;
 
-/// Packets that must agree.
+/// The number of packets that must agree.
 const NEEDED: usize = 3;
-/// Neighbours are less than this many frames apart: loss and reordering happen at a start, too.
+/// Packets agree if they are less than this many frames apart, which allows for loss and reordering.
 const NEAR: u64 = 16;
 
-/// A media packet without its payload, placed.
+/// A media packet's header with its frame index resolved, and when and how it arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Head {
     pub(super) index: FrameIndex,
@@ -30,29 +30,29 @@ pub(super) struct Head {
 }
 
 impl Head {
-    /// Where it stands in time.
+    /// The frame's time slot.
     pub(super) fn slot(&self) -> Slot {
         Slot(self.index.0 + self.idle)
     }
 }
 
-/// A packet put aside.
+/// A packet on probation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Held {
     pub(super) head: Head,
     pub(super) payload: Vec<u8>,
 }
 
-/// The last packets that fitted nowhere, as long as they agree.
+/// The latest packets that did not fit the stream but agree with each other.
 #[derive(Debug, Default)]
 pub(super) struct Probation(Vec<Held>);
 
 impl Probation {
-    /// One more packet that fits nowhere; all of them, by index, once enough agree.
+    /// Adds a packet that does not fit the stream. Once enough agree, returns all of them, sorted by index.
     pub(super) fn add(&mut self, head: Head, payload: &[u8]) -> Option<Vec<Held>> {
         let is_copy = |other: &Held| (other.head.index, other.head.idle) == (head.index, head.idle);
         if self.0.iter().any(is_copy) {
-            return None; // proves nothing, neither for nor against
+            return None; // a duplicate neither confirms nor contradicts
         }
         let agrees = |other: &Held| {
             let distance = other.head.index.0.abs_diff(head.index.0);
@@ -68,14 +68,14 @@ impl Probation {
         (self.0.len() == NEEDED).then(|| self.take())
     }
 
-    /// What was put aside, by index.
+    /// Removes and returns all packets, sorted by index.
     pub(super) fn take(&mut self) -> Vec<Held> {
         let mut held = std::mem::take(&mut self.0);
         held.sort_by_key(|held| held.head.index);
         held
     }
 
-    /// What was put aside before has been decided meanwhile: it proves nothing any more.
+    /// Drops the packets whose frames have since been decided, because they no longer confirm anything.
     pub(super) fn forget_before(&mut self, undecided: FrameIndex) {
         self.0.retain(|held| held.head.index >= undecided);
     }
@@ -85,7 +85,7 @@ impl Probation {
         self.0.len()
     }
 
-    /// A packet fitted: the ones in between were garbage.
+    /// Drops all packets. Call it when a packet fits the stream, which shows that they were garbage.
     pub(super) fn clear(&mut self) {
         self.0.clear();
     }

@@ -7,16 +7,16 @@ use super::statistics::Statistics;
 use lanradio_wire::report::Lately;
 use lanradio_wire::time::Instant;
 
-/// How far back it reaches: 500 frames, so that one frame is 0.2 %.
+/// The length of the window: 500 frames, so that one frame is 0.2 %.
 pub const WINDOW: Duration = Duration::from_secs(10);
-/// Totals are kept at least this far apart, so that there are at most 22 of them.
-const APART: Duration = Duration::from_millis(500);
+/// The minimum interval between snapshots, so that there are at most 22 of them.
+const SNAPSHOT_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The totals of the last ten seconds, as often as they were looked at.
+/// Snapshots of the totals over the last ten seconds.
 #[derive(Debug, Default)]
 pub struct Recent {
     /// Oldest first; the first one is where the window begins.
-    kept: VecDeque<(Instant, Counts)>,
+    snapshots: VecDeque<(Instant, Counts)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,8 +29,8 @@ struct Counts {
 }
 
 impl Recent {
-    /// What happened since ten seconds before `now` (since the last look before that, if nobody looked for longer). To be
-    /// called about once a second; time that goes back is ignored.
+    /// Returns the counts since the last snapshot that is at least ten seconds old, or since the start if there is none. Call it about once
+    /// a second. Time that goes backwards is ignored.
     pub fn update(&mut self, statistics: &Statistics, now: Instant) -> Lately {
         let counts = Counts {
             received: statistics.received,
@@ -41,22 +41,25 @@ impl Recent {
         };
         // Counting began at zero.
         let begin = self
-            .kept
+            .snapshots
             .front()
-            .map_or((now, Counts::default()), |kept| *kept);
-        if self.kept.is_empty() {
-            self.kept.push_back(begin);
+            .map_or((now, Counts::default()), |snapshots| *snapshots);
+        if self.snapshots.is_empty() {
+            self.snapshots.push_back(begin);
         }
-        let is_apart = |(at, _): &(Instant, Counts)| now.since(*at) >= APART;
-        if self.kept.back().is_some_and(is_apart) {
-            self.kept.push_back((now, counts));
+        let is_apart = |(at, _): &(Instant, Counts)| now.since(*at) >= SNAPSHOT_INTERVAL;
+        if self.snapshots.back().is_some_and(is_apart) {
+            self.snapshots.push_back((now, counts));
         }
-        while let Some((next, _)) = self.kept.get(1)
+        while let Some((next, _)) = self.snapshots.get(1)
             && now.since(*next) >= WINDOW
         {
-            self.kept.pop_front();
+            self.snapshots.pop_front();
         }
-        let then = self.kept.front().map_or(begin.1, |(_, counts)| *counts);
+        let then = self
+            .snapshots
+            .front()
+            .map_or(begin.1, |(_, counts)| *counts);
         counts.since(&then)
     }
 }
@@ -114,7 +117,7 @@ mod tests {
             let heard = if (20..30).contains(&second) { 7 } else { 0 };
             let said = (lately.concealed, lately.late, lately.underruns);
             assert_eq!(said, (heard, heard, heard), "{second}");
-            assert!(recent.kept.len() <= 11);
+            assert!(recent.snapshots.len() <= 11);
         }
     }
 
@@ -129,7 +132,7 @@ mod tests {
         let mut recent = Recent::default();
         for ms in (0..60_000).step_by(20) {
             let lately = recent.update(&totals(ms, 0), at_ms(ms));
-            assert!(recent.kept.len() <= 22, "{}", recent.kept.len());
+            assert!(recent.snapshots.len() <= 22, "{}", recent.snapshots.len());
             if ms > 11_000 {
                 assert!((500..=525).contains(&lately.frames), "{lately:?}");
             }

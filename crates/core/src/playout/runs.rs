@@ -9,7 +9,7 @@
 use lanradio_wire::control::RunInfo;
 use lanradio_wire::{FrameIndex, Slot};
 
-/// Runs remembered; a listener is never more than a window and a gap behind.
+/// The most runs remembered. A listener is never more than a window and a gap behind.
 const LIMIT: usize = 16;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ impl Runs {
         }
     }
 
-    /// A frame of a known run came. It may lie before the lowest one known, or past an end that was taken back.
+    /// Extends a known run to include a received frame, which may precede its lowest known frame or follow an end that was revoked.
     pub(super) fn stretch(&mut self, index: FrameIndex) {
         match self.count_to(index).checked_sub(1) {
             Some(at) => {
@@ -82,7 +82,7 @@ impl Runs {
         }
     }
 
-    /// The first frame that can be known.
+    /// The lowest index that can belong to a known run.
     pub(super) fn begin(&self) -> Option<FrameIndex> {
         let run = self.0.first()?;
         Some(if run.exact { run.first } else { FrameIndex(0) })
@@ -104,13 +104,13 @@ impl Runs {
         });
     }
 
-    /// A leader told of a run.
-    pub(super) fn learn_told(&mut self, told: RunInfo) {
-        let idle = told.starts_at.0.saturating_sub(told.first.0);
+    /// Records a run that a heartbeat announces.
+    pub(super) fn learn_announced(&mut self, announced: RunInfo) {
+        let idle = announced.starts_at.0.saturating_sub(announced.first.0);
         self.insert(Run {
-            first: told.first,
+            first: announced.first,
             idle,
-            end: told.end,
+            end: announced.end,
             exact: true,
         });
     }
@@ -134,11 +134,11 @@ impl Runs {
         }
     }
 
-    /// Where frame `index` stands in time; `None` if that is not known (yet): no run, or past the end of the last one.
+    /// The slot of frame `index`; `None` if no run is known, or if the frame lies past the end of the last one.
     pub(super) fn slot(&self, index: FrameIndex) -> Option<Slot> {
         let (before, after) = self.0.split_at(self.count_to(index));
         let run = match before.last() {
-            // What is not in the run that ended is in the next one, even if that one was first heard a little later.
+            // A frame past the end of a run belongs to the next run, even if that is only known from a later frame.
             Some(run) if run.end.is_some_and(|end| index >= end) => after.first(),
             Some(run) => Some(run),
             None => after.first(),
@@ -146,7 +146,7 @@ impl Runs {
         run.map(|run| Slot(index.0 + run.idle))
     }
 
-    /// Where the frame after the last one would stand, if `index` lies past the end of the last run.
+    /// The slot that follows the last run, if `index` lies past that run's end.
     pub(super) fn slot_past_end(&self, index: FrameIndex) -> Option<Slot> {
         let run = self.0.last()?;
         run.end
@@ -185,7 +185,7 @@ impl Runs {
 mod tests {
     use super::*;
 
-    fn told(first: u64, starts_at: u64, end: Option<u64>) -> RunInfo {
+    fn announced(first: u64, starts_at: u64, end: Option<u64>) -> RunInfo {
         RunInfo {
             first: FrameIndex(first),
             starts_at: Slot(starts_at),
@@ -196,7 +196,7 @@ mod tests {
     #[test]
     fn a_packet_fits_a_run_by_its_idle_time() {
         let mut runs = Runs::default();
-        runs.learn_told(told(100, 110, None));
+        runs.learn_announced(announced(100, 110, None));
         let table = [
             (100, 10, true, Fit::Known),
             (150, 10, false, Fit::Known),
@@ -226,7 +226,7 @@ mod tests {
         assert_eq!(runs.fit(FrameIndex(48), 3, false), Fit::Known);
         runs.stretch(FrameIndex(48));
         assert!(!runs.starts_at(FrameIndex(48)));
-        runs.learn_told(told(40, 43, Some(60)));
+        runs.learn_announced(announced(40, 43, Some(60)));
         assert!(runs.starts_at(FrameIndex(40)) && !runs.starts_at(FrameIndex(48)));
         assert_eq!(
             (runs.slot(FrameIndex(59)), runs.slot(FrameIndex(60))),
@@ -238,7 +238,7 @@ mod tests {
     #[test]
     fn frames_between_an_end_and_the_first_one_heard_belong_to_the_next_run() {
         let mut runs = Runs::default();
-        runs.learn_told(told(0, 0, Some(10)));
+        runs.learn_announced(announced(0, 0, Some(10)));
         runs.learn(FrameIndex(12), 100, false);
         assert_eq!(runs.slot(FrameIndex(9)), Some(Slot(9)));
         assert_eq!(runs.slot(FrameIndex(10)), Some(Slot(110)));

@@ -1,12 +1,12 @@
 //! Choice of one station when several are heard.
 //!
-//! The first one that proves to be a station: by a heartbeat, or by three consecutive packets. Once a frame of it was heard it
-//! is kept until it has gone off the air; whatever others send meanwhile is counted and ignored. Before that (an idle station,
-//! or one that was invented, may never send a frame) one that does send frames takes its place, and a few candidates are kept
-//! side by side, so that a flood of invented sources can neither fill the memory nor keep the true one out.
+//! The selector tunes in to the first station that is confirmed by a heartbeat or by three consecutive packets. Once a frame of that
+//! station has arrived, it stays selected until it goes off air, and other stations' packets are counted and ignored. Until then a station
+//! that sends frames replaces it, because an idle or forged station may never send one. A few candidates are tracked at once, so that a
+//! flood of forged sources can neither exhaust memory nor keep the real one out.
 //!
-//! RTP of other programs ([`ExternalRtp`]) is treated alike: it is ignored while a station sends frames, and while it plays itself
-//! stations are ignored; an idle station keeps nobody out.
+//! RTP from other programs ([`ExternalRtp`]) follows the same rule. It is ignored while a station sends frames, and stations are ignored
+//! while it plays. An idle station blocks neither.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -22,7 +22,7 @@ use lanradio_wire::foreign::ForeignPacket;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::time::Instant;
 
-/// Candidates held side by side before one of them proves to be a station.
+/// The most unconfirmed stations that are tracked at once.
 const MAX_CANDIDATES: usize = 4;
 
 /// Picks the station and feeds its player.
@@ -32,14 +32,14 @@ pub struct StationSelector {
     candidates: Vec<Player>,
     /// On air only while `tuned` is not.
     foreign: ExternalRtp,
-    /// What the last station's buffer learned of the network.
+    /// The previous station's adaptive buffer, which the next station inherits.
     learned: Option<AdaptiveBuffer>,
-    /// Counters of players that are gone, and what no player was given.
+    /// The counters of former players, and of packets that reached no player.
     past: Statistics,
 }
 
 impl StationSelector {
-    /// Nothing heard yet.
+    /// Creates a selector that has heard no station yet.
     pub fn new(config: Config) -> StationSelector {
         StationSelector {
             config,
@@ -56,7 +56,7 @@ impl StationSelector {
         self.tuned.as_ref()
     }
 
-    /// The same, to be driven.
+    /// Mutable access to the selected station's player.
     pub fn player_mut(&mut self) -> Option<&mut Player> {
         self.tuned.as_mut()
     }
@@ -66,7 +66,7 @@ impl StationSelector {
         matches!(self.config.buffer, BufferChoice::Auto { .. })
     }
 
-    /// The listener is heard this much later than the others from now on.
+    /// Sets how much later than the others this listener plays.
     pub fn set_delay(&mut self, delay_us: i64) {
         self.config.delay_us = delay_us;
         for player in self.tuned.iter_mut().chain(&mut self.candidates) {
@@ -79,7 +79,7 @@ impl StationSelector {
         &self.foreign
     }
 
-    /// The same, to be driven.
+    /// Mutable access to the player of other programs' streams.
     pub fn foreign_mut(&mut self) -> &mut ExternalRtp {
         &mut self.foreign
     }
@@ -88,24 +88,24 @@ impl StationSelector {
     pub fn statistics(&self) -> Statistics {
         let mut total = self.past.clone();
         total.add(self.foreign.statistics());
-        self.tuned
-            .iter()
-            .for_each(|player| total.add(player.statistics()));
+        if let Some(player) = &self.tuned {
+            total.add(player.statistics());
+        }
         total
     }
 
-    /// When to come back, if no packet comes before.
+    /// When to call `handle_timeout` next, unless a packet arrives first.
     pub fn poll_timeout(&self) -> Option<Instant> {
         let tuned = self.tuned.as_ref().and_then(Player::poll_timeout);
         tuned.into_iter().chain(self.foreign.poll_timeout()).min()
     }
 
-    /// Whether what is to be played next is here.
+    /// Whether the selected station's next frame has arrived.
     pub fn has_next(&self) -> bool {
         !self.foreign.is_on_air() && self.tuned.as_ref().is_some_and(Player::has_next)
     }
 
-    /// Time has come. Call it after all sockets were read.
+    /// Decides the frames that are due. Call it after all sockets have been read.
     pub fn handle_timeout(&mut self, now: Instant) {
         if let Some(player) = &mut self.tuned {
             player.handle_timeout(now);
@@ -113,7 +113,7 @@ impl StationSelector {
         self.foreign.handle_timeout(now);
     }
 
-    /// The listener leaves.
+    /// Stops playout, because the listener is leaving.
     pub fn handle_finish(&mut self) {
         if let Some(player) = &mut self.tuned {
             player.handle_finish();
@@ -121,15 +121,15 @@ impl StationSelector {
         self.foreign.handle_finish();
     }
 
-    /// No station that was heard so far is wanted any more.
+    /// Drops the selected station and all candidates.
     pub fn tune_out(&mut self) {
         if let Some(replaced) = self.tuned.take() {
-            self.leave(replaced);
+            self.retire(replaced);
         }
-        self.turn_all_away();
+        self.discard_candidates();
     }
 
-    /// A packet of another program has arrived.
+    /// Handles an RTP packet from another program.
     pub fn handle_foreign(
         &mut self,
         packet: &ForeignPacket<'_>,
@@ -149,7 +149,7 @@ impl StationSelector {
         result
     }
 
-    /// A media packet has arrived.
+    /// Handles a media packet.
     pub fn handle_media(
         &mut self,
         packet: &MediaPacket<'_>,
@@ -158,13 +158,13 @@ impl StationSelector {
     ) -> Result<(), Rejection> {
         let result = match self.player_for(packet.station) {
             Some(player) => player.handle_media(packet, arrived, now),
-            None => return self.other(packet.station),
+            None => return self.reject_other_station(packet.station),
         };
-        self.settle();
+        self.select();
         result
     }
 
-    /// A sound device takes so long until what is played is heard.
+    /// Sets the sound device's latency.
     pub fn handle_output_latency(&mut self, output_latency: Duration) {
         self.config.output_latency = output_latency;
         for player in self.tuned.iter_mut().chain(&mut self.candidates) {
@@ -172,14 +172,13 @@ impl StationSelector {
         }
     }
 
-    /// The frames that the player misses.
+    /// The selected station's missing frames.
     pub fn missing(&self, now: Instant) -> Vec<Missing> {
         let player = self.tuned.as_ref();
         player.map_or_else(Vec::new, |player| player.missing(now))
     }
 
-    /// A packet of the station that is listened to has come by another way than the stream; how long after it was first asked for,
-    /// if it was.
+    /// Handles a packet of the selected station that did not arrive in the stream. `asked` is the time since its first request, if any.
     pub fn handle_repair(
         &mut self,
         packet: &MediaPacket<'_>,
@@ -192,18 +191,18 @@ impl StationSelector {
             .as_mut()
             .filter(|player| player.station() == packet.station)
         else {
-            return self.other(packet.station);
+            return self.reject_other_station(packet.station);
         };
         let repairs = player.awaits(packet);
         player.handle_repair(packet, via, arrived, now)?;
-        // Further copies, and what is of no use any more, are no repairs.
+        // Duplicates and frames that arrive too late do not count towards the repair latency.
         if let Some(latency) = asked.filter(|_| repairs) {
             player.statistics_mut().repair_latency.record(latency);
         }
         Ok(())
     }
 
-    /// A heartbeat has arrived. One that says that a programme is over tunes nobody in.
+    /// Handles a heartbeat. One that declares a programme over never selects a new station.
     pub fn handle_heartbeat(
         &mut self,
         beat: &Heartbeat,
@@ -219,13 +218,13 @@ impl StationSelector {
         }
         let result = match self.player_for(beat.station) {
             Some(player) => player.handle_heartbeat(beat, arrived, now),
-            None => return self.other(beat.station),
+            None => return self.reject_other_station(beat.station),
         };
-        self.settle();
+        self.select();
         result
     }
 
-    fn other(&mut self, station: StationId) -> Result<(), Rejection> {
+    fn reject_other_station(&mut self, station: StationId) -> Result<(), Rejection> {
         let rejection = Rejection::OtherStation(station);
         self.past.reject(rejection.reason());
         Err(rejection)
@@ -260,7 +259,7 @@ impl StationSelector {
         self.candidates.get_mut(at)
     }
 
-    /// Lets the candidate go that least speaks for: what was sent in its name was of no station.
+    /// Drops the candidate with the least evidence of being a real station.
     fn evict(&mut self) {
         let least = (0..self.candidates.len()).min_by_key(|at| {
             let player = &self.candidates[*at];
@@ -268,12 +267,12 @@ impl StationSelector {
         });
         if let Some(at) = least {
             let gone = self.candidates.remove(at);
-            self.turn_away(&gone);
+            self.discard(&gone);
         }
     }
 
-    /// Tunes in to the first candidate that proved to be a station, or that sends frames while the one tuned in has none.
-    fn settle(&mut self) {
+    /// Tunes in to the first confirmed candidate, or to one that sends frames while the selected station sends none.
+    fn select(&mut self) {
         let first = |proved: fn(&Player) -> bool| self.candidates.iter().position(proved);
         let sends_frames = || first(|candidate| !candidate.is_waiting());
         let better = match &self.tuned {
@@ -287,34 +286,37 @@ impl StationSelector {
         }
         if let Some(kept) = kept {
             if let Some(replaced) = self.tuned.take() {
-                self.leave(replaced);
+                self.retire(replaced);
             }
             let tuned = self.tuned.insert(kept);
             if let Some(learned) = &self.learned {
                 tuned.handle_learned(learned);
             }
         }
-        self.turn_all_away();
+        self.discard_candidates();
     }
 
-    /// Keeps the counters of a player that was tuned in. Its missing frames are lost.
-    fn leave(&mut self, mut replaced: Player) {
+    /// Finishes a replaced player and keeps its counters. Its missing frames count as lost.
+    fn retire(&mut self, mut replaced: Player) {
         replaced.handle_finish();
         self.learned = replaced.learned().cloned().or(self.learned.take());
         self.past.add(replaced.statistics());
     }
 
-    fn turn_all_away(&mut self) {
-        let away = std::mem::take(&mut self.candidates);
-        away.iter().for_each(|player| self.turn_away(player));
+    fn discard_candidates(&mut self) {
+        for player in std::mem::take(&mut self.candidates) {
+            self.discard(&player);
+        }
     }
 
-    /// Counts what was sent for a candidate that is not tuned in: nothing of it was heard, whatever it had decided, and what was put
-    /// aside was another station's.
-    fn turn_away(&mut self, player: &Player) {
+    /// Counts the packets of a discarded candidate. Only its rejections are kept, because none of its frames was played. Its packets on
+    /// probation count as another station's.
+    fn discard(&mut self, player: &Player) {
         self.past.add_rejected(player.statistics());
         let reason = Rejection::OtherStation(player.station()).reason();
-        (0..player.probation()).for_each(|_| self.past.reject(reason));
+        for _ in 0..player.probation() {
+            self.past.reject(reason);
+        }
     }
 }
 

@@ -1,12 +1,15 @@
 //! Playout counters and their exact definitions.
 //!
-//! These equations hold at any moment and are tested: blocks played = `received` + `concealed`; `concealed` = `late` + `lost` +
-//! those concealed less than a second ago of which no copy has come yet; `repaired` = the sum of its three ways, a part of
-//! `received`. The frames of all loss bursts are a part of `repaired` + `concealed`: they did not come by the stream. (What was on
-//! air before the listener tuned in is repaired and was not lost, and so is what the stream brought after its repair, in time.)
-//! Frames decoded unheard (pre-roll) are in none of them.
+//! These relations always hold, and are tested:
 //!
-//! (Of another program's stream, `received` and `concealed` count blocks, and the others its packets.)
+//! * Blocks played = `received` + `concealed`.
+//! * `concealed` = `late` + `lost` + the frames concealed less than a second ago that have not arrived yet.
+//! * `repaired` is the sum of the three `repaired_by_*` counters, and is part of `received`.
+//! * The frames of all loss bursts are part of `repaired` + `concealed`, because they did not arrive in the stream. Two kinds of frames
+//!   count as repaired without being in a burst: those sent before the listener tuned in, and those that the stream delivered in time, but
+//!   after their repair.
+//!
+//! Pre-roll frames are not counted. For another program's stream, `received` and `concealed` count blocks, and the rest count packets.
 
 use std::collections::BTreeMap;
 
@@ -14,27 +17,27 @@ use super::histogram::{LossBursts, RepairLatency};
 use super::store::Via;
 use lanradio_wire::report::{Bursts, Lately, MAX_REPAIR_US, RepairTimes, Report, Totals};
 
-/// Totals since the player was made.
+/// Totals since the player was created.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Statistics {
     /// Blocks played with data.
     pub received: u64,
     /// First copies that came after their frame was concealed, within 1 s of its play time.
     pub late: u64,
-    /// Frames of which no (or no decodable) copy had come 1 s after their play time, or when the player finished.
+    /// Frames with no decodable copy 1 s after their play time, or when the player finished.
     pub lost: u64,
     /// The part of `received` that came by repair or replica: the sum of the next three.
     pub repaired: u64,
-    /// From this node's own copy.
+    /// Frames taken from this node's own copy.
     pub repaired_by_replica: u64,
-    /// By a repair for this node alone, or copied for it because it hears nothing.
+    /// Frames repaired by unicast, or fetched in advance because the stream does not reach this node.
     pub repaired_by_unicast: u64,
-    /// By a repair for several.
+    /// Frames repaired by multicast.
     pub repaired_by_multicast: u64,
     /// Blocks played without data.
     pub concealed: u64,
-    /// Further copies of a frame, by the stream or by a repair for this node alone: not repairs for several that it overheard
-    /// without having missed the frame, nor what its own copy had, too.
+    /// Further copies of a frame from the stream or a unicast repair. Overheard multicast repairs and frames from this node's own copy do
+    /// not count.
     pub duplicate: u64,
     /// First copies that came after a frame with a higher index.
     pub reordered: u64,
@@ -80,7 +83,7 @@ impl Statistics {
         self.add_reasons(&other.rejected);
     }
 
-    /// Adds what another part of the program refused.
+    /// Adds the rejections counted by another part of the program.
     pub fn add_reasons(&mut self, rejected: &BTreeMap<&'static str, u64>) {
         for (reason, count) in rejected {
             *self.rejected.entry(reason).or_default() += count;
@@ -92,7 +95,7 @@ impl Statistics {
         *self.rejected.entry(reason).or_default() += 1;
     }
 
-    /// A frame with data was played that came by this way.
+    /// Counts a frame that was played with data, by how it arrived.
     pub fn count_received(&mut self, via: Via) {
         self.received += 1;
         if let Some(by) = self.repaired_by(via) {
@@ -101,7 +104,7 @@ impl Statistics {
         }
     }
 
-    /// A frame that was counted as received by this way does not decode: it is concealed, and lost, as no usable copy came.
+    /// Recounts a received frame that failed to decode as concealed and lost, because no usable copy arrived.
     pub fn count_undecodable(&mut self, via: Via) {
         if self.received == 0 {
             return;
@@ -124,7 +127,7 @@ impl Statistics {
         }
     }
 
-    /// What a listener tells its leader of itself, but for its jitter, its buffer and its copy of the programme.
+    /// The receiver report for the leader. The caller fills in the jitter, the buffer and the state of its copy of the programme.
     pub fn report(&self, lately: Lately) -> Report {
         let quantile_us = |q| {
             let latency = self.repair_latency.quantile(q)?;

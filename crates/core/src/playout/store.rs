@@ -1,7 +1,7 @@
 //! Store of the frames that a listener has received.
 //!
-//! They are in a ring, because the window of a jitter buffer moves and a ring forgets by itself. Played frames stay until their place is
-//! needed: they are the history that pre-roll and repair are served from.
+//! The store is a ring, so old frames drop out as the jitter buffer's window moves. Played frames stay until they are overwritten, and
+//! serve as history for pre-roll and repairs.
 
 use lanradio_wire::FrameIndex;
 use lanradio_wire::ids::{PlanDigest, ShortTerm};
@@ -11,25 +11,25 @@ use lanradio_wire::time::Instant;
 /// Frames that a listener holds at most: 20.48 s, or 1.3 MB of the largest Opus packets. Longer than the longest buffer (5 s).
 pub const CAPACITY: usize = 1024;
 
-/// By which way a frame came.
+/// How a frame arrived.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Via {
-    /// The media port.
+    /// In the stream, on the media port.
     #[default]
     Stream,
-    /// This node's own copy of the programme.
+    /// From this node's own copy of the programme.
     Replica,
-    /// Copied for this node alone, ahead of time, as what is on air does not reach it: at hand like a replica, and yet a repair by
-    /// unicast.
+    /// Fetched in advance, because the stream does not reach this node. It is local like a replica's frame, but counts as a unicast repair.
     Fetched,
-    /// A repair for this node alone.
+    /// As a repair for this node alone.
     Unicast,
-    /// A repair for several.
+    /// As a repair for several nodes.
     Multicast,
 }
 
 impl Via {
-    /// Whether it was here before it was missing: then it says nothing of the network, nor that anything is on air.
+    /// Whether the frame was stored locally before it was needed. Such a frame says nothing about the network or whether the station is on
+    /// air.
     pub const fn was_at_hand(self) -> bool {
         matches!(self, Via::Replica | Via::Fetched)
     }
@@ -38,34 +38,34 @@ impl Via {
 /// A frame that is missing and can still be played.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Missing {
-    /// Which.
+    /// The frame's index.
     pub index: FrameIndex,
-    /// When it is later than frames usually are: before, it is on its way.
+    /// When the frame exceeds the usual delay. Until then it may still be in flight.
     pub late_at: Instant,
-    /// When it is played.
+    /// The frame's play time.
     pub play_at: Instant,
-    /// It was on air before this listener came, or is long overdue, or was lost with others: it cannot be on its way.
+    /// Request it at once, because it cannot be in flight: it was sent before this listener joined, is long overdue, or is part of a burst.
     pub at_once: bool,
 }
 
 /// What is known of a held frame besides its payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FrameInfo {
-    /// The flags of the packet that brought it.
+    /// The flags of the packet that carried the frame.
     pub flags: Flags,
     /// The term of that packet.
     pub term: ShortTerm,
     /// The plan of its sender.
     pub plan: PlanDigest,
-    /// How it came first.
+    /// How the frame first arrived.
     pub via: Via,
-    /// It came by the stream, at first or later.
+    /// The frame has arrived in the stream, possibly after a repair.
     pub streamed: bool,
 }
 
-/// A place in the ring. The payload's memory is kept and used again.
+/// An entry of the ring. The payload's allocation is reused.
 #[derive(Debug, Default)]
-struct Place {
+struct Entry {
     held: Option<(FrameIndex, FrameInfo)>,
     payload: Vec<u8>,
 }
@@ -73,7 +73,7 @@ struct Place {
 /// The frames that were received, by index modulo [`CAPACITY`].
 #[derive(Debug)]
 pub struct ReceivedFrames {
-    places: Vec<Place>,
+    entries: Vec<Entry>,
 }
 
 impl Default for ReceivedFrames {
@@ -86,33 +86,33 @@ impl ReceivedFrames {
     /// An empty ring.
     pub fn new() -> ReceivedFrames {
         ReceivedFrames {
-            places: std::iter::repeat_with(Place::default)
+            entries: std::iter::repeat_with(Entry::default)
                 .take(CAPACITY)
                 .collect(),
         }
     }
 
-    /// Keeps a frame in place of whatever older frame (or older copy) was there. `false` if a newer frame has its place.
+    /// Stores a frame, replacing an older frame or an earlier copy. Returns `false` if a newer frame occupies its entry.
     pub fn insert(&mut self, index: FrameIndex, info: FrameInfo, payload: &[u8]) -> bool {
-        let place = self.place_mut(index);
-        if place.held.is_some_and(|(holds, _)| holds > index) {
+        let entry = self.entry_mut(index);
+        if entry.held.is_some_and(|(holds, _)| holds > index) {
             return false;
         }
-        place.held = Some((index, info));
-        place.payload.clear();
-        place.payload.extend_from_slice(payload);
+        entry.held = Some((index, info));
+        entry.payload.clear();
+        entry.payload.extend_from_slice(payload);
         true
     }
 
     /// The Opus packet of frame `index`.
     pub fn get(&self, index: FrameIndex) -> Option<&[u8]> {
         self.info(index)
-            .map(|_| self.place(index).payload.as_slice())
+            .map(|_| self.entry(index).payload.as_slice())
     }
 
     /// What is known of frame `index`.
     pub fn info(&self, index: FrameIndex) -> Option<FrameInfo> {
-        self.place(index)
+        self.entry(index)
             .held
             .filter(|(holds, _)| *holds == index)
             .map(|(_, info)| info)
@@ -123,9 +123,9 @@ impl ReceivedFrames {
         self.info(index).is_some()
     }
 
-    /// Frame `index`, which came by another way, came by the stream, too.
+    /// Records that frame `index`, which is already held, has also arrived in the stream.
     pub fn note_streamed(&mut self, index: FrameIndex) {
-        if let Some((holds, info)) = &mut self.place_mut(index).held
+        if let Some((holds, info)) = &mut self.entry_mut(index).held
             && *holds == index
         {
             info.streamed = true;
@@ -136,19 +136,21 @@ impl ReceivedFrames {
     pub fn remove(&mut self, index: FrameIndex) -> bool {
         let held = self.contains(index);
         if held {
-            self.place_mut(index).held = None;
+            self.entry_mut(index).held = None;
         }
         held
     }
 
     /// Forgets everything.
     pub fn clear(&mut self) {
-        self.places.iter_mut().for_each(|place| place.held = None);
+        for entry in &mut self.entries {
+            entry.held = None;
+        }
     }
 
-    /// The frame that stands where `index` would go, if that is another one.
+    /// The other frame that occupies the entry for `index`, if any.
     pub fn displaced_by(&self, index: FrameIndex) -> Option<FrameIndex> {
-        self.place(index)
+        self.entry(index)
             .held
             .map(|(holds, _)| holds)
             .filter(|holds| *holds != index)
@@ -156,24 +158,24 @@ impl ReceivedFrames {
 
     /// How many frames of `index` or later are held.
     pub fn count_from(&self, index: FrameIndex) -> usize {
-        self.places
+        self.entries
             .iter()
-            .filter(|place| place.held.is_some_and(|(holds, _)| holds >= index))
+            .filter(|entry| entry.held.is_some_and(|(holds, _)| holds >= index))
             .count()
     }
 
-    /// All that are held.
+    /// The indices of all held frames.
     pub fn indices(&self) -> impl Iterator<Item = FrameIndex> {
-        let held = self.places.iter().filter_map(|place| place.held);
+        let held = self.entries.iter().filter_map(|entry| entry.held);
         held.map(|(index, _)| index)
     }
 
-    fn place(&self, index: FrameIndex) -> &Place {
-        &self.places[(index.0 % CAPACITY as u64) as usize]
+    fn entry(&self, index: FrameIndex) -> &Entry {
+        &self.entries[(index.0 % CAPACITY as u64) as usize]
     }
 
-    fn place_mut(&mut self, index: FrameIndex) -> &mut Place {
-        &mut self.places[(index.0 % CAPACITY as u64) as usize]
+    fn entry_mut(&mut self, index: FrameIndex) -> &mut Entry {
+        &mut self.entries[(index.0 % CAPACITY as u64) as usize]
     }
 }
 

@@ -1,38 +1,37 @@
 //! Mapping from the station clock to local time.
 //!
-//! Every packet is a sample: "the station clock said S when this was sent, and it arrived at A". A − S is the clocks' offset
-//! plus the delay of this packet, so the smallest of the last seconds is the best that one-way packets can tell: stalls of
-//! sender, network or listener only make samples larger. It is a minimum over a *window*, because clocks drift apart: at
-//! 500 ppm the minimum of 8 s is 4 ms old at worst, a tenth of the smallest buffer.
+//! Every packet is a sample: it was sent at S on the station clock and arrived at A on the local clock. A − S is the clock offset plus the
+//! packet's delay. Stalls of the sender, network or listener only increase it, so the minimum is the best one-way estimate. The minimum is
+//! taken over a *window*, because clocks drift. At 500 ppm, a window of 8 s causes an error of at most 4 ms, a tenth of the smallest
+//! buffer.
 //!
-//! A minimum believes whoever is earliest, and anybody can forge a packet of the future: it would make all that is held overdue at
-//! once. So a second may bring the minimum down by a little only. What is earlier than that is believed when for a while
-//! nothing else was heard: then the first samples were late ones, or this machine's clock stood still (a virtual machine was paused).
+//! A minimum trusts the earliest sample, so one forged packet from the future would make all held frames overdue at once. The minimum may
+//! therefore fall only a little per second. Earlier samples are accepted once no others have arrived for a while. In that case the first
+//! samples were delayed, or the local clock stood still, as in a paused virtual machine.
 //!
-//! Who has asked the leader what time it is knows better: its map of the station clock is free of what packets take to arrive, and
-//! all who play by it play at the same instant. It is used as long as it fits to what arrives: packets come after they were sent,
-//! and not much.
+//! A clock map from round trips to the leader is better. It excludes the network delay, so all listeners that use one play at the same
+//! instant. It is used as long as it agrees with the samples: packets must arrive after they were sent, but not long after.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use lanradio_wire::time::{ClockMap, Instant, is_plausible};
 
-/// Seconds with samples that the minimum is taken over.
+/// The minimum is taken over the last this many seconds that had samples.
 const BUCKETS: usize = 8;
 /// A bucket's length in microseconds.
 const BUCKET_US: u64 = 1_000_000;
-/// After a pause, older buckets still count (the first packets that are read after a stall are all late), but not when the
-/// clocks have had this many buckets' time to drift apart.
+/// Buckets older than this many seconds are dropped, because the clocks have drifted. Younger ones survive a pause, because the first
+/// packets read after a stall are all late.
 const FORGET_AFTER: u64 = 60;
 
-/// How much earlier than before samples can become within a second, in microseconds.
+/// How far the minimum may fall in one second, in microseconds.
 const STEP_US: i64 = 20_000;
-/// The same for the first second: access points hold multicast back for up to three beacon intervals of 102 ms. Must be shorter
-/// than the usual buffer (500 ms).
+/// How far the minimum may fall in the first second. Access points delay multicast by up to three beacon intervals of 102 ms. Must be less
+/// than the default buffer (500 ms).
 const FIRST_STEP_US: i64 = 300_000;
-/// Samples that are earlier still are believed when they agree and there was no other for this long.
-const BELIEVED_AFTER: Duration = Duration::from_millis(300);
+/// Samples below the limit are accepted once they have agreed for this long, with no other sample in between.
+const CONFIRM_AFTER: Duration = Duration::from_millis(300);
 
 #[derive(Clone, Copy, Debug)]
 struct Bucket {
@@ -40,14 +39,14 @@ struct Bucket {
     least_us: i64,
 }
 
-/// Samples that are too early and agree on how much.
+/// A series of samples that are implausibly early but agree with each other.
 #[derive(Clone, Copy, Debug)]
 struct Leap {
     since: Instant,
     transit_us: i64,
 }
 
-/// The station clock in local time. See the module.
+/// An estimate of the station clock in local time.
 #[derive(Debug, Default)]
 pub struct Timeline {
     buckets: VecDeque<Bucket>,
@@ -55,20 +54,20 @@ pub struct Timeline {
     map: Option<ClockMap>,
     last_transit_us: Option<i64>,
     jitter_us: f64,
-    /// Samples earlier than this are not believed at once.
+    /// Samples with a smaller transit time need confirmation.
     floor_us: i64,
     floor_since: Instant,
-    /// The first of those that were too early to believe, if no other was heard since.
+    /// The first of the current series of implausibly early samples. Any plausible sample ends the series.
     leap: Option<Leap>,
 }
 
 impl Timeline {
-    /// A timeline that knows nothing.
+    /// Creates a timeline without samples.
     pub fn new() -> Timeline {
         Timeline::default()
     }
 
-    /// Something that was sent at `station_us` on the station clock arrived at `arrived`.
+    /// Records a packet that was sent at `station_us` on the station clock and arrived at `arrived`.
     pub fn handle_sample(&mut self, station_us: u64, arrived: Instant) {
         let transit_us = arrived.micros_after(Instant::from_micros(station_us));
         let number = arrived.as_micros() / BUCKET_US;
@@ -105,14 +104,15 @@ impl Timeline {
         self.buckets.iter().map(|bucket| bucket.least_us).min()
     }
 
-    /// Whether a sample is to be believed. See the module.
+    /// Whether to accept a sample: it is not below the floor, or early samples have agreed for long enough.
     fn is_plausible(&mut self, transit_us: i64, arrived: Instant) -> bool {
         let Some(least_us) = self.least_us() else {
             self.begin(transit_us, arrived);
             return true;
         };
         if arrived.since(self.floor_since) >= Duration::from_micros(BUCKET_US) {
-            (self.floor_us, self.floor_since) = (least_us - STEP_US, arrived);
+            self.floor_us = least_us - STEP_US;
+            self.floor_since = arrived;
         }
         if transit_us >= self.floor_us {
             self.leap = None;
@@ -124,16 +124,17 @@ impl Timeline {
             transit_us,
         });
         self.leap = Some(leap);
-        let is_believed = arrived.since(leap.since) >= BELIEVED_AFTER;
-        if is_believed {
+        let is_confirmed = arrived.since(leap.since) >= CONFIRM_AFTER;
+        if is_confirmed {
             self.buckets.clear();
             self.begin(transit_us, arrived);
         }
-        is_believed
+        is_confirmed
     }
 
     fn begin(&mut self, transit_us: i64, arrived: Instant) {
-        (self.floor_us, self.floor_since) = (transit_us - FIRST_STEP_US, arrived);
+        self.floor_us = transit_us - FIRST_STEP_US;
+        self.floor_since = arrived;
         self.leap = None;
     }
 
@@ -145,28 +146,28 @@ impl Timeline {
         }
     }
 
-    /// This is the station clock, as its leader says; none if that is not known.
+    /// Sets the clock map measured against the leader; `None` if there is none.
     pub fn set_map(&mut self, map: Option<ClockMap>) {
         self.map = map;
     }
 
-    /// When the station clock says `station_us`, in local time; `None` before the first sample.
+    /// The local time at which the station clock shows `station_us`; `None` before the first sample.
     pub fn local(&self, station_us: u64) -> Option<Instant> {
         let arrives = Instant::from_micros(station_us).offset_by(self.offset_us?);
-        let told = self.map.map(|map| map.local(station_us));
-        let fits = |told: &Instant| is_plausible(arrives.micros_after(*told));
-        told.filter(fits).or(Some(arrives))
+        let mapped = self.map.map(|map| map.local(station_us));
+        let fits = |mapped: &Instant| is_plausible(arrives.micros_after(*mapped));
+        mapped.filter(fits).or(Some(arrives))
     }
 
-    /// What the station clock says at `at`, in microseconds; `None` before the first sample, and before the station was founded.
+    /// The station clock's reading at `at`, in microseconds; `None` before the first sample, and before the station was founded.
     pub fn station_us(&self, at: Instant) -> Option<u64> {
         let arrived_us = at.as_micros() as i64 - self.offset_us?;
-        let told = self.map.map(|map| map.shown_us(at));
-        let fits = |told: &i64| is_plausible(told.saturating_sub(arrived_us));
-        u64::try_from(told.filter(fits).unwrap_or(arrived_us)).ok()
+        let mapped = self.map.map(|map| map.shown_us(at));
+        let fits = |mapped: &i64| is_plausible(mapped.saturating_sub(arrived_us));
+        u64::try_from(mapped.filter(fits).unwrap_or(arrived_us)).ok()
     }
 
-    /// How much faster than the local clock the station's goes, in parts per million; 0 while that is not known.
+    /// How much faster the station's clock runs than the local one, in parts per million; 0 if unknown.
     pub fn skew_ppm(&self) -> f64 {
         self.map.map_or(0.0, |map| map.skew_ppm())
     }
@@ -181,7 +182,7 @@ impl Timeline {
         self.jitter_us as u64
     }
 
-    /// Forgets everything: another timeline begins.
+    /// Forgets all samples and the clock map.
     pub fn reset(&mut self) {
         *self = Timeline::default();
     }

@@ -1,12 +1,12 @@
 //! Mapping from frame index to track, learned from heartbeats.
 //!
-//! A listener plays behind the leader, so it remembers tracks that the leader has already left. The newest heartbeat is right
-//! about everything from its first track on.
+//! A listener plays behind the leader, so it remembers tracks that the leader has already left. The newest heartbeat replaces everything
+//! from its first track onwards.
 
 use lanradio_wire::FrameIndex;
 use lanradio_wire::control::TrackInfo;
 
-/// Tracks remembered.
+/// The most tracks remembered.
 const LIMIT: usize = 16;
 
 /// The tracks that are known, by their first frame.
@@ -14,16 +14,16 @@ const LIMIT: usize = 16;
 pub(super) struct Tracks(Vec<TrackInfo>);
 
 impl Tracks {
-    /// A leader told of its tracks.
-    pub(super) fn learn(&mut self, told: &[Option<TrackInfo>]) {
-        let Some(first) = told.iter().flatten().map(|track| track.first).min() else {
+    /// Records the tracks that a heartbeat announces.
+    pub(super) fn learn(&mut self, announced: &[Option<TrackInfo>]) {
+        let Some(first) = announced.iter().flatten().map(|track| track.first).min() else {
             return;
         };
         let kept = self.0.partition_point(|track| track.first < first);
-        let same = self.0[kept..].iter().eq(told.iter().flatten());
+        let same = self.0[kept..].iter().eq(announced.iter().flatten());
         if !same {
             self.0.truncate(kept);
-            self.0.extend(told.iter().flatten().cloned());
+            self.0.extend(announced.iter().flatten().cloned());
             self.0.sort_by_key(|track| track.first);
             let excess = self.0.len().saturating_sub(LIMIT);
             self.0.drain(..excess);

@@ -1,17 +1,17 @@
 //! Jitter buffer for RTP streams from other programs.
 //!
-//! One source at a time: the first of which three packets follow each other (`probation`), until it has ended. Others are
-//! counted and ignored. A sender that is started again has a new SSRC or new numbers, and cannot say that it is the same one: so
-//! whoever sends after the source was silent for 300 ms is its successor, and what is held of the old one is played before
-//! (`stream`). It ends by a goodbye (RTCP BYE), once what came was played, or after 5 s of nothing.
+//! One source plays at a time: the first to send three consecutive packets (see `probation`). Packets of other sources are counted and
+//! ignored. A restarted sender has a new SSRC or new sequence numbers and cannot be recognised, so any source that sends after 300 ms of
+//! silence succeeds the current one. The old source's buffered packets are played first (see `stream`). A stream ends after an RTCP BYE,
+//! once its packets have been played, or after 5 s without packets.
 //!
 //! Use: `handle_*`, then [`ExternalRtp::poll_output`] until `None`, then sleep until [`ExternalRtp::poll_timeout`].
 //!
-//! A buffer that adapts (`--buffer auto`) begins with the usual one here, as no station says another.
+//! An adaptive buffer (`--buffer auto`) starts at the default length, because no station announces one.
 //!
-//! Counters: `received` and `concealed` count blocks of 20 ms as everywhere, a block with any made-up sample in it as concealed;
-//! `late`, `lost`, `duplicate` and `reordered` count the sender's packets, whatever their length. A pause of the sender (numbers
-//! go on, timestamps jump) is concealed and not lost. So blocks played = `received` + `concealed`, as everywhere.
+//! Counters: `received` and `concealed` count blocks of 20 ms, as they do for stations, and a block with any concealed sample counts as
+//! concealed. So blocks played = `received` + `concealed`. `late`, `lost`, `duplicate` and `reordered` count the sender's packets, whatever
+//! their length. A pause of the sender (consecutive sequence numbers, but a jump in the timestamps) counts as concealed, not as lost.
 
 mod probation;
 mod stream;
@@ -34,32 +34,32 @@ use lanradio_wire::time::Instant;
 use probation::{Candidate, Probation};
 use stream::{Misfit, Step, Stream};
 
-/// A source that was silent for so long has no claim on the listener any more. Longer than a pause between packets and than
-/// most stalls; and well below the second within which a restarted sender is to be heard.
-const SUCCEEDED_AFTER: Duration = Duration::from_millis(300);
+/// Another source may take over once the current one has been silent for this long. That exceeds the packet interval and most stalls, and
+/// is well below the one second within which a restarted sender must be heard.
+const TAKEOVER_AFTER: Duration = Duration::from_millis(300);
 
 /// Why a packet of a foreign stream was not used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum ExternalRejection {
-    /// A station of ours is on air.
+    /// A lanradio station is on air.
     #[error("RTP of source {0} while a station is on air")]
     StationOnAir(StationId),
     /// Another source plays.
     #[error("RTP of source {0} while another source plays")]
     OtherSource(StationId),
-    /// Numbers that do not continue the stream.
+    /// The sequence number or timestamp does not continue the stream.
     #[error("packet {1} of source {0} does not continue the stream")]
     Jump(StationId, u16),
-    /// Of a time that is over, and not missed.
+    /// The packet's play time has passed, and it is not on the list of missing packets.
     #[error("packet {1} of source {0} is no longer waited for")]
     TooOld(StationId, u16),
-    /// More than is ever held.
+    /// The buffer is full.
     #[error("no room for packet {1} of source {0}")]
     Full(StationId, u16),
 }
 
 impl ExternalRejection {
-    /// The name under which it is counted.
+    /// The name of the counter for this rejection.
     pub const fn reason(&self) -> &'static str {
         match self {
             ExternalRejection::StationOnAir(_) => "foreign",
@@ -71,73 +71,73 @@ impl ExternalRejection {
     }
 }
 
-/// What the caller has to do or to tell. Sound is gathered in blocks: each output appends to the block or takes one off.
+/// An action or event for the caller. The caller assembles sound in blocks: an output either appends samples or removes a block.
 #[derive(Debug, PartialEq)]
 pub enum Output {
-    /// A source is listened to: the first one, or the successor of one that fell silent.
+    /// A source was accepted: the first one, or the successor of one that fell silent.
     OnAir {
         /// Its SSRC.
         source: StationId,
-        /// Where it sends from.
+        /// The sender's address.
         from: IpAddr,
     },
-    /// Its first packet is played. Forget the decoder's state.
+    /// The source's first packet is about to play. Reset the decoder.
     TunedIn {
         /// How many blocks were played before.
         frame: u64,
     },
-    /// Decode a packet, drop the first samples, append the rest. If it does not decode: [`ExternalRtp::undecodable`].
+    /// Decode a packet, drop its first `skip` samples, and append the rest. If decoding fails, call [`ExternalRtp::undecodable`].
     Decode {
         /// An Opus packet.
         payload: Vec<u8>,
         /// How many samples it has.
         samples: u32,
-        /// How many of them come too late.
+        /// The number of leading samples whose time has passed.
         skip: u32,
     },
-    /// Append samples without data.
+    /// Append concealed samples.
     Conceal {
-        /// How many: at most a block.
+        /// The number of samples, at most one block.
         samples: u32,
-        /// How they sound.
+        /// How to conceal them.
         concealment: Concealment,
     },
     /// Append zeros: the stream ended in the middle of a block.
     Pad {
-        /// How many.
+        /// The number of samples.
         samples: u32,
     },
-    /// Take a block of 960 samples off and play it.
+    /// Remove a block of 960 samples and play it.
     Play {
-        /// Which one, counted from 0.
+        /// The block's number, counted from 0.
         frame: u64,
         /// When its first sample is to sound.
         due: Instant,
-        /// It is silence, for want of packets.
+        /// The whole block is silence, because packets are missing.
         silence: bool,
     },
     /// Nothing is played any more, until the next [`Output::OnAir`].
     OffAir {
-        /// Why.
+        /// Why the stream ended.
         reason: EndReason,
     },
 }
 
-/// The player of foreign streams. See the module.
+/// The player for RTP streams from other programs.
 #[derive(Debug)]
 pub struct ExternalRtp {
     choice: BufferChoice,
-    /// The buffer of a stream when it begins.
+    /// The initial buffer length of each stream.
     start: Duration,
-    /// Up to when is decided. Only a timeout sets it, when all sockets were read: after a stall of ours, the packets that wait in
-    /// them are older than the time at which the first of them is read.
+    /// The time up to which playout decisions are made. Only a timeout advances it, after all sockets have been read. If this process
+    /// stalls, the packets queued in the sockets must be handled before their play times count as passed.
     now: Instant,
-    /// What is listened to.
+    /// The stream that is playing.
     stream: Option<Stream>,
     /// Its successor, until its first packet is due.
     next: Option<Stream>,
     candidates: Probation,
-    told: VecDeque<Output>,
+    events: VecDeque<Output>,
     statistics: Statistics,
     /// Blocks played since the start.
     frame: u64,
@@ -145,8 +145,8 @@ pub struct ExternalRtp {
 }
 
 impl ExternalRtp {
-    /// Nothing heard yet. Packets are played a buffer after they usually arrive; without a station that says how long that is, it
-    /// is `default`, or begins with it.
+    /// Creates an idle player. A packet plays one buffer length after its usual arrival time. That length is `default` unless `choice`
+    /// fixes it; an adaptive buffer starts there.
     pub fn new(choice: BufferChoice, default: Duration) -> ExternalRtp {
         let start = match choice {
             BufferChoice::Fixed(buffer) => buffer,
@@ -159,14 +159,14 @@ impl ExternalRtp {
             stream: None,
             next: None,
             candidates: Probation::default(),
-            told: VecDeque::new(),
+            events: VecDeque::new(),
             statistics: Statistics::default(),
             frame: 0,
             finished: false,
         }
     }
 
-    /// Whether a source is listened to.
+    /// Whether a source has been accepted and has not ended.
     pub fn is_on_air(&self) -> bool {
         self.stream.is_some()
     }
@@ -177,17 +177,17 @@ impl ExternalRtp {
         stream.is_some_and(|stream| stream.stands_still(self.now))
     }
 
-    /// Where the source sends from.
+    /// The newest source's address.
     pub fn from(&self) -> Option<IpAddr> {
         self.newest().map(|stream| stream.from)
     }
 
-    /// How long after its usual arrival a packet is played, now.
+    /// The current buffer length: the time from a packet's usual arrival to its playout.
     pub fn buffer(&self) -> Duration {
         self.stream.as_ref().map_or(self.start, Stream::buffer)
     }
 
-    /// Whether the next block is played so much later than the one before that a device runs dry: the buffer has grown.
+    /// Whether the buffer has grown so much that the device runs dry before the next block.
     pub fn has_gap(&self) -> bool {
         let stream = self.stream.as_ref();
         stream.is_some_and(|stream| stream.has_gap(self.now))
@@ -204,7 +204,7 @@ impl ExternalRtp {
         self.newest().map_or(0, Stream::jitter_us)
     }
 
-    /// The totals so far. See the module for what they count.
+    /// The totals so far. The module documentation says what they count.
     pub fn statistics(&self) -> &Statistics {
         &self.statistics
     }
@@ -214,11 +214,11 @@ impl ExternalRtp {
         self.frame
     }
 
-    /// A packet came: `arrived` is when (the kernel's stamp, if there is one), `now` is when it is read.
+    /// Handles a packet. `arrived` is its arrival time (the kernel's timestamp, if available), and `now` is when it was read.
     ///
     /// # Errors
-    /// Says why it is not used; it is counted already. (It may be used later: three that follow each other are a successor, once
-    /// the source that plays has fallen silent.)
+    /// Returns why the packet was rejected, which has already been counted. The packet may still be played later: three consecutive packets
+    /// make their source the successor once the current source has fallen silent.
     pub fn handle_packet(
         &mut self,
         packet: &ForeignPacket<'_>,
@@ -230,8 +230,9 @@ impl ExternalRtp {
             return Ok(());
         }
         let now = now.max(self.now);
-        let times = (arrived.min(now), now);
-        let (source, seq) = (packet.source, packet.seq.0);
+        let arrived = arrived.min(now);
+        let source = packet.source;
+        let seq = packet.seq.0;
         let of_source = |stream: &&mut Stream| stream.source == source;
         let newest = self.next.as_mut().or(self.stream.as_mut());
         let rejection = match newest.filter(of_source) {
@@ -239,20 +240,24 @@ impl ExternalRtp {
                 .stream
                 .as_ref()
                 .map(|_| ExternalRejection::OtherSource(source)),
-            Some(stream) => match stream.handle_packet(packet, times, &mut self.statistics) {
-                Ok(()) => return Ok(()),
-                Err(Misfit::Full) => return self.reject(ExternalRejection::Full(source, seq)),
-                Err(Misfit::Jump) => Some(ExternalRejection::Jump(source, seq)),
-                Err(Misfit::Old) => Some(ExternalRejection::TooOld(source, seq)),
-                Err(Misfit::Missed | Misfit::Copy) => return Ok(()), // counted as late and duplicate
-                Err(Misfit::Late) => None,
-            },
+            Some(stream) => {
+                match stream.handle_packet(packet, arrived, now, &mut self.statistics) {
+                    Ok(()) => return Ok(()),
+                    Err(Misfit::Full) => return self.reject(ExternalRejection::Full(source, seq)),
+                    Err(Misfit::Jump) => Some(ExternalRejection::Jump(source, seq)),
+                    Err(Misfit::Old) => Some(ExternalRejection::TooOld(source, seq)),
+                    Err(Misfit::Missed | Misfit::Duplicate) => return Ok(()), // counted as late and duplicate
+                    Err(Misfit::Late) => None,
+                }
+            }
         };
-        let gone = self.candidates.add(packet, from, times.0);
+        let dropped = self.candidates.add(packet, from, arrived);
         if self.stream.is_none() {
-            (0..gone).for_each(|_| self.statistics.reject("foreign"));
+            for _ in 0..dropped {
+                self.statistics.reject("foreign");
+            }
         }
-        if self.may_be_succeeded(times.0)
+        if self.may_be_succeeded(arrived)
             && let Some(candidate) = self.candidates.take(source)
         {
             self.accept(candidate, now);
@@ -266,21 +271,23 @@ impl ExternalRtp {
         Err(rejection)
     }
 
-    /// Sources said goodbye, by RTCP that came `from` there. Only the host that sends a stream can end it.
+    /// Handles an RTCP BYE for `sources` from the address `from`. Only the host that sends a stream can end it.
     pub fn handle_goodbyes(&mut self, sources: &[StationId], from: IpAddr) {
         for source in sources {
             let streams = self.stream.iter_mut().chain(&mut self.next);
             streams
                 .filter(|stream| (stream.source, stream.from) == (*source, from))
                 .for_each(Stream::handle_goodbye);
-            let gone = self.candidates.forget(*source);
+            let dropped = self.candidates.forget(*source);
             if self.stream.is_none() {
-                (0..gone).for_each(|_| self.statistics.reject("foreign"));
+                for _ in 0..dropped {
+                    self.statistics.reject("foreign");
+                }
             }
         }
     }
 
-    /// Time has come: what is due is decided, and told by the outputs that follow. Call it after all sockets were read.
+    /// Advances the time, so that `poll_output` returns what is due. Call it after all sockets have been read.
     pub fn handle_timeout(&mut self, now: Instant) {
         self.now = self.now.max(now);
         if let Some(next) = &mut self.next {
@@ -288,7 +295,7 @@ impl ExternalRtp {
         }
     }
 
-    /// The listener leaves: one more block is handed out before its time, so that the sound can fade out in it.
+    /// Stops the player. One more block is emitted early, so that the sound can fade out in it.
     pub fn handle_finish(&mut self) {
         self.finished = true;
         self.next = None;
@@ -297,37 +304,39 @@ impl ExternalRtp {
         }
     }
 
-    /// The payload of the last [`Output::Decode`] did not decode: its time is concealed by the outputs that follow.
+    /// Reports that the payload of the last [`Output::Decode`] failed to decode. The following outputs conceal it.
     pub fn undecodable(&mut self) {
         if let Some(stream) = &mut self.stream {
             stream.undecodable(&mut self.statistics);
         }
     }
 
-    /// When to come back, if no packet comes before.
+    /// When to call `handle_timeout` next, unless a packet arrives first.
     pub fn poll_timeout(&self) -> Option<Instant> {
         let stream = self.stream.as_ref().filter(|_| !self.finished)?;
         let next = self.next.as_ref().and_then(Stream::begins_at);
-        let ends = match self.next.is_none() && stream.is_drained() {
-            true if stream.has_said_goodbye() => Some(self.now),
-            true => Some(stream.lost_at()),
-            false => None, // the next block comes first
+        let ends = if self.next.is_some() || !stream.is_drained() {
+            None // the next block comes first
+        } else if stream.has_said_goodbye() {
+            Some(self.now)
+        } else {
+            Some(stream.lost_at())
         };
         let times = [stream.poll_timeout(self.now), next, ends];
         times.into_iter().flatten().min()
     }
 
-    /// The next thing to do or to tell; `None`: wait.
+    /// The next action or event; `None` if there is nothing to do yet.
     pub fn poll_output(&mut self) -> Option<Output> {
         loop {
-            if let Some(told) = self.told.pop_front() {
-                return Some(told);
+            if let Some(event) = self.events.pop_front() {
+                return Some(event);
             }
             let stream = self.stream.as_mut()?;
             if let Some(step) = stream.poll(self.now, &mut self.statistics) {
                 return Some(self.output(step));
             }
-            if self.finished || !self.go_on() {
+            if self.finished || !self.switch_or_end() {
                 return None;
             }
         }
@@ -365,8 +374,8 @@ impl ExternalRtp {
         }
     }
 
-    /// What is next, when the stream has nothing to do now; `false`: nothing.
-    fn go_on(&mut self) -> bool {
+    /// Switches to the successor or ends the stream, if either is due. Returns whether anything changed.
+    fn switch_or_end(&mut self) -> bool {
         let Some(stream) = &mut self.stream else {
             return false;
         };
@@ -391,7 +400,7 @@ impl ExternalRtp {
         };
         stream.handle_finish(self.now, &mut self.statistics);
         self.stream = None;
-        self.told.push_back(Output::OffAir { reason });
+        self.events.push_back(Output::OffAir { reason });
         true
     }
 
@@ -399,30 +408,31 @@ impl ExternalRtp {
         self.next.as_ref().or(self.stream.as_ref())
     }
 
-    /// Whether another stream, of which a packet `arrived` then, may take the place of what is listened to.
+    /// Whether a source whose packet `arrived` at that time may replace the current one.
     fn may_be_succeeded(&self, arrived: Instant) -> bool {
         self.newest()
-            .is_none_or(|stream| arrived.since(stream.heard_at) >= SUCCEEDED_AFTER)
+            .is_none_or(|stream| arrived.since(stream.heard_at) >= TAKEOVER_AFTER)
     }
 
-    /// Listens to a source that has proved to be one: to what it sent since the one before was heard.
+    /// Starts a stream for a source that has passed probation, with the packets that it sent since the previous source was last heard.
     fn accept(&mut self, candidate: Candidate, now: Instant) {
-        let (source, from) = (candidate.source, candidate.from);
+        let source = candidate.source;
+        let from = candidate.from;
         let before = self.newest();
         let since = before.map_or(Instant::default(), |stream| stream.heard_at);
         let is_new = before.is_none_or(|stream| stream.source != source);
         let mut stream: Option<Stream> = None;
         for kept in candidate.kept.iter().filter(|kept| kept.arrived >= since) {
-            let (packet, times) = (kept.packet(source), (kept.arrived, now));
+            let packet = kept.packet(source);
             let stream = stream.get_or_insert_with(|| {
                 let adaptive = self.choice.adaptive(self.start);
-                Stream::new(&packet, from, (self.start, adaptive), times)
+                Stream::new(&packet, from, self.start, adaptive, kept.arrived, now)
             });
-            // They follow each other, so they fit.
-            let _ = stream.handle_packet(&packet, times, &mut self.statistics);
+            // The packets are consecutive, so none is rejected.
+            let _ = stream.handle_packet(&packet, kept.arrived, now, &mut self.statistics);
         }
         if is_new && stream.is_some() {
-            self.told.push_back(Output::OnAir { source, from });
+            self.events.push_back(Output::OnAir { source, from });
         }
         if self.stream.is_none() {
             self.stream = stream;

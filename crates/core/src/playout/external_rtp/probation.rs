@@ -1,8 +1,9 @@
 //! Probation of a foreign RTP source, which is accepted after three consecutive packets.
 //!
-//! Each number is one more than the last one, each timestamp one packet's sound later: what merely looks like Opus (there is no
-//! session description that says so) does not. The packets are kept meanwhile, so that nothing of the stream is lost; and
-//! beyond the third one, because a source that waits for another to fall silent goes on sending.
+//! Packets are consecutive if the sequence number rises by one and the timestamp by the previous packet's duration. No session description
+//! confirms that the payload is Opus, and data that merely looks like Opus fails this test. The packets are kept during probation, so that
+//! the start of the stream is not lost. More than three are kept, because a source continues to send while it waits for another to fall
+//! silent.
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
@@ -12,16 +13,16 @@ use lanradio_wire::foreign::ForeignPacket;
 use lanradio_wire::ids::{RtpTimestamp, Seq};
 use lanradio_wire::time::Instant;
 
-/// Packets that must follow each other.
+/// The number of consecutive packets that ends probation.
 const NEEDED: usize = 3;
-/// Sources looked at side by side: a flood of invented ones neither fills the memory nor keeps a true one out.
+/// The most sources on probation at once. A flood of forged sources can neither exhaust memory nor keep a real one out.
 const MAX_SOURCES: usize = 4;
-/// A step of the timestamps by less than this (10 ms) proves nothing, but what came before it belongs to the same sound:
+/// A timestamp discontinuity below this (10 ms) restarts the count, but keeps the earlier packets, which belong to the same sound.
 /// GStreamer's first packet is 312 samples early.
 const SMALL_STEP: u32 = 480;
-/// Packets kept of each: 300 ms of the shortest ones.
+/// The most packets kept per source: 300 ms of the shortest ones.
 const MAX_KEPT: usize = 128;
-/// Bytes kept of each.
+/// The most payload bytes kept per source.
 const MAX_KEPT_BYTES: usize = 64 << 10;
 
 /// A packet that owns its payload.
@@ -35,7 +36,7 @@ pub(super) struct Kept {
 }
 
 impl Kept {
-    /// As it came.
+    /// The packet as it was received.
     pub(super) fn packet(&self, source: StationId) -> ForeignPacket<'_> {
         ForeignPacket {
             source,
@@ -46,7 +47,7 @@ impl Kept {
         }
     }
 
-    /// How far the next packet's timestamp is from where this one's sound ends; nothing, if it is not the next packet.
+    /// The distance in samples from this packet's end to the timestamp of `next`; `None` if `next` does not follow it in sequence.
     fn step_to(&self, next: &ForeignPacket<'_>) -> Option<u32> {
         let end = self.timestamp.0.wrapping_add(self.samples);
         let off = next.timestamp.0.wrapping_sub(end) as i32;
@@ -54,14 +55,14 @@ impl Kept {
     }
 }
 
-/// A source and its last packets, each following the one before.
+/// A source on probation, and its latest consecutive packets.
 #[derive(Debug)]
 pub(super) struct Candidate {
     pub(super) source: StationId,
     pub(super) from: IpAddr,
     pub(super) kept: VecDeque<Kept>,
     bytes: usize,
-    /// How many of the last ones follow each other.
+    /// How many of the latest packets have exactly contiguous timestamps.
     run: usize,
 }
 
@@ -76,18 +77,18 @@ impl Candidate {
             arrived,
         });
         while self.kept.len() > MAX_KEPT || self.bytes > MAX_KEPT_BYTES {
-            let gone = self.kept.pop_front();
-            self.bytes -= gone.map_or(self.bytes, |gone| gone.payload.len());
+            let dropped = self.kept.pop_front();
+            self.bytes -= dropped.map_or(self.bytes, |dropped| dropped.payload.len());
         }
     }
 }
 
-/// The sources that are not listened to.
+/// The sources on probation.
 #[derive(Debug, Default)]
 pub(super) struct Probation(Vec<Candidate>);
 
 impl Probation {
-    /// A packet came that is not of the stream that plays. Says how many packets were let go for it.
+    /// Adds a packet that does not belong to the playing stream. Returns the number of packets dropped as a result.
     pub(super) fn add(
         &mut self,
         packet: &ForeignPacket<'_>,
@@ -95,10 +96,10 @@ impl Probation {
         arrived: Instant,
     ) -> usize {
         let known = self.0.iter().position(|one| one.source == packet.source);
-        let mut gone = 0;
+        let mut dropped = 0;
         let at = known.unwrap_or_else(|| {
             if self.0.len() == MAX_SOURCES {
-                gone += self.evict();
+                dropped += self.evict();
             }
             self.0.push(Candidate {
                 source: packet.source,
@@ -112,35 +113,37 @@ impl Probation {
         let candidate = &mut self.0[at];
         let last = candidate.kept.back();
         if last.is_some_and(|last| (last.seq, last.timestamp) == (packet.seq, packet.timestamp)) {
-            return gone + 1; // a copy proves nothing, neither for nor against
+            return dropped + 1; // a duplicate neither extends nor breaks the run
         }
         match last.map(|last| last.step_to(packet)) {
             Some(Some(0)) => candidate.run += 1,
             Some(Some(1..SMALL_STEP)) => candidate.run = 1,
             _ => {
-                gone += candidate.kept.len();
+                dropped += candidate.kept.len();
                 candidate.kept.clear();
-                (candidate.bytes, candidate.run, candidate.from) = (0, 1, from);
+                candidate.bytes = 0;
+                candidate.run = 1;
+                candidate.from = from;
             }
         }
         candidate.keep(packet, arrived);
-        gone
+        dropped
     }
 
-    /// Takes `source` out if it is to be believed.
+    /// Removes and returns `source` if it has passed probation.
     pub(super) fn take(&mut self, source: StationId) -> Option<Candidate> {
         let proved = |one: &Candidate| one.source == source && one.run >= NEEDED;
         let at = self.0.iter().position(proved)?;
         Some(self.0.swap_remove(at))
     }
 
-    /// Forgets `source`, and says how many packets of it were kept.
+    /// Forgets `source`, and returns the number of its packets that were dropped.
     pub(super) fn forget(&mut self, source: StationId) -> usize {
         let kept = self.0.extract_if(.., |one| one.source == source);
         kept.map(|one| one.kept.len()).sum()
     }
 
-    /// Lets the one go that least speaks for.
+    /// Drops the candidate with the fewest packets, and returns their number.
     fn evict(&mut self) -> usize {
         let least = (0..self.0.len()).min_by_key(|at| self.0[*at].kept.len());
         least.map_or(0, |at| self.0.remove(at).kept.len())

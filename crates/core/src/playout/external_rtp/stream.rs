@@ -1,11 +1,11 @@
 //! Playout of one foreign RTP stream: packets in, blocks of 20 ms out.
 //!
-//! Nothing is known of the sender but its packets: sequence numbers say what is missing, timestamps say when it sounds, and the
-//! arrival of the packets says how the sender's clock runs ([`Timeline`]). A packet sounds for 2.5 to 120 ms, so time is counted
-//! in samples here: `cursor` is the timestamp up to which sound was handed out, and a block is due when its first sample is.
-//! A block is filled only when it is due by the time of the last timeout (all sockets had been read by then), with packets and,
-//! where there is none, with concealment. What does not continue the stream is a [`Misfit`]: perhaps it begins another one, which
-//! the module above decides.
+//! The packets are the only information about the sender. Sequence numbers reveal loss, timestamps give the play time, and arrival times
+//! track the sender's clock ([`Timeline`]). A packet lasts 2.5 to 120 ms, so time is counted in samples: `cursor` is the timestamp up to
+//! which sound has been emitted, and a block is due when its first sample is.
+//!
+//! A block is filled only once it is due as of the last timeout, when all sockets had been read. Gaps between packets are concealed. A
+//! packet that does not continue the stream is a [`Misfit`], and the parent module decides whether it starts a new stream.
 
 mod blocks;
 
@@ -23,27 +23,27 @@ use lanradio_wire::foreign::ForeignPacket;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, StationId};
 
-/// Samples of a block: our own 20 ms.
+/// Samples per block: 20 ms, like a lanradio frame.
 pub(super) const BLOCK: u64 = 960;
-/// Packets held at most: more than 5 s of the shortest ones, the longest buffer.
+/// The most packets held: more than the longest buffer (5 s) of the shortest packets.
 const MAX_HELD: usize = 4_096;
-/// Bytes held at most: 5 s at 1.6 Mbit/s, three times what Opus can be told to make.
+/// The most bytes held: 5 s at 1.6 Mbit/s, three times Opus's highest bitrate.
 const MAX_HELD_BYTES: usize = 1 << 20;
-/// Copies are known by the last packets; a copy of an older one counts as too old.
+/// The number of packets remembered to detect duplicates. A duplicate of an older packet counts as too old.
 const RECENT: usize = 512;
-/// Missing packets whose copies are waited for; with more, the oldest count as lost early.
+/// The most missing packets that are tracked. Beyond that, the oldest count as lost early.
 const MAX_MISSING: usize = 4_096;
-/// A packet this many numbers ahead is another stream's (RFC 3550 appendix A.1, MAX_DROPOUT).
+/// A packet more than this many sequence numbers ahead belongs to another stream (RFC 3550 appendix A.1, MAX_DROPOUT).
 const MAX_DROPOUT: u64 = 3_000;
-/// A packet that would be due this much after its arrival, too.
-const EARLIEST: Duration = Duration::from_secs(1);
-/// A packet that was sent this much before the newest one is too old: nothing is overtaken for longer than the longest buffer, and
-/// then some. Taken for a late one, it would move the play-out into the far future.
-const FARTHEST_BEHIND: Duration = Duration::from_secs(10);
-/// After this much of nothing, silence is not handed out any more.
+/// A packet that would be due more than this long after its arrival belongs to another stream.
+const MAX_EARLY: Duration = Duration::from_secs(1);
+/// A packet sent more than this long before the newest one is too old. The limit is well above the longest buffer, which bounds useful
+/// reordering. Treating such a packet as merely late would move the playout far into the future.
+const MAX_BEHIND: Duration = Duration::from_secs(10);
+/// After this long without packets, no more blocks of silence are emitted.
 const STILL_AFTER: Duration = Duration::from_millis(200);
-/// After a goodbye, this many packets more prove it wrong.
-const ALIVE_AGAIN: u32 = 3;
+/// This many new packets after a BYE revoke it.
+const PACKETS_TO_REVOKE_BYE: u32 = 3;
 
 /// What to do for the next block.
 #[derive(Debug, PartialEq)]
@@ -56,31 +56,31 @@ pub(super) enum Step {
         samples: u32,
         skip: u32,
     },
-    /// Append made-up sound.
+    /// Append concealed samples.
     Conceal {
         samples: u32,
         concealment: Concealment,
     },
     /// Append zeros after the last sample.
     Pad { samples: u32 },
-    /// A block is whole, and due then; it is nothing but silence for want of packets.
+    /// A block is complete and plays at `due`. With `silence`, all of it is silence because packets are missing.
     Block { due: Instant, silence: bool },
 }
 
 /// Why a packet does not continue the stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Misfit {
-    /// Its numbers lie elsewhere.
+    /// Its sequence number or timestamp is discontinuous.
     Jump,
-    /// Its time is over, and it was not missed.
+    /// Its play time has passed, and it is not on the list of missing packets.
     Old,
-    /// Its time is over, and it is the newest: all of them may be late from now on.
+    /// Its play time has passed, although no later packet has been played. All further packets may be late too.
     Late,
-    /// It was missed, and its time is over.
+    /// It was on the list of missing packets, and its play time has passed.
     Missed,
-    /// It was here before.
-    Copy,
-    /// There is no room.
+    /// It is a duplicate.
+    Duplicate,
+    /// The buffer is full.
     Full,
 }
 
@@ -94,7 +94,7 @@ struct Held {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     Sound,
-    MadeUp,
+    Concealed,
     Silence,
 }
 
@@ -109,23 +109,23 @@ enum Phase {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Ending {
     No,
-    /// It said goodbye; so many packets came after that.
+    /// The source sent a BYE, followed by this many packets.
     Goodbye(u32),
-    /// Another one is about to begin: what is held is due at once.
+    /// Another stream is about to begin, so the held packets are due at once.
     Replaced,
 }
 
-/// One source's packets, played.
+/// The jitter buffer of one source.
 #[derive(Debug)]
 pub(super) struct Stream {
     pub(super) source: StationId,
     pub(super) from: IpAddr,
-    /// The buffer, unless it adapts.
+    /// The buffer length, unless the buffer is adaptive.
     fixed: Duration,
     adaptive: Option<AdaptiveBuffer>,
     phase: Phase,
     ending: Ending,
-    /// By extended sequence number.
+    /// The packets that wait to be played, by extended sequence number.
     held: BTreeMap<u64, Held>,
     held_bytes: usize,
     /// The highest sequence number and its timestamp.
@@ -133,23 +133,23 @@ pub(super) struct Stream {
     recent: VecDeque<(u64, u64)>,
     missing: VecDeque<(u64, Instant)>,
     timeline: Timeline,
-    /// Local clock minus the stream's, as the play-out uses it; before it begins, as the first packet told it.
+    /// The local clock minus the stream's clock, as used for playout. Until playout begins, it is the first packet's value.
     offset_us: i64,
-    /// When the first packets (often a burst, or held back) are forgotten, if they are not yet.
+    /// When the timing of the first packets, which are often bursty or delayed, is discarded; `None` afterwards.
     settles_at: Option<Instant>,
     pub(super) heard_at: Instant,
-    /// The timestamp of the next sample to be handed out.
+    /// The timestamp of the next sample to emit.
     cursor: u64,
-    /// The last packet decoded: its number and its samples.
+    /// The sequence number and sample count of the last decoded packet.
     last: (u64, u64),
-    /// Samples of the hole that ends at the cursor.
+    /// The length in samples of the hole that ends at the cursor.
     hole: u64,
-    /// Handed out and not in a whole block yet.
+    /// The length and kind of each emitted piece that is not yet part of a complete block.
     pieces: VecDeque<(u64, Kind)>,
     queued: u64,
     /// A block is being filled.
     filling: bool,
-    /// The timestamp of the last step without a hole.
+    /// The timestamp of the last discontinuity that was played without a hole.
     stepped_at: Option<u64>,
 }
 
@@ -158,10 +158,12 @@ impl Stream {
     pub(super) fn new(
         first: &ForeignPacket<'_>,
         from: IpAddr,
-        (fixed, adaptive): (Duration, Option<AdaptiveBuffer>),
-        (arrived, now): (Instant, Instant),
+        fixed: Duration,
+        adaptive: Option<AdaptiveBuffer>,
+        arrived: Instant,
+        now: Instant,
     ) -> Stream {
-        // Far from zero, so that what came before the first packet has a number, too.
+        // Start far from zero, so that packets sent before the first one have extended numbers too.
         let high = (
             (1 << 32) + u64::from(first.seq.0),
             (1 << 40) + u64::from(first.timestamp.0),
@@ -193,29 +195,30 @@ impl Stream {
         }
     }
 
-    /// A packet of this source came.
+    /// Handles a packet of this source.
     pub(super) fn handle_packet(
         &mut self,
         packet: &ForeignPacket<'_>,
-        (arrived, now): (Instant, Instant),
+        arrived: Instant,
+        now: Instant,
         statistics: &mut Statistics,
     ) -> Result<(), Misfit> {
         let (high_seq, high_start) = self.high;
-        let seq = near(
+        let seq = extend(
             high_seq,
             i64::from(packet.seq.0.wrapping_sub(high_seq as u16) as i16),
         );
         let ahead = packet.timestamp.0.wrapping_sub(high_start as u32) as i32;
-        let start = near(high_start, ahead.into());
+        let start = extend(high_start, ahead.into());
         if seq <= high_seq && self.recent.contains(&(seq, start)) {
             statistics.duplicate += 1;
-            return Err(Misfit::Copy);
+            return Err(Misfit::Duplicate);
         }
         let newer = seq > high_seq;
         if !self.is_in_order(seq, start) || newer && self.is_far_ahead(seq, start, arrived) {
             return Err(Misfit::Jump);
         }
-        if stream_us(high_start.saturating_sub(start)) > FARTHEST_BEHIND.as_micros() as u64 {
+        if stream_us(high_start.saturating_sub(start)) > MAX_BEHIND.as_micros() as u64 {
             return Err(Misfit::Old);
         }
         if self.is_over(seq, start + u64::from(packet.samples), arrived) {
@@ -242,14 +245,14 @@ impl Stream {
         self.remember(seq, start);
         self.timeline.handle_sample(stream_us(start), arrived);
         if newer {
-            self.count_life();
+            self.count_packet_after_bye();
         } else {
             statistics.reordered += 1;
         }
         Ok(())
     }
 
-    /// Numbers and times must rise together.
+    /// Whether the packet's sequence number and timestamp give it the same place among the other packets.
     fn is_in_order(&self, seq: u64, start: u64) -> bool {
         let before = self.held.range(..seq).next_back();
         let after = self.held.range(seq..).next();
@@ -260,11 +263,11 @@ impl Stream {
     }
 
     fn is_far_ahead(&self, seq: u64, start: u64, arrived: Instant) -> bool {
-        // By the timeline, and by the play-out, which follows it slowly: else a sender that runs ahead again and again would be
-        // played later and later.
+        // Check against both the timeline and the playout offset, which follows it slowly. Otherwise a sender that repeatedly runs ahead
+        // would accumulate delay.
         let played_as_due = Instant::from_micros(stream_us(start)).offset_by(self.offset_us);
         let due = self.due(start).max(played_as_due);
-        seq - self.high.0 > MAX_DROPOUT || due > arrived + EARLIEST
+        seq - self.high.0 > MAX_DROPOUT || due > arrived + MAX_EARLY
     }
 
     /// When the packet of this timestamp usually arrives.
@@ -273,7 +276,7 @@ impl Stream {
         Instant::from_micros(stream_us(start)).offset_by(offset_us)
     }
 
-    /// Whether the time of a packet is over: others were played in its place, or (where nothing is played) its instant is past.
+    /// Whether a packet is too late: playout has moved beyond it or, while nothing is playing, its play time has passed.
     fn is_over(&self, seq: u64, end: u64, arrived: Instant) -> bool {
         let is_decided = seq <= self.last.0 || end <= self.cursor;
         let is_past = self.is_past(end, arrived);
@@ -283,14 +286,15 @@ impl Stream {
         }
     }
 
-    /// Whether the sample at this timestamp was to sound before. (Numbers, not instants: it may be from before the clock began.)
+    /// Whether the sample at timestamp `end` should have played by `arrived`. This uses signed integers, because the play time may precede
+    /// the local clock's origin.
     fn is_past(&self, end: u64, arrived: Instant) -> bool {
         let offset_us = self.timeline.offset_us().unwrap_or(self.offset_us);
         let plays_at_us = stream_us(end) as i64 + offset_us + self.buffer().as_micros() as i64;
         plays_at_us <= arrived.as_micros() as i64
     }
 
-    /// A packet whose time is over: newer than all that was used, or missed, or unknown.
+    /// Counts and classifies a packet that is too late. It is newer than all played packets, known to be missing, or unknown.
     fn take_late(
         &mut self,
         seq: u64,
@@ -306,7 +310,7 @@ impl Stream {
             statistics.loss_bursts.handle_frame(false);
             self.last = (seq, 0);
             self.remember(seq, start);
-            // The play-out has run ahead of the stream: it waits for it.
+            // Playout has run ahead of the stream, so delay it to match.
             let offset_us = self.timeline.offset_us().unwrap_or(self.offset_us);
             self.offset_us = self.offset_us.max(offset_us);
             self.measure(start, arrived);
@@ -327,7 +331,7 @@ impl Stream {
         Misfit::Missed
     }
 
-    /// The first copy of a packet came: how late is it for what is played?
+    /// Reports the lateness of a packet's first copy to the adaptive buffer.
     fn measure(&mut self, start: u64, arrived: Instant) {
         if let Some(adaptive) = self
             .adaptive
@@ -339,13 +343,13 @@ impl Stream {
         }
     }
 
-    /// How long after its usual arrival a packet is played, now.
+    /// The current buffer length: the time from a packet's usual arrival to its playout.
     pub(super) fn buffer(&self) -> Duration {
         let adaptive = self.adaptive.as_ref();
         adaptive.map_or(self.fixed, AdaptiveBuffer::current)
     }
 
-    /// Whether the next block is so much later than the one before that a device runs dry.
+    /// Whether the next block is due so late that the device runs dry.
     pub(super) fn has_gap(&self, now: Instant) -> bool {
         self.phase == Phase::Playing && self.block_due() > now + FRAME + JUMP
     }
@@ -358,7 +362,7 @@ impl Stream {
         self.recent.push_back((seq, start));
     }
 
-    /// The numbers between the last packet used and `seq` are missing.
+    /// Marks the sequence numbers between the last used packet and `seq` as missing.
     fn skip_to(&mut self, seq: u64, now: Instant, statistics: &mut Statistics) {
         for missing in self.last.0 + 1..seq {
             statistics.loss_bursts.handle_frame(false);
@@ -370,28 +374,28 @@ impl Stream {
         }
     }
 
-    /// The source said goodbye: what is held is played, then it is over.
+    /// Handles a BYE. The stream ends once the held packets have been played.
     pub(super) fn handle_goodbye(&mut self) {
         if self.ending == Ending::No {
             self.ending = Ending::Goodbye(0);
         }
     }
 
-    fn count_life(&mut self) {
+    fn count_packet_after_bye(&mut self) {
         if let Ending::Goodbye(count) = &mut self.ending {
             *count += 1;
-            if *count >= ALIVE_AGAIN {
+            if *count >= PACKETS_TO_REVOKE_BYE {
                 self.ending = Ending::No;
             }
         }
     }
 
-    /// Another stream is about to begin: what is held is played now.
+    /// Makes the held packets due at once, because another stream is about to begin.
     pub(super) fn handle_replaced(&mut self) {
         self.ending = Ending::Replaced;
     }
 
-    /// The listener leaves: one more block is handed out before its time; copies are no longer waited for.
+    /// Stops the stream. One more block is emitted early, and all missing packets count as lost.
     pub(super) fn handle_finish(&mut self, now: Instant, statistics: &mut Statistics) {
         statistics.lost += self.missing.len() as u64;
         self.missing.clear();
@@ -399,17 +403,17 @@ impl Stream {
         self.phase = Phase::Finished;
     }
 
-    /// Whether everything that came was handed out.
+    /// Whether all received sound has been emitted.
     pub(super) fn is_drained(&self) -> bool {
         self.held.is_empty() && self.queued == 0 && !self.filling
     }
 
-    /// Whether it said goodbye.
+    /// Whether the source has sent a BYE that was not revoked.
     pub(super) fn has_said_goodbye(&self) -> bool {
         matches!(self.ending, Ending::Goodbye(_))
     }
 
-    /// When the source is lost, if nothing more is heard.
+    /// When the source counts as lost, unless another packet arrives.
     pub(super) fn lost_at(&self) -> Instant {
         self.heard_at + SOURCE_LOST_AFTER
     }
@@ -426,14 +430,14 @@ impl Stream {
         Duration::from_micros(stream_us(total))
     }
 
-    /// When playing begins, while it does not.
+    /// When playout will begin. Only meaningful before it has begun.
     pub(super) fn begins_at(&self) -> Option<Instant> {
         let (_, first) = self.held.first_key_value()?;
         let due = self.due(first.start) + self.buffer();
         Some(self.settles_at.map_or(due, |at| due.max(at)))
     }
 
-    /// When to come back.
+    /// When to poll the stream next.
     pub(super) fn poll_timeout(&self, now: Instant) -> Option<Instant> {
         match self.phase {
             Phase::Joining => self.settles_at.or_else(|| self.begins_at()),
@@ -443,7 +447,7 @@ impl Stream {
         }
     }
 
-    /// The payload of the last [`Step::Decode`] did not decode: its time is a hole.
+    /// Turns the payload of the last [`Step::Decode`], which failed to decode, into a hole.
     pub(super) fn undecodable(&mut self, statistics: &mut Statistics) {
         statistics.reject("opus");
         statistics.lost += 1;
@@ -454,8 +458,8 @@ impl Stream {
         }
     }
 
-    /// Forgets when the first packets came: a burst of them says nothing about when the next ones will. To be called, too,
-    /// while nothing of it is played yet.
+    /// Discards the timing of the first packets once `settles_at` has passed, because an initial burst does not predict later arrivals.
+    /// Must also be called for a stream that is not playing yet.
     pub(super) fn settle(&mut self, now: Instant) {
         if self.settles_at.is_some_and(|at| now >= at) {
             self.timeline.reset();
@@ -464,12 +468,12 @@ impl Stream {
     }
 }
 
-/// Microseconds of the stream's clock at a timestamp: 48 ticks are a millisecond.
+/// Converts an RTP timestamp (48 kHz) to microseconds.
 fn stream_us(ticks: u64) -> u64 {
     ticks * 125 / 6
 }
 
-/// The number that lies `ahead` of another one.
-fn near(number: u64, ahead: i64) -> u64 {
+/// Adds a signed distance to an extended sequence number or timestamp.
+fn extend(number: u64, ahead: i64) -> u64 {
     number.saturating_add_signed(ahead)
 }

@@ -1,9 +1,8 @@
 //! The player's current buffer length, and the delay measurements that adjust it.
 //!
-//! A buffer that adapts ([`AdaptiveBuffer`]) may change between any two frames, and each frame is still decided once and in order: only
-//! the play time of the next one is ever looked at, and it moves with the buffer. A missing frame is decided
-//! [`MAX_OVERDUE`] after its play time; if it comes until then, it is played (its lateness has made the buffer longer), and what waits in
-//! a sound device's queue is heard meanwhile.
+//! An [`AdaptiveBuffer`] may change its length between any two frames. Each frame is still decided once and in order, because only the next
+//! frame's play time is ever consulted. A missing frame is decided [`MAX_OVERDUE`] after its play time, while the sound device plays from
+//! its queue. If the frame arrives by then, it is played, and its lateness lengthens the buffer.
 
 use super::*;
 use crate::playout::adaptive::JUMP;
@@ -12,26 +11,27 @@ use crate::playout::probation::Head;
 use crate::playout::store::Via;
 use lanradio_wire::time::ClockMap;
 
-/// Repairs of frames that were due while nothing was heard for this long do not count: nobody was there to ask for them in time.
-const DEAF: Duration = Duration::from_millis(500);
-/// If one came in this time, others will.
+/// A gap in the stream of this length is an outage. Repairs of frames due during it are not measured, because they could not be requested
+/// in time.
+const OUTAGE: Duration = Duration::from_millis(500);
+/// Repairs are assumed to be available for this long after the last one arrived.
 const REPAIRED_WITHIN: Duration = Duration::from_secs(10);
-/// When the station clock moves by more than this at once, it is the network that changed, and not the clocks' drift.
+/// A larger step of the clock mapping means that the network delay has changed. Clock drift is slower.
 const SHIFT_US: u64 = 5_000;
 
-/// The buffer that adapts, and which frames it learns from.
+/// The adaptive buffer, and the state that selects the frames that it measures.
 #[derive(Debug)]
 pub(super) struct Buffering {
     adaptive: Option<AdaptiveBuffer>,
     /// When the stream was last heard.
     streamed_at: Instant,
-    /// Repairs of frames that were due before do not count.
+    /// Repairs of frames that were due before this time are not measured.
     repairs_from: Instant,
     /// When the last repair came.
     repaired_at: Option<Instant>,
 }
 
-/// With so much a takeover is not heard: what a device takes does not make less of it.
+/// A wait that keeps a change of leader inaudible. A listener that has to play late anyway waits this long, if its buffer allows.
 const SAFE_WAIT: Duration = Duration::from_millis(100);
 
 impl Buffering {
@@ -44,14 +44,14 @@ impl Buffering {
         }
     }
 
-    /// The station tells its buffer.
+    /// Handles the buffer length that the station announces.
     pub(super) fn handle_station(&mut self, buffer: Duration) {
         if let Some(adaptive) = &mut self.adaptive {
             adaptive.handle_start(buffer);
         }
     }
 
-    /// One frame with data was played.
+    /// Records that a frame was played with data.
     pub(super) fn handle_played(&mut self) {
         if let Some(adaptive) = &mut self.adaptive {
             adaptive.handle_played();
@@ -60,8 +60,8 @@ impl Buffering {
 }
 
 impl Player {
-    /// How long after its due time a frame is heard, now, but for this listener's own delay. One that adapts is as long as the network needs;
-    /// what the device takes comes on top of that.
+    /// The current buffer length: the time from a frame's due time until it is heard, without this listener's own delay. An adaptive buffer
+    /// covers only the network, and the device's latency is added to it.
     pub fn buffer(&self) -> Duration {
         match (self.config.buffer, &self.buffering.adaptive) {
             (_, Some(adaptive)) => adaptive.current(),
@@ -71,58 +71,57 @@ impl Player {
     }
 
     /// How long after its due time a frame should be heard.
-    fn goal(&self) -> Duration {
+    fn target_delay(&self) -> Duration {
         let buffer_us = i64::try_from(self.buffer().as_micros()).unwrap_or(i64::MAX);
         let heard_us = buffer_us.saturating_add(self.config.delay_us);
-        let goal = Duration::from_micros(heard_us.max(0) as u64).max(LEAST_WAIT);
+        let target_delay = Duration::from_micros(heard_us.max(0) as u64).max(LEAST_WAIT);
         match self.buffering.adaptive {
-            Some(_) => goal + self.config.output_latency,
-            None => goal,
+            Some(_) => target_delay + self.config.output_latency,
+            None => target_delay,
         }
     }
 
-    /// How long after its due time a frame is played: what the device takes before it is heard. If the buffer is too short for that, it is
-    /// heard late, by as little as a takeover that is not heard allows.
+    /// The time from a frame's due time until it is passed to the device: the target less the device's latency. If the buffer is too short
+    /// for that, the listener plays late, by as little as still keeps a change of leader inaudible.
     pub(super) fn wait(&self) -> Duration {
-        let goal = self.goal();
-        let early = goal.saturating_sub(self.config.output_latency);
+        let target_delay = self.target_delay();
+        let early = target_delay.saturating_sub(self.config.output_latency);
         if early >= LEAST_WAIT {
             early
         } else {
-            goal.min(SAFE_WAIT)
+            target_delay.min(SAFE_WAIT)
         }
     }
 
-    /// How long a sound device may take, in whole milliseconds, for this listener to be in step; none if the buffer adapts.
+    /// The greatest device latency, in whole milliseconds, that keeps this listener in step; `None` if the buffer is adaptive.
     pub fn device_budget(&self) -> Option<Duration> {
         self.buffering
             .adaptive
             .is_none()
-            .then(|| Duration::from_millis((self.goal() - LEAST_WAIT).as_millis() as u64))
+            .then(|| Duration::from_millis((self.target_delay() - LEAST_WAIT).as_millis() as u64))
     }
 
-    /// How much later than it should this listener is heard, as its device takes longer than the buffer leaves it.
+    /// How late this listener plays because the device's latency exceeds what the buffer allows.
     pub fn behind(&self) -> Duration {
-        (self.wait() + self.config.output_latency).saturating_sub(self.goal())
+        (self.wait() + self.config.output_latency).saturating_sub(self.target_delay())
     }
 
-    /// A sound device takes so long until what is played is heard.
+    /// Sets the sound device's latency.
     pub fn handle_output_latency(&mut self, output_latency: Duration) {
         self.config.output_latency = output_latency;
     }
 
-    /// The listener is heard this much later than the others from now on.
+    /// Sets how much later than the others this listener plays.
     pub(crate) fn set_delay(&mut self, delay_us: i64) {
         self.config.delay_us = delay_us;
     }
 
-    /// How much faster than ours the station's clock goes, in parts per million, as far as that is known.
+    /// How much faster the station's clock runs than the local one, in parts per million; 0 if unknown.
     pub fn station_ppm(&self) -> f64 {
         self.timeline.skew_ppm()
     }
 
-    /// Whether the next frame is played so much later than the one before that a device runs dry: the clock has moved, or the buffer
-    /// has grown by more than can be done unheard.
+    /// Whether the next frame plays so late that the device runs dry, because the clock has stepped or the buffer has grown audibly.
     pub fn has_gap(&self) -> bool {
         match self.phase {
             Phase::Playing { next } => self
@@ -135,16 +134,16 @@ impl Player {
     /// When frame `index`, the next one, is decided.
     pub(super) fn decided_at(&self, index: FrameIndex) -> Option<Instant> {
         let waits = self.buffering.adaptive.is_some() && !self.frames.contains(index);
-        let patience = if waits { MAX_OVERDUE } else { Duration::ZERO };
-        self.play_time(index).map(|at| at + patience)
+        let grace = if waits { MAX_OVERDUE } else { Duration::ZERO };
+        self.play_time(index).map(|at| at + grace)
     }
 
-    /// The first copy of a frame came: how late?
+    /// Reports the lateness of a frame's first copy to the adaptive buffer.
     pub(super) fn measure(&mut self, head: &Head) {
         let plays = matches!(self.phase, Phase::Playing { .. });
         let buffering = &mut self.buffering;
         if head.via == Via::Stream {
-            if !plays || head.arrived.since(buffering.streamed_at) >= DEAF {
+            if !plays || head.arrived.since(buffering.streamed_at) >= OUTAGE {
                 buffering.repairs_from = head.arrived;
             }
             buffering.streamed_at = buffering.streamed_at.max(head.arrived);
@@ -160,7 +159,7 @@ impl Player {
         }
         let counts = match head.via {
             Via::Stream => true,
-            // Whoever has the frame itself waits for nobody.
+            // A frame that this node already holds says nothing about the network's delay.
             Via::Replica | Via::Fetched => false,
             Via::Unicast | Via::Multicast => due >= buffering.repairs_from,
         };
@@ -169,30 +168,33 @@ impl Player {
         }
     }
 
-    /// Frame `index` is concealed, and the one before was not. If the stream goes on and repairs come, a longer buffer helps.
+    /// Handles a hole that begins at frame `index`. A longer buffer helps only if the stream continues and repairs are arriving.
     pub(super) fn measure_hole(&mut self, index: FrameIndex) {
         let due = self.runs.slot(index).map(|slot| slot.due_us());
         let due = due.and_then(|due_us| self.timeline.local(due_us));
         let buffering = &mut self.buffering;
-        let is_repaired =
-            (buffering.repaired_at).is_some_and(|at| self.now.since(at) <= REPAIRED_WITHIN);
-        let goes_on = self.high.is_some_and(|high| high > index);
-        if let (Some(adaptive), true, true) = (&mut buffering.adaptive, is_repaired, goes_on)
+        let is_repaired = buffering
+            .repaired_at
+            .is_some_and(|at| self.now.since(at) <= REPAIRED_WITHIN);
+        let continues = self.high.is_some_and(|high| high > index);
+        if let Some(adaptive) = &mut buffering.adaptive
+            && is_repaired
+            && continues
             && due.is_some_and(|due| due >= buffering.repairs_from)
         {
             adaptive.handle_hole();
         }
     }
 
-    /// Something that was sent at `station_us` on the station clock came at `arrived`. If that moves the clock, a buffer that adapts
-    /// moves against it, so that what is played does not.
+    /// Feeds the timeline with a packet that was sent at `station_us` on the station clock. If the mapping steps, an adaptive buffer
+    /// compensates, so that play times stay where they are.
     pub(super) fn sample(&mut self, station_us: u64, arrived: Instant) {
         let before = self.timeline.local(station_us);
         self.timeline.handle_sample(station_us, arrived);
         self.shift(before, station_us);
     }
 
-    /// This is the station clock, as its leader says; none if that is not known.
+    /// Sets the clock mapping measured against the leader; `None` if there is none.
     pub fn handle_clock(&mut self, map: Option<ClockMap>) {
         let at = self.timeline.station_us(self.now).unwrap_or_default();
         let before = self.timeline.local(at);
@@ -211,8 +213,8 @@ impl Player {
         }
     }
 
-    /// Where nothing is heard, the buffer goes where it should be. To be called before anything is decided: the play times of what
-    /// was decided are asked for until it was told.
+    /// Lets an adaptive buffer jump to its target during silence. Call it before deciding frames, because the caller queries their play
+    /// times until it has polled them.
     pub(super) fn rest(&mut self) {
         let rests = self.is_waiting() || self.is_resting();
         if let Some(adaptive) = self.buffering.adaptive.as_mut().filter(|_| rests) {
@@ -220,13 +222,13 @@ impl Player {
         }
     }
 
-    /// What its buffer has learned of the network, if that is enough for another station.
+    /// The adaptive buffer, if it has enough history to be reused for another station.
     pub fn learned(&self) -> Option<&AdaptiveBuffer> {
         let adaptive = self.buffering.adaptive.as_ref();
         adaptive.filter(|adaptive| adaptive.has_learned())
     }
 
-    /// Another station was heard before it on this network.
+    /// Adopts the adaptive buffer of a station that was heard earlier on this network.
     pub fn handle_learned(&mut self, learned: &AdaptiveBuffer) {
         if let Some(adaptive) = &mut self.buffering.adaptive {
             adaptive.clone_from(learned);

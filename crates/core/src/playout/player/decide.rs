@@ -8,15 +8,14 @@ const BATCH: Duration = Duration::from_millis(100);
 const REPAIR_TIME: Duration = Duration::from_millis(150);
 
 impl Player {
-    /// Time has come: decides every frame whose play time it is. Call it after all sockets were read.
+    /// Decides every frame whose play time has come. Call it after all sockets have been read.
     pub fn handle_timeout(&mut self, now: Instant) {
         self.tick(now);
         self.rest();
         self.advance();
     }
 
-    /// The listener leaves: one more frame is decided before its time, so that the sound can fade out in it; nothing further is
-    /// played, and copies are no longer waited for.
+    /// Stops the player. One more frame is decided early, so that the sound can fade out in it. All missing frames count as lost.
     pub fn handle_finish(&mut self) {
         if let Phase::Playing { next } = self.phase
             && self.play_time(next).is_some()
@@ -29,19 +28,19 @@ impl Player {
         self.phase = Phase::Finished;
     }
 
-    /// When to come back, if no packet comes before; `None`: only a packet can change anything.
+    /// When to call `handle_timeout` next, unless a packet arrives first; `None` if only a packet can change the state.
     pub fn poll_timeout(&self) -> Option<Instant> {
         let gives_up = self.missing.front().map(|(_, at)| *at);
         match self.phase {
             Phase::Joining { low: Some(low), .. } => self.begins_at(low),
             Phase::Joining { low: None, .. } => {
-                let over_at = self.last_words_end().map(|(at, _)| at);
+                let over_at = self.final_frame_end().map(|(at, _)| at);
                 Some(over_at.unwrap_or(self.heard_at + SOURCE_LOST_AFTER))
             }
             Phase::Playing { next } => {
                 let ends_at = self
                     .over_at(next)
-                    .map_or_else(|| self.silent_at(next), |(at, _)| at);
+                    .map_or_else(|| self.source_lost_at(next), |(at, _)| at);
                 let next_at = self.decided_at(next).filter(|_| !self.stands_still(next));
                 Some(next_at.map_or(ends_at, |at| at.min(ends_at)))
             }
@@ -49,12 +48,12 @@ impl Player {
         }
     }
 
-    /// Whether the next frame is here: until it is played, no other one is needed.
+    /// Whether the next frame has arrived. If so, no other frame is needed until it has been played.
     pub fn has_next(&self) -> bool {
         matches!(self.phase, Phase::Playing { next } if self.frames.contains(next))
     }
 
-    /// Whether nothing is played until more is heard: between two runs, and while it is not known that there is more.
+    /// Whether playout is suspended until more arrives: between two runs, or while no further frame is known to exist.
     pub fn is_resting(&self) -> bool {
         match self.phase {
             Phase::Playing { next } => self.play_time(next).is_none() || self.stands_still(next),
@@ -62,12 +61,12 @@ impl Player {
         }
     }
 
-    /// Time that goes back is ignored.
+    /// Advances the time. It never goes backwards.
     pub(super) fn tick(&mut self, now: Instant) {
         self.now = self.now.max(now);
     }
 
-    /// When frame `index` is played, as far as that is known: from then on it takes what the device takes until it is heard.
+    /// When frame `index` is passed to the device, if known. It is heard after the device's latency.
     pub fn play_time(&self, index: FrameIndex) -> Option<Instant> {
         self.plays_at(self.runs.slot(index)?.due_us())
     }
@@ -78,25 +77,25 @@ impl Player {
         self.later(due_us, self.wait() + self.config.output_latency)
     }
 
-    /// When that is played which is due at `due_us` on the station clock.
+    /// The local play time of a frame that is due at `due_us` on the station clock.
     fn plays_at(&self, due_us: u64) -> Option<Instant> {
         self.later(due_us, self.wait())
     }
 
-    /// So long after `due_us`, by the station clock and not by ours.
+    /// The local time at which the station clock shows `due_us` plus `by`.
     fn later(&self, due_us: u64, by: Duration) -> Option<Instant> {
         let by_us = u64::try_from(by.as_micros()).unwrap_or(u64::MAX);
         self.timeline.local(due_us.saturating_add(by_us))
     }
 
-    /// Decides all that is due.
+    /// Makes all decisions that are due.
     pub(super) fn advance(&mut self) {
         loop {
             match self.phase {
                 Phase::Joining { low: Some(low), .. } if self.is_due(self.begins_at(low)) => {
                     self.begin(low)
                 }
-                Phase::Joining { low: None, .. } => match self.last_words_end() {
+                Phase::Joining { low: None, .. } => match self.final_frame_end() {
                     Some((at, reason)) if at <= self.now => {
                         self.queue.push(Output::OffAir { reason });
                         self.phase = Phase::Searching;
@@ -108,14 +107,15 @@ impl Player {
                     _ => break,
                 },
                 Phase::Playing { next } => {
-                    let silent_at = self.silent_at(next);
-                    let until = match self.frames.contains(next) {
-                        true => self.now + self.batch(),
-                        false => self.now,
+                    let source_lost_at = self.source_lost_at(next);
+                    let until = if self.frames.contains(next) {
+                        self.now + self.batch()
+                    } else {
+                        self.now
                     };
                     let next_at = self
                         .decided_at(next)
-                        .filter(|at| *at <= until && *at < silent_at)
+                        .filter(|at| *at <= until && *at < source_lost_at)
                         .filter(|_| !self.stands_still(next));
                     if next_at.is_some_and(|at| self.now.since(at) > FRAME * MAX_GAP as u32)
                         && self.next_held(next).is_none()
@@ -123,7 +123,7 @@ impl Player {
                         self.tune_in_anew();
                     } else if next_at.is_some() {
                         self.decide(next);
-                    } else if let Some(reason) = self.ending(next, silent_at) {
+                    } else if let Some(reason) = self.ending(next, source_lost_at) {
                         self.become_off_air(next, reason);
                     } else {
                         break;
@@ -135,11 +135,12 @@ impl Player {
         self.give_up_missing();
     }
 
-    /// How long before its play time a frame is decided, if it is here.
+    /// How long before its play time a frame that has arrived may be decided.
     pub(super) fn batch(&self) -> Duration {
-        match self.config.batches {
-            true => BATCH.min(self.wait().saturating_sub(REPAIR_TIME)),
-            false => Duration::ZERO,
+        if self.config.batches {
+            BATCH.min(self.wait().saturating_sub(REPAIR_TIME))
+        } else {
+            Duration::ZERO
         }
     }
 
@@ -164,7 +165,7 @@ impl Player {
             .map_or(exact, |start| start.max(exact))
     }
 
-    /// When playing starts; if the run ends before, when that end is.
+    /// When playout begins, or when the run ends if that is earlier.
     fn begins_at(&self, low: FrameIndex) -> Option<Instant> {
         let start = self.start(low);
         let slot = self
@@ -174,11 +175,11 @@ impl Player {
         self.plays_at(slot.due_us())
     }
 
-    /// The play time of the first frame has come.
+    /// Begins playout, once the first frame's play time has come.
     fn begin(&mut self, low: FrameIndex) {
         let start = self.start(low);
         if self.runs.slot_past_end(start).is_some() {
-            // Fewer frames were left than a decoder needs: there is nothing to play before the next run.
+            // The run has fewer frames left than the pre-roll needs, so there is nothing to play before the next run.
             self.announce = true;
             self.phase = Phase::Playing {
                 next: self.runs.end().unwrap_or(start).max(self.floor),
@@ -187,7 +188,7 @@ impl Player {
         }
         self.queue.push(Output::TunedIn { first: start });
         self.statistics.loss_bursts.handle_tuned_in();
-        // Decoders are brought to where they would be: from where the run started, if that is near.
+        // Prime the decoder with the preceding frames, but with none from before the start of the run.
         let near = low.max(start.minus(PREROLL));
         let from = (near.0..=start.0)
             .rev()
@@ -195,9 +196,9 @@ impl Player {
             .find(|index| self.runs.starts_at(*index))
             .unwrap_or(near);
         self.queue.push(Output::Reset);
-        (from.0..start.0)
-            .map(FrameIndex)
-            .for_each(|index| self.queue.push(Output::Preroll { index }));
+        for index in (from.0..start.0).map(FrameIndex) {
+            self.queue.push(Output::Preroll { index });
+        }
         self.announce = false;
         self.phase = Phase::Playing { next: start };
     }
@@ -241,41 +242,41 @@ impl Player {
     }
 
     fn announce_track(&mut self, index: FrameIndex) {
-        let same = |track: &TrackInfo, told: &TrackInfo| {
-            (track.first, &track.title, &track.artist) == (told.first, &told.title, &told.artist)
+        let same = |track: &TrackInfo, other: &TrackInfo| {
+            (track.first, &track.title, &track.artist) == (other.first, &other.title, &other.artist)
         };
         if let Some(track) = self.tracks.at(index)
             && !self
                 .announced_track
                 .as_ref()
-                .is_some_and(|told| same(track, told))
+                .is_some_and(|announced| same(track, announced))
         {
             self.queue.push(Output::Track(track.clone()));
             self.announced_track = Some(track.clone());
         }
     }
 
-    /// Silence that may have no end is not decided: the hole has faded out, nobody is heard, and nobody said that there is a frame
-    /// `next`. If one from there on comes, what was missed is overdue; if none does, the programme ended here.
+    /// Whether playout is suspended in a silence that may never end: the concealment has faded out, the station is silent, and frame `next`
+    /// is not known to exist. If that frame or a later one arrives, the skipped frames are overdue. Otherwise the programme ended here.
     fn stands_still(&self, next: FrameIndex) -> bool {
         let is_known = |last: Option<FrameIndex>| last.is_some_and(|last| last >= next);
-        let told = self
-            .told_next
-            .and_then(|told| told.0.checked_sub(1))
+        let last_sent = self
+            .leader_next
+            .and_then(|leader_next| leader_next.0.checked_sub(1))
             .map(FrameIndex);
         let ends_later = matches!(self.state, Some(State::Over(_)))
             && self.runs.end().is_some_and(|end| end > next);
         self.hole >= lanradio_wire::fade::SILENT_AFTER
             && self.now.since(self.heard_at) >= STILL_AFTER
             && !is_known(self.high)
-            && !is_known(told)
+            && !is_known(last_sent)
             && !ends_later
     }
 
-    /// When the source is lost, if nothing more is heard. What is still buffered is played out first, and a programme
-    /// that is over is played to its end.
-    fn silent_at(&self, next: FrameIndex) -> Instant {
-        let silent_at = self.heard_at + SOURCE_LOST_AFTER;
+    /// When the source counts as lost, unless it is heard again. Buffered frames are played out first, and a programme that is over is
+    /// played to its end.
+    fn source_lost_at(&self, next: FrameIndex) -> Instant {
+        let source_lost_at = self.heard_at + SOURCE_LOST_AFTER;
         let last = match (self.state, self.runs.end()) {
             (Some(State::Over(_)), Some(end)) if end > next => Some(end.minus(1)),
             _ => self
@@ -284,9 +285,9 @@ impl Player {
         };
         let played_at = last
             .and_then(|last| self.play_time(last))
-            .map_or(silent_at, |at| at + FRAME);
-        // Frames are sent when they are due: what would play later than this is a false promise.
-        silent_at.max(played_at.min(silent_at + self.wait()))
+            .map_or(source_lost_at, |at| at + FRAME);
+        // Frames are sent when they are due, so no genuine frame can play later than this limit.
+        source_lost_at.max(played_at.min(source_lost_at + self.wait()))
     }
 
     /// When the programme is over and why, if `next` lies past the end of the last run.
@@ -301,8 +302,8 @@ impl Player {
         }
     }
 
-    /// Until when the last frame of a programme that is said to be over is to be played, and why it is over.
-    pub(super) fn last_words_end(&self) -> Option<(Instant, EndReason)> {
+    /// If the leader has declared the programme over: when its last frame finishes playing, and why it ended.
+    pub(super) fn final_frame_end(&self) -> Option<(Instant, EndReason)> {
         let is_over = matches!(self.state, Some(State::Over(_)));
         let end = self.runs.end().filter(|_| is_over)?;
         // A run that ended before its first frame has no last one.
@@ -310,10 +311,10 @@ impl Player {
         self.over_at(end)
     }
 
-    fn ending(&self, next: FrameIndex, silent_at: Instant) -> Option<EndReason> {
+    fn ending(&self, next: FrameIndex, source_lost_at: Instant) -> Option<EndReason> {
         match self.over_at(next) {
             Some((at, reason)) => (at <= self.now).then_some(reason),
-            None => (silent_at <= self.now).then_some(EndReason::SourceLost),
+            None => (source_lost_at <= self.now).then_some(EndReason::SourceLost),
         }
     }
 
@@ -325,15 +326,17 @@ impl Player {
         self.phase = Phase::OffAir { next };
     }
 
-    /// Whoever is heard next is the first leader again.
+    /// Reports the loss of the source and forgets its leader, so that the next one is reported as the first.
     fn lose_source(&mut self) {
         self.queue.push(Output::OffAir {
             reason: EndReason::SourceLost,
         });
-        (self.leader, self.reason, self.told) = (None, FIRST, None);
+        self.leader = None;
+        self.reason = FIRST;
+        self.heartbeat_term = None;
     }
 
-    /// Frames of which no copy came in time to count as late are lost.
+    /// Counts missing frames as lost once their deadline has passed.
     fn give_up_missing(&mut self) {
         while self.missing.front().is_some_and(|(_, at)| *at <= self.now) {
             self.missing.pop_front();

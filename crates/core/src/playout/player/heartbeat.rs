@@ -30,15 +30,15 @@ impl Player {
         if self.phase == Phase::Finished {
             return Ok(());
         }
-        let known = self.told.replace(beat.term);
+        let known = self.heartbeat_term.replace(beat.term);
         self.leader = self.leader.or(Some(beat.term.short()));
         let progress = known != Some(beat.term)
-            || self.told_next.is_none_or(|told| told < beat.next)
+            || self.leader_next.is_none_or(|next| next < beat.next)
             || beat.state != State::Playing;
         if progress {
             self.heard_at = self.now;
         }
-        let is_newest = known != Some(beat.term) || self.told_next <= Some(beat.next);
+        let is_newest = known != Some(beat.term) || self.leader_next <= Some(beat.next);
         // After a stall, frames can be read before a heartbeat that arrived long before them.
         let is_fresh = self.now.since(arrived) < FRAME * (MAX_LEAD / 2) as u32;
         if is_newest
@@ -51,7 +51,7 @@ impl Player {
         if let Some(run) = beat.run.filter(|_| known != Some(beat.term)) {
             self.runs.forget_after(run.first);
         }
-        self.told_next = Some(beat.next);
+        self.leader_next = Some(beat.next);
         self.learn(beat, arrived);
         if known != Some(beat.term) {
             self.queue.push(Output::Leader {
@@ -59,21 +59,24 @@ impl Player {
                 reason: self.reason,
             });
         }
-        for held in self.evidence_of_the_joined() {
+        for held in self.release_probation() {
             let result = self.take(held.head, &held.payload);
-            let _counted = self.reject(result);
+            // No caller awaits this packet's result, so a rejection is only counted.
+            let _ = self.reject(result);
         }
         Ok(())
     }
 
-    /// This room has played on in a part of the network while the leader's part was paused, so the frame numbers come again.
+    /// Starts over at lower frame indices. This room continued to play in a network partition while the leader's side was paused, so the
+    /// indices will be used again.
     fn rewind(&mut self) {
         self.tune_in_anew();
-        (self.floor, self.hushed) = Default::default();
+        self.floor = FrameIndex::default();
+        self.hushed = Range::default();
     }
 
-    /// The first heartbeat tells where the station is: packets that waited for others to agree need not wait.
-    fn evidence_of_the_joined(&mut self) -> Vec<Held> {
+    /// Takes the packets on probation if a heartbeat has located the station, because they need no further confirmation.
+    fn release_probation(&mut self) -> Vec<Held> {
         match self.phase {
             Phase::Joining { low: None, .. } => self.probation.take(),
             _ => Vec::new(),
@@ -94,16 +97,16 @@ impl Player {
             if beat.state != State::Playing && beat.next >= run.first {
                 run.end = run.end.or(Some(beat.next));
             }
-            self.runs.learn_told(run);
+            self.runs.learn_announced(run);
             if beat.next == run.first {
                 self.awaited = Some(run.first);
             }
         }
         match (self.phase, beat.state) {
-            // A station that says goodbye before a frame of it was heard: its last ones may be under way, or be repaired, as long as
-            // they are to be played. Else there is nothing to wait for.
+            // The programme ended before any of its frames arrived. Its last frames may still arrive or be repaired, so wait until their
+            // play time. If it has no last frame, there is nothing to wait for.
             (Phase::Joining { low: None, .. }, State::Over(_))
-                if self.last_words_end().is_some() => {}
+                if self.final_frame_end().is_some() => {}
             (Phase::Joining { low: None, .. }, State::Over(reason)) => {
                 self.queue.push(Output::OffAir { reason });
                 self.phase = Phase::Searching;

@@ -1,11 +1,11 @@
 //! Missing frames, and frames that arrive as repairs or from the local copy.
 //!
-//! A frame is missing that was on air and is not here, as long as it can still be played. That it was on air is known from later
-//! ones, from the leader's heartbeats, and from the station clock: what is long overdue is missing even if nothing else
-//! comes. Who tunes in misses all that has still to be played of what was on air before it came, and the frames that its decoder
-//! needs before the first of them: with those it need not wait for its buffer to fill.
+//! A frame is missing if it was sent, has not arrived, and can still be played. Later frames and the leader's heartbeats show that it was
+//! sent. So does the station clock: a frame that is long overdue is missing even if nothing else arrives. A new listener misses all frames
+//! that were sent before it joined and are still to be played, plus their pre-roll. By fetching those, it can start without waiting for its
+//! buffer to fill.
 //!
-//! A repair is no sign of a leader and tells no time: it is the sound of one frame, and used where that is missing.
+//! A repair only supplies the sound of a missing frame. It is neither evidence of a leader nor a clock sample.
 
 use super::*;
 use crate::playout::probation::Head;
@@ -14,14 +14,15 @@ use crate::playout::store::{CAPACITY, Missing, Via};
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::{FRAME_MICROS, Slot};
 
-/// A frame that has not come so long after it was due is not on its way any more, even if it had to be covered.
+/// A frame that has not arrived this long after its due time is no longer in flight, even if another node had to cover it.
 const OVERDUE_AFTER: Duration = Duration::from_millis(100);
-/// Who tunes in leaves its questions this much time: what is due sooner is not waited for.
-const TUNING_IN: Duration = Duration::from_millis(15);
-/// What one heartbeat or packet tells of frames after this much of time that they are not due yet is not believed.
-const AHEAD: Duration = Duration::from_millis(40);
-/// Who tunes in begins when it has all but this part of what was on air, and all of the first frames: those would come too late.
-const MAY_MISS: u64 = 8;
+/// The time allowed for a new listener's repair requests. Frames that play sooner are not requested.
+const JOIN_REPAIR_TIME: Duration = Duration::from_millis(15);
+/// Reports of frames that are due further ahead than this are ignored.
+const MAX_AHEAD: Duration = Duration::from_millis(40);
+/// A new listener starts at a frame from which at most one in this many fetched frames is missing.
+const MISSING_ONE_IN: u64 = 8;
+/// The number of consecutive frames that must be present at the start, because their repairs would arrive too late.
 const FIRST_FRAMES: u64 = 4;
 
 impl Player {
@@ -34,7 +35,7 @@ impl Player {
                 self.holes(from, from, now)
             }
             Phase::Joining { .. } if self.state.is_none_or(|state| state == State::Playing) => {
-                let Some(first) = self.first_in_time(now + TUNING_IN) else {
+                let Some(first) = self.first_in_time(now + JOIN_REPAIR_TIME) else {
                     return Vec::new();
                 };
                 let first = first.max(self.floor);
@@ -46,17 +47,17 @@ impl Player {
         }
     }
 
-    /// Whether this packet is of a frame that is not here and can still be played.
+    /// Whether this packet carries a frame that has not arrived and can still be played.
     pub fn awaits(&self, packet: &MediaPacket<'_>) -> bool {
-        let index = (self.numbering).index(packet.element.index_high, packet.seq);
+        let index = self.numbering.index(packet.element.index_high, packet.seq);
         let is_undecided = self.next().is_none_or(|next| index >= next);
         packet.station == self.station() && is_undecided && !self.frames.contains(index)
     }
 
-    /// A packet came by another way than the stream.
+    /// Handles a packet that did not arrive in the stream: a repair, or a frame from the local copy.
     ///
     /// # Errors
-    /// Says why it is not used; it is counted already.
+    /// Returns why the packet was rejected, which has already been counted.
     pub fn handle_repair(
         &mut self,
         packet: &MediaPacket<'_>,
@@ -72,14 +73,14 @@ impl Player {
         self.reject(result)
     }
 
-    /// The missing frames of those from `from` on that were on air; the ones before `first` are for the decoder alone.
+    /// The frames from `from` onwards that were sent and are missing. Those before `first` are only needed as pre-roll.
     fn holes(&self, from: FrameIndex, first: FrameIndex, now: Instant) -> Vec<Missing> {
         let tunes_in = matches!(self.phase, Phase::Joining { .. }) && self.awaited.is_none();
         let overdue_after = OVERDUE_AFTER.min(self.wait() / 2);
         let overdue = self.index_at(now - overdue_after);
-        let told = self.told_next.and_then(|next| next.0.checked_sub(1));
-        let latest = self.high.max(overdue).max(told.map(FrameIndex));
-        let (Some(latest), Some(due)) = (latest, self.index_at(now + AHEAD)) else {
+        let last_sent = self.leader_next.and_then(|next| next.0.checked_sub(1));
+        let latest = self.high.max(overdue).max(last_sent.map(FrameIndex));
+        let (Some(latest), Some(due)) = (latest, self.index_at(now + MAX_AHEAD)) else {
             return Vec::new();
         };
         let usual = self.usual_delay();
@@ -91,7 +92,7 @@ impl Player {
                 let play_at = self.play_time(index.max(first))?;
                 let due = play_at - self.wait();
                 let late_at = due + usual;
-                // Packets overtake each other one by one.
+                // Reordering affects single packets, so a gap of several frames is a loss.
                 let with_others = is_missing(index.plus(1)) || is_missing(index.minus(1));
                 let is_lost = with_others && self.high > Some(index) && late_at <= now;
                 let is_overdue = overdue.is_some_and(|overdue| index <= overdue);
@@ -107,9 +108,9 @@ impl Player {
             .collect()
     }
 
-    /// How much later than the earliest ones frames usually come, as long as there is time left to ask for them.
+    /// The usual spread of arrival times above the minimum delay, capped to leave time for a repair request.
     fn usual_delay(&self) -> Duration {
-        // If all delays up to some limit are as likely, they differ by a third of that on average.
+        // If delays are uniform up to some limit, their mean difference (the jitter) is a third of that limit.
         let jitter = Duration::from_micros(self.jitter_us());
         (jitter * 3).min(self.wait() / 2)
     }
@@ -133,21 +134,25 @@ impl Player {
         played.map_or_else(|| self.runs.begin(), |played| Some(played.plus(1)))
     }
 
-    /// Where to begin if what was on air before was fetched: where the next frames are there, but for a few that may still come.
+    /// Where to start if earlier frames were fetched: the earliest frame from which only a few, which may still arrive, are missing.
     pub(super) fn fetched_start(&self, low: FrameIndex) -> Option<FrameIndex> {
-        let is_fetched = (self.frames.info(low)).is_some_and(|info| info.via != Via::Stream);
+        let is_fetched = self
+            .frames
+            .info(low)
+            .is_some_and(|info| info.via != Via::Stream);
         let high = self.high.filter(|_| is_fetched)?;
         let first = self.first_in_time(self.now - FRAME)?.max(low);
-        let (mut missing, mut in_a_row) = (0, 0);
+        let mut missing = 0;
+        let mut in_a_row = 0;
         let mut start = first.max(high.plus(1));
         for index in (first.0..=high.0).rev().map(FrameIndex) {
-            let held = self.frames.contains(index);
-            (missing, in_a_row) = if held {
-                (missing, in_a_row + 1)
+            if self.frames.contains(index) {
+                in_a_row += 1;
             } else {
-                (missing + 1, 0)
-            };
-            if missing * MAY_MISS > high.plus(1).since(index) {
+                missing += 1;
+                in_a_row = 0;
+            }
+            if missing * MISSING_ONE_IN > high.plus(1).since(index) {
                 break;
             }
             if in_a_row >= FIRST_FRAMES {
@@ -161,7 +166,7 @@ impl Player {
         let index = head.index;
         match self.phase {
             Phase::Joining { .. } | Phase::Playing { .. } => {}
-            // It was asked for before the player went off air, or it is of a station that was never heard.
+            // The repair was requested before the player went off air, or belongs to a station that was never heard.
             Phase::Searching | Phase::OffAir { .. } | Phase::Finished => return Ok(()),
         }
         if index < self.floor {

@@ -1,15 +1,15 @@
 //! Queue of the player's outputs that have not been polled yet.
 //!
-//! Usually a handful of outputs. After an hour without a network there are 180,000 concealed frames: a stretch of them is one entry.
-//! And a listener that was stopped decides frames while it drains its sockets, which then need their places in the ring: their
-//! payloads are saved here until they were told.
+//! It usually holds a handful of outputs. An hour without a network yields 180,000 concealed frames, so consecutive ones share an entry. A
+//! listener that was suspended decides frames while it drains its sockets, and newer frames then overwrite them in the ring. Their payloads
+//! are saved here until they have been polled.
 
 use std::collections::VecDeque;
 
 use super::{Concealment, Output};
 use lanradio_wire::FrameIndex;
 
-/// Payloads saved at most: more than a socket's receive buffer of 4 MiB holds. Then packets are rejected (`full`).
+/// The most payloads saved, which is more than a 4 MiB socket receive buffer holds. Further packets are rejected as `full`.
 const SAVED_LIMIT: usize = 8192;
 
 #[derive(Debug)]
@@ -24,7 +24,7 @@ enum Entry {
 }
 
 impl Entry {
-    /// The first frame that it decides.
+    /// The index of the entry's first frame, if it has one.
     fn index(&self) -> Option<FrameIndex> {
         match self {
             Entry::One(Output::Preroll { index } | Output::Play { index }) => Some(*index),
@@ -46,7 +46,7 @@ impl Queue {
         self.entries.push_back(Entry::One(output));
     }
 
-    /// Frame `index` is concealed; `hole` frames right before it were.
+    /// Queues frame `index` as concealed. `hole` is the number of concealed frames directly before it.
     pub(super) fn push_concealed(&mut self, index: FrameIndex, hole: u64) {
         match self.entries.back_mut() {
             Some(Entry::Hole { to, .. }) if *to == index && hole > 0 => *to = index.plus(1),
@@ -85,12 +85,12 @@ impl Queue {
         Some(output)
     }
 
-    /// Whether a frame that was decided is still to be told.
+    /// Whether a decided frame has not been polled yet.
     pub(super) fn has_frames(&self) -> bool {
         self.entries.iter().any(|entry| entry.index().is_some())
     }
 
-    /// Whether the payload of `index`, which was decided, is still to be told: indices are told in order.
+    /// Whether the payload of the decided frame `index` is still needed. Frames are polled in order.
     pub(super) fn needs(&self, index: FrameIndex) -> bool {
         self.entries
             .iter()
@@ -102,7 +102,7 @@ impl Queue {
         self.saved.len() >= SAVED_LIMIT
     }
 
-    /// Saves a payload whose place is needed.
+    /// Saves a payload that is about to be overwritten in the ring.
     pub(super) fn save(&mut self, index: FrameIndex, payload: &[u8]) {
         let at = self.saved.partition_point(|(saved, _)| *saved < index);
         self.saved.insert(at, (index, payload.to_vec()));

@@ -11,17 +11,17 @@ use lanradio_wire::media::{Flags, MediaPacket};
 
 /// The window: frames are accepted from the next one to be decided up to this many after it.
 const WINDOW: u64 = CAPACITY as u64;
-/// Frames are sent when they are due. One that would be due this much after its arrival is garbage.
-const EARLIEST: Duration = Duration::from_secs(1);
-/// As long as the station was heard within this time, packets that contradict it are wrong, however many agree.
-const BELIEVED_FOR: Duration = Duration::from_secs(1);
+/// Frames are sent when they are due, so one that would be due more than this long after its arrival is invalid.
+const MAX_EARLY: Duration = Duration::from_secs(1);
+/// For this long after the station was last heard, packets that contradict it are rejected, however many of them agree.
+const TRUST_PERIOD: Duration = Duration::from_secs(1);
 
 impl Player {
-    /// A media packet came: `arrived` is when (the kernel's stamp, if there is one), `now` is when it is read.
+    /// Handles a media packet. `arrived` is its arrival time (the kernel's timestamp, if available), and `now` is when it was read.
     ///
     /// # Errors
-    /// Says why it is not used; it is counted already. (Packets rejected as `too_far` or `timestamp` are remembered: three in a
-    /// row that agree are followed, and played.)
+    /// Returns why the packet was rejected, which has already been counted. Packets rejected as `too_far` or `timestamp` go on probation,
+    /// and are played after all if three in a row agree.
     pub fn handle_media(
         &mut self,
         packet: &MediaPacket<'_>,
@@ -35,10 +35,10 @@ impl Player {
         self.reject(result)
     }
 
-    /// A heartbeat came.
+    /// Handles a heartbeat.
     ///
     /// # Errors
-    /// Says why it is not used; it is counted already.
+    /// Returns why the heartbeat was rejected, which has already been counted.
     pub fn handle_heartbeat(
         &mut self,
         beat: &Heartbeat,
@@ -50,7 +50,7 @@ impl Player {
         self.reject(result)
     }
 
-    /// The packet's place by its own numbers.
+    /// Derives the packet's frame index and slot from its header.
     pub(super) fn place(
         &self,
         packet: &MediaPacket<'_>,
@@ -61,7 +61,7 @@ impl Player {
         }
         let element = packet.element;
         let index = self.numbering.index(element.index_high, packet.seq);
-        // A timestamp fixes the slot modulo 15 days: idle time goes on from that of the run before, if that makes sense.
+        // A timestamp gives the slot only modulo 15 days. Extend it from the previous run's idle time, if the result is plausible.
         let idle = self.runs.idle_before(index).unwrap_or_default();
         let slot_from = |idle| self.numbering.slot(Slot(index.0 + idle), packet.timestamp);
         let slot = slot_from(idle)
@@ -69,20 +69,19 @@ impl Player {
             .or_else(|| slot_from(0))
             .ok_or(Rejection::Timestamp(index))?;
         let idle = slot.0 - index.0;
-        let (term, plan, flags) = (element.term, element.plan, element.flags);
         Ok(Head {
             index,
             idle,
             marker: packet.marker,
-            term,
-            plan,
-            flags,
+            term: element.term,
+            plan: element.plan,
+            flags: element.flags,
             arrived,
             via: Via::Stream,
         })
     }
 
-    /// Uses a packet if it fits what is known, or if others agree with it.
+    /// Accepts a packet if it fits the known stream. Otherwise the packet goes on probation until others confirm it.
     pub(super) fn take(&mut self, head: Head, payload: &[u8]) -> Result<(), Rejection> {
         if self.phase == Phase::Finished {
             return Ok(());
@@ -93,7 +92,7 @@ impl Player {
         let searching = self.phase == Phase::Searching;
         let undecided = self.next().unwrap_or(self.floor);
         if head.index < undecided {
-            return Err(misfit); // what is decided stays decided, whoever agrees
+            return Err(misfit); // a decided frame is final, however many packets agree
         }
         self.probation.forget_before(undecided);
         if self.is_contradicted(&head) {
@@ -101,7 +100,7 @@ impl Player {
         }
         match self.probation.add(head, payload) {
             Some(agreeing) => {
-                self.believe(&agreeing);
+                self.resynchronise(&agreeing);
                 agreeing
                     .into_iter()
                     .try_for_each(|held| self.keep(held.head, &held.payload))
@@ -118,17 +117,17 @@ impl Player {
             return Err(Rejection::TooOld(index));
         }
         if self.phase == Phase::Searching {
-            return Err(Rejection::Timestamp(index)); // nothing to fit in yet
+            return Err(Rejection::Timestamp(index)); // no run is known yet
         }
         if let Phase::Joining { low: Some(_), .. } = self.phase
             && !self.in_window(index)
         {
-            // A listener that was stopped while it joined has its first frames overdue.
+            // If the process was suspended while joining, its first frames are overdue. Deciding them moves the window.
             self.advance();
         }
         let fit = self.runs.fit(index, head.idle, head.marker);
         if fit == Fit::Known && self.is_early(head.slot(), head.arrived) {
-            // If all frames of the run come early, it is the timeline that is wrong.
+            // If all frames of the run arrive early, the timeline is wrong, so give it the sample.
             self.sample(head.slot().due_us(), head.arrived);
             if self.is_early(head.slot(), head.arrived) {
                 return Err(Rejection::TooFar(index));
@@ -150,12 +149,12 @@ impl Player {
     /// Whether a frame comes long before it is due.
     pub(super) fn is_early(&self, slot: Slot, arrived: Instant) -> bool {
         let due = self.timeline.local(slot.due_us());
-        due.is_some_and(|due| due > arrived + EARLIEST)
+        due.is_some_and(|due| due > arrived + MAX_EARLY)
     }
 
-    /// Whether a packet contradicts a station that is heard: frames are sent when they are due, and idle time only grows.
+    /// Whether a packet contradicts a recently heard station, by arriving long before its due time or by reducing the idle time.
     fn is_contradicted(&self, head: &Head) -> bool {
-        let is_heard = self.now.since(self.heard_at) < BELIEVED_FOR;
+        let is_heard = self.now.since(self.heard_at) < TRUST_PERIOD;
         let idle = self.runs.idle_before(head.index);
         is_heard
             && (self.is_early(head.slot(), head.arrived)
@@ -170,7 +169,7 @@ impl Player {
         }
     }
 
-    /// Whether the ring has a place for the frame; what lies before the window is not too far, only old.
+    /// Whether the frame is not too far ahead for the ring. A frame before the window passes, and is handled as old.
     pub(super) fn in_window(&self, index: FrameIndex) -> bool {
         match self.phase {
             Phase::Searching | Phase::Finished => true,
@@ -183,10 +182,11 @@ impl Player {
         }
     }
 
-    /// Makes room for a frame beyond the window, if all that would leave it are overdue: a listener that was stopped reads
-    /// everything that waited in its sockets, and loses nothing.
+    /// Makes room for a frame beyond the window, if all frames that would leave the window are overdue. A listener that was suspended can
+    /// thus read the whole backlog in its sockets without loss.
     fn make_room(&mut self, index: FrameIndex) -> bool {
-        let (Some(next), leaves) = (self.next(), index.minus(WINDOW)) else {
+        let leaves = index.minus(WINDOW);
+        let Some(next) = self.next() else {
             return false;
         };
         if self.play_time(leaves).is_none_or(|at| at > self.now) {
@@ -212,15 +212,18 @@ impl Player {
         if let Phase::OffAir { .. } = self.phase {
             self.announce = true;
         }
-        (next.0..until.0).for_each(|index| self.decide(FrameIndex(index)));
+        for index in next.0..until.0 {
+            self.decide(FrameIndex(index));
+        }
     }
 
-    /// Three packets agree with each other and not with us: they are right.
-    fn believe(&mut self, agreeing: &[Held]) {
+    /// Resynchronises to three packets that agree with each other but not with the player's state.
+    fn resynchronise(&mut self, agreeing: &[Held]) {
         let (Some(lowest), Some(highest)) = (agreeing.first(), agreeing.last()) else {
             return;
         };
-        let (low, high) = (lowest.head, highest.head.index);
+        let low = lowest.head;
+        let high = highest.head.index;
         let near = low.index;
         match self.phase {
             Phase::Searching => self.phase = Phase::Joining { low: None, near },
@@ -241,7 +244,7 @@ impl Player {
         self.runs.learn(low.index, low.idle, low.marker);
     }
 
-    /// Where the station is has nothing to do with where it was: what is held is played, then the search begins anew.
+    /// Plays out the held frames and starts searching again, because the station's position has jumped.
     pub(super) fn tune_in_anew(&mut self) {
         if let (Some(next), Some(high)) = (self.next(), self.high) {
             self.decide_until(next, high.plus(1).min(next.plus(WINDOW)));
@@ -259,13 +262,13 @@ impl Player {
         self.runs.clear();
         self.timeline.reset();
         self.high = None;
-        self.told_next = None;
+        self.leader_next = None;
         self.awaited = None;
         self.phase = Phase::Searching;
     }
 
-    /// What comes from now on is of the leader of this term, which goes on from frame `first` with this plan: what others planned from
-    /// there on is not played. `reason` says why it took the place of the one before, if there was one.
+    /// Switches to the leader of `term`, which continues from frame `first` with `plan`. Held frames from `first` onwards that belong to
+    /// another plan are dropped. `reason` says why it replaced the previous leader, if there was one.
     pub fn handle_leader(
         &mut self,
         term: ShortTerm,
@@ -274,7 +277,8 @@ impl Player {
     ) {
         let before = self.leader.replace(term);
         if before.is_some_and(|before| before != term) {
-            (self.reason, self.told) = (reason, None);
+            self.reason = reason;
+            self.heartbeat_term = None;
             self.drop_contradicted(first, plan);
         }
     }
@@ -292,7 +296,7 @@ impl Player {
         }
     }
 
-    /// Puts a frame in its place, or counts what it is if it comes too late for that.
+    /// Stores a frame, or counts it as a duplicate or as late.
     pub(super) fn keep(&mut self, head: Head, payload: &[u8]) -> Result<(), Rejection> {
         let index = head.index;
         let streamed = head.via == Via::Stream;
@@ -310,7 +314,7 @@ impl Player {
             streamed: head.via == Via::Stream,
         };
         let held = self.frames.info(index);
-        // Live sound that was only late takes the place of what was covered with.
+        // A late original with live sound replaces the frame that another node sent as cover.
         let is_original = head.flags.has(Flags::MIXED) && !head.flags.stands_in();
         let gives_way =
             |held: &FrameInfo| is_original && held.flags.stands_in() && held.term == head.term;
@@ -363,9 +367,9 @@ impl Player {
         Ok(())
     }
 
-    /// What this listener was sent once more. A repair for several reaches those, too, that miss nothing, in a large audience as
-    /// often as not: that is no copy that was sent too much, and would hide those that are (two senders, a loop in the network).
-    /// Nor is what this node holds itself.
+    /// Counts a duplicate from the stream or a unicast repair. Multicast repairs also reach listeners that miss nothing, which is common in
+    /// a large audience. Counting those would hide the duplicates that matter (two senders, or a network loop). Frames from this node's own
+    /// copy do not count either.
     fn count_duplicate(&mut self, via: Via) {
         if matches!(via, Via::Stream | Via::Unicast) {
             self.statistics.duplicate += 1;
@@ -375,19 +379,19 @@ impl Player {
     fn count_order(&mut self, head: &Head, first_copy: bool) {
         let index = head.index;
         if head.via.was_at_hand() {
-            return; // says nothing of the station
+            return; // a local frame is no sign of the station
         }
         if first_copy && head.via == Via::Stream && self.high.is_some_and(|high| high > index) {
             self.statistics.reordered += 1;
         }
-        // Life is progress: copies of what was heard before can come from anywhere.
+        // Only a new highest index shows that the station is alive. Copies of older frames can come from anywhere.
         if self.high.is_none_or(|high| high < index) {
             self.high = Some(index);
             self.heard_at = self.now;
         }
     }
 
-    /// A copy of a frame that is already decided. It is still worth keeping: as history for others.
+    /// Handles a frame that has already been decided. It is still stored, so that it can repair other listeners.
     fn keep_old(&mut self, head: &Head, payload: &[u8]) -> Result<(), Rejection> {
         if self.frames.contains(head.index) || self.queue.saved(head.index).is_some() {
             self.count_duplicate(head.via);
@@ -396,7 +400,7 @@ impl Player {
         let missed = self
             .missing
             .binary_search_by_key(&head.index, |(index, _)| *index);
-        // If even the newest frames come late, the way has become longer.
+        // If even the newest frames are late, the network delay has grown.
         let newest = self.high.is_none_or(|high| high < head.index);
         if newest && head.via == Via::Stream {
             self.sample(head.slot().due_us(), head.arrived);

@@ -3,9 +3,9 @@
 use super::*;
 use crate::playout::adaptive::MAX_OVERDUE;
 
-/// How fast the play-out follows the timeline: 1,000 ppm, twice what clocks differ by, and no step that is heard.
+/// How far the playout offset follows the timeline per block: 1,000 ppm. That is twice the drift between clocks, and inaudible.
 const SLEW_US: i64 = 20;
-/// Timestamps may step without a hole in the sound at most this often, in samples: else a sender could run ahead of time.
+/// The minimum distance in samples between timestamp steps that are played without a hole. It keeps a sender from running ahead.
 const STEP_EVERY: u64 = 48_000;
 
 impl Stream {
@@ -27,7 +27,7 @@ impl Stream {
                 }
                 return None;
             }
-            self.pace();
+            self.slew_offset();
             self.filling = true;
         }
         if self.queued >= BLOCK {
@@ -44,7 +44,8 @@ impl Stream {
             return None;
         }
         let (seq, first) = self.held.first_key_value()?;
-        (self.cursor, self.last) = (first.start, (seq - 1, 0));
+        self.cursor = first.start;
+        self.last = (seq - 1, 0);
         self.offset_us = self.timeline.offset_us().unwrap_or(self.offset_us);
         self.phase = Phase::Playing;
         Some(Step::Begin)
@@ -56,11 +57,11 @@ impl Stream {
         Instant::from_micros(start).offset_by(self.offset_us) + self.buffer()
     }
 
-    /// When the next block is filled: with a buffer that adapts, what is missing of it is waited for a little.
+    /// When the next block is filled. An adaptive buffer waits a little longer for an incomplete block.
     pub(super) fn block_filled_at(&self) -> Instant {
         let waits = self.adaptive.is_some() && self.ending == Ending::No && !self.is_whole();
-        let patience = if waits { MAX_OVERDUE } else { Duration::ZERO };
-        self.block_due() + patience
+        let grace = if waits { MAX_OVERDUE } else { Duration::ZERO };
+        self.block_due() + grace
     }
 
     /// Whether all packets of the next block are here.
@@ -74,7 +75,7 @@ impl Stream {
         end.unwrap_or_else(|end| end) + self.queued >= self.cursor + BLOCK
     }
 
-    fn pace(&mut self) {
+    fn slew_offset(&mut self) {
         let target = self.timeline.offset_us().unwrap_or(self.offset_us);
         self.offset_us += (target - self.offset_us).clamp(-SLEW_US, SLEW_US);
     }
@@ -84,14 +85,14 @@ impl Stream {
         !self.filling && (is_over || self.phase == Phase::Finished || self.stands_still(now))
     }
 
-    /// Silence that may have no end is not handed out.
+    /// Whether emission is suspended, because the source is silent and may never resume.
     pub(in super::super) fn stands_still(&self, now: Instant) -> bool {
         self.hole >= SILENT_AFTER * BLOCK
             && self.held.is_empty()
             && now.since(self.heard_at) >= STILL_AFTER
     }
 
-    /// The next piece of a block that is not whole.
+    /// Appends the next piece to an incomplete block.
     fn fill(&mut self, now: Instant, statistics: &mut Statistics) -> Option<Step> {
         let room = BLOCK - self.queued;
         while let Some((seq, next)) = self.held.first_key_value() {
@@ -111,8 +112,8 @@ impl Stream {
         Some(Step::Pad { samples })
     }
 
-    /// Whether the packet after the last one has a timestamp that is off by less than it would be after a pause: the sender's
-    /// clock made a step (GStreamer's does at the start), its sound did not.
+    /// Whether the next packet in sequence has a small timestamp error that is not a pause. The sender's clock has then stepped while its
+    /// sound is continuous, as GStreamer's does at the start.
     fn is_step(&self, seq: u64, start: u64) -> bool {
         let off = start.abs_diff(self.cursor);
         let is_pause = start > self.cursor
@@ -130,14 +131,15 @@ impl Stream {
             && is_rare
     }
 
-    /// Decodes the next packet; nothing, if it has no sound that was not played.
+    /// Takes the next packet for decoding; `None` if the cursor has passed all of its samples.
     fn decode(&mut self, now: Instant, statistics: &mut Statistics) -> Option<Step> {
         let (seq, held) = self.held.pop_first()?;
         self.held_bytes -= held.payload.len();
         let samples = u64::from(held.samples);
         let mut skip = self.cursor.saturating_sub(held.start);
         if self.is_step(seq, held.start) {
-            (self.stepped_at, skip) = (Some(held.start), 0);
+            self.stepped_at = Some(held.start);
+            skip = 0;
         }
         self.skip_to(seq, now, statistics);
         statistics.loss_bursts.handle_frame(true);
@@ -147,7 +149,8 @@ impl Stream {
             return None;
         }
         self.append(samples - skip, Kind::Sound);
-        (self.cursor, self.hole) = (held.start + samples, 0);
+        self.cursor = held.start + samples;
+        self.hole = 0;
         Some(Step::Decode {
             payload: held.payload,
             samples: held.samples,
@@ -155,13 +158,13 @@ impl Stream {
         })
     }
 
-    /// Makes up to `samples` samples up, at most to where the fade bends.
+    /// Conceals up to `samples` samples. It stops at the next whole block of the hole, where the fade changes its slope.
     fn conceal(&mut self, samples: u64) -> Step {
         let samples = samples.min(BLOCK - self.hole % BLOCK);
         let concealment = Concealment::within(self.hole, samples);
         let kind = match concealment {
             Concealment::Silence => Kind::Silence,
-            Concealment::Extrapolate { .. } => Kind::MadeUp,
+            Concealment::Extrapolate { .. } => Kind::Concealed,
         };
         self.append(samples, kind);
         self.hole += samples;
@@ -178,12 +181,14 @@ impl Stream {
         self.cursor += samples;
     }
 
-    /// Takes a whole block off and counts it: as concealed, if any of it was made up.
+    /// Removes a complete block and counts it. It counts as concealed if any of its samples is.
     fn block(&mut self, statistics: &mut Statistics) -> Step {
         let due = self.block_due();
-        let (mut left, mut made_up, mut silence) = (BLOCK, false, true);
+        let mut left = BLOCK;
+        let mut is_concealed = false;
+        let mut silence = true;
         while let Some((samples, kind)) = self.pieces.front_mut().filter(|_| left > 0) {
-            made_up |= *kind != Kind::Sound;
+            is_concealed |= *kind != Kind::Sound;
             silence &= *kind == Kind::Silence;
             let taken = left.min(*samples);
             *samples -= taken;
@@ -193,7 +198,7 @@ impl Stream {
             }
         }
         self.queued -= BLOCK;
-        if made_up {
+        if is_concealed {
             statistics.concealed += 1;
         } else {
             statistics.received += 1;
