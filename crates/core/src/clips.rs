@@ -64,7 +64,8 @@ impl Clips {
 
     /// Updates the state of this room's loudspeaker.
     pub fn set_playback(&mut self, playback: Playback) {
-        (self.has_speaker, self.inbox.playback) = (true, playback);
+        self.has_speaker = true;
+        self.inbox.playback = playback;
     }
 
     /// Begins to announce a clip with the random `id` to `speakers`, which may include this node. It ends with [`Output::Done`].
@@ -94,7 +95,7 @@ impl Clips {
                 packets,
             } => self
                 .inbox
-                .handle_packets(from.process, (clip, first), packets, now),
+                .handle_packets(from.process, clip, first, packets, now),
             Message::Cancel { number, only } => self.handle_cancel(from, number, only, now),
             Message::Cancelled { number, clips } => {
                 for cancellation in &mut self.cancellations {
@@ -104,7 +105,7 @@ impl Clips {
         }
     }
 
-    /// Does what is due.
+    /// Runs the timers that have expired.
     pub fn handle_timeout(&mut self, now: Instant) {
         self.inbox.handle_timeout(now);
         self.announcer.handle_timeout(now, &mut self.outputs);

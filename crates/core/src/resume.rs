@@ -42,23 +42,23 @@ use recorder::Recorder;
 
 /// The interval between offers. A new sender listens for 250 ms, and must hear one.
 const OFFER_EVERY: Duration = Duration::from_millis(100);
-/// How long an offer counts, and how long a node offers before it resumes.
+/// How long an offer stays valid, and how long a node offers before it resumes.
 const OFFER_LASTS: Duration = Duration::from_millis(700);
 /// How long a node looks for a station that other nodes of the site report as on air.
-const SEARCHES_FOR: Duration = Duration::from_millis(3_500);
-/// How long a sender waits for its own disk before it founds a station without the stored queue. By then the disk counts as hanging.
-const LOADS_WITHIN: Duration = Duration::from_secs(10);
-/// How long a sender waits for the offers of others to be carried out.
-const HOLDS_FOR: Duration = Duration::from_secs(5);
+const SEARCH_TIMEOUT: Duration = Duration::from_millis(3_500);
+/// How long a sender waits for its own disk before it founds a station without the stored queue. After that the disk counts as hung.
+const LOAD_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a sender defers founding while another node offers to resume the station.
+const MAX_FOUNDING_DELAY: Duration = Duration::from_secs(5);
 
 /// What a node knows of its site.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SiteView {
-    /// The row of its station.
+    /// The document's row for the node's station.
     pub history: History,
-    /// The nodes that are there have answered.
+    /// The running nodes have had time to answer.
     pub is_settled: bool,
-    /// One of them reports the station as on air.
+    /// Another node reports the station as on air.
     pub is_on_air: bool,
     /// The site's time in milliseconds since 1970, if that is trusted.
     pub time_ms: Option<u64>,
@@ -92,13 +92,13 @@ pub struct Resumer {
     recorder: Option<Recorder>,
     /// The file has been written during this broadcast.
     has_recorded: bool,
-    /// The file is from a station in which this process has taken part, and so not from before a power cut.
+    /// This process wrote the file while it took part in a station, so the file does not date from before a power cut.
     has_written: bool,
-    /// The state that this node is putting on air.
+    /// The stored version that this node is putting on air.
     resuming: Option<Version>,
     /// An end that the document does not show yet, and when to write it.
     ending: Option<(Ending, Instant)>,
-    /// The end of the highest generation that the document has shown, and the id of the site then.
+    /// The end with the highest generation that the document has shown, and the site's id at that time.
     latest_end: Option<(Ending, Option<u64>)>,
     rival: Option<Rival>,
     claim: Option<Claim>,
@@ -112,13 +112,13 @@ pub struct Resumer {
 /// What a resident knows of its file.
 #[derive(Debug)]
 enum Stored {
-    /// It is read as soon as the station is off the air.
+    /// The file will be read as soon as the station is off the air.
     Unread,
     Loading {
         since: Instant,
     },
     Nothing,
-    /// `since` the station has been off the air.
+    /// The file has been read. The station has been off the air `since` that time.
     Ready {
         saved: Box<Saved>,
         since: Instant,
@@ -130,12 +130,12 @@ enum Stored {
 struct Rival {
     offer: (Version, NodeId),
     heard_at: Instant,
-    /// Since when there have been offers without a break.
+    /// The start of the current unbroken series of offers.
     since: Instant,
 }
 
 impl Resumer {
-    /// For the station called `name`. A node that is not resident only records the ends of queues.
+    /// Creates the resumer for the station called `name`. A node that is not resident only records the ends of queues.
     pub fn new(name: &str, process: NodeId, is_resident: bool, now: Instant) -> Resumer {
         Resumer {
             name: name.into(),
@@ -176,7 +176,8 @@ impl Resumer {
         }
         match *message {
             Message::Offer { version, .. } => {
-                let (offer, known) = ((version, from), self.rival(now));
+                let offer = (version, from);
+                let known = self.rival(now);
                 if known.is_none_or(|known| offer >= known.offer) {
                     self.rival = Some(Rival {
                         offer,
@@ -228,7 +229,7 @@ impl Resumer {
         }
     }
 
-    /// The job that was polled last could not be started, because the disk has too many.
+    /// Reports that the last polled job could not be started, because the disk's queue is full.
     pub fn handle_refused_job(&mut self, now: Instant) {
         let unpolled = self
             .outputs
@@ -242,7 +243,8 @@ impl Resumer {
         }
     }
 
-    /// Looks at the node, and does what is due. Call it in every turn, at least once a second, before the node's own deadlines.
+    /// Observes the node, and runs expired timers. Call it in every turn of the event loop, at least once a second, and before the node's
+    /// own timers.
     pub fn advance(&mut self, node: &mut Node, site: SiteView, now: Instant) {
         self.latest = now;
         self.notice_station(node, site);
@@ -257,16 +259,16 @@ impl Resumer {
         }
         let is_awaited = self
             .rival(now)
-            .is_some_and(|rival| now < rival.since + HOLDS_FOR);
+            .is_some_and(|rival| now < rival.since + MAX_FOUNDING_DELAY);
         let has_own = match self.stored {
-            Stored::Loading { since } => now < since + LOADS_WITHIN,
+            Stored::Loading { since } => now < since + LOAD_TIMEOUT,
             Stored::Ready { .. } => true,
             Stored::Unread | Stored::Nothing => false,
         };
         node.hold_founding((is_awaited || has_own) && self.airing.is_none(), now);
     }
 
-    /// The node exits, or moves to another station. The remaining outputs store what the disk and the site lack.
+    /// Handles the node's exit or its move to another station. The remaining outputs bring the disk and the site up to date.
     pub fn handle_leave(&mut self, node: &mut Node, site: SiteView) {
         self.notice_station(node, site);
         self.leave_station();
@@ -284,7 +286,10 @@ impl Resumer {
     /// When to call [`Resumer::advance`] next, if that is sooner than in a second.
     pub fn poll_timeout(&self) -> Option<Instant> {
         let offers = (self.is_resuming() && self.offers_at > self.latest).then_some(self.offers_at);
-        let edit = (self.recorder.as_ref()).and_then(|recorder| recorder.poll_timeout(self.latest));
+        let edit = self
+            .recorder
+            .as_ref()
+            .and_then(|recorder| recorder.poll_timeout(self.latest));
         let rival = self
             .rival(self.latest)
             .map(|rival| rival.heard_at + OFFER_LASTS);
@@ -302,7 +307,7 @@ impl Resumer {
     /// Whether this node or another one is about to put the station on air.
     pub fn is_resuming(&self) -> bool {
         let is_due = match self.stored {
-            Stored::Loading { since } => self.latest < since + LOADS_WITHIN,
+            Stored::Loading { since } => self.latest < since + LOAD_TIMEOUT,
             Stored::Unread | Stored::Ready { .. } => true,
             Stored::Nothing => false,
         };
@@ -313,7 +318,10 @@ impl Resumer {
     fn try_to_resume(&mut self, node: &mut Node, site: SiteView) {
         let now = self.latest;
         let (side, since) = match &self.stored {
-            Stored::Unread if !node.config().standby => return self.stored = Stored::Nothing,
+            Stored::Unread if !node.config().standby => {
+                self.stored = Stored::Nothing;
+                return;
+            }
             Stored::Unread if node.can_resume() => {
                 self.stored = Stored::Loading { since: now };
                 return self.submit(Purpose::Load, Job::Load);
@@ -322,8 +330,10 @@ impl Resumer {
             _ => return,
         };
         let version = side.version;
-        let has_outlived =
-            (site.history.ended).is_some_and(|ending| endings::outlives(&side, ending));
+        let has_outlived = site
+            .history
+            .ended
+            .is_some_and(|ending| endings::outlives(&side, ending));
         if site.history.has_ended(version.lineage) && !has_outlived {
             return self.forget();
         }
@@ -335,7 +345,7 @@ impl Resumer {
         }
         self.offer(version);
         let wait = if site.is_on_air {
-            SEARCHES_FOR
+            SEARCH_TIMEOUT
         } else {
             OFFER_LASTS
         };
@@ -349,19 +359,23 @@ impl Resumer {
         else {
             return;
         };
-        let (origin, buffer) = (saved.side(), saved.buffer());
+        let origin = saved.side();
+        let buffer = saved.buffer();
         node.resume(
             saved.queue,
             buffer,
             saved.position.quorum.max(1),
             self.latest,
         );
-        let (version, station) = (origin.version, node.config().station);
-        let latest = (history.started).filter(|started| started.lineage == version.lineage);
+        let version = origin.version;
+        let station = node.config().station;
+        let latest = history
+            .started
+            .filter(|started| started.lineage == version.lineage);
         let restarts = latest
             .map_or(0, |latest| latest.restarts)
             .max(version.restarts);
-        // A queue that has outlived its end needs a new name.
+        // A queue that has outlived its recorded end needs a new lineage.
         let lineage = if history.has_ended(version.lineage) {
             history.next_broadcast(station, self.generation).lineage
         } else {
@@ -380,7 +394,8 @@ impl Resumer {
         if self.latest >= self.offers_at {
             self.offers_at = self.latest + OFFER_EVERY;
             let station = self.name.clone();
-            (self.outputs).push_back(Output::Send(Message::Offer { station, version }));
+            self.outputs
+                .push_back(Output::Send(Message::Offer { station, version }));
         }
     }
 

@@ -1,7 +1,8 @@
-//! The site: what all nodes of a building know together, whichever station they are on.
+//! The site: the state that all nodes of a building share, whichever station they are on.
 //!
-//! It has two parts. The [`Document`] lasts: it holds rooms, stations and settings, and every node can edit it without a leader. Presence
-//! is soft state: each running node says in its beacons what it is doing. [`View`] joins the two. `docs/site-protocol.md` has the rules.
+//! It has two parts. The [`Document`] is persistent: it holds rooms, stations and settings, and every node can edit it without a leader.
+//! Presence is soft state: each running node reports its activity in beacons. [`View`] joins the two. `docs/site-protocol.md` has the
+//! rules.
 //!
 //! * `document`, `schema`, `edits`, `visitors`: the replicated data, its meaning, and the changes that people make
 //! * `authoring`, `stamps`: which of two edits wins; `membership`, `joining`: the site's id; `merges`: what a merge has overruled
@@ -63,9 +64,9 @@ use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
 pub use view::{Kind, Member, Room, Running, Station, View, has_id};
 
-/// By then a newcomer has heard the other nodes, and merged their documents.
+/// The time that a new node needs to hear the other nodes and merge their documents.
 const SETTLES_AFTER: Duration = Duration::from_secs(1);
-/// Beacons that a node sends to single askers in a second. Beyond that, one to the group answers them all.
+/// The most unicast replies to queries per second. Beyond that, one beacon to the group answers them all.
 const MAX_ANSWERS_PER_SECOND: usize = 64;
 /// A resident corrects its row at most this often, in case another node keeps changing it back.
 const RECORD_EVERY: Duration = Duration::from_millis(250);
@@ -77,12 +78,12 @@ pub struct Site {
     flags: Flags,
     started: Instant,
     document: Document,
-    /// Read from the document on demand, and dropped when its part of that changes.
+    /// A cache of the document's playlists and radios, dropped whenever they change.
     saved: OnceCell<Arc<Saved>>,
     /// `None` unless the node is resident.
     journal: Option<Journal>,
     speaker: Option<OwnSpeaker>,
-    /// The settings that were last put out.
+    /// The settings of the last `Output::Settings`.
     settings: Option<Settings>,
     activity: Activity,
     presence: Presence,
@@ -120,7 +121,9 @@ impl Site {
             document: Document::default(),
             saved: OnceCell::new(),
             journal: is_resident.then(Journal::default),
-            speaker: (config.speaker).map(|speaker| OwnSpeaker::new(speaker, process, is_resident)),
+            speaker: config
+                .speaker
+                .map(|speaker| OwnSpeaker::new(speaker, process, is_resident)),
             settings: None,
             activity: Activity::default(),
             presence: Presence {
@@ -168,13 +171,8 @@ impl Site {
         let fields = self.stamp(effect.changes)?;
         let outdated = effect.outdated.into_iter();
         let retractions = outdated.filter_map(|key| self.document.amendment(key, None));
-        self.publish(
-            &fields
-                .iter()
-                .cloned()
-                .chain(retractions)
-                .collect::<Vec<_>>(),
-        );
+        let published: Vec<_> = fields.iter().cloned().chain(retractions).collect();
+        self.publish(&published);
         effect.targets.remove(&self.process);
         self.pending.push(ticket, fields, effect.targets, self.now);
         Ok(())
@@ -190,12 +188,17 @@ impl Site {
         Ok(())
     }
 
-    /// A resident's file has been read. If there is none or it cannot be read, `contents` is empty.
+    /// Handles the contents of a resident's file, which are empty if the file is missing or unreadable.
     pub fn handle_read(&mut self, contents: &Contents) {
-        let stored = (contents.identity).or_else(|| membership::inherit(&contents.document));
-        // A disk that hangs may answer after the node has joined a site.
-        let is_foreign =
-            (self.presence.identity.zip(stored)).is_some_and(|(own, stored)| own.id != stored.id);
+        let stored = contents
+            .identity
+            .or_else(|| membership::inherit(&contents.document));
+        // A slow disk may answer only after the node has joined another site.
+        let is_foreign = self
+            .presence
+            .identity
+            .zip(stored)
+            .is_some_and(|(own, stored)| own.id != stored.id);
         let fields = contents.document.fields();
         if self.merge(fields.filter(|(key, _)| !(is_foreign && membership::is_private(key)))) {
             self.beacons.handle_news();
@@ -209,19 +212,21 @@ impl Site {
         self.handle_change();
     }
 
-    /// The last [`Output::Write`] has ended.
+    /// Handles the end of the last [`Output::Write`].
     pub fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
         if let Some(journal) = &mut self.journal {
             journal.handle_written(has_succeeded, now);
         }
     }
 
-    /// Reading or writing the file takes far too long.
+    /// Reports that a read or write of the file is taking far too long.
     pub fn handle_disk_hang(&mut self) {
-        self.journal.iter_mut().for_each(Journal::handle_hang);
+        if let Some(journal) = &mut self.journal {
+            journal.handle_hang();
+        }
     }
 
-    /// The speaker's volume was changed by other means than the site.
+    /// Handles a change of the speaker's volume that did not come through the site.
     pub fn handle_volume(&mut self, volume: Volume) {
         if let (Some(speaker), Some(settings)) = (&mut self.speaker, &mut self.settings)
             && settings.speaker.volume != volume
@@ -232,7 +237,7 @@ impl Site {
         }
     }
 
-    /// The speaker has this id from now on.
+    /// Changes the speaker's id.
     pub fn set_speaker_id(&mut self, id: SpeakerId) {
         if let Some(speaker) = self.speaker.as_mut().filter(|speaker| speaker.id() != id) {
             speaker.set_id(id);
@@ -240,13 +245,15 @@ impl Site {
         }
     }
 
-    /// The speaker's id may belong to another computer, from whose disk this one's was copied.
+    /// Marks the speaker's id as doubtful, because this disk may be a copy of another computer's.
     pub fn doubt_speaker_id(&mut self) {
-        self.speaker.iter_mut().for_each(OwnSpeaker::doubt_id);
+        if let Some(speaker) = &mut self.speaker {
+            speaker.doubt_id();
+        }
         self.handle_change();
     }
 
-    /// Updates what the node says about its station.
+    /// Updates what the node reports about its station.
     pub fn set_activity(&mut self, activity: Activity) {
         if activity != self.activity {
             self.activity = activity;
@@ -255,21 +262,23 @@ impl Site {
         }
     }
 
-    /// The node has come to another network, or back to its own, and asks who is there.
+    /// Restarts discovery, because the node has moved to another network or has reconnected.
     pub fn handle_network(&mut self, now: Instant) {
         self.beacons = Beacons::new(now);
     }
 
-    /// Does what is due.
+    /// Runs the timers that have expired.
     pub fn handle_timeout(&mut self, now: Instant) {
         self.now = self.now.max(now);
-        // The file may hold another id for the speaker.
+        // Record nothing until the file has been read, because it may hold another id for the speaker.
         if self.record_at.take_if(|at| *at <= now).is_some() && !self.is_reading() {
             self.record();
         }
         self.review_identity();
         let time_us = self.time_us();
-        let repeated = (self.pending).poll_repeats(&self.document, self.process, time_us);
+        let repeated = self
+            .pending
+            .poll_repeats(&self.document, self.process, time_us);
         self.publish(&repeated);
         self.store();
         let done = self.pending.poll_done(
@@ -324,7 +333,7 @@ impl Site {
         self.process
     }
 
-    /// What this node says about itself.
+    /// The presence that this node announces.
     pub fn presence(&self) -> &Presence {
         &self.presence
     }
@@ -387,7 +396,7 @@ impl Site {
         )
     }
 
-    /// Returns whether any field is news.
+    /// Merges fields into the document, and returns whether any of them changed it.
     fn merge<'a>(&mut self, fields: impl Iterator<Item = (&'a Key, &'a Field)>) -> bool {
         let mut has_news = false;
         for (key, field) in fields {
@@ -396,9 +405,9 @@ impl Site {
                 if Saved::has_key(key) {
                     self.saved.take();
                 }
-                self.journal
-                    .iter_mut()
-                    .for_each(|journal| journal.handle_change(key));
+                if let Some(journal) = &mut self.journal {
+                    journal.handle_change(key);
+                }
             }
         }
         if has_news {
@@ -407,10 +416,11 @@ impl Site {
         has_news
     }
 
-    /// Derives the speaker's settings and the presence anew.
+    /// Recomputes the speaker's settings and the presence.
     fn handle_change(&mut self) {
         self.revision += 1;
         let is_settled = self.is_settled(self.now);
+        let station = self.flags.station.as_ref().unwrap_or(&self.activity.picked);
         let mut presence = Presence {
             http_port: self.activity.http_port,
             playback: self.activity.playback,
@@ -418,18 +428,13 @@ impl Site {
             is_host: self.activity.is_host,
             clock: self.activity.clock,
             sounds: self.activity.sounds,
-            station: Some(
-                self.flags
-                    .station
-                    .as_ref()
-                    .unwrap_or(&self.activity.picked)
-                    .clone(),
-            ),
+            station: Some(station.clone()),
             ..self.presence.clone()
         };
         if let Some(speaker) = &mut self.speaker {
             let settings = speaker.follow(&self.document, &self.flags, is_settled);
-            (presence.name, presence.speaker) = (settings.name.clone(), Some(settings.speaker));
+            presence.name = settings.name.clone();
+            presence.speaker = Some(settings.speaker);
             match &settings.tuning {
                 Tuning::Automatic => {}
                 Tuning::Station(name) => presence.station = Some(name.clone()),
@@ -441,8 +446,9 @@ impl Site {
             }
         }
         if presence.station != self.presence.station {
-            // The node is still in its previous station.
-            (presence.playback, self.activity.playback) = Default::default();
+            // The playback state still describes the previous station.
+            presence.playback = Playback::default();
+            self.activity.playback = Playback::default();
         }
         if presence != self.presence {
             self.presence = presence;
@@ -453,7 +459,7 @@ impl Site {
         }
     }
 
-    /// A resident lists its speaker and its station, so that they stay while it is offline.
+    /// Records a resident's speaker and station in the document, so that they stay listed while it is offline.
     fn record(&mut self) {
         let station = self.flags.station.as_deref().unwrap_or_default();
         let mut changes = schema::record_station(&self.document, station);
@@ -462,8 +468,8 @@ impl Site {
             changes.extend(speaker.record(&self.document, &self.flags));
             defaults = speaker.defaults(&self.document);
         }
-        // In a full document, the speaker is listed only while it runs.
-        let _full = self.write(changes);
+        // If the document is full, the speaker is listed only while it runs.
+        let _ = self.write(changes);
         self.assume(defaults);
     }
 
@@ -472,7 +478,9 @@ impl Site {
     }
 
     fn store(&mut self) {
-        let write = (self.journal.as_mut())
+        let write = self
+            .journal
+            .as_mut()
             .and_then(|journal| journal.poll_write(&self.document, self.now));
         self.outputs.extend(write.map(Output::Write));
     }

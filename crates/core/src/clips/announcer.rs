@@ -17,9 +17,9 @@ const DATAGRAMS_PER_SECOND: u32 = 2_500;
 const BURST: u32 = 25;
 /// After this time a clip starts even if some speakers lack packets or are still opening their devices. It fails if none answers.
 const PREPARE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Every speaker has finished this long after the end, whatever its delay.
+/// Every speaker has finished within this time after a clip's end, whatever its delay.
 const FINISH_TIMEOUT: Duration = Duration::from_secs(10);
-/// No speaker needs a later start, whatever its delay and latency.
+/// The longest time from choosing a start to the start itself. No speaker's delay and latency require more.
 const MAX_LEAD: Duration = Duration::from_secs(10);
 
 /// The clips that this node announces.
@@ -103,19 +103,23 @@ impl Announcer {
 
     /// Cancels one clip or all, and returns their ids.
     pub(super) fn cancel(&mut self, only: Option<TrackId>, now: Instant) -> Vec<TrackId> {
-        let is_meant =
+        let is_selected =
             |clip: &&mut Clip| clip.cancelled_at.is_none() && only.is_none_or(|id| id == clip.id);
         let cancel = |clip: &mut Clip| {
             clip.cancel(now);
             clip.id
         };
-        self.clips.iter_mut().filter(is_meant).map(cancel).collect()
+        self.clips
+            .iter_mut()
+            .filter(is_selected)
+            .map(cancel)
+            .collect()
     }
 
     pub(super) fn handle_timeout(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
         self.clips.retain_mut(|clip| clip.advance(now, outputs));
         while self.pace.free_at() <= now
-            && let Some((clip, n)) = self.neediest()
+            && let Some((clip, n)) = self.next_transfer()
         {
             let clip = &mut self.clips[clip];
             let messages = clip.recipients[n].take_missing(clip.id, &clip.packets);
@@ -140,12 +144,12 @@ impl Announcer {
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         let recipients = self.clips.iter().flat_map(|clip| &clip.recipients);
         let open = recipients.filter(|recipient| recipient.outcome().is_none());
-        let data = self.neediest().map(|_| self.pace.free_at());
+        let data = self.next_transfer().map(|_| self.pace.free_at());
         open.map(|recipient| recipient.next_round).chain(data).min()
     }
 
     /// The indices of the clip and recipient to send packets to next: the oldest clip, and the speaker that holds least of it.
-    fn neediest(&self) -> Option<(usize, usize)> {
+    fn next_transfer(&self) -> Option<(usize, usize)> {
         let clips = self.clips.iter().enumerate();
         clips
             .filter(|(_, clip)| clip.cancelled_at.is_none())
@@ -190,14 +194,15 @@ impl Clip {
 
     /// Whether the speakers that answer have the packets and are ready to play.
     fn is_prepared(&self, now: Instant) -> bool {
-        // A microphone stays a little ahead of every speaker.
-        let needed = match self.is_complete {
-            true => self.available(),
-            false => self.available().saturating_sub(WINDOW).max(1),
+        // A live clip from a microphone keeps growing, so no speaker ever holds all of it.
+        let needed = if self.is_complete {
+            self.available()
+        } else {
+            self.available().saturating_sub(WINDOW).max(1)
         };
         let is_overdue = now.since(self.created) >= PREPARE_TIMEOUT;
         let is_prepared = |one: &Recipient| {
-            (one.progress()).is_some_and(|known| {
+            one.progress().is_some_and(|known| {
                 is_overdue || known.sound != Sound::Opening && known.held >= needed
             })
         };

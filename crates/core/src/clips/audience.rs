@@ -20,7 +20,7 @@ pub enum Address {
 pub struct Audience {
     /// The addressed speakers of each room. No speaker appears twice, and no room is empty.
     rooms: Vec<Vec<Member>>,
-    /// The user named the rooms, so each of them matters.
+    /// The user named the rooms, so the clip succeeds only if all of them play it.
     is_named: bool,
 }
 
@@ -29,7 +29,7 @@ pub struct Audience {
 pub struct Verdict {
     /// The names of the rooms that played it.
     pub played: Vec<String>,
-    /// The names of the others.
+    /// The names of the rooms that did not.
     pub missed: Vec<String>,
     /// All named rooms played it; for [`Address::Everywhere`], at least one room did.
     pub is_success: bool,
@@ -46,7 +46,9 @@ impl Audience {
                 .iter()
                 .map(|name| view.find(name))
                 .collect::<Result<_, _>>()?,
-            Address::Everywhere => (view.rooms.iter())
+            Address::Everywhere => view
+                .rooms
+                .iter()
                 .map(|room| {
                     room.members
                         .iter()
@@ -112,7 +114,8 @@ impl Audience {
                 .filter_map(|member| receipt(member, receipts)?.outcome);
             outcomes.any(|outcome| outcome == Outcome::Played)
         };
-        let (played, missed) = (self.names(has_played), self.names(|room| !has_played(room)));
+        let played = self.names(has_played);
+        let missed = self.names(|room| !has_played(room));
         Verdict {
             is_success: !played.is_empty() && (missed.is_empty() || !self.is_named),
             played,
@@ -141,7 +144,8 @@ fn trouble(member: &Member, receipts: &[Receipt]) -> Option<&'static str> {
         return Some("is offline and misses the announcement");
     }
     let is_silent = member.speaker.volume.is_silent();
-    (receipt(member, receipts).and_then(failure))
+    receipt(member, receipts)
+        .and_then(failure)
         .or(is_silent.then_some("is muted or at volume 0; lanradio volume turns it up"))
 }
 

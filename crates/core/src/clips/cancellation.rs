@@ -11,7 +11,7 @@ use lanradio_wire::time::Instant;
 /// The request is sent this many times, [`INTERVAL`] apart. It suffices that the announcer or one room hears it once.
 const REPETITIONS: u32 = 5;
 const INTERVAL: Duration = Duration::from_millis(60);
-/// The most clips that are counted.
+/// The most cancelled clips that one request collects.
 const MAX_CLIPS: usize = 256;
 
 #[derive(Debug)]
@@ -46,18 +46,21 @@ impl Cancellation {
         if now < self.next {
             return None;
         }
-        let (number, only) = (self.number, self.only);
-        (self.sent, self.next) = (self.sent + 1, now + INTERVAL);
-        Some(match self.is_done() {
-            true => Output::Cancelled {
+        let number = self.number;
+        let only = self.only;
+        self.sent += 1;
+        self.next = now + INTERVAL;
+        if self.is_done() {
+            Some(Output::Cancelled {
                 number,
                 clips: self.clips.iter().copied().collect(),
-            },
-            false => Output::Send {
+            })
+        } else {
+            Some(Output::Send {
                 to: None,
                 message: Message::Cancel { number, only },
-            },
-        })
+            })
+        }
     }
 
     pub(super) fn poll_timeout(&self) -> Instant {

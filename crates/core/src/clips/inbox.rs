@@ -15,11 +15,11 @@ use lanradio_wire::{FRAME, NodeId, TrackId};
 
 /// An announcer may use a turn for this long after it sent the offer that asked for it.
 pub(super) const TURN: Duration = Duration::from_secs(1);
-/// The time that a start may take to arrive, with several repetitions.
+/// The time allowed for the chosen start to reach a room, including several retransmissions.
 const DELIVERY: Duration = Duration::from_millis(250);
-/// An announcer that has been silent for this long is taken for dead.
+/// An announcer that has been silent for this long is considered dead.
 const ANNOUNCER_TIMEOUT: Duration = Duration::from_secs(3);
-/// A start that lies further ahead would only block the room.
+/// The furthest that a start may lie ahead. A later one would only block the room.
 const MAX_WAIT_US: i64 = 20_000_000;
 /// The memory for all open clips. Ten minutes at the highest bitrate fit.
 const MAX_BYTES: usize = 48 << 20;
@@ -35,7 +35,7 @@ const TICK: Duration = Duration::from_millis(50);
 /// The state of this room's loudspeaker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Playback {
-    /// How long before it is heard sound may be written to the output.
+    /// The longest time from writing sound to the output until it is heard.
     pub lead: Duration,
     /// The room plays this much later than the others.
     pub delay_us: i64,
@@ -74,10 +74,10 @@ struct Clip {
 #[derive(Clone, Copy, Debug)]
 enum Phase {
     Waiting,
-    /// Its announcer was told that it may start, and can still do so until this instant.
+    /// The announcer was granted the turn, and may use it until this instant.
     HasTurn(Instant),
     Scheduled {
-        /// Shows the position in a room without a delay.
+        /// Maps local time to the position in the clip, without the room's delay.
         clock: ClockMap,
         has_begun: bool,
     },
@@ -99,7 +99,8 @@ impl Inbox {
             if clip.announcer != from || offer.round <= clip.round {
                 return None;
             }
-            (clip.round, clip.heard_at) = (offer.round, now);
+            clip.round = offer.round;
+            clip.heard_at = now;
             clip.ticket = clip.ticket.max(offer.ticket);
             // The mixer learns the length together with the start.
             if offer.plan != Plan::Wait || !matches!(clip.phase, Phase::Scheduled { .. }) {
@@ -117,7 +118,8 @@ impl Inbox {
                     position_us,
                     skew_ppb,
                 } => {
-                    let (at, skew_ppm) = (Instant::from_micros(at_us), f64::from(skew_ppb) / 1e3);
+                    let at = Instant::from_micros(at_us);
+                    let skew_ppm = f64::from(skew_ppb) / 1e3;
                     self.schedule(id, ClockMap::new(at, position_us as f64, skew_ppm), now);
                 }
                 Plan::Stop => self.close(id, Outcome::Cancelled),
@@ -132,7 +134,8 @@ impl Inbox {
     pub(super) fn handle_packets(
         &mut self,
         from: NodeId,
-        (id, first): (TrackId, u32),
+        id: TrackId,
+        first: u32,
         packets: Vec<Vec<u8>>,
         now: Instant,
     ) {
@@ -230,7 +233,7 @@ impl Inbox {
         })
     }
 
-    /// When a waiting clip could start, without the room's delay. `None` if it is not next, or if the clip before it has long to go.
+    /// When a waiting clip could start, without the room's delay. `None` if it is not next, or if the clip before it does not end soon.
     fn earliest_start(&self, id: TrackId, now: Instant) -> Option<Instant> {
         let own = self.open.get(&id)?;
         if let Phase::Scheduled { .. } = own.phase {
@@ -343,7 +346,7 @@ impl Clip {
         Some((position_us / FRAME_MICROS).min(MAX_FRAMES.into()) as u32)
     }
 
-    /// When it ends, without the room's delay.
+    /// When the clip ends, without the room's delay.
     fn end(&self) -> Option<Instant> {
         let Phase::Scheduled { clock, .. } = self.phase else {
             return None;

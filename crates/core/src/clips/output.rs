@@ -41,7 +41,7 @@ pub enum Output {
         /// The message.
         message: Message,
     },
-    /// News of a clip for this room.
+    /// An event of a clip that plays in this room.
     Room(TrackId, RoomEvent),
     /// The rooms that answer have received a clip of this node, and will play it in its turn.
     Accepted {
@@ -77,7 +77,7 @@ pub enum RoomEvent {
     Packets(Vec<Vec<u8>>),
     /// When it plays. This is repeated as the estimate improves.
     Schedule {
-        /// Shows the position in the clip, with the room's delay applied.
+        /// Maps local time to the position in the clip, with the room's delay applied.
         clock: ClockMap,
         /// The clip's length, if that is known.
         frames: Option<u32>,

@@ -1,4 +1,4 @@
-//! A token bucket for datagrams, which also tells when the next one may leave.
+//! A token bucket that paces datagrams.
 
 use std::time::Duration;
 

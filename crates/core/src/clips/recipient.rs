@@ -23,7 +23,7 @@ const MIN_SAMPLES: u32 = 8;
 const PROBE: Duration = Duration::from_millis(10);
 /// A speaker that has not answered for this long is not waited for.
 const ABSENT_AFTER: Duration = Duration::from_secs(2);
-/// The packets in one datagram, with their lengths. A larger packet travels alone.
+/// The size limit for the packets in one datagram, including their length fields. A larger packet travels alone.
 const DATAGRAM_BYTES: usize = 1_100;
 
 #[derive(Debug)]
@@ -36,7 +36,7 @@ pub(super) struct Recipient {
     answered_round: u32,
     /// When the first of the unanswered offers was sent.
     asked_at: Option<Instant>,
-    /// Its latest state, and when the offer was sent that asked for it.
+    /// The speaker's latest state, and the send time of the offer that it answers.
     state: Option<(State, Instant)>,
     clock: ClockFilter,
     samples: u32,
@@ -60,11 +60,12 @@ impl Recipient {
     /// Takes the answer to an offer. `has_start` says whether the clip has a start that the speaker should know.
     pub(super) fn handle_status(&mut self, status: &Status, has_start: bool, arrived: Instant) {
         let offered = Instant::from_micros(status.offered_us);
-        let is_news = self.answered_round < status.round && status.round <= self.round;
-        if !is_news || offered > arrived || self.outcome().is_some() {
+        let is_new = self.answered_round < status.round && status.round <= self.round;
+        if !is_new || offered > arrived || self.outcome().is_some() {
             return;
         }
-        (self.answered_round, self.asked_at) = (status.round, None);
+        self.answered_round = status.round;
+        self.asked_at = None;
         self.state = Some((status.state, offered));
         self.clock.handle_sample(&Sample {
             sent: offered,
@@ -89,7 +90,7 @@ impl Recipient {
         self.round
     }
 
-    /// The first frame that may be sent to it now, out of `available`.
+    /// The first frame that may be sent to the speaker now, out of `available`.
     pub(super) fn wanted(&self, available: u32) -> Option<u32> {
         let held = self.progress()?.held;
         (held < available && self.answered_round >= self.data_round).then_some(held)
@@ -102,7 +103,8 @@ impl Recipient {
         };
         self.data_round = self.round + 1;
         let window = all.iter().skip(held as usize).zip(0..WINDOW);
-        let (mut messages, mut bytes) = (Vec::new(), 0);
+        let mut messages = Vec::new();
+        let mut bytes = 0;
         for (packet, n) in window.filter(|(_, n)| ahead >> n & 1 == 0) {
             let size = packet.len() + 2;
             bytes += size;
@@ -125,7 +127,7 @@ impl Recipient {
         messages
     }
 
-    /// The earliest start that it accepts, on this node's clock; `None` unless the clip has its turn there.
+    /// The earliest start that the speaker accepts, on this node's clock; `None` unless the clip has its turn there.
     pub(super) fn earliest_start(&self, now: Instant) -> Option<Instant> {
         let age = now.since(self.state?.1);
         let earliest_us = self.progress()?.earliest_us?;
@@ -145,7 +147,7 @@ impl Recipient {
             })
     }
 
-    /// What it has of the clip; `None` before its first answer and after its last.
+    /// The speaker's progress with the clip; `None` before its first answer and once it has closed the clip.
     pub(super) fn progress(&self) -> Option<Progress> {
         match self.state? {
             (State::Open(progress), _) => Some(progress),
@@ -160,7 +162,7 @@ impl Recipient {
         }
     }
 
-    /// Whether it has yet to finish, and is waited for.
+    /// Whether the speaker is still answering and has not finished.
     pub(super) fn is_present(&self, now: Instant) -> bool {
         self.outcome().is_none() && self.silence(now) < ABSENT_AFTER
     }

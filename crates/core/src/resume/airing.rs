@@ -12,26 +12,27 @@ use lanradio_wire::site::resume::{Command, Lineage, Side, Version};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, StationId};
 
-/// For this long, a resumed station is as new as the state from which it began. A switch or a router has started by then.
+/// For this long, a resumed station is compared by the version from which it was resumed. That gives a switch or router time to boot.
 const ORIGIN_COUNTS_FOR: Duration = Duration::from_secs(300);
-/// Rooms that are new to a station may have just come from the other side, so they count against that side's claim only after this time.
+/// A room counts towards its side in a contest only after this time, because it may have just come over from the other side.
 pub(super) const COUNTS_IN_CONTEST: Duration = Duration::from_secs(3);
-/// The same against that side's stop. Its rooms join at once, and the document that reports the stop can take several beacons.
+/// A room counts against another side's stop only after this time. That side's rooms join at once, while the document that reports the stop
+/// can take several beacons to arrive.
 const COUNTS_AGAINST_STOP: Duration = Duration::from_secs(15);
-/// How long a follower leaves it to its leader to act on an end that the site reports. A released leader never does.
+/// How long a follower waits for its leader to act on an end that the site reports. A leader of the earlier release never acts.
 pub(super) const LEADER_ACTS_WITHIN: Duration = Duration::from_secs(3);
-/// The pause before a node repeats a `started` field that another has overwritten. It doubles, so that two stations of one name do not
-/// wear out the disks.
+/// The delay before a node rewrites a `started` field that another node has overwritten. It doubles each time, so that two stations with
+/// one name do not wear out the disks.
 const REPEAT_AFTER: Duration = Duration::from_secs(2);
-const REPEAT_AT_LEAST: Duration = Duration::from_secs(3_600);
+const MAX_REPEAT_DELAY: Duration = Duration::from_secs(3_600);
 
-/// What a node knows when it looks at its station.
+/// The node's state that an `Airing` needs for its decisions.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Circumstances {
+pub(super) struct Context {
     pub(super) history: History,
-    /// It is a resident, and has heard the site.
+    /// The node may assign a lineage, because it is a resident and has heard from the site.
     pub(super) may_name: bool,
-    /// The highest generation that it has stored or played.
+    /// The highest generation that the node has stored or played.
     pub(super) generation: u64,
     /// The site's time, if that is trusted.
     pub(super) time_ms: Option<u64>,
@@ -42,7 +43,7 @@ pub(super) struct Circumstances {
 #[derive(Debug)]
 pub(super) struct Airing {
     pub(super) station: StationId,
-    /// None until a resident has named it.
+    /// `None` until a resident has assigned it a lineage.
     pub(super) broadcast: Option<Broadcast>,
     pub(super) contest: Option<Contest>,
     /// When this node founded or joined it.
@@ -54,11 +55,11 @@ pub(super) struct Airing {
     last_side: Option<Side>,
     has_songs: bool,
     has_played: bool,
-    /// Until then a follower waits for the leader to name the broadcast.
+    /// Until this time, a follower leaves it to the leader to assign a lineage.
     names_at: Instant,
     repeats_at: Instant,
     repeat_after: Duration,
-    /// Since when the site has said that this queue has ended.
+    /// When this node first saw the site report the queue as ended.
     ended_since: Option<Instant>,
 }
 
@@ -91,26 +92,24 @@ impl Airing {
         }
     }
 
-    /// Names the broadcast, and stops it if it should not be on air. Returns it if the site has to be told.
-    pub(super) fn advance(
-        &mut self,
-        node: &mut Node,
-        circumstances: Circumstances,
-    ) -> Option<Broadcast> {
-        let Circumstances {
+    /// Assigns the broadcast a lineage, and stops it if it should not be on air. Returns the broadcast if it must be written to the site.
+    pub(super) fn advance(&mut self, node: &mut Node, context: Context) -> Option<Broadcast> {
+        let Context {
             history,
             may_name,
             generation,
             time_ms,
             now,
-        } = circumstances;
+        } = context;
         self.usage.observe(node, time_ms, now);
         self.last_side = Some(self.side(node, Duration::ZERO));
         self.has_songs |= !node.plan().queue().is_empty();
         self.has_played |= node.play_position() > FrameIndex(0);
         let leads = node.term().is_some();
         let is_turn = leads || now >= self.names_at;
-        let recorded = (history.started).filter(|started| started.station == self.station);
+        let recorded = history
+            .started
+            .filter(|started| started.station == self.station);
         self.broadcast = self.broadcast.max(recorded);
         if self.broadcast.is_none() && may_name && self.has_songs && is_turn {
             self.broadcast = Some(history.next_broadcast(self.station, generation));
@@ -118,7 +117,8 @@ impl Airing {
         let broadcast = self.broadcast?;
         if !history.has_ended(broadcast.lineage) {
             self.ended_since = None;
-        } else if (history.ended)
+        } else if history
+            .ended
             .is_some_and(|ending| self.is_obsolete(node, broadcast, ending, now))
             && node.handle_stop(EndReason::Stopped, now)
         {
@@ -133,7 +133,7 @@ impl Airing {
             return None;
         }
         self.repeats_at = now + self.repeat_after;
-        self.repeat_after = (2 * self.repeat_after).min(REPEAT_AT_LEAST);
+        self.repeat_after = (2 * self.repeat_after).min(MAX_REPEAT_DELAY);
         self.broadcast
     }
 
@@ -146,21 +146,21 @@ impl Airing {
         }
     }
 
-    /// What to tell the site of such an end. Nothing if a resumed station has played nothing, because another resident may have more.
-    /// A follower that does not know the broadcast yet reports nothing either: a new lineage would mark every earlier queue as ended.
+    /// The end to record in the site. `None` if a resumed station has played nothing, because another resident may hold more of the queue.
+    /// Also `None` for a follower that does not know the broadcast yet, because a new lineage would mark every earlier queue as ended.
     pub(super) fn ending(
         &self,
         reason: EndReason,
         has_led: bool,
-        circumstances: Circumstances,
+        context: Context,
     ) -> Option<Ending> {
-        let Circumstances {
+        let Context {
             history,
             generation,
             time_ms,
             now,
             ..
-        } = circumstances;
+        } = context;
         let may_name = has_led || now >= self.names_at;
         let unnamed = || may_name.then(|| history.next_broadcast(self.station, generation));
         let broadcast = self.broadcast.or_else(unnamed)?;
@@ -193,13 +193,14 @@ impl Airing {
         }
     }
 
-    /// The version from which this node has resumed the station, while that still counts.
+    /// The version from which this node resumed the station, until `ORIGIN_COUNTS_FOR` has passed.
     pub(super) fn origin(&self, now: Instant) -> Option<Version> {
         let origin = self.origin.filter(|_| now < self.since + ORIGIN_COUNTS_FOR);
         origin.map(|origin| origin.version)
     }
 
-    /// Whether the station was resumed lately, and nobody has used it since. It then stands for no more than the file that it came from.
+    /// Whether the station was resumed recently and has not been used since. It is then no more authoritative than the file that it came
+    /// from.
     pub(super) fn is_fresh(&self, node: &Node, now: Instant) -> bool {
         let played = node.play_position().since(node.config().first_frame);
         self.broadcast.is_some_and(|own| own.restarts > 0)
@@ -209,7 +210,9 @@ impl Airing {
     }
 
     fn is_obsolete(&self, node: &Node, broadcast: Broadcast, ending: Ending, now: Instant) -> bool {
-        let has_outlived = (self.origin).is_some_and(|origin| endings::outlives(&origin, ending));
+        let has_outlived = self
+            .origin
+            .is_some_and(|origin| endings::outlives(&origin, ending));
         let running = Running {
             broadcast,
             side: self.side(node, COUNTS_AGAINST_STOP),

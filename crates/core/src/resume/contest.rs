@@ -3,8 +3,8 @@
 //! Each leader claims the station for its side, and both compare the same two claims. If the two still have one station id, the result
 //! decides their contest for the lead. Otherwise the loser ends its station, and joins the other.
 //!
-//! 16134ff4 makes no claims. With such a leader, each resumed station offers a version instead, and the older one yields. A station that
-//! was never resumed offers nothing, and wins against one that was resumed lately.
+//! Release 16134ff4 makes no claims. Against a leader of that release, each resumed station offers its version instead, and the older one
+//! yields. A station that was never resumed offers nothing, and wins against one that was resumed recently.
 
 use std::cmp::Ordering;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, StationId};
 
 /// A leader that has made no claim or offer within this time will make none.
-const ANSWERS_WITHIN: Duration = Duration::from_millis(1_500);
-/// The interval between claims doubles from the first to the second. Two leaders of one station id decide within 60 ms.
+const ANSWER_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// The minimum and maximum interval between claims, which doubles each time. Two leaders with one station id decide within 60 ms.
 const CLAIM_EVERY: [Duration; 2] = [Duration::from_millis(10), Duration::from_secs(1)];
-/// How long a claim counts.
+/// How long a claim stays valid.
 const CLAIM_LASTS: Duration = Duration::from_secs(3);
 
 /// The claim of another leader.
@@ -33,7 +33,7 @@ pub(super) struct Claim {
 /// A leader's state while it hears another one.
 #[derive(Debug)]
 pub(super) struct Contest {
-    /// Fixed, so that both leaders compare the same two sides.
+    /// This leader's side at the start of the contest. It stays fixed, so that both leaders compare the same two sides.
     pub(super) side: Side,
     since: Instant,
     claims_at: Instant,
@@ -69,27 +69,29 @@ impl Contest {
 
     /// Whether the other leader would have made a claim by now.
     pub(super) fn is_overdue(&self, now: Instant) -> bool {
-        now >= self.since + ANSWERS_WITHIN
+        now >= self.since + ANSWER_TIMEOUT
     }
 
     /// Tells the node whether it has won against this claim.
     pub(super) fn settle(&self, node: &mut Node, claim: &Claim) {
         let order = compare(&self.side, &claim.side);
         if claim.station != node.config().station {
-            let rest =
+            let tie_break =
                 (self.side.version, node.config().node).cmp(&(claim.side.version, claim.leader));
-            node.yield_to(order.then(rest).is_lt().then_some(claim.station));
+            node.yield_to(order.then(tie_break).is_lt().then_some(claim.station));
         } else if order.is_ne() {
             node.settle_contest(claim.leader, order.is_gt());
         }
     }
 }
 
-/// The side with more rooms is the greater, and then the one with the later command. They are equal if neither decides.
+/// Orders two sides by their number of rooms, and then by the time of their last command.
 pub(super) fn compare(one: &Side, other: &Side) -> Ordering {
     // Two nodes see the same command at slightly different times.
-    let commands =
-        (one.command.zip(other.command)).filter(|(one, other)| one.number != other.number);
+    let commands = one
+        .command
+        .zip(other.command)
+        .filter(|(one, other)| one.number != other.number);
     let by_command = commands.map_or(Ordering::Equal, |(one, other)| one.at_ms.cmp(&other.at_ms));
     one.rooms.cmp(&other.rooms).then(by_command)
 }

@@ -1,6 +1,7 @@
-//! Whether an end that the site's document reports applies to a queue that is on air or stored here.
+//! Rules for whether an end in the site's document applies to a queue that is on air or stored here.
 //!
-//! The end may come from a box that was cut off, and must not silence the building. Or this queue may be the one that was cut off.
+//! Either side may be the one that was cut off. An end from an isolated node must not silence the building, but a queue on an isolated node
+//! should end with the building's.
 
 use std::cmp::Ordering;
 
@@ -15,13 +16,14 @@ use lanradio_wire::site::resume::Side;
 pub(super) struct Running {
     pub(super) broadcast: Broadcast,
     pub(super) side: Side,
-    /// It was resumed lately, from a state that this end may have been meant for.
+    /// The broadcast was resumed recently, from a stored state to which this end may apply.
     pub(super) is_fresh: bool,
 }
 
 /// Whether a broadcast whose queue has ended elsewhere should end here too.
 pub(super) fn is_obsolete(node: &Node, running: Running, ending: Ending) -> bool {
-    let (own, theirs) = (running.broadcast, ending.broadcast);
+    let own = running.broadcast;
+    let theirs = ending.broadcast;
     if node.plan().timeline.is_live() {
         return false;
     }
@@ -45,7 +47,7 @@ pub(super) fn is_obsolete(node: &Node, running: Running, ending: Ending) -> bool
     is_same_queue && ending.was_stopped && has_lost
 }
 
-/// Whether a stored state is from a side with more rooms that has played on after the end.
+/// Whether a stored state comes from a side that had more rooms and continued to play after the end.
 pub(super) fn outlives(stored: &Side, ending: Ending) -> bool {
     ending.side.is_some_and(|ended| {
         stored.version.lineage == ending.broadcast.lineage
@@ -54,8 +56,8 @@ pub(super) fn outlives(stored: &Side, ending: Ending) -> bool {
     })
 }
 
-/// Whether nobody has used a resumed station. Its queue begins without receipts and packets, so a song that its owner has encoded was added
-/// since.
+/// Whether nobody has used a resumed station. Its queue starts without receipts or packets, so any song that its owner has encoded was
+/// added after the resume.
 pub(super) fn is_untouched(node: &Node) -> bool {
     let mut listed = node
         .plan()
@@ -65,12 +67,15 @@ pub(super) fn is_untouched(node: &Node) -> bool {
     last_command(node).is_none() && listed.all(|entry| !entry.is_encoded_by(entry.owner))
 }
 
-/// Whether a node that sends songs is there. Whichever node is there adopts the picks, so they do not show that anybody wants the music.
+/// Whether a node that sends songs is present. Picks do not count: any node adopts them, so they do not show that anybody wants the music.
 fn has_sender(node: &Node) -> bool {
-    let (plan, queue) = (node.plan(), node.plan().queue());
+    let plan = node.plan();
+    let queue = plan.queue();
     let is_sender = |owner: &_| {
         queue.pick_owners().all(|other| other != *owner)
-            || (queue.encoded()).any(|entry| !entry.is_pick() && entry.owner == *owner)
+            || queue
+                .encoded()
+                .any(|entry| !entry.is_pick() && entry.owner == *owner)
     };
     let owners = plan.owners(node.play_position()).into_iter();
     owners.filter(is_sender).any(|owner| node.is_present(owner))

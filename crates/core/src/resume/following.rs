@@ -1,4 +1,4 @@
-//! What a [`Resumer`] does while its station is on air: it records the queue, defends a later one on its disk, and contends with other leaders.
+//! A [`Resumer`] whose station is on air: it records the queue, defends a newer queue on its disk, and contends with other leaders.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::history::{Broadcast, Ending};
 use super::jobs::{Job, Purpose};
 use super::journal::Merge;
 use super::recorder::{Recorder, Write};
-use super::{LOADS_WITHIN, Output, Resumer, Rival, SiteView, Stored};
+use super::{LOAD_TIMEOUT, Output, Resumer, Rival, SiteView, Stored};
 use crate::station::Node;
 use lanradio_wire::site::resume::Message;
 
@@ -21,12 +21,13 @@ impl Resumer {
         if let Stored::Ready { since, .. } = &mut self.stored {
             *since = now;
         }
-        let circumstances = self.circumstances(site);
+        let context = self.context(site);
         let Some(airing) = &mut self.airing else {
             return;
         };
-        if let Some((key, value)) =
-            (airing.advance(node, circumstances)).map(|started| started.field(&self.name))
+        if let Some((key, value)) = airing
+            .advance(node, context)
+            .map(|started| started.field(&self.name))
         {
             self.outputs.push_back(Output::Write(key, value));
         }
@@ -41,11 +42,11 @@ impl Resumer {
         self.contend(node);
     }
 
-    /// Returns whether the file holds a later queue than `broadcast`, which a box that missed that queue has resumed. That broadcast is
-    /// then reported as ended, so that its leader stops it and the later queue resumes.
+    /// Returns whether the file holds a newer queue than `broadcast`, which was resumed by a node that missed the newer one. If so,
+    /// `broadcast` is reported as ended, so that its leader stops it and the newer queue resumes.
     fn defend_file(&mut self, node: &Node, broadcast: Broadcast, site: SiteView) -> bool {
         let (stored, rooms) = match &self.stored {
-            Stored::Loading { since } => return self.latest < *since + LOADS_WITHIN,
+            Stored::Loading { since } => return self.latest < *since + LOAD_TIMEOUT,
             Stored::Ready { saved, .. } => (saved.version().lineage, saved.side().rooms),
             Stored::Unread | Stored::Nothing => return false,
         };
@@ -55,10 +56,13 @@ impl Resumer {
         if !site.is_settled || site.history.has_ended(broadcast.lineage) {
             return true;
         }
-        // A queue that fewer than half of these rooms played comes from a stray box. A file of 16134ff4 has no count.
+        // A queue that fewer than half as many rooms played comes from a stray node. Files of release 16134ff4 have no room count.
         let is_stray = rooms > 0 && node.rooms(Duration::ZERO) > rooms.saturating_mul(2);
         let is_stale = !is_stray
-            && (self.airing.as_ref()).is_some_and(|airing| airing.is_fresh(node, self.latest));
+            && self
+                .airing
+                .as_ref()
+                .is_some_and(|airing| airing.is_fresh(node, self.latest));
         if is_stale {
             let ending = Ending {
                 broadcast,
@@ -71,9 +75,10 @@ impl Resumer {
         is_stale
     }
 
-    /// Claims the station while another leader is heard, and yields if that one's claim is better.
+    /// Claims the station while another leader is heard, and yields if the other claim is better.
     fn contend(&mut self, node: &mut Node) {
-        let (now, rival) = (self.latest, self.rival(self.latest));
+        let now = self.latest;
+        let rival = self.rival(now);
         let claim = self.claim.filter(|claim| claim.is_current(now));
         let Some(airing) = &mut self.airing else {
             return;
@@ -84,7 +89,8 @@ impl Resumer {
             airing.contest = None;
             return node.yield_to(None);
         }
-        let (origin, mut side) = (airing.origin(now), airing.side(node, COUNTS_IN_CONTEST));
+        let origin = airing.origin(now);
+        let mut side = airing.side(node, COUNTS_IN_CONTEST);
         side.version = origin.unwrap_or(side.version);
         let is_resumed = airing.broadcast.is_some_and(|own| own.restarts > 0);
         let contest = airing
@@ -119,8 +125,9 @@ impl Resumer {
             return;
         };
         let side = airing.side(node, Duration::ZERO);
-        let recorder =
-            (self.recorder).get_or_insert_with(|| Recorder::new(node, broadcast, side, now));
+        let recorder = self
+            .recorder
+            .get_or_insert_with(|| Recorder::new(node, broadcast, side, now));
         recorder.observe(node, broadcast, side, now);
         if !self.jobs.is_empty() {
             return;

@@ -1,4 +1,4 @@
-//! What the site's document records about one station name: the queue that began last, and the one that ended last.
+//! The site document's record of one station name: the queue that began last, and the one that ended last.
 //!
 //! Every node holds the document, so any of them can tell a returning resident that its stored queue has ended.
 
@@ -30,7 +30,7 @@ pub struct Ending {
     pub broadcast: Broadcast,
     /// A user has stopped it.
     pub was_stopped: bool,
-    /// The side on which it has ended; 16134ff4 does not record that. Its command is the end itself.
+    /// The side on which it ended, with the end itself as its last command. Release 16134ff4 does not record this.
     pub side: Option<Side>,
 }
 
@@ -43,7 +43,7 @@ pub struct History {
     pub ended: Option<Ending>,
 }
 
-/// Names a station in the document and on disk, whatever its spelling.
+/// The key of a station in the document and on disk. It ignores the case of the name.
 pub fn station_key(name: &str) -> String {
     blake3::hash(name.to_lowercase().as_bytes()).to_hex()[..16].into()
 }
@@ -64,11 +64,13 @@ impl History {
         ended.is_some_and(|ended| ended == lineage || ended.generation > lineage.generation)
     }
 
-    /// The first broadcast of a queue that is later than all in this row, and than the generation `known`.
+    /// The first broadcast of a new queue, whose generation is above `known` and above all in this row.
     pub(super) fn next_broadcast(&self, station: StationId, known: u64) -> Broadcast {
         let broadcasts = [self.started, self.ended.map(|ending| ending.broadcast)];
-        let generations =
-            (broadcasts.iter().flatten()).map(|broadcast| broadcast.lineage.generation);
+        let generations = broadcasts
+            .iter()
+            .flatten()
+            .map(|broadcast| broadcast.lineage.generation);
         let lineage = Lineage {
             generation: generations.fold(known, u64::max).saturating_add(1),
             first_station: station,
@@ -82,17 +84,17 @@ impl History {
 }
 
 impl Broadcast {
-    /// The field that records it as the latest of the station called `name`.
+    /// The field that records this as the latest broadcast of the station called `name`.
     pub(super) fn field(self, name: &str) -> (Key, Value) {
         (key(name, STARTED), Value::Text(format(self, false)))
     }
 }
 
 impl Ending {
-    /// The field that records it as the latest of the station called `name`.
+    /// The field that records this as the latest end of the station called `name`.
     pub(super) fn field(self, name: &str) -> (Key, Value) {
         let mut text = format(self.broadcast, self.was_stopped);
-        // 16134ff4 ignores further words.
+        // Release 16134ff4 ignores the additional words.
         if let Some(Side {
             rooms,
             command,
@@ -110,19 +112,15 @@ fn key(name: &str, column: &str) -> Key {
     Key::new(QUEUES, &station_key(name), column)
 }
 
-fn format(
-    Broadcast {
+fn format(broadcast: Broadcast, was_stopped: bool) -> String {
+    let Broadcast {
         lineage,
         restarts,
         station,
-    }: Broadcast,
-    was_stopped: bool,
-) -> String {
-    let (generation, first, was_stopped) = (
-        lineage.generation,
-        lineage.first_station.0,
-        u8::from(was_stopped),
-    );
+    } = broadcast;
+    let generation = lineage.generation;
+    let first = lineage.first_station.0;
+    let was_stopped = u8::from(was_stopped);
     format!(
         "{generation} {first} {restarts} {} {was_stopped}",
         station.0
@@ -162,7 +160,9 @@ fn parse_side<'a>(words: impl Iterator<Item = &'a str>, broadcast: Broadcast) ->
             frame: FrameIndex(numbers.next()?),
             operations: numbers.next()?,
         },
-        command: (numbers.next().zip(numbers.next()))
+        command: numbers
+            .next()
+            .zip(numbers.next())
             .map(|(number, at_ms)| Command { number, at_ms }),
     })
 }

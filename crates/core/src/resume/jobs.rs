@@ -1,4 +1,4 @@
-//! The work that a resumer hands to its owner's disk, and the results.
+//! The disk jobs that a resumer asks its owner to run, and their results.
 
 use super::journal::{Edits, Merge, Position, Record, Saved};
 use crate::station::queue::Snapshot;
@@ -7,9 +7,9 @@ use lanradio_wire::StationId;
 /// Work on the station's file.
 #[derive(Debug)]
 pub enum Job {
-    /// Read it.
+    /// Read the file.
     Load,
-    /// Replace it. With a `merge`, first find the edits that only the file has.
+    /// Replace the file. With a `merge`, first find the edits that only the file has.
     Replace {
         /// The queue.
         snapshot: Box<Snapshot>,
@@ -18,11 +18,11 @@ pub enum Job {
         /// `None` unless the file may hold edits that were never on air here.
         merge: Option<Merge>,
     },
-    /// Append to it.
+    /// Append a record to the file.
     Append(Box<Record>),
-    /// Delete it.
+    /// Delete the file.
     Remove,
-    /// Free this memory, which takes long for a long queue.
+    /// Drop this value on the disk thread, because freeing a long queue is slow.
     Discard(Box<Saved>),
 }
 

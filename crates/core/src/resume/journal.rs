@@ -14,14 +14,14 @@ use lanradio_wire::control::BUFFER_MS;
 use lanradio_wire::site::resume::{Command, Side, Version};
 use lanradio_wire::{FrameIndex, appended};
 
-/// Where a station is, and the settings that its founder chose.
+/// A station's play position, and the settings that its founder chose.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
-    /// What is on air.
+    /// The broadcast that is on air.
     pub broadcast: Broadcast,
     /// The frame that is on air.
     pub frame: FrameIndex,
-    /// The song that is heard and those that are scheduled after it, each with the frame from which it is still to be heard.
+    /// The current song and those scheduled after it, each with the frame at which to resume it.
     pub cues: Vec<(EntryId, u64)>,
     /// No music plays.
     pub is_paused: bool,
@@ -29,7 +29,7 @@ pub struct Position {
     pub buffer_ms: u32,
     /// The station's quorum.
     pub quorum: u16,
-    /// How many speakers played it; 0 in a file of 16134ff4, whose records end before this field.
+    /// The number of speakers that played it; 0 in files of release 16134ff4, whose records end before this field.
     #[serde(deserialize_with = "appended")]
     pub rooms: u16,
     /// The last command of a user, if its time is known.
@@ -55,7 +55,7 @@ pub struct Saved {
     pub queue: Queue,
     /// The last position.
     pub position: Position,
-    /// Intact records follow one that cannot be read, which a power cut does not explain.
+    /// Intact records follow an unreadable one, which a power cut cannot cause.
     pub is_damaged: bool,
 }
 
@@ -68,10 +68,10 @@ pub struct Edits {
     pub removals: Vec<EntryId>,
 }
 
-/// How a stored queue meets the one on air.
+/// How a stored queue is merged into the one on air.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Merge {
-    /// The stored queue is from a side that has lost, so only its single additions and removals count.
+    /// The stored queue comes from the losing side of a partition, so only its individual additions and removals count.
     AfterPartition,
     /// The station has just been resumed from another file. If the stored queue predates that resume, all of its edits count.
     AfterPowerCut,
@@ -79,7 +79,8 @@ pub enum Merge {
 
 /// The contents of a new file.
 pub fn file_of(snapshot: &Snapshot, position: Position) -> Vec<u8> {
-    let (mut file, from) = (Vec::new(), snapshot.stamp);
+    let mut file = Vec::new();
+    let from = snapshot.stamp;
     sections::push_value(&mut file, &(from, &snapshot.state, &snapshot.items));
     let ops = Vec::new();
     sections::push_value(
@@ -111,12 +112,16 @@ impl Saved {
             state,
             items,
         });
-        let (mut last, mut unread) = (None, file);
+        let mut last = None;
+        let mut unread = file;
         while let Some(record) =
             sections::take_value::<Record>(&mut file).filter(|record| record.from == queue.stamp())
         {
-            (record.ops.into_iter()).for_each(|(author, op)| queue.apply(author, op));
-            (last, unread) = (Some(record.position), file);
+            for (author, op) in record.ops {
+                queue.apply(author, op);
+            }
+            last = Some(record.position);
+            unread = file;
         }
         let position = last.filter(|position| BUFFER_MS.contains(&position.buffer_ms))?;
         queue.strand(&position.cues, position.is_paused);
@@ -127,7 +132,7 @@ impl Saved {
         })
     }
 
-    /// How new it is.
+    /// The version by which stored states are compared.
     pub fn version(&self) -> Version {
         Version {
             lineage: self.position.broadcast.lineage,
@@ -158,9 +163,10 @@ impl Saved {
         broadcast: Broadcast,
         merge: Merge,
     ) -> Edits {
-        let (stored, on_air) = (self.position.broadcast, Queue::restore(on_air));
+        let stored = self.position.broadcast;
+        let on_air = Queue::restore(on_air);
         let is_same_queue = stored.lineage == broadcast.lineage;
-        // A queue gets a new lineage when it outlives an end elsewhere.
+        // Different lineages that share an entry are still one queue, which got a new lineage when it outlived an end elsewhere.
         if !is_same_queue
             && !self
                 .queue
@@ -171,7 +177,11 @@ impl Saved {
         }
         let mut edits = Edits {
             additions: self.queue.additions_missing_from(&on_air, |_| false),
-            removals: (self.queue.removed().filter(|id| !on_air.has_dropped(*id))).collect(),
+            removals: self
+                .queue
+                .removed()
+                .filter(|id| !on_air.has_dropped(*id))
+                .collect(),
         };
         if merge == Merge::AfterPowerCut && is_same_queue && stored.restarts < broadcast.restarts {
             edits.removals.retain(|id| !id.is_sweep_mark());

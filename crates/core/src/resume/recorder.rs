@@ -1,7 +1,7 @@
 //! The schedule by which a resident writes the station that is on air.
 //!
-//! Users' edits are written at once. The leader's own operations wait for the next position, because an SD card pays a whole block for
-//! every write.
+//! Users' edits are written at once. The leader's own operations wait for the next position, because every write costs an SD card a whole
+//! block.
 
 use std::time::Duration;
 
@@ -14,22 +14,22 @@ use lanradio_wire::FRAME;
 use lanradio_wire::site::resume::Side;
 use lanradio_wire::time::Instant;
 
-/// The longest time between two positions on disk. With a slow write, a resume is still less than a minute behind.
+/// The longest time between two positions on disk. Even with a slow write, a resume is less than a minute behind.
 const POSITION_EVERY: Duration = Duration::from_secs(50);
 /// A new song is written at once if the last write is this old.
 const SONG_EVERY: Duration = Duration::from_secs(30);
 /// The shortest time between two writes.
 const EDIT_EVERY: Duration = Duration::from_millis(200);
-/// How often the position is noted, so that it is known when the station has gone.
+/// How often the position is sampled, so that a recent one is at hand when the station disappears.
 const NOTE_EVERY: Duration = Duration::from_secs(1);
 /// The file is rewritten when its records carry this many operations, plus two for each entry of the queue.
 const COMPACT_AFTER: usize = 20_000;
-/// The pause after a failed write. It doubles with each further one, up to [`RETRY_AT_LEAST`].
+/// The delay after a failed write. It doubles with each further failure, up to [`MAX_RETRY_DELAY`].
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-const RETRY_AT_LEAST: Duration = Duration::from_secs(1_200);
-/// A released leader sends no operations, so every change takes a snapshot. These may write so many bytes a second on average.
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(1_200);
+/// A leader of the earlier release sends no operations, so every change requires a snapshot. This limits their average write rate.
 const RELEASED_BYTES_PER_SECOND: u64 = 40;
-/// How far ahead of that rate they may be.
+/// How far snapshots may run ahead of that rate.
 const RELEASED_BURST: Duration = Duration::from_secs(6 * 3_600);
 
 /// What to write.
@@ -53,10 +53,10 @@ pub(super) struct Recorder {
     position: Position,
     noted_at: Instant,
     written_at: Instant,
-    /// Nothing is written before this.
-    rests_until: Instant,
+    /// Nothing is written before this time.
+    next_write_at: Instant,
     retry_after: Duration,
-    /// When the snapshots under a released leader are paid for.
+    /// When the snapshots written so far would be due at `RELEASED_BYTES_PER_SECOND`.
     paid_at: Instant,
 }
 
@@ -71,13 +71,13 @@ impl Recorder {
             position: position_of(node, broadcast, side),
             noted_at: now,
             written_at: now,
-            rests_until: now,
+            next_write_at: now,
             retry_after: RETRY_AFTER,
             paid_at: now,
         }
     }
 
-    /// Takes note of what has changed. The node must hold the whole queue.
+    /// Records what has changed. The node must hold the whole queue.
     pub(super) fn observe(&mut self, node: &Node, broadcast: Broadcast, side: Side, now: Instant) {
         let queue = node.plan().queue();
         let has_changed = queue.stamp() != self.seen;
@@ -108,16 +108,17 @@ impl Recorder {
 
     /// The write that is due. Call it directly after [`Recorder::observe`], and only when the previous write has ended.
     pub(super) fn poll_write(&mut self, plan: &Plan, now: Instant) -> Option<Write> {
-        if now < self.rests_until {
+        if now < self.next_write_at {
             return None;
         }
         let may_replace = !plan.is_released() || self.paid_at < now + RELEASED_BURST;
         let write = match &self.file {
             Some((_, written)) if self.ops.is_some() || !may_replace => {
                 let song = |position: &Position| position.cues.first().map(|(id, _)| *id);
-                let every = match song(written) == song(&self.position) {
-                    true => POSITION_EVERY,
-                    false => SONG_EVERY,
+                let every = if song(written) == song(&self.position) {
+                    POSITION_EVERY
+                } else {
+                    SONG_EVERY
                 };
                 if !self.has_edit && now < self.written_at + every {
                     return None;
@@ -131,30 +132,34 @@ impl Recorder {
                         + Duration::from_secs(bytes / RELEASED_BYTES_PER_SECOND);
                 }
                 self.file = Some((self.seen, self.position.clone()));
-                (self.ops, self.weight, self.has_edit) = (Some(Vec::new()), 0, false);
+                self.ops = Some(Vec::new());
+                self.weight = 0;
+                self.has_edit = false;
                 Write::Replace(plan.queue().snapshot().into(), self.position.clone())
             }
         };
-        (self.written_at, self.rests_until) = (now, now + EDIT_EVERY);
+        self.written_at = now;
+        self.next_write_at = now + EDIT_EVERY;
         Some(write)
     }
 
-    /// The scheduled songs have been played, so a resume must not repeat them.
+    /// Forgets the scheduled songs once they have been played, so that a resume does not repeat them.
     pub(super) fn clear_cues(&mut self) {
         self.position.cues.clear();
     }
 
-    /// Everything that the file lacks, if a record can add it.
+    /// A record of everything that the file lacks; `None` if nothing is missing or the file has to be replaced.
     pub(super) fn take_record(&mut self) -> Option<Record> {
         self.has_edit = false;
         let (stamp, written) = self.file.as_mut()?;
         let ops = self.ops.as_mut().map(std::mem::take).unwrap_or_default();
-        // Rooms come and go during a pause too, and are not worth a write.
+        // A change in the number of rooms alone is not worth a write. Rooms come and go even during a pause.
         written.rooms = self.position.rooms;
         if ops.is_empty() && *written == self.position {
             return None;
         }
-        let (from, position) = (*stamp, self.position.clone());
+        let from = *stamp;
+        let position = self.position.clone();
         if !ops.is_empty() {
             *stamp = self.seen;
         }
@@ -167,20 +172,22 @@ impl Recorder {
         })
     }
 
-    /// A write has ended. After a failure the file may end in half a record, so it is replaced.
+    /// Handles the end of a write. After a failure the file may end in half a record, so the next write replaces it.
     pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
         if has_succeeded {
             self.retry_after = RETRY_AFTER;
             return;
         }
-        (self.file, self.ops, self.rests_until) = (None, None, now + self.retry_after);
-        self.retry_after = (2 * self.retry_after).min(RETRY_AT_LEAST);
+        self.file = None;
+        self.ops = None;
+        self.next_write_at = now + self.retry_after;
+        self.retry_after = (2 * self.retry_after).min(MAX_RETRY_DELAY);
     }
 
-    /// When an edit that waits can be written. Positions need no wake-up of their own.
+    /// When a pending edit can be written. Positions need no wake-up of their own.
     pub(super) fn poll_timeout(&self, now: Instant) -> Option<Instant> {
         let is_waiting = self.has_edit || self.ops.is_none();
-        Some(self.rests_until).filter(|at| is_waiting && *at > now)
+        Some(self.next_write_at).filter(|at| is_waiting && *at > now)
     }
 }
 
@@ -211,11 +218,13 @@ fn position_of(node: &Node, broadcast: Broadcast, side: Side) -> Position {
     }
 }
 
-/// The queue's cursor has passed the scheduled songs, so they must be cued again. `unheard` frames are still in the listeners' buffers.
+/// The songs to cue on a resume, because the queue's cursor has already passed them. The current song is rewound by the `unheard` frames
+/// that are still in the listeners' buffers.
 fn cues_of(node: &Node, unheard: u64) -> Vec<(EntryId, u64)> {
     let plan = node.plan();
-    let Some((current, frame)) =
-        (node.current_song()).and_then(|(what, frame)| Some((what.song()?, frame)))
+    let Some((current, frame)) = node
+        .current_song()
+        .and_then(|(what, frame)| Some((what.song()?, frame)))
     else {
         return Vec::new();
     };

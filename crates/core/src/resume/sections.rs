@@ -1,4 +1,4 @@
-//! Checksummed sections, of which the stored files consist.
+//! The checksummed sections that make up the stored files.
 //!
 //! A section is its length (u32, big-endian), the first 16 bytes of the BLAKE3 hash of its content, and the content.
 

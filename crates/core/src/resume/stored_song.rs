@@ -1,7 +1,7 @@
 //! The file in which a resident keeps one encoded song, with its joints and artwork.
 //!
-//! Joints name the neighbouring songs by encoding id. The file holds these ids relative to the id of the song's list, so songs that were
-//! encoded together also play without a gap in a later list, and never share an id with the entries of an earlier one.
+//! Joints refer to the neighbouring songs by encoding id. The file stores these ids relative to the id of the song's list. Songs that were
+//! encoded together therefore stay gapless in a later list, and never share an id with the entries of an earlier one.
 
 use super::sections;
 use crate::station::queue::{Entry, Finished, MAX_FRAMES, Packets};
@@ -12,7 +12,7 @@ use lanradio_wire::asset::Joint;
 /// The joints, in the order of [`StoredSong::joints`].
 pub const JOINTS: [Joint; 3] = [Joint::Beginning, Joint::Ending, Joint::Lap];
 
-/// Packets, each after its length (u16, big-endian).
+/// A sequence of packets, each prefixed with its length (u16, big-endian).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PacketList(Vec<u8>);
 
@@ -50,9 +50,12 @@ impl PacketList {
 }
 
 impl StoredSong {
-    /// The description of an entry's encoding, still without packets. None unless that is finished.
+    /// Describes an entry's encoding, with empty packet lists; `None` unless the encoding is finished.
     pub fn of(entry: &Entry) -> Option<StoredSong> {
-        let packets = (entry.packets.as_deref()).filter(|packets| packets.finished.is_some())?;
+        let packets = entry
+            .packets
+            .as_deref()
+            .filter(|packets| packets.finished.is_some())?;
         let (encoding, packets) = rebase(entry.encoding, packets, entry);
         Some(StoredSong {
             encoding,
@@ -92,7 +95,9 @@ impl StoredSong {
     /// Reads a file. None if any part of it is damaged.
     pub fn parse(mut file: &[u8]) -> Option<StoredSong> {
         let (encoding, packets): (TrackId, Packets) = sections::take_value(&mut file)?;
-        (packets.finished).filter(|finished| (1..=MAX_FRAMES).contains(&finished.frames))?;
+        packets
+            .finished
+            .filter(|finished| (1..=MAX_FRAMES).contains(&finished.frames))?;
         let mut section = || sections::take(&mut file).map(<[u8]>::to_vec);
         Some(StoredSong {
             encoding,
@@ -104,7 +109,7 @@ impl StoredSong {
     }
 }
 
-/// Turns the ids of a queue into those of a file, and back.
+/// Converts a queue's encoding ids to a file's, or back. The conversion is its own inverse.
 fn rebase(encoding: TrackId, packets: &Packets, entry: &Entry) -> (TrackId, Packets) {
     let list = u128::from(entry.list.map_or(0, |list| list.0));
     let rebase = |id: TrackId| TrackId((u128::from_be_bytes(id.0) ^ list).to_be_bytes());

@@ -1,16 +1,15 @@
-//! What a [`Resumer`] does when a station begins or ends, and what it tells the site of an end.
+//! A [`Resumer`]'s handling of the start and end of a station, and its reports of ends to the site.
 
 use std::time::Duration;
 
-use super::airing::{Airing, Circumstances, LEADER_ACTS_WITHIN};
+use super::airing::{Airing, Context, LEADER_ACTS_WITHIN};
 use super::history::{Ending, History};
 use super::jobs::{Job, Purpose};
-use super::recorder::Recorder;
 use super::{Output, Resumer, SiteView, Stored};
 use crate::station::Node;
 use lanradio_wire::control::{EndReason, State};
 
-/// Followers write to the document between one and two of these after their leader should have, so that usually only one node does.
+/// Followers wait one to two times this long before they write in their leader's place, so that usually only one node writes.
 const FOLLOWER_DELAY: Duration = Duration::from_millis(300);
 
 impl Resumer {
@@ -28,7 +27,7 @@ impl Resumer {
         }
         if self.airing.as_ref().map(|airing| airing.station) != station {
             self.leave_station();
-            // A lineage that this node names would outrank its stored queue, so the leader gets more time to name one.
+            // A lineage that this node assigns would outrank its stored queue, so the leader gets more time to assign one.
             let delay = match self.stored {
                 Stored::Loading { .. } | Stored::Ready { .. } => LEADER_ACTS_WITHIN,
                 Stored::Unread | Stored::Nothing => self.follower_delay(),
@@ -44,7 +43,9 @@ impl Resumer {
             !matches!(self.stored, Stored::Loading { .. } | Stored::Ready { .. });
         if reason == EndReason::SourceLost {
             // The file stays, because the missing songs may be there after a restart. Resuming it now would only end again.
-            self.recorder.iter_mut().for_each(Recorder::clear_cues);
+            if let Some(recorder) = &mut self.recorder {
+                recorder.clear_cues();
+            }
             self.leave_station();
             if is_file_of_this_queue {
                 self.set_stored(Stored::Nothing);
@@ -58,7 +59,7 @@ impl Resumer {
             } else {
                 self.follower_delay()
             };
-            let ending = airing.ending(reason, has_led, self.circumstances(site));
+            let ending = airing.ending(reason, has_led, self.context(site));
             self.ending = ending.map(|ending| (ending, self.latest + delay));
         }
         self.recorder = None;
@@ -68,7 +69,7 @@ impl Resumer {
         }
     }
 
-    /// Writes the latest end again if the field has fallen back. It merges by its stamp, but its generation must only rise.
+    /// Rewrites the latest end if an older one has replaced it. The field merges by its stamp, but its generation must never decrease.
     pub(super) fn restore_end(&mut self, site: SiteView) {
         let generation = |ending: Ending| ending.broadcast.lineage.generation;
         match (self.latest_end, site.history.ended) {
@@ -86,8 +87,8 @@ impl Resumer {
         FOLLOWER_DELAY + FOLLOWER_DELAY * (self.process.0 % 100) as u32 / 100
     }
 
-    pub(super) fn circumstances(&self, site: SiteView) -> Circumstances {
-        Circumstances {
+    pub(super) fn context(&self, site: SiteView) -> Context {
+        Context {
             history: site.history,
             may_name: self.is_resident && site.is_settled,
             generation: self.generation,
@@ -103,9 +104,10 @@ impl Resumer {
         }
     }
 
-    /// The node has lost its station, which has not ended.
+    /// Leaves a station that has not ended, and writes what the file still lacks.
     pub(super) fn leave_station(&mut self) {
-        (self.airing, self.resuming) = (None, None);
+        self.airing = None;
+        self.resuming = None;
         if let Some(record) = self
             .recorder
             .take()

@@ -1,7 +1,7 @@
-//! When a user has last given a station a command.
+//! Tracking of the time of a station's last user command.
 //!
-//! The queue has a receipt for each command, but no time. Every node notes the time at which it sees a new receipt, because any of them may
-//! lead a side later. For the state in which it finds a station, it notes the time at which it has joined.
+//! The queue has a receipt for each command, but no time. Every node notes when it first sees a new receipt, because any node may later
+//! lead one side of a partition. A node that joins a station dates the latest command to the time at which it joined.
 
 use crate::station::Node;
 use crate::station::queue::is_idle_number;
@@ -13,14 +13,14 @@ use lanradio_wire::time::Instant;
 pub(super) struct Usage {
     /// The number of the last receipt, and when it was first seen.
     seen: Option<(u64, Instant)>,
-    /// The same on the site's clock, once that is trusted.
+    /// That command with its time on the site's clock, once that clock is trusted.
     command: Option<Command>,
-    /// The station was resumed, and no command has come since. The stored one stands, even if it is unknown.
+    /// The station was resumed, and no command has come since. The stored command still applies, even if it is `None`.
     is_stored: bool,
 }
 
 impl Usage {
-    /// The record of a node that resumes a station, and has stored this command with it.
+    /// The record for a station that is resumed from a file whose last command is `command`.
     pub(super) fn stored(command: Option<Command>) -> Usage {
         Usage {
             seen: None,
@@ -29,7 +29,7 @@ impl Usage {
         }
     }
 
-    /// Looks at the node's queue. `time_ms` is the site's time, if that is trusted.
+    /// Checks the node's queue for a new receipt. `time_ms` is the site's time, if that is trusted.
     pub(super) fn observe(&mut self, node: &Node, time_ms: Option<u64>, now: Instant) {
         let receipt = last_command(node);
         self.is_stored &= receipt.is_none();

@@ -1,11 +1,11 @@
-//! How a [`Site`] stamps its own changes to the document, and sends them to the others.
+//! Stamping and broadcasting of a [`Site`]'s own changes to the document.
 
 use super::{Changes, Destination, Refusal, Site, exchange};
 use lanradio_wire::site::{Field, Key};
 use lanradio_wire::time::ClockMap;
 
 impl Site {
-    /// Writes defaults, which lose to whatever anybody has chosen.
+    /// Writes defaults, which lose to any explicit choice.
     pub fn assume(&mut self, changes: Changes) {
         self.publish(&self.document.assumptions(changes, self.process));
     }
@@ -23,7 +23,9 @@ impl Site {
     }
 
     pub(super) fn stamp(&self, changes: Changes) -> Result<Vec<(Key, Field)>, Refusal> {
-        (self.document.stamp(changes, self.process, self.time_us())).ok_or(Refusal::Full)
+        self.document
+            .stamp(changes, self.process, self.time_us())
+            .ok_or(Refusal::Full)
     }
 
     /// The site's time in microseconds since 1970, if that is trusted.

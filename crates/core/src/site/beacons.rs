@@ -5,11 +5,11 @@ use std::time::Duration;
 use super::neighbours::SLACK;
 use lanradio_wire::time::Instant;
 
-/// A newcomer asks for everybody's beacon at these times, because datagrams get lost.
+/// A new node asks for every node's beacon at these times. It asks repeatedly, because datagrams get lost.
 const ASK_AFTER_MS: [u64; 3] = [0, 150, 450];
 /// Beacons that report a change are at least this far apart.
 const NEWS_EVERY: Duration = Duration::from_millis(50);
-/// Every so many periodic beacons also go to computers that may be out of the group's reach.
+/// One in this many periodic beacons also goes by unicast to computers that the group may not reach.
 const SEARCH_EVERY: u32 = 4;
 
 /// A beacon that is due.
@@ -19,13 +19,13 @@ pub(super) struct Due {
     pub(super) searches: bool,
 }
 
-/// The schedule.
+/// The schedule of a node's beacons.
 #[derive(Debug)]
 pub(super) struct Beacons {
     /// When the node came to this network, and how often it has asked since.
     joined: (Instant, usize),
     sent_at: Instant,
-    /// The next periodic one. It was promised, so a growing site does not put it off.
+    /// When the next periodic beacon is due. Its interval has been announced, so a growing site does not postpone it.
     periodic_at: Instant,
     periodic: u32,
     has_news: bool,
@@ -42,7 +42,7 @@ impl Beacons {
         }
     }
 
-    /// The others should hear from this node soon.
+    /// Schedules an early beacon, because something has changed.
     pub(super) fn handle_news(&mut self) {
         self.has_news = true;
     }
@@ -53,14 +53,17 @@ impl Beacons {
         let mut due = Due::default();
         if self.ask_at().is_some_and(|at| at <= now) {
             self.joined.1 += 1;
-            (due.wants_reply, due.searches) = (true, true);
+            due.wants_reply = true;
+            due.searches = true;
         } else if self.periodic_at <= now {
             self.periodic = self.periodic.wrapping_add(1);
             due.searches = self.periodic.is_multiple_of(SEARCH_EVERY);
         } else if self.news_at().is_none_or(|at| at > now) {
             return None;
         }
-        (self.sent_at, self.periodic_at, self.has_news) = (now, now + interval, false);
+        self.sent_at = now;
+        self.periodic_at = now + interval;
+        self.has_news = false;
         Some(due)
     }
 

@@ -1,7 +1,7 @@
 //! The site's document: a map of last-writer-wins registers, which is a state-based CRDT (Shapiro et al. 2011).
 //!
 //! Merging keeps the greater version of each field, so it is commutative, associative and idempotent, and edits of different fields all
-//! survive a partition. A deleted field stays as a tombstone, because a box may return with its old copy after any length of time.
+//! survive a partition. A deleted field stays as a tombstone, because a node may return with its old copy after any length of time.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
 
 /// The most fields, including tombstones. Beyond it, keys are dropped in a fixed order, which keeps the merge associative.
 pub const MAX_FIELDS: usize = 28_000;
-/// Edits add no fields beyond this. The rest is room for edits that were made at the same time elsewhere.
+/// Local edits add no fields beyond this number. The rest is headroom for concurrent edits elsewhere.
 pub const FULL_AT: usize = 24_000;
 /// The tables that describe the building. When the document overflows, they are dropped last.
 pub(super) const ESSENTIAL: [&str; 3] = ["settings", "speakers", "stations"];
@@ -29,11 +29,11 @@ pub(super) type Place = (u8, Key);
 /// One node's copy of the document.
 #[derive(Clone, Debug)]
 pub struct Document {
-    /// Each with its bucket.
+    /// Each field with the number of its bucket.
     fields: BTreeMap<Key, (Field, u8)>,
     /// For each bucket, the exclusive or of its fields' hashes.
     sums: [u64; BUCKETS],
-    /// The same for each table that has fields.
+    /// For each table that has fields, the exclusive or of their hashes.
     table_sums: BTreeMap<String, u64>,
     /// The highest untimed counter seen.
     clock: u64,
@@ -51,7 +51,7 @@ impl Default for Document {
 }
 
 impl Document {
-    /// Merges one version of a field. Returns whether it is news.
+    /// Merges one version of a field. Returns whether the document changed.
     pub fn merge(&mut self, key: &Key, field: &Field) -> bool {
         if self.field(key).is_some_and(|known| known >= field) {
             return false;
@@ -75,8 +75,8 @@ impl Document {
 
     /// The fields that make `changes` win over all that this copy knows; `None` if they do not fit, or a counter is exhausted.
     ///
-    /// `time_us` is the site's time, if that is trusted. The fields of a row share one stamp, so two conflicting edits of them are never
-    /// mixed. A forged counter does not spread that way.
+    /// `time_us` is the site's time, if that is trusted. The fields of a row share one stamp, so two conflicting edits of a row are never
+    /// mixed. A forged counter is not passed on to the row's other fields.
     pub fn stamp(
         &self,
         changes: Changes,
@@ -106,7 +106,7 @@ impl Document {
         (has_room && fields.iter().all(|(key, field)| field.fits(key))).then_some(fields)
     }
 
-    /// The fields for defaults. They lose to whatever anybody has chosen, even if this copy does not have that yet.
+    /// Stamps default values. They lose to any explicit choice, even one that this copy has not received yet.
     pub fn assumptions(&self, changes: Changes, author: NodeId) -> Vec<(Key, Field)> {
         let mut fields = self.stamp(changes, author, None).unwrap_or_default();
         for (_, field) in &mut fields {
@@ -156,7 +156,7 @@ impl Document {
         table: &'a str,
         row: &'a str,
     ) -> impl Iterator<Item = (&'a Key, &'a Value)> {
-        (self.values_from(Key::new(table, row, "")))
+        self.values_from(Key::new(table, row, ""))
             .take_while(move |(key, _)| key.table == table && key.row == row)
     }
 
@@ -184,7 +184,8 @@ impl Document {
         table: &'a str,
         column: &'a str,
     ) -> impl Iterator<Item = (&'a str, &'a Field)> {
-        (self.fields.range(Key::new(table, "", "")..))
+        self.fields
+            .range(Key::new(table, "", "")..)
             .take_while(move |(key, _)| key.table == table)
             .filter(move |(key, (field, _))| key.column == column && field.value.is_some())
             .map(|(key, (field, _))| (key.row.as_str(), field))
@@ -208,7 +209,9 @@ impl Document {
     /// The fields in the buckets whose checksums differ from `sums`, in the order of their places, beginning after `after` and wrapping.
     pub(super) fn differing(&self, sums: &[u64], after: &Place) -> Vec<(u8, &Key, &Field)> {
         let differs = |bucket: usize| sums.get(bucket) != self.sums.get(bucket);
-        let mut fields: Vec<_> = (self.fields.iter())
+        let mut fields: Vec<_> = self
+            .fields
+            .iter()
             .filter(|(_, (_, bucket))| differs(usize::from(*bucket)))
             .map(|(key, (field, bucket))| (*bucket, key, field))
             .collect();
@@ -234,11 +237,12 @@ impl Document {
     }
 
     fn values_from(&self, first: Key) -> impl Iterator<Item = (&Key, &Value)> {
-        (self.fields.range(first..))
+        self.fields
+            .range(first..)
             .filter_map(|(key, (field, _))| Some((key, field.value.as_ref()?)))
     }
 
-    /// Adds a field to the checksums of its bucket and its table, or takes it out again.
+    /// Adds a field to the checksums of its bucket and its table, or removes it if it is already included.
     fn toggle(&mut self, key: &Key, field: &Field, bucket: u8) {
         let hash = hash(&(key, field));
         self.sums[usize::from(bucket)] ^= hash;

@@ -25,7 +25,7 @@ pub enum Edit {
     Volume(String, VolumeChange),
     /// Changes the volume of the running rooms on a station, or of all, and keeps their balance.
     Volumes(Option<String>, VolumeChange),
-    /// Names a room or a speaker. Without a name, it gets that of its host again.
+    /// Names a room or a speaker. `None` restores its host name.
     Rename(String, Option<String>),
     /// Sets the delay of a room or a speaker, in microseconds.
     Delay(String, i64),
@@ -39,9 +39,9 @@ pub enum Edit {
     SiteName(Option<String>),
     /// Limits the volume of all rooms that have no limit of their own.
     MaxVolume(Option<u16>),
-    /// Makes guests of all clients that are not staff, or ends that.
+    /// Turns guest mode on or off. In that mode, all clients that are not staff are guests.
     Guests(bool),
-    /// Limits the waiting wishes of each guest.
+    /// Limits the number of each guest's requests that may wait in a queue.
     WishLimit(u16),
     /// Changes a playlist or a radio.
     Saved(SavedEdit),
@@ -57,7 +57,7 @@ pub(super) struct Effect {
     pub(super) changes: Changes,
     /// The fields that past visitors have left in the rows that are used again.
     pub(super) outdated: Vec<Key>,
-    /// The running processes that have to apply it.
+    /// The running processes that must apply the edit.
     pub(super) targets: BTreeSet<NodeId>,
 }
 
@@ -73,7 +73,9 @@ pub fn backup(document: &Document) -> Vec<(Key, Value)> {
         }
         table => document::is_kept(table),
     };
-    (document.fields().filter(|(key, _)| is_kept(key)))
+    document
+        .fields()
+        .filter(|(key, _)| is_kept(key))
         .filter_map(|(key, field)| Some((key.clone(), field.value.clone()?)))
         .chain(Saved::of(document).backup())
         .collect()
@@ -90,8 +92,8 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
     };
     match edit {
         Edit::Tune(room, station) => editor.tune(&room, station.as_deref())?,
-        Edit::Volume(room, change) => editor.turn_room(&room, change)?,
-        Edit::Volumes(station, change) => editor.turn_rooms(station.as_deref(), change)?,
+        Edit::Volume(room, change) => editor.change_room_volume(&room, change)?,
+        Edit::Volumes(station, change) => editor.change_volumes(station.as_deref(), change)?,
         Edit::Rename(room, name) => editor.rename(&room, name.as_deref())?,
         Edit::Delay(room, delay_us) => editor.set_delay(&room, delay_us)?,
         Edit::Channel(room, channel) => editor.set_channel(&room, channel)?,
@@ -153,7 +155,7 @@ impl<'a> Editor<'a> {
             Some(name) => {
                 let name = checked_name(name)?;
                 let known = self.view.station(name);
-                // Any other name may be mistyped, so it is listed only while a room is tuned to it.
+                // A station that is not on air may be a typo, so it is listed only while a room is tuned to it.
                 if let Some(on_air) = known.filter(|known| known.playback != Playback::Waiting) {
                     let changes = schema::record_station(self.document, &on_air.name);
                     self.effect.changes.extend(changes);
@@ -171,7 +173,7 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    fn turn_room(&mut self, room: &str, change: VolumeChange) -> Result<(), Refusal> {
+    fn change_room_volume(&mut self, room: &str, change: VolumeChange) -> Result<(), Refusal> {
         for member in self
             .view
             .find_rooms(room)?
@@ -183,8 +185,16 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    fn turn_rooms(&mut self, station: Option<&str>, change: VolumeChange) -> Result<(), Refusal> {
-        let members: Vec<&Member> = (self.view.rooms.iter().flat_map(|room| &room.members))
+    fn change_volumes(
+        &mut self,
+        station: Option<&str>,
+        change: VolumeChange,
+    ) -> Result<(), Refusal> {
+        let members: Vec<&Member> = self
+            .view
+            .rooms
+            .iter()
+            .flat_map(|room| &room.members)
             .filter(|member| member.node.is_some() && station.is_none_or(|name| member.is_on(name)))
             .collect();
         if members.is_empty() {
@@ -193,7 +203,8 @@ impl<'a> Editor<'a> {
         let mut weights = Weights::default();
         let mut rooms = Vec::new();
         for member in &members {
-            let (row, volume) = (self.row(member), member.speaker.volume);
+            let row = self.row(member);
+            let volume = member.speaker.volume;
             let weight = row
                 .weight()
                 .filter(|_| row.volume(volume).percent == volume.percent);
@@ -212,9 +223,10 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    /// Only the columns that `change` concerns, so that it survives a simultaneous change of the other one.
+    /// The columns for a volume change. Only the affected ones are written, so that concurrent changes of level and mute both survive.
     fn volume_columns(&self, member: &Member, change: VolumeChange) -> Columns {
-        let (before, after) = (member.speaker.volume, changed(member, change));
+        let before = member.speaker.volume;
+        let after = changed(member, change);
         let was_muted = [before, self.row(member).volume(before)].map(|volume| volume.is_muted);
         let [percent, muted] = schema::volume_columns(after);
         let mut columns = match change {
@@ -241,7 +253,7 @@ impl<'a> Editor<'a> {
         for member in members {
             check_free(member, member.speaker.fixed.name, "--name")?;
             let mut columns = vec![(schema::NAME, name.map(text))];
-            // It takes the station of the room that it joins, or else keeps the one that it has from its old room.
+            // The speaker takes the station of the room that it joins. Otherwise it keeps that of its old room.
             let station = self.chosen_station(joined.unwrap_or(member));
             let joins = joined.is_some_and(|other| !is_same_name(&other.name, &member.name));
             if joins || !member.speaker.fixed.station && !self.has_station(member, &station) {
@@ -252,7 +264,7 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    /// The speakers that stay in `room` keep its station, even if they have only had it from those that are `leaving`.
+    /// Stores the room's station for the speakers that stay in it, which may have only inherited it from those that are `leaving`.
     fn keep_station(&mut self, room: &Room, leaving: &[&Member]) -> Result<(), Refusal> {
         for member in &room.members {
             let station = self.chosen_station(member);
@@ -266,7 +278,7 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    /// The station that somebody has chosen for a speaker. One that it has picked by itself is never stored.
+    /// The station that a user has chosen for a speaker. An automatic choice is never stored.
     fn chosen_station(&self, member: &Member) -> Option<Value> {
         if member.speaker.fixed.station {
             return member.station.as_deref().map(text);
@@ -313,7 +325,7 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    /// Of several speakers with one name, only those that are offline are meant.
+    /// Removes a room or speaker. If several speakers have this name, only the offline ones are removed.
     fn remove(&mut self, room: &str) -> Result<(), Refusal> {
         let members = match self.view.find(room) {
             Err(Refusal::Ambiguous { .. }) => {
@@ -341,8 +353,10 @@ impl<'a> Editor<'a> {
     }
 
     fn remove_station(&mut self, name: &str) -> Result<(), Refusal> {
-        let station =
-            (self.view.station(name)).ok_or_else(|| Refusal::NoSuchStation(name.into()))?;
+        let station = self
+            .view
+            .station(name)
+            .ok_or_else(|| Refusal::NoSuchStation(name.into()))?;
         let mut members = self.view.rooms.iter().flat_map(|room| &room.members);
         if name.is_empty() || station.node.is_some() || members.any(|member| member.is_on(name)) {
             return Err(Refusal::StationInUse(name.into()));
@@ -352,7 +366,9 @@ impl<'a> Editor<'a> {
     }
 
     fn set_setting(&mut self, column: &str, value: Option<Value>) {
-        (self.effect.changes).push((Key::new(schema::SETTINGS, schema::SITE, column), value));
+        self.effect
+            .changes
+            .push((Key::new(schema::SETTINGS, schema::SITE, column), value));
         self.target_all();
     }
 
@@ -378,8 +394,10 @@ impl<'a> Editor<'a> {
             .flat_map(|(table, row)| self.document.row(table, row));
         let dropped = known.filter(|(key, _)| !keys.contains(key));
         self.effect.changes = dropped.map(|(key, _)| (key.clone(), None)).collect();
-        // Even values that are already there get a new stamp, so that they beat the edits of a box that is offline.
-        (self.effect.changes).extend(values.into_iter().map(|(key, value)| (key, Some(value))));
+        // Even unchanged values get a new stamp, so that they beat the edits of a node that is offline.
+        self.effect
+            .changes
+            .extend(values.into_iter().map(|(key, value)| (key, Some(value))));
         self.effect
             .changes
             .extend(saved::import(&saved, self.document)?);
@@ -399,7 +417,9 @@ impl<'a> Editor<'a> {
         let mut columns = Columns::from_iter(columns);
         if let Some(node) = member.node.filter(|_| row.key(schema::PROCESS).is_none()) {
             row = self.vacancies.take(member.speaker.id, node.process);
-            (self.effect.outdated).extend(row.clear().into_iter().map(|(key, _)| key));
+            self.effect
+                .outdated
+                .extend(row.clear().into_iter().map(|(key, _)| key));
             columns.push((schema::PROCESS, Some(schema::process_value(node.process))));
         }
         let columns = columns.into_iter();
@@ -413,7 +433,9 @@ impl<'a> Editor<'a> {
 
     fn target_all(&mut self) {
         let members = self.view.rooms.iter().flat_map(|room| &room.members);
-        (self.effect.targets).extend(members.filter_map(|member| Some(member.node?.process)));
+        self.effect
+            .targets
+            .extend(members.filter_map(|member| Some(member.node?.process)));
     }
 
     fn row(&self, member: &Member) -> Row<'a> {
@@ -427,12 +449,13 @@ impl<'a> Editor<'a> {
     }
 }
 
-/// Refuses a setting that `flag` has fixed. A released speaker is refused for being released instead.
+/// Refuses a setting that `flag` has fixed. A speaker of the earlier release passes here, and is refused later for that reason.
 fn check_free(member: &Member, is_fixed: bool, flag: &'static str) -> Result<(), Refusal> {
     let room = member.name.clone();
-    match is_fixed && !member.is_released() {
-        true => Err(Refusal::Fixed { room, flag }),
-        false => Ok(()),
+    if is_fixed && !member.is_released() {
+        Err(Refusal::Fixed { room, flag })
+    } else {
+        Ok(())
     }
 }
 

@@ -21,20 +21,20 @@ const ROUND_DATAGRAMS: usize = 32;
 const ROUND_EVERY: Duration = Duration::from_millis(100);
 /// A round that brings nothing new is repeated after this time, because its summary may have been lost.
 const RETRY_AFTER: Duration = Duration::from_millis(300);
-/// How often it is repeated.
+/// The most repetitions of one round.
 const RETRIES: u8 = 3;
-/// Summaries that a node responds to in a second.
+/// The most summaries that a node answers per second.
 const MAX_SUMMARIES_PER_SECOND: usize = 16;
 /// Fields that come from the other node within this time belong to the round.
 const ROUND_LASTS: Duration = Duration::from_secs(1);
-/// Nodes whose progress is remembered.
+/// The most nodes for which a cursor is kept.
 const MAX_CURSORS: usize = 128;
 
 /// One node's side of all comparisons.
 #[derive(Debug)]
 pub(super) struct Exchange {
     planned: Option<Round>,
-    /// The other nodes of the latest rounds, and when those began.
+    /// The partners of recent rounds, and when each round began.
     partners: BTreeMap<SocketAddr, Instant>,
     responses: Budget,
     /// For each node that needs several rounds, the last field that it was sent.
@@ -45,7 +45,7 @@ pub(super) struct Exchange {
 struct Round {
     at: Instant,
     with: SocketAddr,
-    /// That node's digest. The round is needless once this node has the same.
+    /// The partner's digest. The round is skipped once this node's digest matches it.
     digest: u64,
     retries: u8,
 }
@@ -63,7 +63,10 @@ impl Exchange {
     /// Plans a round with the node at `with`, not before `at`. It replaces a planned round, but does not delay it.
     pub(super) fn plan(&mut self, with: SocketAddr, digest: u64, at: Instant) {
         let at = self.planned.as_ref().map_or(at, |round| round.at.min(at));
-        let at = (self.partners.values()).fold(at, |at, began| at.max(*began + ROUND_EVERY));
+        let at = self
+            .partners
+            .values()
+            .fold(at, |at, began| at.max(*began + ROUND_EVERY));
         self.planned = Some(Round {
             at,
             with,
@@ -72,22 +75,26 @@ impl Exchange {
         });
     }
 
-    /// Drops a planned round with the node at `with`, which has the same document by now.
+    /// Drops a planned round with the node at `with`, whose document now matches.
     pub(super) fn cancel(&mut self, with: SocketAddr) {
         self.planned.take_if(|round| round.with == with);
     }
 
-    /// Whether fields that come from there now belong to a round.
+    /// Whether fields that arrive from `with` now belong to a round.
     pub(super) fn is_in_round(&self, with: SocketAddr, now: Instant) -> bool {
-        (self.partners.get(&with)).is_some_and(|began| now.since(*began) < ROUND_LASTS)
+        self.partners
+            .get(&with)
+            .is_some_and(|began| now.since(*began) < ROUND_LASTS)
     }
 
-    /// The response to a summary; `None` if there are too many.
+    /// The response to a summary; `None` if the rate limit is exceeded.
     pub(super) fn handle_summary(
         &mut self,
         from: SocketAddr,
-        (sums, wants_reply): (&[u64], bool),
-        (document, random): (&Document, &mut Random),
+        sums: &[u64],
+        wants_reply: bool,
+        document: &Document,
+        random: &mut Random,
         now: Instant,
     ) -> Option<Vec<Body>> {
         if !self.responses.spend(now) {
@@ -141,7 +148,8 @@ impl Exchange {
     }
 
     fn begin(&mut self, with: SocketAddr, now: Instant) {
-        (self.partners).retain(|_, began| now.since(*began) < ROUND_LASTS);
+        self.partners
+            .retain(|_, began| now.since(*began) < ROUND_LASTS);
         self.partners.insert(with, now);
     }
 }
@@ -163,7 +171,8 @@ fn datagrams<'a>(
 ) -> impl Iterator<Item = Vec<(Key, Field)>> {
     let mut fields = fields.peekable();
     std::iter::from_fn(move || {
-        let (mut taken, mut bytes) = (Vec::new(), 0);
+        let mut taken = Vec::new();
+        let mut bytes = 0;
         while let Some((key, field)) = fields.next_if(|next| {
             bytes += postcard::to_stdvec(next).map_or(0, |next| next.len());
             bytes <= DATAGRAM_BYTES

@@ -1,4 +1,4 @@
-//! The datagrams of a [`Site`]: what it does with those that arrive, and when it sends its beacons.
+//! A [`Site`]'s handling of incoming datagrams, and the sending of its beacons.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -8,12 +8,13 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::{Beacon, Body, Field, Key, MAX_RELEASED_ROOMS, Route, SpeakerId};
 use lanradio_wire::time::Instant;
 
-/// All nodes hear a beacon to the group at once. Each waits up to this long per node before it compares documents with the sender.
-const SPREAD_FOR_EACH_MS: u64 = 20;
-/// Of two speakers with one id, the younger takes another. Ages this close are a tie, which the process ids decide. The two margins
-/// differ so that a beacon's travel time can make both yield, but never neither.
+/// All nodes hear a group beacon at once, so each waits a random time before it compares documents with the sender. The longest wait is
+/// this much for each other node.
+const SPREAD_PER_NODE_MS: u64 = 20;
+/// Of two speakers with one id, the younger takes a new one. Ages this close are a tie, which the process ids decide. The two margins
+/// differ, so that a beacon's travel time can make both yield, but never neither.
 const TIE_MS: (u64, u64) = (400, 600);
-/// How often a node shows itself to a computer whose passphrase differs.
+/// The minimum interval between beacons that are prompted by a computer with another passphrase.
 const STRANGERS_EVERY: Duration = Duration::from_secs(1);
 
 impl Site {
@@ -38,10 +39,12 @@ impl Site {
                 self.revision += 1;
             }
             Body::Summary { sums, wants_reply } => {
-                let response = (self.exchange).handle_summary(
+                let response = self.exchange.handle_summary(
                     from,
-                    (&sums, wants_reply),
-                    (&self.document, &mut self.random),
+                    &sums,
+                    wants_reply,
+                    &self.document,
+                    &mut self.random,
                     self.now,
                 );
                 let response = response.ok_or("site_flood")?.into_iter();
@@ -58,14 +61,14 @@ impl Site {
         Ok(())
     }
 
-    /// A command with another passphrase, or none, has asked who is there. A beacon to the group lets it notice the mismatch.
+    /// Handles a query from a command with another passphrase, or with none. A beacon to the group lets it detect the mismatch.
     pub fn handle_stranger(&mut self, now: Instant) {
         if now.since(self.beacons.sent_at()) >= STRANGERS_EVERY {
             self.beacons.handle_news();
         }
     }
 
-    /// The node exits: it starts the write that is still owed, and tells the others.
+    /// Handles the node's exit: starts any pending write, and sends a goodbye.
     pub fn handle_exit(&mut self, now: Instant) {
         self.now = self.now.max(now);
         if self.record_at.take().is_some() {
@@ -80,11 +83,12 @@ impl Site {
         self.started
     }
 
-    /// Sends what is due.
+    /// Sends the beacons and summaries that are due.
     pub(super) fn gossip(&mut self) {
         self.revision += u64::from(self.neighbours.expire(self.now));
         if let Some(due) = self.beacons.poll(self.neighbours.interval(), self.now) {
-            let (body, searches) = (self.beacon(Route::Group, due.wants_reply), due.searches);
+            let body = self.beacon(Route::Group, due.wants_reply);
+            let searches = due.searches;
             self.outputs.push_back(Output::ToGroup { body, searches });
             self.send_direct_beacons();
             self.report_released(Destination::All);
@@ -98,7 +102,9 @@ impl Site {
     }
 
     fn handle_beacon(&mut self, from: SocketAddr, process: NodeId, beacon: &Beacon) {
-        let is_same = (self.neighbours.get(process))
+        let is_same = self
+            .neighbours
+            .get(process)
             .is_some_and(|known| known.presence == beacon.presence && known.addr == from);
         let Some(heard) = self
             .neighbours
@@ -122,15 +128,16 @@ impl Site {
             } else {
                 0
             };
-            let wait = self.random.wait_ms(0..=SPREAD_FOR_EACH_MS * others);
+            let wait = self.random.wait_ms(0..=SPREAD_PER_NODE_MS * others);
             self.exchange.plan(from, beacon.digest, self.now + wait);
         }
     }
 
     fn handle_fields(&mut self, from: SocketAddr, process: NodeId, mut fields: Vec<(Key, Field)>) {
-        // The sender's beacon may have come in the same turn.
+        // The sender's beacon may have arrived just before its fields, and may change this node's site.
         self.review_identity();
-        let (own, sender) = (self.presence.identity, self.neighbours.get(process));
+        let own = self.presence.identity;
+        let sender = self.neighbours.get(process);
         if !sender.is_some_and(|sender| membership::accepts(own, &sender.presence)) {
             fields.retain(|(key, _)| !membership::is_private(key));
         }
@@ -138,7 +145,7 @@ impl Site {
             let is_settled = self.is_settled(self.now);
             for (key, field) in &fields {
                 let known = self.document.field(key);
-                // A node that starts with nothing loses nothing.
+                // Fields that a new node receives for the first time replace nothing, so they are not reported.
                 let replacement =
                     Replacement::of(key, known, field).filter(|_| is_settled || known.is_some());
                 self.outputs.extend(replacement.map(Output::Replaced));
@@ -154,10 +161,12 @@ impl Site {
         let Some((own, other)) = self.presence.speaker.zip(beacon.presence.speaker) else {
             return;
         };
-        let yields = match process < self.process {
-            _ if own.is_id_doubtful != other.is_id_doubtful => own.is_id_doubtful,
-            true => beacon.age_ms.saturating_add(TIE_MS.1) > self.age_ms(),
-            false => beacon.age_ms > self.age_ms() + TIE_MS.0,
+        let yields = if own.is_id_doubtful != other.is_id_doubtful {
+            own.is_id_doubtful
+        } else if process < self.process {
+            beacon.age_ms.saturating_add(TIE_MS.1) > self.age_ms()
+        } else {
+            beacon.age_ms > self.age_ms() + TIE_MS.0
         };
         if own.id == other.id && yields {
             let id = SpeakerId(self.random.bits());
@@ -165,10 +174,10 @@ impl Site {
         }
     }
 
-    /// New fields have come from `from`. The nodes that it may not reach learn of them from this node's digest.
+    /// Propagates new fields from `from`. Nodes that the sender cannot reach learn of them from this node's digest.
     fn pass_on(&mut self, from: SocketAddr, process: NodeId) {
         let is_in_round = self.exchange.is_in_round(from, self.now);
-        // A round has a limit, so there may be more.
+        // A round is limited in size, so the partner may have more fields.
         if let Some(partner) = self.neighbours.get(process).filter(|_| is_in_round) {
             self.exchange.plan(from, partner.digest, self.now);
         }

@@ -1,4 +1,4 @@
-//! What the owner of a site's state machine passes in, and what it gets back.
+//! The inputs and outputs of the site's state machine.
 
 use std::net::SocketAddr;
 
@@ -11,20 +11,20 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::time::ClockOffer;
 use lanradio_wire::site::{Body, Playback, ReleasedRoom};
 
-/// What a node's part of the site starts with.
+/// The initial configuration of a node's part of the site.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// This process; drawn at random.
+    /// The id of this process, drawn at random.
     pub process: NodeId,
-    /// It stores the document.
+    /// The node stores the document on its disk.
     pub is_resident: bool,
-    /// Its own flags.
+    /// The node's own flags.
     pub flags: Flags,
-    /// `None` if it plays no sound.
+    /// `None` if the node plays no sound.
     pub speaker: Option<SpeakerConfig>,
     /// The version of lanradio that it runs.
     pub version: &'static str,
-    /// For random waits.
+    /// The seed for random delays and ids.
     pub seed: u64,
 }
 
@@ -33,11 +33,11 @@ pub struct Config {
 pub struct Activity {
     /// The TCP port of its API; 0 if other computers cannot reach it.
     pub http_port: u16,
-    /// The station that it has picked by itself; empty for the unnamed one.
+    /// The station that the node has picked automatically; empty for the unnamed one.
     pub picked: String,
     /// What that station is doing.
     pub playback: Playback,
-    /// The released listeners there, if this node reports them.
+    /// The station's listeners that run the earlier release, if this node reports them.
     pub released: Vec<ReleasedRoom>,
     /// See [`Presence::library`](lanradio_wire::site::Presence::library).
     pub library: u64,
@@ -72,10 +72,10 @@ pub enum Output {
     ToNode(SocketAddr, Body),
     /// Write this to the site's file.
     Write(Write),
-    /// The speaker is to have these settings.
+    /// Apply these settings to the speaker.
     Settings(Settings),
-    /// The edit with this ticket is confirmed, or has waited long enough.
+    /// The edit with this ticket is confirmed, or has timed out.
     Done(u64, Confirmation),
-    /// A merge has overruled an edit or changed a site-wide setting, and people should know.
+    /// A merge has overruled an edit or changed a site-wide setting. Report it to the user.
     Replaced(Replacement),
 }

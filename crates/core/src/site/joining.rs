@@ -1,4 +1,4 @@
-//! How a [`Site`] applies the rules of `membership`: it founds a site or joins one, and keeps out the settings of others.
+//! A [`Site`]'s use of the rules in `membership`: it founds or joins a site, and keeps out the settings of other sites.
 
 use super::membership::{self, RunningSite};
 use super::merges::Replacement;
@@ -6,16 +6,16 @@ use super::{Output, Site};
 use lanradio_wire::site::Identity;
 
 impl Site {
-    /// Takes the id of the greatest site that is running, or founds one.
+    /// Takes the id of the highest-ranking site that is running, or founds a site.
     pub(super) fn review_identity(&mut self) {
         if self.is_reading() {
             return;
         }
         let others = self.neighbours.iter().map(|node| &node.presence);
         let mut sites = RunningSite::of(others.chain([&self.presence]));
-        let own = (self.presence.identity).and_then(|own| sites.remove(&own.id));
+        let own = self.presence.identity.and_then(|own| sites.remove(&own.id));
         let greatest = sites.into_values().max_by_key(RunningSite::standing);
-        // Until then, the node may not have heard how its own site has grown.
+        // A node that has not settled may not know its own site's current rank yet.
         let is_settled = self.is_settled(self.now);
         match (own, greatest) {
             (Some(mut own), other) => {
@@ -57,8 +57,9 @@ impl Site {
 
     fn give_up_settings(&mut self, own: Identity, other: Identity) {
         let settings = membership::private_fields(&self.document);
-        let settings: Vec<_> =
-            (settings.map(|(key, field)| (key.clone(), field.clone()))).collect();
+        let settings: Vec<_> = settings
+            .map(|(key, field)| (key.clone(), field.clone()))
+            .collect();
         for (key, field) in settings {
             self.document.remove(&key);
             let before = field.value.clone();

@@ -1,7 +1,7 @@
 //! The document on a resident node's disk: a journal of fields.
 //!
-//! An edit appends one record, so it costs one block however large the document is. Reading merges all intact records, and their
-//! order does not matter. The site's identity follows the fields of a record, where 16134ff4 skips it.
+//! An edit appends one record, so it costs one block however large the document is. Reading merges all intact records, and their order does
+//! not matter. The site's identity comes after the fields of a record, where release 16134ff4 ignores it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,7 @@ const RECORD_FIELDS: usize = 16;
 /// The file is rewritten once its appended records are longer than this, and longer than the rest.
 const REWRITE_AFTER_BYTES: usize = 64 << 10;
 const BLOCK_BYTES: usize = 4_096;
-/// The sustained rate of writing, to spare an SD card: one block in this time is 4 MB a day.
+/// The sustained write rate, which spares an SD card: one block in this time is 4 MB a day.
 const PER_BLOCK: Duration = Duration::from_secs(90);
 /// Blocks that may be written ahead of that rate.
 const BURST_BLOCKS: u32 = 1_000;
@@ -36,16 +36,16 @@ pub enum Write {
     Replace(Vec<u8>),
 }
 
-/// What a file held.
+/// The parsed contents of a journal file.
 #[derive(Debug, Default)]
 pub struct Contents {
     /// The fields of all intact records.
     pub document: Document,
-    /// The first record is broken, or one before an intact record. A power cut explains neither.
+    /// The first record is broken, or an intact record follows a broken one. A power cut causes neither.
     pub is_damaged: bool,
     /// The site's identity, as the file last recorded it.
     pub(super) identity: Option<Identity>,
-    /// Records can be appended.
+    /// The file has no broken or torn record, so more can be appended.
     is_intact: bool,
     bytes: usize,
 }
@@ -71,7 +71,8 @@ impl Contents {
         for (number, record) in records(bytes).enumerate() {
             let Some(Record { fields, identity }) = record else {
                 contents.is_damaged |= number == 0;
-                (has_gap, contents.is_intact) = (true, false);
+                has_gap = true;
+                contents.is_intact = false;
                 continue;
             };
             contents.is_damaged |= has_gap;
@@ -96,7 +97,7 @@ pub(super) struct Journal {
     bytes: Option<usize>,
     /// When the blocks written so far would be due at the sustained rate.
     paid_until: Instant,
-    /// The running write's share of that.
+    /// The running write's contribution to `paid_until`, which is refunded if it fails.
     last_cost: Duration,
 }
 
@@ -106,12 +107,13 @@ enum State {
     Reading,
     Idle,
     Writing,
-    /// Nothing is written before this time, because the disk has failed or has to be spared. Without a time, an operation is running.
+    /// Nothing is written before this time, because a write has failed or the rate limit is reached. `None` while a hung or retried
+    /// operation is still running.
     Stalled(Option<Instant>),
 }
 
 impl Journal {
-    /// The file has been read. `document` already includes its fields.
+    /// Handles the contents of the file. `document` already includes its fields.
     pub(super) fn handle_read(&mut self, stored: &Contents, document: &Document) {
         self.state = State::Idle;
         self.identity = stored.identity;
@@ -120,7 +122,9 @@ impl Journal {
         let is_missing = |(key, field): &(&Key, &Field)| {
             stored.is_damaged || stored.document.field(key) != Some(field)
         };
-        self.unwritten = (document.fields().filter(is_missing))
+        self.unwritten = document
+            .fields()
+            .filter(is_missing)
             .map(|(key, _)| key.clone())
             .collect();
     }
@@ -145,16 +149,17 @@ impl Journal {
         self.state = State::Idle;
         if !has_succeeded {
             self.paid_until = self.paid_until - self.last_cost;
-            (self.state, self.bytes) = (State::Stalled(Some(now + RETRY_AFTER)), None);
+            self.state = State::Stalled(Some(now + RETRY_AFTER));
+            self.bytes = None;
         }
     }
 
-    /// The running read or write takes far too long, so edits should not wait for it.
+    /// Marks the running read or write as hung, so that edits do not wait for it.
     pub(super) fn handle_hang(&mut self) {
         self.state = State::Stalled(None);
     }
 
-    /// The next write. It is not urgent after a failure or a flood of edits, so it has no deadline of its own.
+    /// The next write, if one is due. A write that follows a failure or a flood of edits is not urgent, so it has no timer of its own.
     pub(super) fn poll_write(&mut self, document: &Document, now: Instant) -> Option<Write> {
         let is_due = match self.state {
             State::Idle => !self.is_written(),
@@ -180,7 +185,7 @@ impl Journal {
         Some(write)
     }
 
-    /// Whether the file is still being read, and the disk does not hang.
+    /// Whether the file is still being read, and the read has not hung.
     pub(super) fn is_reading(&self) -> bool {
         self.state == State::Reading
     }
@@ -209,7 +214,7 @@ impl Journal {
             return self.rewrite(snapshot(document, self.identity));
         };
         let after = before + appended.len();
-        // A snapshot takes time, so the sizes are compared only now and then.
+        // Building a snapshot is slow, so the sizes are compared only once per `REWRITE_AFTER_BYTES`.
         if before / REWRITE_AFTER_BYTES != after / REWRITE_AFTER_BYTES {
             let snapshot = snapshot(document, self.identity);
             if after > 2 * snapshot.len() {

@@ -1,8 +1,8 @@
 //! The site that a node belongs to, and what happens to its settings when it meets another.
 //!
-//! A box that was set up on a desk, or in another building, has settings that nobody has meant for this one. No order of stamps can tell
-//! that, so each site has an id. Nodes with different ids exchange everything but the site-wide settings. The nodes of the lesser site give
-//! theirs up, and take the other id.
+//! A node that was set up on a desk, or in another building, has settings that were never meant for this building. Stamps cannot detect
+//! that, so each site has an id. Nodes with different ids exchange everything but the site-wide settings. The nodes of the lower-ranking
+//! site give up their settings, and take the other id.
 //!
 //! A site's rank only rises, and travels with its id. So two sites never both give way, whichever of their nodes are running.
 //!
@@ -18,7 +18,7 @@ use super::schema::{self, Row};
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{Field, Identity, Key, Presence, Stamp};
 
-/// A site that is older by a day was in use before the other one was set up.
+/// A site counts as established if it is this many minutes older than the other, because it was then in use before the other was set up.
 const ESTABLISHED_MIN: u32 = 24 * 60;
 const MINUTE_US: u64 = 60_000_000;
 /// The computers of one building boot within this time of each other.
@@ -72,7 +72,7 @@ impl RunningSite {
     }
 }
 
-/// Whether a field is one of those that only the site's own nodes can change. Another site's queues have nothing to do with this one's.
+/// Whether only the site's own nodes may change this field. That includes the queues, which are unrelated to another site's.
 pub(super) fn is_private(key: &Key) -> bool {
     is_site_wide(key) || key.table == schema::QUEUES
 }
@@ -84,7 +84,9 @@ pub(super) fn is_site_wide(key: &Key) -> bool {
 
 /// Whether a node accepts the private fields of another one. A node without an id may belong to any site.
 pub(super) fn accepts(own: Option<Identity>, sender: &Presence) -> bool {
-    (sender.identity).is_none_or(|other| own.is_some_and(|own| own.id == other.id))
+    sender
+        .identity
+        .is_none_or(|other| own.is_some_and(|own| own.id == other.id))
 }
 
 /// The identity of a new site.
@@ -97,8 +99,8 @@ pub(super) fn found(id: u64) -> Identity {
     }
 }
 
-/// The identity of a site that 16134ff4 has stored; `None` if it has no residents. All such sites share one id, because nothing in their
-/// files tells another building from a spare box that has missed some changes.
+/// The identity of a site that release 16134ff4 has stored; `None` if it has no residents. All such sites share one id, because their files
+/// cannot distinguish another building from a spare node that has missed some changes.
 pub(super) fn inherit(stored: &Document) -> Option<Identity> {
     let residents = Row::residents(stored).count();
     (residents > 0).then(|| Identity {
@@ -137,15 +139,15 @@ pub(super) fn private_fields(document: &Document) -> impl Iterator<Item = (&Key,
         .filter_map(|key| Some((key, document.field(key)?)))
 }
 
-/// What remains of a private field when its site gives way: a default for the other site, or nothing.
+/// What remains of a private field when its site yields: a default for the other site, or nothing.
 ///
-/// The name and the time zone remain, because a site is no better off without them. So does everything of an established site, such as a
-/// café with one box, which is joined by two new ones that were set up together.
+/// The name and the time zone remain, because they do no harm as defaults. All settings of an established site remain too. An example is a
+/// café with one node, which is joined by two new nodes that were set up together.
 pub(super) fn remnant(key: &Key, field: Field, own: Identity, other: Identity) -> Option<Field> {
     let is_established = other.since_min.saturating_sub(own.since_min) > ESTABLISHED_MIN;
     let remains = is_established || key.column == schema::NAME || key.table == schema::TIMETABLE;
     let value = field.value.filter(|_| remains && is_site_wide(key))?;
-    // What an established site has chosen beats a default. Anything else loses to every other stamp.
+    // An established site's explicit choice beats a default. Any other remnant loses to every other stamp.
     let stamp = Stamp {
         counter: (is_established && field.stamp.counter > 0).into(),
         author: NodeId(0),

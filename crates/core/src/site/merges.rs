@@ -1,4 +1,4 @@
-//! The values that a node loses when it merges its document with that of a node that it has not heard for a while.
+//! Detection of values that a node loses when it merges with a node that it has not heard for a while.
 
 use super::TIMETABLE_TABLES;
 use super::membership::is_site_wide;
@@ -12,9 +12,9 @@ use lanradio_wire::site::{Field, Key, Value};
 pub struct Replacement {
     /// The field.
     pub key: Key,
-    /// What this node had; `None` if that was not set.
+    /// The previous value; `None` if it was not set.
     pub before: Option<Value>,
-    /// What it has now.
+    /// The new value; `None` if it was deleted.
     pub after: Option<Value>,
 }
 

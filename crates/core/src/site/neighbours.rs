@@ -13,15 +13,15 @@ use lanradio_wire::time::Instant;
 
 /// The interval between a node's beacons in a small site.
 const BEACON_EVERY: Duration = Duration::from_secs(3);
-/// In a larger one, all nodes together send one beacon in this time.
-const EVERY_FOR_EACH: Duration = Duration::from_millis(330);
-/// The interval of a node that knows no other. A newcomer asks it anyway.
+/// In a larger site, the interval is this much per node, which keeps the total rate constant.
+const INTERVAL_PER_NODE: Duration = Duration::from_millis(330);
+/// The interval of a node that knows no other. It can be long, because a new node asks for beacons anyway.
 const ALONE_EVERY: Duration = Duration::from_secs(10);
 /// A periodic beacon may be this late, so that it needs no wake-up of its own.
 pub(super) const SLACK: Duration = Duration::from_secs(1);
-/// The longest interval that is believed: that of the largest site.
+/// The longest interval that a beacon may announce: that of the largest site.
 const MAX_INTERVAL_S: u16 = 340;
-/// A beacon that comes this soon after its sender's goodbye has been overtaken by it.
+/// A beacon that arrives this soon after its sender's goodbye was reordered, and is ignored.
 const OVERTAKEN_WITHIN: Duration = Duration::from_secs(2);
 
 /// Another running node.
@@ -31,19 +31,19 @@ pub struct Neighbour {
     pub process: NodeId,
     /// Its UDP address.
     pub addr: SocketAddr,
-    /// What it last said of itself.
+    /// The presence in its last beacon.
     pub presence: Presence,
     pub(super) digest: u64,
     pub(super) storage: Storage,
-    /// Its age when it sent that. Beacons may overtake each other.
+    /// Its age in that beacon, used to detect reordered beacons.
     age_ms: u64,
     interval: Duration,
     expires_at: Instant,
-    /// Its next beacon to the group should have come by then.
+    /// The deadline for its next group beacon.
     group_due_at: Instant,
-    /// The group has reached this node from there. A first beacon does not show that, because a search sends it by unicast too.
+    /// One of its group beacons has arrived here. The first beacon does not count, because a search also sends it by unicast.
     is_group_proven: bool,
-    /// Until then it wants beacons by unicast.
+    /// It wants beacons by unicast until this time.
     direct_until: Instant,
 }
 
@@ -52,15 +52,15 @@ pub struct Neighbour {
 pub(super) struct Heard {
     /// The sender was not known.
     pub(super) is_new: bool,
-    /// It has just asked for beacons by unicast.
+    /// The sender has just started to ask for beacons by unicast.
     pub(super) wants_direct: bool,
 }
 
-/// The table of neighbours, and of the released listeners that they report.
+/// The table of neighbours, and of the listeners of the earlier release that they report.
 #[derive(Debug, Default)]
 pub(super) struct Neighbours {
     nodes: BTreeMap<NodeId, Neighbour>,
-    /// Each with its station and its expiry.
+    /// Each such listener, with its station and its expiry time.
     released: BTreeMap<NodeId, (ReleasedRoom, String, Instant)>,
     /// The nodes that have just said goodbye, and until when their beacons are ignored.
     departed: BTreeMap<NodeId, Instant>,
@@ -113,14 +113,14 @@ impl Neighbours {
             },
         };
         if heard.is_new {
-            // A process that is replaced by a restart has no time to say goodbye.
+            // A restarted process replaces the one at its address, which may not have said goodbye.
             self.nodes.retain(|_, other| other.addr != addr);
         }
         self.nodes.insert(process, neighbour);
         Some(heard)
     }
 
-    /// Records the released listeners in the station of `process`.
+    /// Records the listeners of the earlier release in the station of `process`.
     pub(super) fn handle_released(
         &mut self,
         process: NodeId,
@@ -134,7 +134,8 @@ impl Neighbours {
         let expires_at = now + 2 * reporter.interval + SLACK;
         for room in rooms {
             if self.released.len() < MAX_NODES || self.released.contains_key(&room.node) {
-                (self.released).insert(room.node, (room, station.clone(), expires_at));
+                self.released
+                    .insert(room.node, (room, station.clone(), expires_at));
             }
         }
     }
@@ -161,7 +162,7 @@ impl Neighbours {
     pub(super) fn interval(&self) -> Duration {
         match self.nodes.len() as u32 {
             0 => ALONE_EVERY,
-            others => BEACON_EVERY.max(EVERY_FOR_EACH * (others + 1)),
+            others => BEACON_EVERY.max(INTERVAL_PER_NODE * (others + 1)),
         }
     }
 
@@ -184,9 +185,11 @@ impl Neighbours {
         self.nodes.values()
     }
 
-    /// The released listeners, each with its station.
+    /// The listeners of the earlier release, each with its station.
     pub(super) fn released(&self) -> impl Iterator<Item = (&ReleasedRoom, &str)> {
-        (self.released.values()).map(|(room, station, _)| (room, station.as_str()))
+        self.released
+            .values()
+            .map(|(room, station, _)| (room, station.as_str()))
     }
 }
 

@@ -1,9 +1,9 @@
 //! Edits that wait until the nodes concerned have applied them, and a resident node has stored them.
 //!
-//! No edit is acknowledged by itself. A beacon with this node's own digest proves that its sender has every edit made here.
+//! Edits are not acknowledged individually. A beacon with this node's own digest proves that its sender has every edit made here.
 //!
-//! A node that has missed an earlier edit may stamp its own too low, and lose to the past. It finds that out while it waits for another
-//! node to agree, and then repeats the edit with a higher stamp. It does not if the rival edit is known to be the later one.
+//! A node that has missed an earlier edit may stamp its own too low, so that the earlier one wins. It detects this while it waits for
+//! another node to agree, and then repeats the edit with a higher stamp, unless the rival edit is known to be later.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -16,17 +16,17 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::{Field, Key, Storage};
 use lanradio_wire::time::Instant;
 
-/// Edits that may wait at a time.
+/// The most edits that may wait at once.
 const MAX_PENDING: usize = 64;
-/// How long an edit waits. It holds in any case, and reaches the other nodes when they return.
+/// How long an edit waits for confirmation. It takes effect either way, and reaches the other nodes when they return.
 const CONFIRM_WITHIN: Duration = Duration::from_millis(1_500);
 const ASK_EVERY: Duration = Duration::from_millis(40);
-/// Nodes that are asked whether they have an edit, residents first. One yes is enough.
+/// The number of nodes that are asked whether they have an edit, residents first. One confirmation is enough.
 const ASKED_NODES: usize = 3;
 /// How often an edit that has lost is repeated. Two simultaneous edits of one field would otherwise outbid each other for ever.
 const MAX_REPEATS: u8 = 2;
 
-/// How far an edit has got.
+/// The progress of an edit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Confirmation {
     /// Every running speaker that it concerns has applied it.
@@ -35,7 +35,7 @@ pub struct Confirmation {
     pub is_stored: bool,
 }
 
-/// This node's own copy of the document.
+/// The state of this node's own copy of the document.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Own {
     pub(super) digest: u64,
@@ -59,11 +59,11 @@ struct Waiting {
     repeats: u8,
     /// The neighbours that it concerns.
     targets: BTreeSet<NodeId>,
-    /// Those that have not applied it yet.
+    /// The targets that have not applied it yet.
     unapplied: BTreeSet<NodeId>,
-    /// Those that have not applied it, or are still writing it.
+    /// The targets that have not applied it, or are still writing it.
     unfinished: BTreeSet<NodeId>,
-    /// The neighbours that are known to have had it. Whatever they have written since then is meant to replace it.
+    /// The neighbours that are known to have received it. Their later writes are meant to replace it.
     holders: BTreeSet<NodeId>,
     /// Another node has had the same document as this one, or there is no other node.
     is_shared: bool,
@@ -88,10 +88,11 @@ impl Pending {
             earlier.fields.retain(|(key, _)| !keys.contains(key));
         }
         self.ask_at = now;
-        (self.edits).push(Waiting::new(ticket, fields, targets, now + CONFIRM_WITHIN));
+        self.edits
+            .push(Waiting::new(ticket, fields, targets, now + CONFIRM_WITHIN));
     }
 
-    /// The fields, with new stamps, of the edits that have lost to another node than `process`.
+    /// Restamps the edits of `process` that have lost to another node's earlier edit, and returns their fields.
     pub(super) fn poll_repeats(
         &mut self,
         document: &Document,
@@ -105,7 +106,8 @@ impl Pending {
         }
         let mut repeated = Vec::new();
         for edit in &mut self.edits {
-            if edit.repeats == MAX_REPEATS || !edit.has_lost_to_the_past(document, process, time_us)
+            if edit.repeats == MAX_REPEATS
+                || !edit.has_lost_to_earlier_edit(document, process, time_us)
             {
                 continue;
             }
@@ -150,21 +152,19 @@ impl Pending {
             edit.unapplied
                 .retain(|process| !neighbours.get(*process).is_some_and(has_all));
             edit.unfinished.retain(|process| {
-                (neighbours.get(*process))
+                neighbours
+                    .get(*process)
                     .is_some_and(|node| !has_all(node) || node.storage == Storage::Pending)
             });
             let is_safe = (edit.is_stored || !can_store) && own.storage != Storage::Pending;
             edit.unfinished.is_empty() && edit.is_shared && is_safe || now >= edit.until
         });
         done.map(|edit| {
-            let (is_applied, is_stored) = (edit.unapplied.is_empty(), edit.is_stored);
-            (
-                edit.ticket,
-                Confirmation {
-                    is_applied,
-                    is_stored,
-                },
-            )
+            let confirmation = Confirmation {
+                is_applied: edit.unapplied.is_empty(),
+                is_stored: edit.is_stored,
+            };
+            (edit.ticket, confirmation)
         })
         .collect()
     }
@@ -192,7 +192,8 @@ impl Pending {
             std::cmp::Reverse((node.storage != Storage::None, node.heard_at()))
         });
         let targets = targets.filter_map(|process| neighbours.get(*process));
-        (targets.chain(others.into_iter().take(wanted)))
+        targets
+            .chain(others.into_iter().take(wanted))
             .map(|node| node.addr)
             .collect()
     }
@@ -223,7 +224,7 @@ impl Waiting {
         }
     }
 
-    fn has_lost_to_the_past(
+    fn has_lost_to_earlier_edit(
         &self,
         document: &Document,
         process: NodeId,

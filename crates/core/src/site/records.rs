@@ -1,8 +1,8 @@
-//! Named texts that are too long for one field, and yet change as a whole.
+//! Named texts that span several fields, but are replaced atomically.
 //!
-//! A record has a row of its own, with room for two copies, `a` and `b`. Each copy is a head (`a`) and its chunks (`a0`, `a1`, …), and
-//! counts only while the chunks match the checksum in the head, so two authors' chunks are never mixed. An edit overwrites the copy that is
-//! not in use, and names it in the column `version`. Until all of it has arrived, which may be never, the other copy holds.
+//! A record has a row of its own, with room for two copies, `a` and `b`. Each copy consists of a head (`a`) and chunks (`a0`, `a1`, …). It
+//! is valid only while the chunks match the checksum in the head, so two authors' chunks are never mixed. An edit overwrites the unused
+//! copy, and selects it in the column `version`. Until the new copy has fully arrived, which may never happen, the old one stays in use.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,7 +28,7 @@ pub(super) struct Table {
     pub(super) max_bytes: usize,
     /// The limit for its fields, including tombstones.
     pub(super) max_fields: usize,
-    /// The refusal beyond these limits.
+    /// The refusal for an edit that exceeds these limits.
     pub(super) full: Refusal,
 }
 
@@ -48,7 +48,7 @@ pub(super) struct Record {
 pub(super) struct Records<'a> {
     document: &'a Document,
     table: &'static Table,
-    /// By name in lower case, the one that counts last. There are several if a name was given to different rows at the same time.
+    /// The records by lower-case name. Concurrent edits can give one name to several rows, and the last in the list then counts.
     named: BTreeMap<String, Vec<Record>>,
     /// The rows that are in use, even if their chunks are missing.
     taken: BTreeSet<String>,
@@ -99,7 +99,7 @@ impl<'a> Records<'a> {
     pub(super) fn put(&mut self, replaced: &str, name: &str, text: String) -> Result<(), Refusal> {
         let old = self.get(replaced).cloned();
         let bytes: usize = self.iter().map(|record| record.text.len()).sum();
-        // Simultaneous edits can exceed the limits, so whatever does not add to the table is always allowed.
+        // Concurrent edits can exceed the limits, so an edit that does not grow the table is always allowed.
         let is_too_much = match &old {
             Some(old) => {
                 text.len() > old.text.len()
@@ -147,21 +147,24 @@ impl<'a> Records<'a> {
         Ok(())
     }
 
-    /// Returns whether there was such a record.
+    /// Deletes a record, and returns whether it existed.
     pub(super) fn delete(&mut self, name: &str) -> bool {
         let records = self.take(name);
-        records.iter().for_each(|record| self.clear(&record.row));
+        for record in &records {
+            self.clear(&record.row);
+        }
         !records.is_empty()
     }
 
     pub(super) fn into_changes(self) -> Changes {
         let mut changes = Changes::from_iter(self.changes);
-        // Only the beginning of a large edit is broadcast, and a deletion needs no more than this column.
+        // Put `version` first: only the beginning of a large edit is broadcast, and a deletion needs only this column.
         changes.sort_by_key(|(key, _)| key.column != VERSION);
         changes
     }
 
-    /// The row and the copy for a record of so many values. Its own row is best; a vacant one may have room when that cannot grow.
+    /// Chooses the row and copy for a record with this many values. Its own row is preferred. If that cannot grow, a vacant row may have
+    /// room.
     fn place(&self, old: Option<&Record>, name: &str, values: usize) -> Option<(String, usize)> {
         let name = name.to_lowercase();
         let is_new = |row: &String| !self.vacant.contains(row.as_str());
@@ -211,7 +214,9 @@ fn column(copy: usize, at: usize) -> String {
 
 /// The checksum, and the values of a copy.
 fn encode(name: &str, text: &str) -> (u64, Vec<String>) {
-    let (version, mut values, mut rest) = (checksum(name, text), Vec::new(), text);
+    let version = checksum(name, text);
+    let mut values = Vec::new();
+    let mut rest = text;
     while !rest.is_empty() {
         let chunk = clip(rest, MAX_VALUE_BYTES);
         values.push(chunk.into());
@@ -221,7 +226,7 @@ fn encode(name: &str, text: &str) -> (u64, Vec<String>) {
     (version, values)
 }
 
-/// It has 48 bits, so that JavaScript can hold it as a number.
+/// A checksum of 48 bits, so that JavaScript can hold it as a number.
 fn checksum(name: &str, text: &str) -> u64 {
     hash(&(name, text)) >> 16
 }
@@ -239,7 +244,8 @@ fn read_copy(document: &Document, table: &str, row: &str, copy: usize) -> Option
     let (version, name) = rest.split_once(' ')?;
     let chunks =
         (1..=chunks.parse().ok()?).map(|at| as_text(document.get(table, row, &column(copy, at))));
-    let (text, version) = (chunks.collect::<Option<String>>()?, version.parse().ok()?);
+    let text = chunks.collect::<Option<String>>()?;
+    let version = version.parse().ok()?;
     let is_valid = is_name(name) && !name.trim().is_empty() && checksum(name, &text) == version;
     is_valid.then(|| Record {
         name: name.into(),

@@ -2,7 +2,7 @@
 
 use lanradio_wire::site::Key;
 
-/// Rooms that an error lists.
+/// The most rooms or ids that an error lists.
 const MAX_LISTED: usize = 12;
 
 /// Why an edit is refused. The message includes the remedy.

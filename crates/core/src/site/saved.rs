@@ -1,6 +1,6 @@
 //! The site's saved playlists and radios, and the edits of them.
 //!
-//! Each is one of the [`records`](super::records), so of two simultaneous edits of one playlist, one wins as a whole.
+//! Each is stored as one of the [`records`](super::records), so when two edits of a playlist conflict, one wins as a whole.
 
 use super::document::{Changes, Document};
 use super::records::{Record, Records, Table};
@@ -47,9 +47,9 @@ const ADDRESS: &str = "address";
 /// A snapshot of the playlists and radios.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Saved {
-    /// By name.
+    /// The playlists, sorted by name.
     pub playlists: Vec<Playlist>,
-    /// By name.
+    /// The radios, sorted by name.
     pub radios: Vec<Radio>,
 }
 
@@ -64,12 +64,12 @@ pub struct Playlist {
     pub revision: u64,
 }
 
-/// A saved address.
+/// A saved internet radio station.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Radio {
     /// Its name.
     pub name: String,
-    /// It begins with `http://` or `https://`, and may contain a password.
+    /// Its URL, which begins with `http://` or `https://` and may contain a password.
     pub address: String,
 }
 
@@ -95,7 +95,7 @@ pub enum SavedEdit {
 }
 
 impl Saved {
-    /// Reads them from a document. [`Site::saved`](super::Site::saved) does that only after a change.
+    /// Reads the playlists and radios from a document. [`Site::saved`](super::Site::saved) caches the result.
     pub fn of(document: &Document) -> Saved {
         let playlist = |record: &Record| Playlist {
             name: record.name.clone(),
@@ -121,14 +121,18 @@ impl Saved {
         }
     }
 
-    /// The playlist with this name, in any case.
+    /// The playlist with this name, ignoring case.
     pub fn playlist(&self, name: &str) -> Option<&Playlist> {
-        (self.playlists.iter()).find(|playlist| is_same_name(&playlist.name, name.trim()))
+        self.playlists
+            .iter()
+            .find(|playlist| is_same_name(&playlist.name, name.trim()))
     }
 
-    /// The radio with this name, in any case.
+    /// The radio with this name, ignoring case.
     pub fn radio(&self, name: &str) -> Option<&Radio> {
-        (self.radios.iter()).find(|radio| is_same_name(&radio.name, name.trim()))
+        self.radios
+            .iter()
+            .find(|radio| is_same_name(&radio.name, name.trim()))
     }
 
     /// Whether a key of the document or of a backup belongs to a playlist or a radio.
@@ -138,11 +142,11 @@ impl Saved {
 
     /// The values for a backup. They may be longer than a field.
     pub(super) fn backup(self) -> impl Iterator<Item = (Key, Value)> {
-        let playlists = (self.playlists.into_iter()).map(|playlist| {
+        let playlists = self.playlists.into_iter().map(|playlist| {
             let key = Key::new(PLAYLISTS.name, &playlist.name, SONGS);
             (key, Value::Text(text_of(&playlist.songs).trim_end().into()))
         });
-        let radios = (self.radios.into_iter()).map(|radio| {
+        let radios = self.radios.into_iter().map(|radio| {
             (
                 Key::new(RADIOS.name, &radio.name, ADDRESS),
                 Value::Text(radio.address),
@@ -177,7 +181,8 @@ pub(super) fn changes(edit: SavedEdit, document: &Document) -> Result<Changes, R
             save_playlist(&mut records, &name, &songs)?;
         }
         SavedEdit::RenamePlaylist(name, new_name) => {
-            let ((name, songs), new_name) = (playlist(&records, &name)?, checked_name(&new_name)?);
+            let (name, songs) = playlist(&records, &name)?;
+            let new_name = checked_name(&new_name)?;
             if records.get(new_name).is_some() && !is_same_name(&name, new_name) {
                 return Err(Refusal::PlaylistExists(new_name.into()));
             }
@@ -185,10 +190,12 @@ pub(super) fn changes(edit: SavedEdit, document: &Document) -> Result<Changes, R
         }
         SavedEdit::SaveRadio(name, address) => save_radio(&mut records, &name, &address)?,
         SavedEdit::DeletePlaylist(name) | SavedEdit::DeleteRadio(name) => {
-            match (records.delete(name.trim()), is_radio) {
-                (true, _) => {}
-                (false, true) => return Err(Refusal::NoSuchRadio(name)),
-                (false, false) => return Err(Refusal::NoSuchPlaylist(name)),
+            if !records.delete(name.trim()) {
+                return Err(if is_radio {
+                    Refusal::NoSuchRadio(name)
+                } else {
+                    Refusal::NoSuchPlaylist(name)
+                });
             }
         }
     }
@@ -197,10 +204,8 @@ pub(super) fn changes(edit: SavedEdit, document: &Document) -> Result<Changes, R
 
 /// The changes that restore these values of a backup. Other playlists and radios stay.
 pub(super) fn import(values: &[(Key, Value)], document: &Document) -> Result<Changes, Refusal> {
-    let (mut playlists, mut radios) = (
-        Records::of(document, &PLAYLISTS),
-        Records::of(document, &RADIOS),
-    );
+    let mut playlists = Records::of(document, &PLAYLISTS);
+    let mut radios = Records::of(document, &RADIOS);
     for (key, value) in values {
         let invalid = || Refusal::invalid_backup(key);
         match (key.table == RADIOS.name, key.column.as_str(), value) {
@@ -243,12 +248,13 @@ fn save_radio(records: &mut Records<'_>, name: &str, address: &str) -> Result<()
 }
 
 fn check_position(name: &str, songs: &[u64], position: usize) -> Result<(), Refusal> {
-    match position < songs.len() {
-        true => Ok(()),
-        false => Err(Refusal::NoSuchPosition {
+    if position < songs.len() {
+        Ok(())
+    } else {
+        Err(Refusal::NoSuchPosition {
             name: name.into(),
             songs: songs.len(),
-        }),
+        })
     }
 }
 
@@ -260,11 +266,12 @@ fn checked_address(address: &str) -> Result<&str, Refusal> {
                 .iter()
                 .any(|ours| ours.eq_ignore_ascii_case(scheme))
     });
-    match is_http && address.len() <= MAX_ADDRESS_BYTES && !address.contains(char::is_control) {
-        true => Ok(address),
-        false => Err(Refusal::Invalid(format!(
+    if is_http && address.len() <= MAX_ADDRESS_BYTES && !address.contains(char::is_control) {
+        Ok(address)
+    } else {
+        Err(Refusal::Invalid(format!(
             "use an address that begins with http:// or https://, and has at most {MAX_ADDRESS_BYTES} bytes"
-        ))),
+        )))
     }
 }
 
@@ -273,7 +280,7 @@ fn text_of(songs: &[u64]) -> String {
 }
 
 fn songs_of(text: &str) -> Option<Vec<u64>> {
-    (text.split_whitespace())
+    text.split_whitespace()
         .map(|id| u64::from_str_radix(id, 16).ok())
         .collect()
 }

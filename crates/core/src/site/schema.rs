@@ -17,11 +17,11 @@ use lanradio_wire::site::{
 pub(super) const SPEAKERS: &str = "speakers";
 /// One row for each named station, by its name in lower case.
 pub(super) const STATIONS: &str = "stations";
-/// It has the one row [`SITE`].
+/// The site-wide settings, in the single row [`SITE`].
 pub(super) const SETTINGS: &str = "settings";
 /// One row for each station; [`crate::resume`] reads it.
 pub(crate) const QUEUES: &str = "queues";
-/// Its row [`SITE`] has the time zone.
+/// The timetable's settings. Its row [`SITE`] has the time zone.
 pub(super) const TIMETABLE: &str = "timetable";
 pub(super) const SITE: &str = "site";
 
@@ -29,14 +29,14 @@ pub(super) const NAME: &str = "name";
 pub(super) const STATION: &str = "station";
 pub(super) const VOLUME: &str = "volume";
 pub(super) const MUTED: &str = "muted";
-/// The weight in the balance between rooms. It counts while it has the same stamp as the volume.
+/// The speaker's weight in the balance between rooms. It is valid while it has the same stamp as the volume.
 pub(super) const WEIGHT: &str = "weight";
 pub(super) const DELAY: &str = "delay_us";
 pub(super) const CHANNEL: &str = "channel";
 pub(super) const MAX: &str = "max_volume";
 pub(super) const GUESTS: &str = "guests";
 pub(super) const WISH_LIMIT: &str = "wish_limit";
-/// The row of a speaker that is not resident holds only for this process, so that every plain `listen` starts afresh.
+/// The process to which the row of a non-resident speaker applies. Every plain `listen` therefore starts afresh.
 pub(super) const PROCESS: &str = "process";
 /// The process of a resident speaker that was running when its volume was last set.
 pub(super) const VOLUME_FOR: &str = "volume_for";
@@ -53,16 +53,16 @@ const FIXED_MAX: &str = "fixed_max_volume";
 /// The value of the column `station` for a room that is off.
 pub const OFF: &str = "off";
 
-/// The highest limit for the wishes of one guest.
+/// The highest value of the limit on one guest's requests.
 pub const MAX_WISH_LIMIT: u16 = 100;
 const DEFAULT_WISH_LIMIT: u16 = 3;
 
 /// The site's settings for guests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Guests {
-    /// Clients that are not staff can only search and wish.
+    /// Clients that are not staff can only search for songs and request them.
     pub is_on: bool,
-    /// How many wishes of one guest can wait in a queue.
+    /// How many requests of one guest can wait in a queue.
     pub wish_limit: u16,
 }
 
@@ -75,7 +75,7 @@ impl Default for Guests {
     }
 }
 
-/// What a node's own flags and settings say. They beat the site.
+/// A node's own flags and settings, which override the site's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Flags {
     /// The host name, which is the speaker's name until somebody chooses one.
@@ -100,7 +100,7 @@ pub enum Tuning {
     Automatic,
     /// This station; empty for the unnamed one.
     Station(String),
-    /// Nothing.
+    /// Nothing: the room is off.
     Off,
 }
 
@@ -111,7 +111,7 @@ pub struct Settings {
     pub name: String,
     /// What it plays.
     pub tuning: Tuning,
-    /// The rest.
+    /// Its id, volume, delay and channel.
     pub speaker: Speaker,
 }
 
@@ -133,7 +133,7 @@ impl RoomTunings {
     }
 }
 
-/// A speaker's row. Without `row`, nothing is set.
+/// A speaker's row. If `row` is `None`, the speaker has no row yet and every column is unset.
 pub(super) struct Row<'a> {
     document: &'a Document,
     id: SpeakerId,
@@ -195,8 +195,10 @@ impl<'a> Row<'a> {
     /// The settings of a speaker with these flags and this volume.
     pub(super) fn settings(&self, flags: &Flags, volume: Volume, rooms: &RoomTunings) -> Settings {
         let name = flags.name.as_deref().or(self.chosen_name());
-        let max_volume =
-            (flags.max_volume.or(site_max_volume(self.document))).unwrap_or(MAX_VOLUME);
+        let max_volume = flags
+            .max_volume
+            .or(site_max_volume(self.document))
+            .unwrap_or(MAX_VOLUME);
         let tuning = match &flags.station {
             Some(station) => Some(Tuning::Station(station.clone())),
             None => self.tuning(name, rooms),
@@ -210,8 +212,8 @@ impl<'a> Row<'a> {
                 ..volume
             },
             max_volume,
-            delay_us: (flags.delay_us.or(self.delay_us(DELAY))).unwrap_or(0),
-            channel: (flags.channel.or(self.channel(CHANNEL))).unwrap_or_default(),
+            delay_us: flags.delay_us.or(self.delay_us(DELAY)).unwrap_or(0),
+            channel: flags.channel.or(self.channel(CHANNEL)).unwrap_or_default(),
             fixed: Fixed {
                 name: flags.name.is_some(),
                 station: flags.station.is_some(),
@@ -226,7 +228,7 @@ impl<'a> Row<'a> {
         }
     }
 
-    /// The volume that the row asks for. What it leaves open stays as in `current`.
+    /// The volume that the row specifies. Unset columns keep their value from `current`.
     pub(super) fn volume(&self, current: Volume) -> Volume {
         Volume {
             percent: self.percent(VOLUME).unwrap_or(current.percent),
@@ -236,7 +238,8 @@ impl<'a> Row<'a> {
 
     /// The speaker's weight, if its volume was last set together with that of other rooms.
     pub(super) fn weight(&self) -> Option<u16> {
-        (self.percent(WEIGHT)).filter(|_| self.stamp(WEIGHT) == self.stamp(VOLUME))
+        self.percent(WEIGHT)
+            .filter(|_| self.stamp(WEIGHT) == self.stamp(VOLUME))
     }
 
     pub(super) fn stamp(&self, column: &str) -> Option<Stamp> {
@@ -278,12 +281,16 @@ impl<'a> Row<'a> {
 
     /// The changes that delete all of the row.
     pub(super) fn clear(&self) -> Changes {
-        let values = (self.row.iter()).flat_map(|row| self.document.row(SPEAKERS, row));
+        let values = self
+            .row
+            .iter()
+            .flat_map(|row| self.document.row(SPEAKERS, row));
         values.map(|(key, _)| (key.clone(), None)).collect()
     }
 
     fn differences<const N: usize>(&self, wanted: [(&str, Option<Value>); N]) -> Changes {
-        (wanted.into_iter())
+        wanted
+            .into_iter()
             .filter(|(column, value)| self.value(column) != value.as_ref())
             .filter_map(|(column, value)| Some((self.key(column)?, value)))
             .collect()
@@ -406,14 +413,15 @@ pub(super) fn is_name(text: &str) -> bool {
     site::is_name(text) && !text.contains(char::is_control)
 }
 
-/// A name that somebody has chosen, without the spaces around it.
+/// Validates a name that a user has chosen, and trims it.
 pub(super) fn checked_name(name: &str) -> Result<&str, Refusal> {
     let name = name.trim();
-    match is_name(name) && !name.is_empty() {
-        true => Ok(name),
-        false => Err(Refusal::Invalid(format!(
+    if is_name(name) && !name.is_empty() {
+        Ok(name)
+    } else {
+        Err(Refusal::Invalid(format!(
             "use a name of 1 to {MAX_NAME_BYTES} bytes, without control characters"
-        ))),
+        )))
     }
 }
 

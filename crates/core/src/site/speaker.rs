@@ -6,7 +6,7 @@ use lanradio_wire::NodeId;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::{SpeakerId, Stamp};
 
-/// What a speaker starts with.
+/// A speaker's initial settings.
 #[derive(Clone, Copy, Debug)]
 pub struct SpeakerConfig {
     /// Its id.
@@ -24,13 +24,13 @@ pub(super) struct OwnSpeaker {
     process: NodeId,
     is_resident: bool,
     is_id_doubtful: bool,
-    /// The volume that was asked for. A limit does not change it, so the order in which the two arrive does not matter.
+    /// The requested volume, before any limit. The order in which a volume and a limit arrive therefore does not matter.
     volume: Volume,
     /// The stamps of the volume and the mute switch that were last applied. Other ways of changing the volume bypass the document, so only
     /// a new stamp counts as a command.
     applied: [Option<Stamp>; 2],
     /// The volume was chosen here, and the document may not have it.
-    owes_volume: bool,
+    is_volume_unrecorded: bool,
 }
 
 impl OwnSpeaker {
@@ -42,7 +42,7 @@ impl OwnSpeaker {
             is_id_doubtful: false,
             volume: config.volume,
             applied: [None; 2],
-            owes_volume: config.is_volume_fixed,
+            is_volume_unrecorded: config.is_volume_fixed,
         }
     }
 
@@ -51,10 +51,11 @@ impl OwnSpeaker {
     }
 
     pub(super) fn set_id(&mut self, id: SpeakerId) {
-        (self.config.id, self.is_id_doubtful) = (id, false);
+        self.config.id = id;
+        self.is_id_doubtful = false;
         if self.is_resident {
             self.applied = [None; 2];
-            self.owes_volume |= self.config.is_volume_fixed;
+            self.is_volume_unrecorded |= self.config.is_volume_fixed;
         }
     }
 
@@ -62,12 +63,14 @@ impl OwnSpeaker {
         self.is_id_doubtful = true;
     }
 
-    /// The volume was changed by a key, or by the station's protocol.
+    /// Handles a volume change from a key or from the station's protocol.
     pub(super) fn handle_volume(&mut self, volume: Volume) {
-        (self.volume, self.owes_volume) = (volume, true);
+        self.volume = volume;
+        self.is_volume_unrecorded = true;
     }
 
-    /// Follows the document. Until the site `is_settled`, a resident's volume is an old one unless it was set for this process.
+    /// Derives the settings from the document. Until the site `is_settled`, `--volume` overrides a resident's stored volume, unless that
+    /// was set for this process.
     pub(super) fn follow(
         &mut self,
         document: &Document,
@@ -82,7 +85,7 @@ impl OwnSpeaker {
             && !row.has_volume_for(self.process);
         let applied = std::mem::replace(&mut self.applied, stamps);
         if is_overruled {
-            self.owes_volume |= applied != stamps;
+            self.is_volume_unrecorded |= applied != stamps;
         } else {
             let wanted = row.volume(self.volume);
             if applied[0] != stamps[0] {
@@ -105,13 +108,13 @@ impl OwnSpeaker {
         let row = self.row(document);
         let mut changes = row.record_flags(flags);
         // A row that was removed while this speaker was cut off has lost its volume too.
-        if std::mem::take(&mut self.owes_volume) || row.is_removed() {
+        if std::mem::take(&mut self.is_volume_unrecorded) || row.is_removed() {
             changes.extend(row.record_volume(self.volume));
         }
         changes
     }
 
-    /// The values that a resident's row has never had.
+    /// Defaults for the volume columns that a resident's row has never had.
     pub(super) fn defaults(&self, document: &Document) -> Changes {
         if !self.is_resident {
             return Vec::new();
@@ -122,9 +125,10 @@ impl OwnSpeaker {
     }
 
     fn row<'a>(&self, document: &'a Document) -> Row<'a> {
-        match self.is_resident {
-            false => Row::of_visitor(document, self.id(), self.process),
-            true => Row::of_resident(document, self.id()),
+        if self.is_resident {
+            Row::of_resident(document, self.id())
+        } else {
+            Row::of_visitor(document, self.id(), self.process)
         }
     }
 }

@@ -11,15 +11,15 @@ use std::ops::Range;
 
 use lanradio_wire::site::time::PLAUSIBLE_US;
 
-/// The counters that hold a time. Lower ones are Lamport counters, and higher ones are forged. 16134ff4 does not spread a counter in
-/// this range to other fields, and adds 1 to it when it edits the field.
+/// The counters that hold a time. Lower ones are Lamport counters, and higher ones are forged. Release 16134ff4 does not spread a counter
+/// in this range to other fields, and adds 1 to it when it edits the field.
 const TIMED: Range<u64> = 1 << 48..1 << 63;
 /// The unit of the low part.
 const TICK_US: u64 = 125_000;
 /// Enough for all ticks until the year 2200.
 const TICK_BITS: u32 = 36;
 const ERA_US: u64 = 60_000_000;
-/// Two right clocks differ by less than these 5 s.
+/// The most that two correct clocks differ: 5 s.
 const MAX_SKEW_TICKS: u64 = 40;
 
 /// The counter of an edit that replaces `known`; `None` if there is no higher one. `time_us` is the site's time, if that is trusted.
@@ -29,7 +29,8 @@ pub(super) fn next_counter(known: u64, time_us: Option<u64>) -> Option<u64> {
     };
     let now = time_us / TICK_US;
     let in_era = |era: u64| era << TICK_BITS | now;
-    let (own, known_era) = (in_era(time_us / ERA_US), known >> TICK_BITS);
+    let own = in_era(time_us / ERA_US);
+    let known_era = known >> TICK_BITS;
     match ticks(known) {
         _ if own > known => Some(own),
         Some(then) if then < now => Some(in_era(known_era)),
@@ -48,7 +49,7 @@ pub(super) fn is_later(rival: u64, own: u64, time_us: Option<u64>) -> bool {
     }
 }
 
-/// Whether a counter only counts edits.
+/// Whether a counter is a plain Lamport counter, without a time.
 pub(super) fn is_untimed(counter: u64) -> bool {
     counter < TIMED.start
 }

@@ -11,7 +11,7 @@ use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 use lanradio_wire::site::{Channel, Fixed, Playback, Presence, ReleasedRoom, Speaker, SpeakerId};
 
-/// The shortest beginning of an id that stands for it.
+/// The shortest prefix that may stand for an id.
 const SHORT_ID: usize = 4;
 const FULL_VOLUME: Volume = Volume {
     percent: 100,
@@ -25,9 +25,9 @@ pub struct View {
     pub name: Option<String>,
     /// The highest volume of rooms that have no limit of their own.
     pub max_volume: Option<u16>,
-    /// By name.
+    /// The rooms, sorted by name.
     pub rooms: Vec<Room>,
-    /// By name, so the unnamed one is first.
+    /// The stations, sorted by name, so the unnamed one is first.
     pub stations: Vec<Station>,
     /// How many resident nodes are running.
     pub residents: usize,
@@ -36,7 +36,7 @@ pub struct View {
 /// One speaker, or several that were given the same name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Room {
-    /// By id; never empty.
+    /// Its speakers, sorted by id; never empty.
     pub members: Vec<Member>,
 }
 
@@ -51,7 +51,7 @@ pub struct Member {
     pub station: Option<String>,
     /// What kind of node it is.
     pub kind: Kind,
-    /// `None` if it is offline or released.
+    /// Its running node; `None` if it is offline or runs an earlier release.
     pub node: Option<Running>,
     /// Its version of lanradio; `None` if it is offline or does not report one.
     pub version: Option<String>,
@@ -94,7 +94,7 @@ pub struct Station {
 }
 
 impl View {
-    /// `nodes` are the running ones. Of two with the same speaker, the later one counts.
+    /// Builds the view from the document and the running `nodes`. If two nodes have the same speaker, the later one counts.
     pub(super) fn new<'a>(
         document: &Document,
         nodes: &[(Running, &Presence)],
@@ -106,7 +106,9 @@ impl View {
         let running = nodes
             .iter()
             .filter_map(|(node, presence)| Member::running(*node, presence));
-        let members: BTreeMap<SpeakerId, Member> = (offline.chain(released).chain(running))
+        let members: BTreeMap<SpeakerId, Member> = offline
+            .chain(released)
+            .chain(running)
             .map(|member| (member.speaker.id, member))
             .collect();
         View {
@@ -146,7 +148,7 @@ impl View {
         }
     }
 
-    /// The rooms that `text` can mean. A chosen name comes before equal host names, and those before ids.
+    /// The rooms that match `text`. Chosen names take precedence over host names, and host names over ids.
     ///
     /// # Errors
     /// If there is none.
@@ -162,10 +164,12 @@ impl View {
                 .filter(|room| room.members.iter().any(test))
                 .collect::<Vec<_>>()
         });
-        (matches.find(|rooms| !rooms.is_empty())).ok_or_else(|| Refusal::NoSuchRoom {
-            name: text.into(),
-            rooms: self.rooms.iter().map(|room| room.name().into()).collect(),
-        })
+        matches
+            .find(|rooms| !rooms.is_empty())
+            .ok_or_else(|| Refusal::NoSuchRoom {
+                name: text.into(),
+                rooms: self.rooms.iter().map(|room| room.name().into()).collect(),
+            })
     }
 
     /// The station with this name.
@@ -276,7 +280,7 @@ impl Member {
     }
 }
 
-/// Whether `text` is the id `id`, or enough of its beginning.
+/// Whether `text` is `id`, or a long enough prefix of it.
 pub fn has_id(id: &str, text: &str) -> bool {
     text.len() >= SHORT_ID && id.starts_with(&text.to_lowercase())
 }

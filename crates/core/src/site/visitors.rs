@@ -1,7 +1,7 @@
 //! The rows of speakers that are not resident.
 //!
-//! A visitor gets a row only when somebody changes its settings. Fields are never forgotten, so the rows of past visitors are used again,
-//! or years of guests would fill the document.
+//! A visitor gets a row only when somebody changes its settings. Fields are never forgotten, so the rows of past visitors are reused.
+//! Otherwise years of guests would fill the document.
 
 use super::document::Document;
 use super::schema::{self, PROCESS, Row};
@@ -17,7 +17,7 @@ const CANDIDATES: u64 = 64;
 /// The rows whose visitors are not running.
 pub(super) struct Vacancies<'a> {
     document: &'a Document,
-    /// The oldest first.
+    /// The vacant rows, oldest first.
     vacant: Vec<SpeakerId>,
     occupied: Vec<SpeakerId>,
 }
