@@ -23,9 +23,9 @@ use lanradio_wire::time::Instant;
 
 /// Jobs that a lane holds, including those whose results have not been polled.
 const MAX_JOBS: usize = 16;
-/// A disk that takes this long for one job counts as hanging.
+/// A disk that takes this long for one job counts as hung.
 const HANGS_AFTER: Duration = Duration::from_secs(10);
-/// Trouble is reported again only after this long without any.
+/// A kind of error is reported again only after it has not occurred for this long.
 const QUIET_FOR: Duration = Duration::from_secs(24 * 3_600);
 
 type Job<T> = Box<dyn FnOnce(&Folder) -> Result<T, StorageError> + Send>;
@@ -37,15 +37,15 @@ pub(crate) type SharedFolder = Arc<OnceLock<Folder>>;
 #[derive(Clone)]
 pub(crate) struct Storage {
     folder: SharedFolder,
-    trouble: Rc<RefCell<Trouble>>,
+    warnings: Rc<RefCell<Warnings>>,
     waker: Waker,
 }
 
-/// What the user has to be told about the disk.
+/// The pending warnings about the disk, and their rate limit.
 #[derive(Default)]
-struct Trouble {
+struct Warnings {
     unreported: VecDeque<String>,
-    /// When each kind of trouble last occurred.
+    /// When each kind of error last occurred.
     last_at: [Option<Instant>; 3],
 }
 
@@ -57,10 +57,12 @@ impl Storage {
     ) -> Result<Storage, ThreadError> {
         let folder = Arc::new(OnceLock::new());
         let found = Arc::clone(&folder);
-        thread::spawn("storage", move || _ = found.set(open()))?;
+        thread::spawn("storage", move || {
+            let _ = found.set(open());
+        })?;
         Ok(Storage {
             folder,
-            trouble: Rc::default(),
+            warnings: Rc::default(),
             waker,
         })
     }
@@ -69,10 +71,12 @@ impl Storage {
     pub(crate) fn lane<T: Send + 'static>(&self, name: &str) -> Result<Lane<T>, ThreadError> {
         let (jobs, waiting) = bounded::<Job<T>>(MAX_JOBS);
         let (done, results) = bounded(MAX_JOBS);
-        let (folder, waker) = (Arc::clone(&self.folder), self.waker.clone());
+        let folder = Arc::clone(&self.folder);
+        let waker = self.waker.clone();
         thread::spawn(name, move || {
             for job in waiting {
-                let _node_has_exited = done.send(job(folder.wait()));
+                // This fails only if the node has exited.
+                let _ = done.send(job(folder.wait()));
                 waker.wake();
             }
         })?;
@@ -90,7 +94,7 @@ impl Storage {
         Arc::clone(&self.folder)
     }
 
-    /// Records trouble that a job has worked around, such as a damaged file. Lanes record the errors that jobs return.
+    /// Records an error that a job has worked around, such as a damaged file. Lanes record the errors that jobs return.
     pub(crate) fn report(&self, error: &StorageError, now: Instant) {
         let kind = match error {
             StorageError::Io { .. }
@@ -100,15 +104,18 @@ impl Storage {
             StorageError::Damaged(_) => 1,
             StorageError::Newer(_) => 2,
         };
-        let mut trouble = self.trouble.borrow_mut();
-        if (trouble.last_at[kind].replace(now)).is_none_or(|at| now.since(at) >= QUIET_FOR) {
-            trouble.unreported.push_back(error.to_string());
+        let mut warnings = self.warnings.borrow_mut();
+        if warnings.last_at[kind]
+            .replace(now)
+            .is_none_or(|at| now.since(at) >= QUIET_FOR)
+        {
+            warnings.unreported.push_back(error.to_string());
         }
     }
 
     /// The next warning for the user. There is one for a failing disk, one for damaged files and one for newer files.
     pub(crate) fn poll_warning(&self) -> Option<String> {
-        self.trouble.borrow_mut().unreported.pop_front()
+        self.warnings.borrow_mut().unreported.pop_front()
     }
 }
 
@@ -151,9 +158,10 @@ impl<T> Lane<T> {
         if self.pending == 0 {
             return None;
         }
-        let result = match timeout.is_zero() {
-            true => self.results.try_recv().ok(),
-            false => self.results.recv_timeout(timeout).ok(),
+        let result = if timeout.is_zero() {
+            self.results.try_recv().ok()
+        } else {
+            self.results.recv_timeout(timeout).ok()
         };
         let Some(result) = result else {
             if self.hangs(now) {
@@ -161,7 +169,8 @@ impl<T> Lane<T> {
             }
             return None;
         };
-        (self.pending, self.busy_since) = (self.pending - 1, now);
+        self.pending -= 1;
+        self.busy_since = now;
         if let Err(error) = &result {
             self.storage.report(error, now);
         }

@@ -9,12 +9,12 @@ use crate::sources::item::Item;
 /// A command's part in the library.
 #[derive(Clone, Debug, Default)]
 pub enum LibraryOptions {
-    /// It holds no library.
+    /// The command holds no library.
     #[default]
     None,
-    /// It holds one, and offers this.
+    /// The command holds a library, and offers this music.
     Own(Offer),
-    /// It uses that of another node in this process.
+    /// The command uses the library of another node in this process.
     Shared(SiteLibrary),
 }
 
@@ -30,13 +30,14 @@ pub struct Offer {
 }
 
 impl Offer {
-    /// What the volumes are made from, each with whether it stays in the library when the process exits.
+    /// The root of each volume, and whether it stays in the library when the process exits.
     pub(crate) fn roots(&self) -> Vec<(Root, bool)> {
         let lasting = self.folders.iter().map(|folder| (folder, true));
         let sent = self.sent_folders.iter().map(|folder| (folder, false));
         let folders = lasting.chain(sent);
         let files = (!self.sent_files.is_empty()).then(|| Root::Files(self.sent_files.clone()));
-        (folders.map(|(folder, is_lasting)| (Root::Folder(folder.clone()), is_lasting)))
+        folders
+            .map(|(folder, is_lasting)| (Root::Folder(folder.clone()), is_lasting))
             .chain(files.map(|files| (files, false)))
             .collect()
     }

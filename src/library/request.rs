@@ -1,4 +1,4 @@
-//! Requests to play from the library, and the songs that they mean.
+//! Requests to play from the library, and their resolution to songs.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use lanradio_core::station::queue::EntryId;
 pub enum Role {
     /// Everything.
     Staff,
-    /// Search, wish for songs and upload them.
+    /// Search for songs, request them and upload them.
     Guest,
     /// Only read.
     Viewer,
@@ -58,7 +58,7 @@ pub enum When {
     /// Before this entry.
     #[serde(skip)]
     Before(EntryId),
-    /// After the current song and the wishes that already wait.
+    /// As a guest's request: after the current song and the requests that are already waiting.
     Wish,
 }
 
@@ -75,7 +75,7 @@ pub struct Enqueue {
     pub shuffle: bool,
     /// The songs repeat as a loop.
     pub repeat: bool,
-    /// A tag for the guest who asks, by which their wishes are counted.
+    /// A tag for the requesting guest, by which their requests are counted.
     pub guest: Option<u32>,
     /// The station, which is empty for the unnamed one; `None` means that of the answering node.
     pub station: Option<String>,
@@ -95,7 +95,7 @@ pub struct Enqueued {
 }
 
 impl Choice {
-    /// Checks that what is meant exists.
+    /// Checks that the chosen music exists.
     ///
     /// # Errors
     /// If it does not.
@@ -109,7 +109,7 @@ impl Choice {
         }
     }
 
-    /// The songs that are meant, whether or not they are available. Those of a playlist may have left the library.
+    /// The chosen songs, whether or not they are available. Those of a playlist may have left the library.
     ///
     /// # Errors
     /// If there are none, as for a radio or an address.
@@ -171,7 +171,7 @@ impl Enqueue {
         }
     }
 
-    /// The body of the same request to a node of the station.
+    /// The JSON body with which this request is forwarded to a node of the station.
     pub(crate) fn to_json(&self) -> Value {
         let mut body = json!(self.choice);
         let (field, place) = match self.when {
@@ -184,8 +184,9 @@ impl Enqueue {
         };
         body[field] = json!(place);
         body["id"] = json!(format!("{:x}", self.number));
-        (body["shuffle"], body["repeat"], body["guest"]) =
-            (json!(self.shuffle), json!(self.repeat), json!(self.guest));
+        body["shuffle"] = json!(self.shuffle);
+        body["repeat"] = json!(self.repeat);
+        body["guest"] = json!(self.guest);
         body
     }
 }
@@ -206,7 +207,8 @@ impl Enqueued {
 
 /// The song with exactly this title, or else the album or artist of exactly this name, or else the best song.
 fn best_match(catalog: &Catalog, words: &str) -> Option<Vec<SongId>> {
-    let (matches, wanted) = (catalog.search(words), fold(words.trim()));
+    let matches = catalog.search(words);
+    let wanted = fold(words.trim());
     let songs = || matches.songs.iter();
     let song = songs()
         .find(|song| song.is_available())

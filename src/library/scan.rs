@@ -24,9 +24,9 @@ use pass::{Memory, Outcome, Pass};
 pub use reading::{cover_of, record_of};
 pub use root::Root;
 
-/// Leaves half of the promised minute for reading the changes and sending them to the other nodes.
+/// The interval between polls. Changes must show within a minute, and this leaves half of it to read them and send them to other nodes.
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
-/// A folder whose disk is away is empty, so it costs little to notice its return sooner.
+/// The interval while the folder's disk is away. The folder is then empty, so frequent polls are cheap.
 const AWAY_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The time until a long pass reports what it has found so far. It doubles with each report, because every node copies each one.
 const FIRST_REPORT: Duration = Duration::from_millis(500);
@@ -58,7 +58,7 @@ struct Follower<R> {
     /// A rescan was requested since the latest pass began.
     is_forced: bool,
     report: R,
-    /// What was reported last.
+    /// The last reported state.
     scan: Scan,
     memory: Memory,
     /// The stamp from before the latest complete pass.
@@ -80,7 +80,7 @@ impl Scanner {
         Scanner::polling(root, stored, report, POLL_INTERVAL)
     }
 
-    /// Checks the folder now, and tries the files again that could not be read.
+    /// Checks the folder now, and retries the files that could not be read.
     pub fn rescan(&self) {
         // If the channel is full, a rescan is already due.
         let _ = self.rescans.try_send(());
@@ -118,10 +118,10 @@ impl Scanner {
 }
 
 impl<R: FnMut(Scan)> Follower<R> {
-    /// Returns when the [`Scanner`] is dropped, as do the other methods that return `None`.
+    /// Polls until the [`Scanner`] is dropped. Here and in `pass`, `None` means that this has happened.
     fn run(mut self, interval: Duration) -> Option<()> {
         (self.report)(self.scan.clone());
-        // The first pass does without a stamp, which would delay its first songs.
+        // The first pass skips the stamp, because computing it would delay the first songs.
         self.pass(None)?;
         loop {
             if !self.is_forced {
@@ -148,9 +148,11 @@ impl<R: FnMut(Scan)> Follower<R> {
     }
 
     fn pass(&mut self, stamp: Option<u64>) -> Option<()> {
-        let (root, clock) = (self.root.clone(), Clock::new());
+        let root = self.root.clone();
+        let clock = Clock::new();
         let mut pass = Pass::new(&root, Arc::clone(&self.scan.volume), &self.memory);
-        let (mut reported_at, mut interval) = (clock.now(), FIRST_REPORT);
+        let mut reported_at = clock.now();
+        let mut interval = FIRST_REPORT;
         while pass.step() {
             match self.rescans.try_recv() {
                 Ok(()) => self.is_forced = true,
@@ -161,7 +163,8 @@ impl<R: FnMut(Scan)> Follower<R> {
                 && let Some(volume) = pass.progress()
             {
                 self.publish(Some(volume), true, true);
-                (reported_at, interval) = (clock.now(), MAX_REPORT_INTERVAL.min(2 * interval));
+                reported_at = clock.now();
+                interval = MAX_REPORT_INTERVAL.min(2 * interval);
             }
         }
         self.scan.is_full = pass.is_full;
@@ -186,7 +189,8 @@ impl<R: FnMut(Scan)> Follower<R> {
             if let Some(volume) = changed {
                 scan.volume = Arc::new(volume);
             }
-            (scan.is_available, scan.is_scanning) = (is_available, is_scanning);
+            scan.is_available = is_available;
+            scan.is_scanning = is_scanning;
             (self.report)(scan.clone());
         }
     }

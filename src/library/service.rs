@@ -4,7 +4,7 @@
 //! concerns it, so a site without a library costs nothing. The library belongs to the process, and outlasts a room's moves.
 //!
 //! * `keeper`: the thread, with the scanners and the `uploads`; `writer` and `files`: a resident's disk
-//! * `replica`: what to fetch, keep and drop; `manifest`: what nodes tell each other
+//! * `replica`: what to fetch, keep and drop; `manifest`: what each node lists for the others
 //! * `serving`: this node's files and copies, for other nodes; `finding`: a song's file, wherever it is
 //! * `client`: requests to other nodes
 
@@ -48,8 +48,8 @@ use replica::{Beacon, Fetch, Fetched, Stored};
 const MAX_INPUTS: usize = 1_024;
 /// Warnings and requests for copies that may wait for the node.
 const MAX_OUTPUTS: usize = 32;
-/// Threads that may read files for other nodes at a time, and as many that look for covers. With one pool for both, two nodes that ask
-/// each other for covers could block each other.
+/// The most threads that read files for other nodes, and separately the most that look for artwork. With one pool for both, two nodes that
+/// ask each other for artwork could deadlock.
 const MAX_READERS: usize = 8;
 
 /// The library of the whole site. The default is that of a command that holds none: it is empty, and has no threads.
@@ -63,7 +63,7 @@ pub(crate) struct Config {
     pub(crate) process: NodeId,
     /// The name under which its volumes are listed.
     pub(crate) name: String,
-    /// What it offers, each with whether that stays in the library when it exits.
+    /// The roots that it offers, and whether each stays in the library when it exits.
     pub(crate) roots: Vec<(Root, bool)>,
     /// `None` unless it is resident.
     pub(crate) folder: Option<SharedFolder>,
@@ -80,22 +80,22 @@ pub(crate) enum Input {
     Goodbye(NodeId),
     /// The locations of the songs of which this node has a copy.
     Copies(BTreeSet<u64>),
-    /// Check the folders. With `forgets`, also drop what is away. With `spreads`, ask all other nodes to do the same.
+    /// Check the folders. With `forgets`, also drop the volumes that are away. With `spreads`, ask all other nodes to do the same.
     Rescan {
         forgets: bool,
         spreads: bool,
     },
-    /// The other nodes have been asked.
+    /// The other nodes have been asked to rescan.
     Spread,
     Scan(VolumeId, Scan),
     Fetched(Box<Fetch>, Option<Box<Fetched<Arc<Volume>>>>),
     /// A new upload and the name of its file.
     Upload(SongId, String, Arc<Spool>),
-    /// The tags of an upload; `None` if they cannot be read. They are boxed because every slot of the channel has the largest input's size.
+    /// The tags of an upload; `None` if they cannot be read.
     Described(SongId, Option<Box<Record>>),
-    /// What a resident's disk has.
+    /// The volumes that were read from a resident's disk.
     Loaded(Stored<Arc<Volume>>),
-    /// The bytes that were written to it; `None` after a failure.
+    /// The number of bytes that were written to that disk; `None` after a failure.
     Written(Option<usize>),
     /// Finish writing, and then drop this sender.
     Exit(Sender<()>),
@@ -104,7 +104,7 @@ pub(crate) enum Input {
 /// What the node's thread has to do.
 pub(crate) enum Output {
     Warning(String),
-    /// Report this trouble with a resident's disk.
+    /// Report this error of a resident's disk.
     Trouble(StorageError),
     /// Answer with the copy of the song at this location, or drop the sender if there is none.
     Copy(u64, Sender<ReadCopy>),
@@ -113,7 +113,7 @@ pub(crate) enum Output {
 /// Produces a cached song. It may block.
 pub(crate) type ReadCopy = Box<dyn FnOnce() -> Option<StoredSong> + Send>;
 
-/// This node's place in the network.
+/// This node's address, and those of its peers.
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
     pub(crate) home: Home,
@@ -121,7 +121,7 @@ pub(crate) struct Network {
     pub(crate) members: BTreeSet<IpAddr>,
 }
 
-/// One state of the library.
+/// An immutable state of the library.
 #[derive(Default)]
 pub(crate) struct Snapshot {
     pub(crate) catalog: Arc<Catalog>,
@@ -136,7 +136,7 @@ pub(crate) struct Snapshot {
     copies: Vec<u64>,
     /// The other nodes that have a manifest.
     peers: Vec<(SocketAddr, Arc<Manifest>)>,
-    /// This node's roots whose disks are there.
+    /// This node's roots whose disks are present.
     offers: Vec<Offered>,
     uploads: BTreeMap<SongId, Weak<Spool>>,
 }
@@ -156,7 +156,7 @@ struct Shared {
     network: watch::Sender<Network>,
     inputs: Sender<Input>,
     outputs: Sender<Output>,
-    /// The keeper has something to do, and so has to be started.
+    /// The keeper has work, and so must be started.
     is_needed: AtomicBool,
     passphrase: Option<Passphrase>,
     waker: Waker,
@@ -165,7 +165,7 @@ struct Shared {
 }
 
 impl SiteLibrary {
-    /// All songs, as they are now.
+    /// The current catalog of all songs.
     pub fn catalog(&self) -> Arc<Catalog> {
         Arc::clone(&self.snapshot().catalog)
     }
@@ -197,7 +197,10 @@ impl SiteLibrary {
     pub fn is_offered_here(&self, song: SongId) -> bool {
         self.read(|snapshot| {
             snapshot.uploads.contains_key(&song)
-                || (snapshot.offers.iter()).any(|offer| offer.volume.contains(song))
+                || snapshot
+                    .offers
+                    .iter()
+                    .any(|offer| offer.volume.contains(song))
         })
     }
 
@@ -206,7 +209,7 @@ impl SiteLibrary {
         self.read(|snapshot| Some(snapshot.folder(folder)?.by_path.as_ref()?.to_vec()))
     }
 
-    /// A number that changes with the files of such a folder. It is cheap, and `None` whenever [`SiteLibrary::songs_in`] is.
+    /// A digest of the files in a folder that this process offers. It is cheap, and is `None` whenever [`SiteLibrary::songs_in`] is.
     pub fn digest_of(&self, folder: &Path) -> Option<u64> {
         self.read(|snapshot| {
             let offer = snapshot.folder(folder)?;
@@ -216,7 +219,8 @@ impl SiteLibrary {
 
     /// A song's artwork, from whichever computer has its file.
     pub async fn cover(&self, song: SongId) -> Option<Picture> {
-        let (library, readers) = (self.clone(), &self.shared.as_ref()?.cover_readers);
+        let library = self.clone();
+        let readers = &self.shared.as_ref()?.cover_readers;
         off_thread(readers, move || finding::cover(&library, song)).await?
     }
 
@@ -226,12 +230,14 @@ impl SiteLibrary {
             return std::future::pending().await;
         };
         let mut snapshots = shared.snapshot.subscribe();
-        let _sender_outlives_this = snapshots.wait_for(|now| now.revision != since).await;
+        // This cannot fail, because `self` keeps the sender alive.
+        let _ = snapshots.wait_for(|now| now.revision != since).await;
     }
 
-    /// Creates a library, its keeper, which has yet to be started, and the channel of what the node's thread has to do.
+    /// Creates a library, its keeper (not yet started), and the channel of outputs for the node's thread.
     pub(crate) fn new(config: Config) -> (SiteLibrary, Keeper, Receiver<Output>) {
-        let ((inputs, inbox), (outputs, outbox)) = (bounded(MAX_INPUTS), bounded(MAX_OUTPUTS));
+        let (inputs, inbox) = bounded(MAX_INPUTS);
+        let (outputs, outbox) = bounded(MAX_OUTPUTS);
         let has_roots = !config.roots.is_empty();
         let snapshot = Snapshot {
             is_scanning: has_roots,
@@ -264,7 +270,9 @@ impl SiteLibrary {
 
     /// Whether the keeper has had anything to do.
     pub(crate) fn is_needed(&self) -> bool {
-        (self.shared.as_ref()).is_some_and(|shared| shared.is_needed.load(Ordering::Relaxed))
+        self.shared
+            .as_ref()
+            .is_some_and(|shared| shared.is_needed.load(Ordering::Relaxed))
     }
 
     pub(crate) fn snapshot(&self) -> Arc<Snapshot> {
@@ -299,7 +307,7 @@ impl SiteLibrary {
         })
     }
 
-    /// Runs `work`, which reads files for another node, on a thread of its own. `None` if the system has none.
+    /// Runs `work`, which reads files for another node, on a thread of its own. `None` if no thread can be started.
     pub(crate) async fn serve<T: Send + 'static>(
         &self,
         work: impl FnOnce(&SiteLibrary) -> T + Send + 'static,
@@ -322,8 +330,9 @@ impl fmt::Debug for SiteLibrary {
 
 impl Snapshot {
     fn folder(&self, folder: &Path) -> Option<&Offered> {
-        let is_it = |offer: &&Offered| matches!(&*offer.root, Root::Folder(path) if path == folder);
-        self.offers.iter().find(is_it)
+        let is_match =
+            |offer: &&Offered| matches!(&*offer.root, Root::Folder(path) if path == folder);
+        self.offers.iter().find(is_match)
     }
 }
 
@@ -334,25 +343,30 @@ impl Shared {
         }
     }
 
-    /// Passes a result to the keeper, and waits for room. It is for the keeper's helper threads.
+    /// Passes a helper thread's result to the keeper. It blocks while the channel is full.
     fn report(&self, input: Input) {
-        let _keeper_has_ended = self.inputs.send(input);
+        // This fails only if the keeper has ended.
+        let _ = self.inputs.send(input);
     }
 
     fn emit(&self, output: Output) {
-        let _node_is_far_behind = self.outputs.try_send(output);
+        // The output is dropped if the node is far behind.
+        let _ = self.outputs.try_send(output);
         self.waker.wake();
     }
 }
 
-/// Runs blocking work on a thread, once one of the `places` is free. A disk that hangs thus holds a bounded number of threads.
+/// Runs blocking work on a thread, once one of the `permits` is free. A hung disk thus ties up a bounded number of threads.
 async fn off_thread<T: Send + 'static>(
-    places: &Arc<Semaphore>,
+    permits: &Arc<Semaphore>,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
-    let place = Arc::clone(places).acquire_owned().await.ok()?;
+    let permit = Arc::clone(permits).acquire_owned().await.ok()?;
     let (done, result) = oneshot::channel();
-    let work = move || drop((done.send(work()), place));
+    let work = move || {
+        let _ = done.send(work());
+        drop(permit);
+    };
     thread::spawn("library reader", work).ok()?;
     result.await.ok()
 }

@@ -30,7 +30,7 @@ pub(crate) trait Disk {
     fn remove(&self, name: &str, format: Format) -> Result<(), StorageError>;
     /// The files in a subfolder, which need not exist.
     fn list(&self, folder: &str) -> Result<Vec<Listed>, StorageError>;
-    /// The free space, if the system tells it.
+    /// The free space, if the system reports it.
     fn free_bytes(&self) -> Option<u64>;
     /// The error that reports a file as damaged.
     fn damaged(&self, name: &str) -> StorageError;
@@ -39,19 +39,23 @@ pub(crate) trait Disk {
 /// Reads and parses a file. One that is damaged is deleted, so that it is reported only once.
 pub(crate) fn load<T>(
     disk: &impl Disk,
-    (name, format, limit_bytes): (&str, Format, u64),
+    name: &str,
+    format: Format,
+    limit_bytes: u64,
     parse: impl FnOnce(&[u8]) -> Option<T>,
 ) -> Result<Option<T>, StorageError> {
     let parse = |bytes: Vec<u8>| parse(&bytes).ok_or_else(|| disk.damaged(name));
-    let result =
-        (disk.read(name, format, limit_bytes)).and_then(|bytes| bytes.map(parse).transpose());
+    let result = disk
+        .read(name, format, limit_bytes)
+        .and_then(|bytes| bytes.map(parse).transpose());
     if let Err(StorageError::Damaged(_)) = result {
-        let _disk_may_be_read_only = disk.remove(name, format);
+        // The disk may be read-only.
+        let _ = disk.remove(name, format);
     }
     result
 }
 
-/// Lists a subfolder, oldest first, and deletes what interrupted writes have left. Their names are the only ones with a dot.
+/// Lists a subfolder, oldest first, and deletes the leftovers of interrupted writes. Only their names contain a dot.
 pub(crate) fn tidy(
     disk: &impl Disk,
     folder: &str,
@@ -59,7 +63,8 @@ pub(crate) fn tidy(
 ) -> Result<Vec<Listed>, StorageError> {
     let mut files = disk.list(folder)?;
     for file in files.extract_if(.., |file| file.name.ends_with(".new")) {
-        let _disk_may_be_read_only = disk.remove(&format!("{folder}/{}", file.name), format);
+        // The disk may be read-only.
+        let _ = disk.remove(&format!("{folder}/{}", file.name), format);
     }
     files.sort_by_key(|file| file.written_s);
     Ok(files)
@@ -113,7 +118,10 @@ fn list(folder: &Path) -> io::Result<Vec<Listed>> {
     let listed = |entry: io::Result<fs::DirEntry>| {
         let entry = entry.ok()?;
         let metadata = entry.metadata().ok()?;
-        let written = (metadata.modified().ok()).and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+        let written = metadata
+            .modified()
+            .ok()
+            .and_then(|at| at.duration_since(UNIX_EPOCH).ok());
         Some(Listed {
             name: entry.file_name().into_string().ok()?,
             bytes: metadata.len(),

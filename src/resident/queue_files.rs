@@ -10,9 +10,9 @@ const FORMAT: Format = Format {
     kind: "queue",
     version: 1,
 };
-/// More than a full queue with the longest titles takes, together with its records.
+/// The largest file that is read. It exceeds a full queue with the longest titles, together with its records.
 const MAX_BYTES: u64 = 512 << 20;
-/// The most stations of which a queue is kept. A room that visits more forgets the oldest.
+/// The most stations whose queues are kept. Beyond that, the oldest file is deleted.
 const MAX_STATIONS: usize = 16;
 
 /// The result of a job, and the damage that it has worked around.
@@ -23,7 +23,7 @@ pub(crate) fn run(disk: &impl Disk, station: &str, job: Job) -> Result<Outcome, 
     let key = station_key(station);
     let name = format!("{FOLDER}/{key}");
     let damage = |saved: &Saved| saved.is_damaged.then(|| disk.damaged(&name));
-    let load = || disk::load(disk, (&name, FORMAT, MAX_BYTES), Saved::parse);
+    let load = || disk::load(disk, &name, FORMAT, MAX_BYTES, Saved::parse);
     match job {
         Job::Load => {
             if let Some(saved) = load()? {
@@ -56,7 +56,8 @@ fn forget_oldest(disk: &impl Disk, kept: &str) -> Result<(), StorageError> {
     let files = disk::tidy(disk, FOLDER, FORMAT)?;
     let others = files.iter().rev().filter(|file| file.name != kept);
     for file in others.skip(MAX_STATIONS - 1) {
-        let _newer_file_stays = disk.remove(&format!("{FOLDER}/{}", file.name), FORMAT);
+        // This fails for a file of a newer format, which must stay.
+        let _ = disk.remove(&format!("{FOLDER}/{}", file.name), FORMAT);
     }
     Ok(())
 }

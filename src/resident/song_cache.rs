@@ -1,9 +1,9 @@
 //! A resident's cache of encoded songs on disk, as a state machine.
 //!
-//! Every finished song that passes through the library is saved once, under the name of its file and not of its encoding, so a loop that is
-//! encoded again on each lap is not written again. A song is read back shortly before its turn, either because it is this node's own and
-//! would otherwise be encoded, or because its sender is gone. The queue and the memory thus hold only the next half hour, as they do with a
-//! sender, however long the loop is.
+//! Every finished song that passes through the in-memory library is saved once. It is keyed by its source file, not by its encoding, so a
+//! loop that is encoded again on each lap is not written again. A song is read back shortly before its turn, either because it is this
+//! node's own and would otherwise be encoded, or because its sender is gone. However long the loop is, the queue and the memory thus hold
+//! only the next half hour, as they do with a sender.
 //!
 //! A stored song that passes through the library again is checked, so that a damaged file is replaced while another node still supplies it.
 //!
@@ -30,15 +30,15 @@ use lanradio_wire::{FRAME, TrackId};
 use saving::Saving;
 pub(crate) use saving::{copy_of, whole_songs};
 
-/// How often the library is looked at while the queue does not change.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// How often the library is checked while the queue does not change.
+const REVIEW_EVERY: Duration = Duration::from_secs(1);
 /// The pause between two steps of a long task.
 const STEP_EVERY: Duration = Duration::from_millis(5);
-/// After a failure, nothing is written for this long. A cache that is too small checks the free space as often.
+/// After a failure, nothing is written for this long. A cache that is too small rechecks the free space at the same interval.
 const LIST_AGAIN: Duration = Duration::from_secs(600);
 /// A file is checked at most once in this time.
 const CHECK_EVERY: Duration = Duration::from_secs(24 * 3_600);
-/// A sender waits for its disk at least and at most this long before it encodes a song instead.
+/// The minimum and maximum time that a sender waits for its disk before it encodes a song instead.
 const READ_WAITS: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(20)];
 
 /// The state of the cache.
@@ -47,21 +47,21 @@ pub(crate) struct SongCache {
     index: Index,
     catalogue: Catalogue,
     writer: Writer,
-    /// When the first listing was requested, until it is there.
+    /// When the first listing was requested; `None` once it has arrived.
     listing_since: Option<Instant>,
     /// When to list the folder again.
     lists_at: Option<Instant>,
     reading: Option<Reading>,
     /// The songs whose files have a newer format.
     foreign: BTreeSet<SongKey>,
-    /// The songs whose files were written, read or checked lately, and until when that counts.
+    /// The songs whose files were recently written, read or checked, and when this set is next cleared.
     checked: (BTreeSet<SongKey>, Instant),
     /// The copies in memory that do not match their hashes.
     mismatched: BTreeSet<TrackId>,
-    /// A song has not fitted into the empty cache, and whether that is still to be reported.
+    /// Set once a song has not fitted into the empty cache. The value is true until that has been reported.
     too_small: Option<bool>,
-    /// The state of the queue at the last look, and when to look again anyway.
-    looked: Option<(Stamp, Instant)>,
+    /// The queue's stamp at the last review, and when to review again even if it is unchanged.
+    last_review: Option<(Stamp, Instant)>,
     jobs: VecDeque<SongJob>,
     latest: Instant,
 }
@@ -71,10 +71,10 @@ enum Writer {
     Idle,
     Listing,
     Copying(Saving),
-    /// The song that is being written, unless files are only deleted.
+    /// Files are being deleted, and then this song is written, if there is one.
     Writing(Option<(SharedEntry, SongName)>),
     Checking(SongKey),
-    /// Until the next listing.
+    /// A job has failed, and nothing is written until the next listing.
     Failed,
 }
 
@@ -99,13 +99,14 @@ impl SongCache {
             checked: (BTreeSet::new(), now + CHECK_EVERY),
             mismatched: BTreeSet::new(),
             too_small: None,
-            looked: None,
+            last_review: None,
             jobs: VecDeque::from([SongJob::List]),
             latest: now,
         }
     }
 
-    /// Saves, loads and drops songs. Call it in every turn. Loans stay in memory while it holds no more than `kept_bytes`.
+    /// Saves, loads and drops songs. Call it in every turn of the event loop. Songs that this node supplies for an absent sender (loans)
+    /// stay in memory while the library holds no more than `kept_bytes`.
     pub(crate) fn advance(
         &mut self,
         node: &mut Node,
@@ -125,17 +126,15 @@ impl SongCache {
             self.catalogue = Catalogue::default();
             return;
         }
-        let (has_searched, stamp) = (
-            self.catalogue.advance(node, &self.index),
-            node.plan().queue().stamp(),
-        );
+        let has_searched = self.catalogue.advance(node, &self.index);
+        let stamp = node.plan().queue().stamp();
         let is_due = self
-            .looked
+            .last_review
             .is_none_or(|(seen, at)| seen != stamp || now >= at);
         if !is_due && (!has_searched || self.catalogue.is_searching()) {
             return;
         }
-        self.looked = Some((stamp, now + LOOK_EVERY));
+        self.last_review = Some((stamp, now + REVIEW_EVERY));
         for entry in node.plan().queue().encoded() {
             self.catalogue.note(entry, &self.index);
         }
@@ -144,7 +143,7 @@ impl SongCache {
             let window = self
                 .catalogue
                 .window(node, &self.index, supply::window_bytes(library));
-            supply::make_room(&window, (kept_bytes, false), &self.index, node, library);
+            supply::make_room(&window, kept_bytes, false, &self.index, node, library);
             if let Some((entry, name)) = supply::lend(&window, &self.index, node, library) {
                 self.read(entry, name);
             }
@@ -157,7 +156,8 @@ impl SongCache {
         }
     }
 
-    /// Asks for one of this node's own songs, before which `ready` frames can play. Returns whether to wait for it instead of encoding it.
+    /// Requests one of this node's own songs from the disk. `ready` is the number of frames that can play before it is needed. Returns
+    /// whether to wait for the disk instead of encoding the song.
     pub(crate) fn recall(&mut self, entry: &SharedEntry, ready: u64, library: &Library) -> bool {
         let file = self.index.get(SongKey::of(entry));
         match file.filter(|(_, bytes)| *bytes <= library.budget_bytes()) {
@@ -184,16 +184,20 @@ impl SongCache {
         let Some(Reading { entry, name, .. }) = self.reading.take() else {
             return;
         };
-        self.looked = None;
+        self.last_review = None;
         let file = self.index.get(name.key).filter(|(known, _)| *known == name);
         let Ok(SongDone::Read(Some(loaded))) = result else {
             if let Err(StorageError::Newer(_)) = result {
                 self.foreign.insert(name.key);
             }
-            file.and_then(|_| self.index.remove(name.key));
+            if file.is_some() {
+                self.index.remove(name.key);
+            }
             return;
         };
-        file.and_then(|(_, bytes)| self.index.insert(name, bytes));
+        if let Some((_, bytes)) = file {
+            self.index.insert(name, bytes);
+        }
         self.checked.0.insert(name.key);
         let room = library
             .budget_bytes()
@@ -203,7 +207,7 @@ impl SongCache {
             let window = self
                 .catalogue
                 .window(node, &self.index, supply::window_bytes(library));
-            supply::make_room(&window, (room, true), &self.index, node, library);
+            supply::make_room(&window, room, true, &self.index, node, library);
         }
         supply::keep(entry, name.key, *loaded, node, library);
     }
@@ -221,7 +225,7 @@ impl SongCache {
                     } else {
                         self.mismatched.insert(entry.encoding);
                     }
-                    self.looked = None;
+                    self.last_review = None;
                 }
                 self.index.set_free(free_bytes);
             }
@@ -232,16 +236,21 @@ impl SongCache {
                 ) {
                     self.index.remove(key);
                 }
-                self.looked = None;
+                self.last_review = None;
             }
-            _ => (self.writer, self.lists_at) = (Writer::Failed, Some(now + LIST_AGAIN)),
+            _ => {
+                self.writer = Writer::Failed;
+                self.lists_at = Some(now + LIST_AGAIN);
+            }
         }
         self.listing_since = None;
     }
 
-    /// The stored songs whose files are known.
+    /// The stored songs whose source files are known.
     pub(crate) fn songs(&self) -> impl Iterator<Item = (SourceId, SongName)> {
-        (self.index.names()).filter_map(|name| Some((name.key.source()?, name)))
+        self.index
+            .names()
+            .filter_map(|name| Some((name.key.source()?, name)))
     }
 
     /// A value that changes with [`SongCache::songs`].
@@ -274,7 +283,7 @@ impl SongCache {
             .filter_map(|(name, bytes)| self.index.insert(name, bytes))
             .collect();
         self.index.set_free(free_bytes);
-        // The limit has shrunk.
+        // Evict files if the limit has shrunk.
         victims.extend(
             self.index
                 .victims(0, (0, 0), &Default::default())
@@ -283,7 +292,8 @@ impl SongCache {
         if !victims.is_empty() {
             self.write(victims, None);
         }
-        (self.catalogue, self.looked) = Default::default();
+        self.catalogue = Catalogue::default();
+        self.last_review = None;
     }
 
     fn read(&mut self, entry: EntryId, name: SongName) {
@@ -294,16 +304,17 @@ impl SongCache {
         }
     }
 
-    /// Begins to save the song that plays soonest, of those that are in memory and not on disk.
+    /// Begins to save the song that plays soonest, among those that are in memory but not on disk.
     fn save_next(&mut self, node: &Node, library: &Library) {
         self.mismatched.retain(|encoding| library.has(*encoding));
-        let (plan, queue) = (node.plan(), node.plan().queue());
+        let plan = node.plan();
+        let queue = plan.queue();
         let played = queue.encoded().filter(|entry| !queue.is_upcoming(entry.id));
-        let mut songs = (plan
+        let mut songs = plan
             .scheduled(node.play_position())
-            .chain(queue.encoded_ahead()))
-        .chain(played)
-        .filter(|entry| !self.mismatched.contains(&entry.encoding));
+            .chain(queue.encoded_ahead())
+            .chain(played)
+            .filter(|entry| !self.mismatched.contains(&entry.encoding));
         let is_new = |name: SongName| {
             let is_better =
                 |(known, _): (SongName, u64)| known.hash == name.hash && known.extras < name.extras;
@@ -342,7 +353,7 @@ impl SongCache {
         }
     }
 
-    /// Checks the file of a song that is in memory, from where it can be written again.
+    /// Checks the file of a song that is also in memory, and so can be written again if the file is damaged.
     fn check_next(&mut self, node: &Node, library: &Library) {
         let (checked, until) = &mut self.checked;
         if self.latest >= *until {
@@ -370,11 +381,13 @@ impl SongCache {
             return;
         };
         let is_complete = saving.advance(library);
-        if is_complete != Some(false)
-            && let (Writer::Copying(mut saving), Some(true)) = (
-                std::mem::replace(&mut self.writer, Writer::Idle),
-                is_complete,
-            )
+        if is_complete == Some(false) {
+            return;
+        }
+        // The copy is complete, or is abandoned because the song has left the library.
+        let writer = std::mem::replace(&mut self.writer, Writer::Idle);
+        if let Writer::Copying(mut saving) = writer
+            && is_complete == Some(true)
         {
             saving
                 .victims
@@ -398,7 +411,7 @@ impl SongCache {
                 .as_ref()
                 .map(|saving| (saving.entry.clone(), saving.name)),
         );
-        (self.jobs).push_back(SongJob::Write(
+        self.jobs.push_back(SongJob::Write(
             victims,
             saving.map(|saving| (saving.name, saving.song)),
         ));

@@ -1,6 +1,6 @@
 //! The jobs that read and write encoded songs: one file for each, in `songs`.
 //!
-//! A file's name says which song it holds, so a node knows its cache at the start without opening a file.
+//! A file's name identifies its song, so a starting node knows its cache without opening any file.
 
 use std::fmt;
 
@@ -19,7 +19,7 @@ const FORMAT: Format = Format {
 /// The largest file: more than four hours at 128 kbit/s. A job holds a song in memory up to three times.
 pub(super) const MAX_SONG_BYTES: u64 = 256 << 20;
 
-/// Names a song whatever its encoding: by its file if that is known, and otherwise by its entry.
+/// Identifies a song regardless of its encoding: by its source file if that is known, and otherwise by its entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SongKey(u128);
 
@@ -29,7 +29,7 @@ pub(crate) struct SongName {
     pub(super) key: SongKey,
     /// The start of the encoding's hash.
     pub(super) hash: u64,
-    /// How many joints and pictures it has. Some of them exist only after the song is finished.
+    /// The number of joints and pictures in the file. Some of them exist only after the song is finished.
     pub(super) extras: u8,
 }
 
@@ -51,7 +51,7 @@ pub(crate) enum SongDone {
     Listed(Vec<(SongName, u64)>, Option<u64>),
     /// The size of the new file, and the free space.
     Written(u64, Option<u64>),
-    /// None if the file has gone.
+    /// The song; `None` if its file has gone.
     Read(Option<Box<Loaded>>),
     /// Whether the file is still there.
     Checked(bool),
@@ -68,10 +68,14 @@ pub(crate) struct Loaded {
 
 impl SongKey {
     pub(super) fn of(entry: &Entry) -> SongKey {
-        SongKey((entry.source).map_or(u128::from_be_bytes(entry.id.0), |source| source.0.into()))
+        SongKey(
+            entry
+                .source
+                .map_or(u128::from_be_bytes(entry.id.0), |source| source.0.into()),
+        )
     }
 
-    /// The song's file, if that is known.
+    /// The song's source file, if that is known.
     pub(super) fn source(self) -> Option<SourceId> {
         self.0.try_into().ok().map(SourceId)
     }
@@ -131,17 +135,18 @@ pub(crate) fn run(disk: &impl Disk, job: SongJob) -> Result<SongDone, StorageErr
     }
 }
 
-/// Reads a song with its packets, and leaves a damaged file to the cache. It blocks.
+/// Reads a song with its packets. A damaged file is not deleted here, because the cache handles that. It blocks.
 pub(crate) fn read(disk: &impl Disk, name: SongName) -> Option<StoredSong> {
     StoredSong::parse(&disk.read(&name.path(), FORMAT, MAX_SONG_BYTES).ok()??)
 }
 
 fn load(disk: &impl Disk, name: SongName) -> Result<Option<Box<Loaded>>, StorageError> {
-    let file = (&*name.path(), FORMAT, MAX_SONG_BYTES);
-    disk::load(disk, file, |bytes| parse(name, bytes))
+    disk::load(disk, &name.path(), FORMAT, MAX_SONG_BYTES, |bytes| {
+        parse(name, bytes)
+    })
 }
 
-/// Returns the file's size. A copy that does not match its hash is not written, and has the size 0.
+/// Writes a song, and returns the file's size. A copy that does not match its hash is not written, and yields 0.
 fn write(disk: &impl Disk, name: SongName, song: &StoredSong) -> Result<u64, StorageError> {
     if track_of(song).is_none() {
         return Ok(0);
@@ -154,8 +159,10 @@ fn write(disk: &impl Disk, name: SongName, song: &StoredSong) -> Result<u64, Sto
 fn parse(name: SongName, bytes: &[u8]) -> Option<Box<Loaded>> {
     let mut song = StoredSong::parse(bytes)
         .filter(|song| song.finished().map(SongName::hash_of) == Some(name.hash))?;
-    let (track, picture) = (track_of(&song)?, Picture::of(&song.artwork));
-    (song.audio, song.artwork) = Default::default();
+    let track = track_of(&song)?;
+    let picture = Picture::of(&song.artwork);
+    song.audio = Default::default();
+    song.artwork = Vec::new();
     Some(Box::new(Loaded {
         song,
         track,

@@ -11,13 +11,13 @@ use lanradio_sys::system::files::{Lock, never_waiting, sync_folder};
 
 /// The longest first line.
 const MAX_HEADER_BYTES: u64 = 64;
-/// The ending of a file that is still being written.
+/// The extension of a file that is still being written.
 const UNFINISHED: &str = "new";
 
 /// A kind of file, and the version of its format that this release reads and writes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Format {
-    /// One word.
+    /// The kind of file, as one word.
     pub(crate) kind: &'static str,
     pub(crate) version: u32,
 }
@@ -72,14 +72,18 @@ pub(crate) struct Folder {
 impl Folder {
     /// The folder at `path`. It keeps `lock` until it is dropped.
     pub(crate) fn at(path: PathBuf, lock: Option<Lock>) -> Folder {
-        let (path, _lock) = (Some(path), lock);
-        Folder { path, _lock }
+        Folder {
+            path: Some(path),
+            _lock: lock,
+        }
     }
 
     /// A folder in which every operation fails.
     pub(crate) fn missing() -> Folder {
-        let (path, _lock) = (None, None);
-        Folder { path, _lock }
+        Folder {
+            path: None,
+            _lock: None,
+        }
     }
 
     /// The path of `name`, which may contain a subfolder.
@@ -100,9 +104,10 @@ impl Folder {
         };
         let header_bytes = check_header(&path, &bytes, format)?;
         bytes.drain(..header_bytes);
-        match bytes.len() as u64 <= limit_bytes {
-            true => Ok(Some(bytes)),
-            false => Err(StorageError::Damaged(path)),
+        if bytes.len() as u64 <= limit_bytes {
+            Ok(Some(bytes))
+        } else {
+            Err(StorageError::Damaged(path))
         }
     }
 
@@ -128,7 +133,8 @@ impl Folder {
             sync_folder(parent)
         };
         write().map_err(|source| {
-            let _may_not_exist = fs::remove_file(&unfinished);
+            // The file may not have been created.
+            let _ = fs::remove_file(&unfinished);
             failure("write", &path, source)
         })
     }
@@ -162,7 +168,7 @@ fn header(Format { kind, version }: Format) -> String {
     format!("lanradio {kind} {version}\n")
 }
 
-/// Returns the length of the first line of `bytes`.
+/// Validates the header line at the start of `bytes`, and returns its length.
 fn check_header(path: &Path, bytes: &[u8], format: Format) -> Result<usize, StorageError> {
     let line = bytes.split_inclusive(|byte| *byte == b'\n').next();
     let line = line.and_then(|line| std::str::from_utf8(line).ok());
@@ -257,7 +263,11 @@ pub(crate) mod tests {
             folder.replace("file", FORMAT, b"present"),
             folder.remove("file", FORMAT),
         ];
-        assert!((attempts.iter()).all(|result| matches!(result, Err(StorageError::Newer(_)))));
+        assert!(
+            attempts
+                .iter()
+                .all(|result| matches!(result, Err(StorageError::Newer(_))))
+        );
         assert_eq!(folder.read("file", newer, 99).unwrap().unwrap(), b"future");
 
         for garbage in [

@@ -1,8 +1,9 @@
 //! The id of a loudspeaker.
 //!
 //! An id is derived from the computer's hardware address and the command's flags, so it is stable even where nothing is stored. A resident
-//! node also stores it, and so keeps it when its flags or adapters change. The stored id counts only on the hardware that stored it, so the
-//! clone of an SD card gets another one. Random addresses prove nothing, so with those a clone is noticed only when it meets its original.
+//! node also stores it, and so keeps it when its flags or adapters change. The stored id is valid only on the hardware that stored it, so a
+//! cloned SD card gets a new one. Randomised addresses do not identify the hardware, so with those a clone is detected only when it meets
+//! its original.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,10 +16,10 @@ const FORMAT: Format = Format {
     version: 3,
 };
 const MAX_BYTES: u64 = 16 << 10;
-/// Adapters that are remembered. A host of containers has many more, which come and go.
+/// The most hardware addresses that are stored. A host of containers has many more, which come and go.
 const MAX_ADDRESSES: usize = 32;
 
-/// What tells the nodes of one computer apart.
+/// The settings that distinguish the nodes of one computer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Label {
     /// `send` or `listen`.
@@ -29,14 +30,14 @@ pub(crate) struct Label {
     pub(crate) name: Option<String>,
 }
 
-/// Who a node is.
+/// A node's speaker id, and the facts from which it was derived.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Identity {
     pub(crate) speaker: SpeakerId,
     pub(crate) label: Label,
     /// The hardware addresses of the computer.
     addresses: Vec<[u8; 6]>,
-    /// The id was stored with other addresses, but those may change at every boot.
+    /// The id was stored with different addresses, which may be randomised at every boot. This computer may or may not be a clone.
     #[serde(skip)]
     pub(crate) is_doubtful: bool,
 }
@@ -67,7 +68,10 @@ impl Identity {
                 ..stored.clone()
             };
         }
-        let is_doubtful = !(stored.addresses.iter()).any(|known| self.addresses.contains(known));
+        let is_doubtful = !stored
+            .addresses
+            .iter()
+            .any(|known| self.addresses.contains(known));
         if is_doubtful && self.has_factory_address() && stored.has_factory_address() {
             return self;
         }
@@ -80,7 +84,9 @@ impl Identity {
 
     fn has_factory_address(&self) -> bool {
         const LOCALLY_ADMINISTERED: u8 = 0b10;
-        (self.addresses.iter()).any(|address| address[0] & LOCALLY_ADMINISTERED == 0)
+        self.addresses
+            .iter()
+            .any(|address| address[0] & LOCALLY_ADMINISTERED == 0)
     }
 
     /// Reads the stored identity, if there is one.

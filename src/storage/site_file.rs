@@ -15,7 +15,7 @@ const FORMAT: Format = Format {
     kind: "site",
     version: 3,
 };
-/// How long the start and the exit of a node wait for the disk. What is read later is merged then.
+/// How long a starting or exiting node waits for the disk. A read that finishes later is merged when it arrives.
 const DISK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Reads the files once, and then carries out the writes of a [`Site`].
@@ -29,7 +29,7 @@ pub(crate) struct SiteFile {
     is_busy: bool,
 }
 
-/// The result of a job. Errors travel inside, because the job matters too.
+/// The result of a job. It contains the errors, so that the caller knows which job has failed.
 enum Done {
     Read(
         Result<Option<Identity>, StorageError>,
@@ -41,7 +41,7 @@ enum Done {
 }
 
 impl SiteFile {
-    /// Reads the files into `site`. `identity` is what the node has if nothing is stored.
+    /// Reads the files into `site`. The node uses `identity` if none is stored.
     pub(crate) fn open(
         storage: &Storage,
         identity: Identity,
@@ -81,7 +81,7 @@ impl SiteFile {
         }
     }
 
-    /// Passes what the disk has done to `site`, and stores the speaker's id if that has changed.
+    /// Passes the results of finished jobs to `site`, and stores the speaker's id if it has changed.
     pub(crate) fn poll(&mut self, site: &mut Site, now: Instant) {
         self.take_results(site, now, Duration::ZERO);
         if self.is_busy && self.lane.hangs(now) {
@@ -95,7 +95,7 @@ impl SiteFile {
         }
         if stored.as_ref() != Some(&self.identity) {
             let identity = stored.insert(self.identity.clone()).clone();
-            (self.lane).submit(now, move |folder| {
+            self.lane.submit(now, move |folder| {
                 identity.write(folder).map(|()| Done::Identified)
             });
         }
@@ -112,7 +112,8 @@ impl SiteFile {
                 Ok(Done::Read(identity, contents, trouble)) => {
                     let stored = identity.as_ref().ok().cloned().flatten();
                     self.identity = self.identity.clone().continuing(stored.as_ref());
-                    (self.stored, self.is_busy) = (Some(stored), false);
+                    self.stored = Some(stored);
+                    self.is_busy = false;
                     site.set_speaker_id(self.identity.speaker);
                     if self.identity.is_doubtful {
                         site.doubt_speaker_id();
@@ -127,15 +128,14 @@ impl SiteFile {
                 }
                 Ok(Done::Identified) | Err(_) => continue,
             };
-            errors
-                .iter()
-                .flatten()
-                .for_each(|error| self.storage.report(error, now));
+            for error in errors.iter().flatten() {
+                self.storage.report(error, now);
+            }
         }
     }
 }
 
-/// Reads as much of the document as is intact, and says what is wrong with the rest. It blocks.
+/// Reads as much of the document as is intact, and returns the error for the rest, if any. It blocks.
 pub(crate) fn read(folder: &Folder) -> (Contents, Option<StorageError>) {
     match folder.read(FILE, FORMAT, MAX_JOURNAL_BYTES) {
         Ok(bytes) => {

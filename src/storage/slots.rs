@@ -1,6 +1,6 @@
 //! The folders of the resident nodes on one computer: `resident/1`, `resident/2` and so on, in the state directory.
 //!
-//! A running node holds a lock on its folder. At its start it takes the free folder whose last user was most like itself, so that two
+//! A running node holds a lock on its folder. A starting node takes the free folder whose last user was most like itself, so that two
 //! listeners keep their own rooms in whatever order they start.
 
 use std::cmp::Reverse;
@@ -17,7 +17,8 @@ const MAX_SLOTS: u32 = 64;
 
 /// Finds or creates the folder for the node with this label. It blocks.
 pub(crate) fn claim(state: &Path, label: &Label) -> Folder {
-    let mut known: Vec<_> = (existing(state).into_iter())
+    let mut known: Vec<_> = existing(state)
+        .into_iter()
         .filter_map(|path| {
             let stored = Identity::read(&Folder::at(path.clone(), None))
                 .ok()
@@ -53,7 +54,7 @@ fn all(state: &Path) -> impl Iterator<Item = PathBuf> {
     (1..=MAX_SLOTS).map(move |number| state.join("resident").join(number.to_string()))
 }
 
-/// How likely two labels belong to the same node; `None` if they do not.
+/// A score for how likely it is that two labels belong to the same node; `None` if they cannot.
 fn likeness(stored: &Label, label: &Label) -> Option<u8> {
     let same_output = stored.output == label.output;
     let same_name = stored

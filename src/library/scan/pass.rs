@@ -12,7 +12,7 @@ use lanradio_catalog::{MAX_VOLUME_SONGS, Record, Volume, VolumeBuilder, VolumeEr
 use lanradio_media::summary::Summary;
 use lanradio_sys::system::files::identity;
 
-/// What one pass leaves for the next, beside the volume.
+/// The state that one pass leaves for the next, besides the volume.
 #[derive(Clone, Default)]
 pub(super) struct Memory {
     /// The source and change time of each file that is not music or may not be read.
@@ -39,7 +39,7 @@ pub(super) struct Pass<'a> {
     /// The file that was read last. The tracks of a cue sheet share it.
     latest: Option<(PathBuf, Result<Summary, Failure>)>,
     /// A song was read since the latest call of [`Pass::progress`].
-    has_news: bool,
+    has_new_songs: bool,
     has_disk_failed: bool,
     /// A song did not fit into the volume.
     pub(super) is_full: bool,
@@ -64,7 +64,7 @@ impl<'a> Pass<'a> {
             previous,
             remembered: memory.clone(),
             latest: None,
-            has_news: false,
+            has_new_songs: false,
             has_disk_failed: false,
             is_full: false,
         }
@@ -81,9 +81,9 @@ impl<'a> Pass<'a> {
         !self.is_full
     }
 
-    /// The previous songs together with those read so far, if there are further ones since the latest call.
+    /// The previous songs together with those read so far; `None` if none has been read since the last call.
     pub(super) fn progress(&mut self) -> Option<Volume> {
-        if !std::mem::take(&mut self.has_news) {
+        if !std::mem::take(&mut self.has_new_songs) {
             return None;
         }
         let mut builder = self.builder.clone();
@@ -101,18 +101,21 @@ impl<'a> Pass<'a> {
         if !unreadable.is_empty() {
             let is_kept = |record: &Record| {
                 let path = format!("{}/", record.path);
-                (path.match_indices('/')).any(|(end, _)| unreadable.contains(&path[..=end]))
+                path.match_indices('/')
+                    .any(|(end, _)| unreadable.contains(&path[..=end]))
             };
             add_all(&mut self.builder, self.previous.records().filter(is_kept));
         }
         *memory = self.memory;
-        match self.has_disk_failed {
-            true => Outcome::Incomplete(self.builder.build()),
-            false => Outcome::Complete(self.builder.build()),
+        if self.has_disk_failed {
+            Outcome::Incomplete(self.builder.build())
+        } else {
+            Outcome::Complete(self.builder.build())
         }
     }
 
-    /// An empty mount point looks like a folder whose songs were all deleted, except that this folder was never seen with songs.
+    /// Whether the root's disk is absent. An empty mount point differs from a folder whose songs were all deleted only in that it has never
+    /// been seen with songs.
     fn is_away(&self) -> bool {
         let Root::Folder(_) = self.root else {
             return self.builder.is_empty();
@@ -141,20 +144,20 @@ impl<'a> Pass<'a> {
     }
 
     fn read(&mut self, found: Found) -> Option<Record> {
-        let (item, state) = (&found.item, (found.record.source, found.change_time));
+        let item = &found.item;
+        let state = (found.record.source, found.change_time);
         self.latest.take_if(|(path, _)| *path != item.path);
-        let summary = match self.remembered.refused.contains(&state) {
-            true => &Err(Failure::Refused),
-            false => {
-                &self
-                    .latest
-                    .get_or_insert_with(|| (item.path.clone(), summary_of(item)))
-                    .1
-            }
+        let summary = if self.remembered.refused.contains(&state) {
+            &Err(Failure::Refused)
+        } else {
+            &self
+                .latest
+                .get_or_insert_with(|| (item.path.clone(), summary_of(item)))
+                .1
         };
         match summary {
             Ok(summary) => {
-                self.has_news = true;
+                self.has_new_songs = true;
                 Some(describe(found.record, item, summary))
             }
             Err(Failure::Disk) => {
@@ -171,7 +174,7 @@ impl<'a> Pass<'a> {
     }
 }
 
-/// Adds records until the volume is full. Those whose ids it already has do not count.
+/// Adds records until the volume is full. Records whose ids it already has are skipped.
 fn add_all(builder: &mut VolumeBuilder, mut records: impl Iterator<Item = Record>) {
     let _ = records.try_for_each(|record| builder.push(&record));
 }

@@ -48,7 +48,7 @@ pub(super) fn embedded_cover(item: &Item) -> Option<Picture> {
     summary_of(item).ok()?.tags.cover
 }
 
-/// A record with the fields that need no reading. `None` for anything but a regular file.
+/// A record with only the fields that are known without reading the file. `None` for anything but a regular file.
 pub(super) fn identify(
     origins: &Origins,
     item: &Item,
@@ -70,9 +70,10 @@ pub(super) fn identify(
 
 /// Reads only the headers where that is enough. Other files are opened as for playing, which may run ffmpeg.
 pub(super) fn summary_of(item: &Item) -> Result<Summary, Failure> {
-    let trust = match item.is_upload {
-        true => Trust::Uploaded,
-        false => Trust::Named,
+    let trust = if item.is_upload {
+        Trust::Uploaded
+    } else {
+        Trust::Named
     };
     match Summary::read(&item.path) {
         Ok(summary) => Ok(summary),
@@ -93,9 +94,12 @@ pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Re
     let number = |tag: Option<u32>| u16::try_from(tag?).ok();
     let stem = || clean(&Path::new(&record.path).file_stem()?.to_string_lossy());
     record.title = tags.names.title.clone().or_else(stem).unwrap_or_default();
-    (record.artist, record.album_artist) = (text(&tags.names.artist), text(&tags.album_artist));
-    (record.album, record.genre) = (text(&tags.album), text(&tags.genre));
-    (record.date, record.disc) = (text(&tags.date), number(tags.disc));
+    record.artist = text(&tags.names.artist);
+    record.album_artist = text(&tags.album_artist);
+    record.album = text(&tags.album);
+    record.genre = text(&tags.genre);
+    record.date = text(&tags.date);
+    record.disc = number(tags.disc);
     record.has_embedded_cover = tags.cover.is_some();
     let mut length = summary.length;
     match &item.part {

@@ -1,4 +1,4 @@
-//! What a node offers, and the way from one of its songs back to the file.
+//! The folders and files that a node offers, and the mapping from a song back to its file.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -28,12 +28,12 @@ pub enum Root {
 }
 
 impl Root {
-    /// The same after a restart, and while the disk is away.
+    /// The volume's id. It is stable across restarts, and while the disk is away.
     pub fn volume_id(&self) -> VolumeId {
         let origins = Origins::new();
         VolumeId(match self {
             Root::Folder(folder) => origins.of_paths([folder.as_path()]),
-            // The empty path tells a list of one folder from that folder.
+            // The extra empty path keeps a list with one path from having the same id as a folder at that path.
             Root::Files(items) => {
                 let paths = items.iter().map(|item| item.path.as_path());
                 origins.of_paths(paths.chain([Path::new("")]))
@@ -88,7 +88,7 @@ impl Root {
 
 /// The locator of a song in a folder: the escaped bytes of its `path`, and for a part `#START-END` in nanoseconds.
 ///
-/// It is empty if the path in the library says the same, as it does for nearly all songs.
+/// The locator is empty if it would equal the song's path in the library, as it does for nearly all songs.
 pub(super) fn locator(path: &[u8], part: Option<&Part>) -> String {
     let escaped = percent_encode(path, ESCAPED);
     let Some(part) = part else {
@@ -111,13 +111,17 @@ fn item_in(folder: &Path, record: &Record) -> Option<Item> {
     if record.locator.is_empty() {
         return Some(folder.join(&record.path).into());
     }
-    let (path, times) = (record.locator.split_once('#')).unwrap_or((&record.locator, ""));
+    let (path, times) = record
+        .locator
+        .split_once('#')
+        .unwrap_or((&record.locator, ""));
     let path: Vec<u8> = percent_decode_str(path).collect();
     let mut item = Item::from(folder.join(path_of(&path)));
     if let Some((start, end)) = times.split_once('-') {
         let time = |nanos: &str| nanos.parse().ok().map(Duration::from_nanos);
         let text = |text: &str| (!text.is_empty()).then(|| text.into());
-        (item.title, item.artist) = (text(&record.title), text(&record.artist));
+        item.title = text(&record.title);
+        item.artist = text(&record.artist);
         item.part = Some(Box::new(Part {
             start: time(start)?,
             end: time(end),

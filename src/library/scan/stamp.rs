@@ -24,7 +24,8 @@ pub(super) fn of(root: &Root) -> u64 {
     hasher.finish()
 }
 
-/// A folder lists its entries in the same order for as long as it does not change, and another order only costs a pass.
+/// Hashes a folder's entries without sorting them. Their order is stable while the folder is unchanged, and a different order only costs an
+/// extra pass.
 fn add_folder(folder: &Path, depth_left: usize, hasher: &mut DefaultHasher) {
     let entries = fs::read_dir(folder);
     entries.is_ok().hash(hasher);

@@ -17,11 +17,11 @@ use lanradio_sys::system::files::change_time;
 
 /// A song, before its file is read.
 pub(super) struct Found {
-    /// With the real path.
+    /// The song's item, with its real path.
     pub(super) item: Item,
-    /// Without the fields that come from tags.
+    /// The song's record, without the fields that come from tags.
     pub(super) record: Record,
-    /// Changes with the file's permissions too.
+    /// The file's change time, which also reflects changes of its permissions.
     pub(super) change_time: u64,
 }
 
@@ -69,7 +69,7 @@ impl<'a> Walk<'a> {
     fn enter(&mut self, folder: &Path) {
         let contents = match Contents::within(folder, &self.top) {
             Ok(contents) => contents,
-            Err(error) => return self.note(folder, &error),
+            Err(error) => return self.note_unreadable(folder, &error),
         };
         for tracks in contents.songs.chunk_by(|a, b| a.path == b.path) {
             self.songs.extend(tracks.iter().cloned().zip(1..));
@@ -79,8 +79,8 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Examines a song, unless it is a link and has to wait.
-    fn in_folder(&mut self, item: Item, number: usize) -> io::Result<Option<Found>> {
+    /// Examines a song in a folder. A link is deferred to the end instead.
+    fn examine_in_folder(&mut self, item: Item, number: usize) -> io::Result<Option<Found>> {
         let file = fs::symlink_metadata(&item.path)?;
         if file.is_symlink() {
             self.links.push_back((item, number));
@@ -90,7 +90,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Examines a link, or a file that the user has named.
-    fn resolved(&mut self, mut item: Item, number: usize) -> Option<Found> {
+    fn examine_resolved(&mut self, mut item: Item, number: usize) -> Option<Found> {
         item.path = std::path::absolute(&item.path).ok()?;
         let real = fs::canonicalize(&item.path).ok()?;
         if matches!(self.root, Root::Folder(_)) && !real.starts_with(&self.top) {
@@ -131,12 +131,16 @@ impl<'a> Walk<'a> {
                 .path
                 .extension()
                 .map_or(0, |extension| extension.to_string_lossy().len() + 1);
-            (record.path).insert_str(record.path.len() - extension, &format!(" #{number}"));
+            record
+                .path
+                .insert_str(record.path.len() - extension, &format!(" #{number}"));
         }
         let folder = item.path.parent()?;
         self.pictures
             .take_if(|pictures| pictures.folder() != folder);
-        let pictures = (self.pictures).get_or_insert_with(|| Pictures::of(folder, within));
+        let pictures = self
+            .pictures
+            .get_or_insert_with(|| Pictures::of(folder, within));
         record.has_cover_file = pictures.has_one_for(&item.path);
         item.path = real;
         Some(Found {
@@ -155,14 +159,19 @@ impl<'a> Walk<'a> {
                 let names: Vec<&[u8]> = below.iter().map(OsStr::as_encoded_bytes).collect();
                 names.join(&b'/')
             }
-            None => (path.file_name().unwrap_or_default().as_encoded_bytes()).to_vec(),
+            None => path
+                .file_name()
+                .unwrap_or_default()
+                .as_encoded_bytes()
+                .to_vec(),
         }
     }
 
-    fn note(&mut self, path: &Path, error: &io::Error) {
+    fn note_unreadable(&mut self, path: &Path, error: &io::Error) {
         if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) {
             let path = self.relative(path);
-            (self.unreadable).push(format!("{}/", String::from_utf8_lossy(&path)));
+            self.unreadable
+                .push(format!("{}/", String::from_utf8_lossy(&path)));
         }
     }
 }
@@ -175,18 +184,21 @@ impl Iterator for Walk<'_> {
             let found = if let Some((item, number)) = self.songs.pop_front() {
                 let path = item.path.clone();
                 match self.root {
-                    Root::Files(_) => self.resolved(item, number),
-                    Root::Folder(_) => self.in_folder(item, number).unwrap_or_else(|error| {
-                        self.note(&path, &error);
-                        None
-                    }),
+                    Root::Files(_) => self.examine_resolved(item, number),
+                    Root::Folder(_) => {
+                        self.examine_in_folder(item, number)
+                            .unwrap_or_else(|error| {
+                                self.note_unreadable(&path, &error);
+                                None
+                            })
+                    }
                 }
             } else if let Some(folder) = self.folders.pop() {
                 self.enter(&folder);
                 None
             } else {
                 let (item, number) = self.links.pop_front()?;
-                self.resolved(item, number)
+                self.examine_resolved(item, number)
             };
             if found.is_some() {
                 return found;

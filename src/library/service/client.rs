@@ -1,4 +1,4 @@
-//! Requests for the library to other nodes. They block.
+//! A blocking client for other nodes' library API.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -11,14 +11,14 @@ use crate::node::http_client::{Client, FetchError, Job};
 use lanradio_catalog::{MAX_VOLUME_BYTES, Volume};
 use lanradio_sys::random;
 
-/// The time for a request that needs no disk.
-const QUICK: Duration = Duration::from_secs(3);
+/// The timeout of a request that needs no disk access.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 /// A volume is read no faster than this, so that the music has priority.
 const VOLUME_BYTES_PER_SECOND: u32 = 8 << 20;
-/// The slowest network on which a volume still arrives.
+/// The lowest throughput at which a volume still arrives before its timeout.
 const SLOWEST_BYTES_PER_SECOND: usize = 100_000;
 
-/// One node's library API.
+/// A connection to one node's library API.
 pub(super) struct Holder {
     shared: Arc<Shared>,
     client: Client,
@@ -41,7 +41,7 @@ impl Holder {
         Holder::new(&self.shared, self.addr)
     }
 
-    /// Reads `/library/` and then `path`.
+    /// Fetches `/library/{path}`.
     pub(super) fn get(
         &mut self,
         path: &str,
@@ -51,22 +51,25 @@ impl Holder {
         self.request(path, None, limit_bytes, timeout)
     }
 
-    /// Asks the node to check its folders. One that misses this finds the changes by itself, and learns of tombstones from the others.
+    /// Asks the node to check its folders. A node that misses the request finds the changes by itself, and learns of tombstones from
+    /// others.
     pub(super) fn rescan(&mut self, forgets: bool) {
         let path = if forgets { "forget" } else { "rescan" };
-        let _it_may_be_gone = self.request(path, Some(Vec::new()), 1_024, QUICK);
+        let _ = self.request(path, Some(Vec::new()), 1_024, REQUEST_TIMEOUT);
     }
 
-    /// Carries out a fetch of the replica; `None` if that fails.
+    /// Performs a fetch that the replica has requested; `None` if it fails.
     pub(super) fn fetch(mut self, fetch: &Fetch) -> Option<Fetched<Arc<Volume>>> {
         let Some(listing) = &fetch.volume else {
-            let bytes = self.get("manifest", MAX_MANIFEST_BYTES, QUICK).ok()?;
+            let bytes = self
+                .get("manifest", MAX_MANIFEST_BYTES, REQUEST_TIMEOUT)
+                .ok()?;
             let (manifest, digest) = Manifest::parse(&bytes)?;
             return Some(Fetched::Manifest(manifest, digest));
         };
         self.bytes_per_second = VOLUME_BYTES_PER_SECOND;
-        let timeout =
-            QUICK + Duration::from_secs((listing.bytes / SLOWEST_BYTES_PER_SECOND) as u64);
+        let timeout = REQUEST_TIMEOUT
+            + Duration::from_secs((listing.bytes / SLOWEST_BYTES_PER_SECOND) as u64);
         let path = format!("volumes/{}", listing.id);
         let bytes = self.get(&path, MAX_VOLUME_BYTES, timeout).ok()?;
         let volume = Volume::from_bytes(&bytes).ok()?;
@@ -84,7 +87,7 @@ impl Holder {
         path: &str,
         body: Option<Vec<u8>>,
         limit_bytes: usize,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Vec<u8>, FetchError> {
         let job = Job {
             key: random::seed().unwrap_or_default(),
@@ -92,7 +95,7 @@ impl Holder {
             path: format!("/library/{path}"),
             body,
             limit_bytes,
-            patience,
+            patience: timeout,
         };
         let home = self.shared.network.borrow().home;
         self.client.fetch(home, &job, self.bytes_per_second)

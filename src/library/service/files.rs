@@ -41,17 +41,22 @@ impl Index {
 
 /// Reads whatever is intact, and passes each failure to `report`. It blocks.
 pub(crate) fn load(disk: &impl Disk, mut report: impl FnMut(StorageError)) -> Stored<Arc<Volume>> {
-    let file = (&*path(INDEX), FORMAT, MAX_MANIFEST_BYTES as u64);
-    let index = disk::load(disk, file, |bytes| serde_json::from_slice(bytes).ok());
+    let index = disk::load(
+        disk,
+        &path(INDEX),
+        FORMAT,
+        MAX_MANIFEST_BYTES as u64,
+        |bytes| serde_json::from_slice(bytes).ok(),
+    );
     let index: Index = index
         .map_err(&mut report)
         .ok()
         .flatten()
         .unwrap_or_default();
     let volumes = index.volumes.into_iter().filter_map(|(listing, is_own)| {
-        let file = (&*path(&name_of(&listing)), FORMAT, MAX_VOLUME_BYTES as u64);
+        let file = path(&name_of(&listing));
         let is_listed = |volume: &Volume| volume.digest() == listing.digest;
-        let volume = disk::load(disk, file, |bytes| {
+        let volume = disk::load(disk, &file, FORMAT, MAX_VOLUME_BYTES as u64, |bytes| {
             Volume::from_bytes(bytes).ok().filter(is_listed)
         });
         let volume = Arc::new(volume.map_err(&mut report).ok()??);
@@ -77,7 +82,8 @@ pub(crate) fn store(disk: &impl Disk, stored: &Stored<Arc<Volume>>) -> Result<us
     let index = serde_json::to_vec(&Index::of(stored)).unwrap_or_default();
     disk.replace(&path(INDEX), FORMAT, &index)?;
     for file in spare.iter().filter(|file| file.name != INDEX) {
-        let _newer_file_stays = disk.remove(&path(&file.name), FORMAT);
+        // This fails for a file of a newer format, which must stay.
+        let _ = disk.remove(&path(&file.name), FORMAT);
     }
     Ok(written)
 }

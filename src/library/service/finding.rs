@@ -20,39 +20,39 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
 use lanradio_wire::cover::MAX_COVER_BYTES;
 
-/// The first piece of a file, and after each seek. Each further one is twice as long, up to the limit.
+/// The size of the first piece of a file, and of the first after each seek. Each further piece doubles, up to `MAX_PIECE_BYTES`.
 const FIRST_PIECE_BYTES: u64 = 128 << 10;
-/// The time for one request, in which a disk may have to spin up.
+/// The timeout of one request, which allows for a disk to spin up.
 const DISK_TIMEOUT: Duration = Duration::from_secs(8);
 /// How long a song waits for a holder that fails in the middle of its file. A service restarts within this time.
 const RESUMES_WITHIN: Duration = Duration::from_secs(15);
-/// The pause between two attempts to continue it.
+/// The delay between two attempts to continue the file.
 const RESUME_EVERY: Duration = Duration::from_millis(500);
 /// The largest copy: more than an hour at 128 kbit/s.
 const MAX_COPY_BYTES: usize = 64 << 20;
-/// The time for a copy, which comes in one piece.
+/// The timeout for a copy, which is fetched in one piece.
 const COPY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest description or survey.
 const MAX_JSON_BYTES: usize = 4_096;
 
-/// A song of the library.
+/// The lookup for one song of the library.
 #[derive(Clone, Debug)]
-struct Wanted {
+struct SongLookup {
     library: SiteLibrary,
     song: SongId,
-    /// An upload of this process is not evicted while a queue needs it.
+    /// Keeps an upload of this process from being evicted while a queue needs it.
     _upload: Option<Arc<Spool>>,
-    /// No holder has come back in time, in the middle of the file.
+    /// The holder failed in the middle of the file, and none came back in time.
     is_lost: Arc<AtomicBool>,
 }
 
 /// A file on another node.
 struct RemoteFile {
-    wanted: Wanted,
+    lookup: SongLookup,
     holder: Holder,
     description: Description,
     piece: Cursor<Vec<u8>>,
-    /// The position after `piece`.
+    /// The file offset of the end of `piece`.
     next: u64,
 }
 
@@ -63,7 +63,7 @@ pub(super) fn item(library: &SiteLibrary, id: SongId) -> Option<Item> {
         .catalog
         .song(id)
         .filter(|song| song.is_available())?;
-    let wanted = Wanted {
+    let lookup = SongLookup {
         library: library.clone(),
         song: id,
         _upload: snapshot.uploads.get(&id).and_then(|file| file.upgrade()),
@@ -73,7 +73,7 @@ pub(super) fn item(library: &SiteLibrary, id: SongId) -> Option<Item> {
         path: format!("library/{}", song.path()).into(),
         title: Some(song.title().into()),
         artist: Some(song.artist().into()),
-        lookup: Some(Lookup::new(wanted)),
+        lookup: Some(Lookup::new(lookup)),
         ..Item::default()
     })
 }
@@ -96,7 +96,7 @@ pub(super) fn cover(library: &SiteLibrary, song: SongId) -> Option<Picture> {
     local.or_else(|| offering(library, song).into_iter().find_map(fetch))
 }
 
-impl Find for Wanted {
+impl Find for SongLookup {
     fn find(&self) -> io::Result<Located> {
         let mut failure = match serving::local(&self.library, self.song) {
             Ok(item) => return Ok(Located::File(item)),
@@ -124,11 +124,14 @@ impl Find for Wanted {
     }
 }
 
-impl Wanted {
+impl SongLookup {
     fn copy(&self) -> Option<Stream> {
-        let (song, location) = (self.song, self.song.location());
+        let song = self.song;
+        let location = song.location();
         let fetch = |mut holder: Holder| {
-            (holder.get(&format!("songs/{song}/copy"), MAX_COPY_BYTES, COPY_TIMEOUT)).ok()
+            holder
+                .get(&format!("songs/{song}/copy"), MAX_COPY_BYTES, COPY_TIMEOUT)
+                .ok()
         };
         let others = holders(&self.library, |one| {
             one.copies.binary_search(&location).is_ok()
@@ -146,14 +149,14 @@ impl Wanted {
 
 impl RemoteFile {
     /// Fetches the description and the first piece.
-    fn open(wanted: &Wanted, mut holder: Holder) -> io::Result<RemoteFile> {
+    fn open(lookup: &SongLookup, mut holder: Holder) -> io::Result<RemoteFile> {
         let bytes = holder.get(
-            &format!("songs/{}", wanted.song),
+            &format!("songs/{}", lookup.song),
             MAX_JSON_BYTES,
             DISK_TIMEOUT,
         );
         let mut file = RemoteFile {
-            wanted: wanted.clone(),
+            lookup: lookup.clone(),
             description: serde_json::from_slice(&bytes.map_err(io::Error::other)?)?,
             holder,
             piece: Cursor::default(),
@@ -164,7 +167,7 @@ impl RemoteFile {
     }
 
     fn into_stream(self) -> Stream {
-        let path = format!("songs/{}/survey", self.wanted.song);
+        let path = format!("songs/{}/survey", self.lookup.song);
         let mut holder = self.holder.another();
         let survey = move || {
             let bytes = holder.get(&path, MAX_JSON_BYTES, DISK_TIMEOUT).ok()?;
@@ -173,8 +176,11 @@ impl RemoteFile {
         Stream {
             name: format!("song.{}", self.description.extension),
             part: self.description.part.map(|(start, end)| {
-                let album = None;
-                Box::new(Part { start, end, album })
+                Box::new(Part {
+                    start,
+                    end,
+                    album: None,
+                })
             }),
             survey: Some(Box::new(survey)),
             reader: Box::new(self),
@@ -182,7 +188,9 @@ impl RemoteFile {
     }
 
     fn fetch(&mut self) -> io::Result<()> {
-        let (song, version, from) = (self.wanted.song, self.description.version, self.next);
+        let song = self.lookup.song;
+        let version = self.description.version;
+        let from = self.next;
         let bytes =
             (2 * self.piece.get_ref().len() as u64).clamp(FIRST_PIECE_BYTES, MAX_PIECE_BYTES);
         let path = format!("songs/{song}/file?version={version}&from={from}&bytes={bytes}");
@@ -198,7 +206,7 @@ impl RemoteFile {
         let clock = Clock::new();
         let until = clock.now() + RESUMES_WITHIN;
         while clock.now() < until {
-            for holder in offering(&self.wanted.library, self.wanted.song) {
+            for holder in offering(&self.lookup.library, self.lookup.song) {
                 self.holder = holder;
                 if self.fetch().is_ok() {
                     return Ok(());
@@ -206,15 +214,15 @@ impl RemoteFile {
             }
             thread::rest(RESUME_EVERY);
         }
-        self.wanted.is_lost.store(true, Ordering::Relaxed);
+        self.lookup.is_lost.store(true, Ordering::Relaxed);
         Err(failure)
     }
 }
 
 impl Read for RemoteFile {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        // Decoders may read again after an error. They must neither wait again, nor take the loss for the end of the file.
-        if self.wanted.is_lost() {
+        // Decoders may read again after an error. They must neither wait again nor mistake the loss for the end of the file.
+        if self.lookup.is_lost() {
             return Err(io::Error::other("its computer or disk has gone away"));
         }
         let is_used_up = self.piece.position() >= self.piece.get_ref().len() as u64;
@@ -235,9 +243,11 @@ impl Seek for RemoteFile {
         };
         let position = position.filter(|at| *at <= i64::MAX as u64);
         let position = position.ok_or(ErrorKind::InvalidInput)?;
-        match (start..=self.next).contains(&position) {
-            true => self.piece.set_position(position - start),
-            false => (self.piece, self.next) = (Cursor::default(), position),
+        if (start..=self.next).contains(&position) {
+            self.piece.set_position(position - start);
+        } else {
+            self.piece = Cursor::default();
+            self.next = position;
         }
         Ok(position)
     }
@@ -251,12 +261,12 @@ fn offering(library: &SiteLibrary, song: SongId) -> Vec<Holder> {
     })
 }
 
-fn holders(library: &SiteLibrary, has_it: impl Fn(&Manifest) -> bool) -> Vec<Holder> {
+fn holders(library: &SiteLibrary, is_holder: impl Fn(&Manifest) -> bool) -> Vec<Holder> {
     let snapshot = library.snapshot();
     let peers = snapshot
         .peers
         .iter()
-        .filter(|(_, manifest)| has_it(manifest));
+        .filter(|(_, manifest)| is_holder(manifest));
     let holder = |(addr, _): &(SocketAddr, _)| Some(Holder::new(library.shared.as_ref()?, *addr));
     peers.filter_map(holder).collect()
 }

@@ -1,6 +1,6 @@
 //! The library's thread. It connects the replica to the scanners, the other nodes and the disk, and builds each new catalog.
 //!
-//! Whatever may block runs on a short-lived thread and comes back as an input, so the keeper sleeps while nothing changes.
+//! Blocking work runs on short-lived threads, whose results come back as inputs. The keeper sleeps while nothing changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -47,10 +47,10 @@ pub(crate) struct Keeper {
     copies: BTreeSet<u64>,
     /// The other nodes are being asked to rescan.
     is_spreading: bool,
-    /// They have yet to be asked, and whether also to forget.
+    /// A rescan that has not been passed on yet, and whether it also forgets the volumes that are away.
     to_spread: Option<bool>,
-    /// What the published catalog was made of.
-    ingredients: Ingredients,
+    /// The inputs from which the published catalog was built.
+    catalog_inputs: CatalogInputs,
     has_warned: bool,
     exit: Option<Sender<()>>,
 }
@@ -67,7 +67,7 @@ struct Followed {
 }
 
 /// The digest and availability of each volume, and the locations of the copies.
-type Ingredients = (Vec<(u64, bool)>, BTreeSet<u64>);
+type CatalogInputs = (Vec<(u64, bool)>, BTreeSet<u64>);
 
 impl Keeper {
     pub(super) fn new(config: Config, shared: Arc<Shared>, inbox: Receiver<Input>) -> Keeper {
@@ -98,7 +98,7 @@ impl Keeper {
             copies: BTreeSet::new(),
             is_spreading: false,
             to_spread: None,
-            ingredients: Ingredients::default(),
+            catalog_inputs: CatalogInputs::default(),
             has_warned: false,
             exit: None,
         }
@@ -106,7 +106,9 @@ impl Keeper {
 
     /// Starts to read a resident's stored library. Call it once, whether or not the keeper is needed yet.
     pub(crate) fn load(&self) -> Result<(), ThreadError> {
-        (self.writer.as_ref()).map_or(Ok(()), |writer| writer.load(&self.shared))
+        self.writer
+            .as_ref()
+            .map_or(Ok(()), |writer| writer.load(&self.shared))
     }
 
     /// Starts the thread, which runs until [`Input::Exit`].
@@ -154,13 +156,17 @@ impl Keeper {
                 self.offer(volume, uploads::FOLDER, false, State::Ready);
             }
             Input::Loaded(stored) => {
-                (self.writer.iter_mut()).for_each(|writer| writer.handle_loaded(&stored));
+                if let Some(writer) = &mut self.writer {
+                    writer.handle_loaded(&stored);
+                }
                 let roots: Vec<VolumeId> = self.roots.keys().copied().collect();
                 self.replica.handle_stored(stored, &roots);
                 self.scans_at = self.scans_at.map(|_| now);
             }
             Input::Written(bytes) => {
-                (self.writer.iter_mut()).for_each(|writer| writer.handle_written(bytes, now));
+                if let Some(writer) = &mut self.writer {
+                    writer.handle_written(bytes, now);
+                }
             }
             Input::Exit(exit) => self.exit = Some(exit),
         }
@@ -173,7 +179,8 @@ impl Keeper {
         }
         self.replica.handle_timeout(now);
         while let Some(fetch) = self.replica.poll_fetch() {
-            let (holder, asked) = (Holder::new(&self.shared, fetch.from.addr), fetch.clone());
+            let holder = Holder::new(&self.shared, fetch.from.addr);
+            let asked = fetch.clone();
             let work = move || {
                 let result = holder.fetch(&asked);
                 Input::Fetched(Box::new(asked), result.map(Box::new))
@@ -241,7 +248,7 @@ impl Keeper {
         };
         if scan.is_full && !scan.is_scanning {
             let folder = sanitize(&folder.to_string_lossy());
-            (self.shared).emit(Output::Warning(format!(
+            self.shared.emit(Output::Warning(format!(
                 "{folder}: {}",
                 VolumeError::TooLarge
             )));
@@ -255,7 +262,7 @@ impl Keeper {
             id: volume.id(),
             digest: volume.digest(),
             bytes: volume.to_bytes().len(),
-            // What others hold of a disk that is away must win over what this process has yet to read.
+            // While the disk is away, other nodes' versions must win, because this process has not read it yet.
             changed_s: match state {
                 State::Away => 0,
                 State::Scanning | State::Ready => self.clock.wall_seconds(),
@@ -298,7 +305,7 @@ impl Keeper {
         }
     }
 
-    /// Passes a rescan on. Only the nodes that have a manifest have anything to check or to forget.
+    /// Passes a rescan on to the nodes that have a manifest. The others have nothing to check or to forget.
     fn spread(&mut self) {
         let Some(forgets) = self.to_spread.take_if(|_| !self.is_spreading) else {
             return;
@@ -306,12 +313,14 @@ impl Keeper {
         let addrs = self.replica.manifests().map(|(addr, _)| addr);
         let holders: Vec<_> = addrs.map(|addr| Holder::new(&self.shared, addr)).collect();
         self.is_spreading = self.spawn("library rescan", move || {
-            holders.into_iter().for_each(|mut one| one.rescan(forgets));
+            for mut holder in holders {
+                holder.rescan(forgets);
+            }
             Input::Spread
         });
     }
 
-    /// Runs `work` on a thread, and takes its result as an input. Returns false if the system has no thread.
+    /// Runs `work` on a thread, whose result comes back as an input. Returns false if no thread can be started.
     fn spawn(&self, name: &str, work: impl FnOnce() -> Input + Send + 'static) -> bool {
         let shared = Arc::clone(&self.shared);
         thread::spawn(name, move || shared.report(work())).is_ok()
@@ -338,7 +347,8 @@ impl Keeper {
             offer.by_path = Some(by_path(&offer.volume, &catalog));
             revision = before.revision + 1;
         }
-        let (versions, peers) = (|| self.replica.versions(), self.replica.manifests());
+        let versions = || self.replica.versions();
+        let peers = self.replica.manifests();
         let snapshot = Snapshot {
             catalog,
             revision,
@@ -365,7 +375,7 @@ impl Keeper {
         if concerns_node {
             self.shared.waker.wake();
         }
-        // The allocator would keep the memory of the old catalog, and of building the new one.
+        // Return memory to the system. The allocator would otherwise keep that of the old catalog, and of building the new one.
         drop(before);
         if is_rebuilt {
             lanradio_sys::system::trim_heap();
@@ -388,9 +398,12 @@ impl Keeper {
             .versions()
             .map(|one| (one, one.listing.is_offered()));
         let superseded = self.replica.superseded().filter(|old| {
-            (self.replica.versions()).all(|new| new.listing.digest != old.listing.digest)
+            self.replica
+                .versions()
+                .all(|new| new.listing.digest != old.listing.digest)
         });
-        let volumes: Vec<_> = (current.chain(superseded.map(|one| (one, false))))
+        let volumes: Vec<_> = current
+            .chain(superseded.map(|one| (one, false)))
             .map(|(one, is_available)| (Arc::clone(&one.volume), is_available))
             .collect();
         let mut copies = BTreeSet::new();
@@ -401,10 +414,10 @@ impl Keeper {
         let digests = volumes
             .iter()
             .map(|(volume, is_there)| (volume.digest(), *is_there));
-        let ingredients = (digests.collect(), copies);
-        (ingredients != self.ingredients).then(|| {
-            self.ingredients = ingredients;
-            Catalog::new(volumes, &self.ingredients.1)
+        let catalog_inputs = (digests.collect(), copies);
+        (catalog_inputs != self.catalog_inputs).then(|| {
+            self.catalog_inputs = catalog_inputs;
+            Catalog::new(volumes, &self.catalog_inputs.1)
         })
     }
 }

@@ -13,7 +13,7 @@ pub(crate) const MAX_MANIFEST_BYTES: usize = 1 << 20;
 /// The longest name of a computer or folder in a listing.
 pub(crate) const MAX_LABEL_BYTES: usize = 256;
 
-/// What a node has for others.
+/// What other nodes can fetch from a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Manifest {
     /// The volumes that the node offers, and those that it holds while nobody offers them.
@@ -52,7 +52,7 @@ pub(crate) enum State {
 }
 
 impl Manifest {
-    /// The bytes that travel, and their digest. That of an empty manifest is 0, so nobody asks for it.
+    /// The encoded manifest and its digest. An empty manifest has the digest 0, so that no node fetches it.
     pub(crate) fn encode(&self) -> (Vec<u8>, u64) {
         let bytes = serde_json::to_vec(self).unwrap_or_default();
         let digest = self.digest_of(&bytes);
@@ -72,7 +72,9 @@ impl Manifest {
 
     /// Whether the node can read the files of this volume.
     pub(crate) fn offers(&self, id: VolumeId) -> bool {
-        (self.volumes.iter()).any(|listing| listing.id == id && listing.is_offered())
+        self.volumes
+            .iter()
+            .any(|listing| listing.id == id && listing.is_offered())
     }
 
     fn digest_of(&self, bytes: &[u8]) -> u64 {

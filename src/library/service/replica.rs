@@ -1,8 +1,8 @@
 //! One node's copy of the site's volumes: a pure state machine that decides what to fetch, keep, pass on and drop.
 //!
-//! A node that offers a volume is always right about it. While nobody offers it, every holder lists it, and the latest version wins. A
-//! volume that leaves the library gets a tombstone, which is listed only while some node still lists the volume, so a site in which nothing
-//! is away has no traffic but that of its offers. docs/library-protocol.md has the rules.
+//! A node that offers a volume is authoritative for it. While no node offers it, every holder lists it, and the latest version wins. A
+//! volume that leaves the library gets a tombstone, which is listed only while some node still lists the volume. So while no volume is
+//! away, only the offers cause traffic. `docs/library-protocol.md` has the rules.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -18,7 +18,7 @@ use lanradio_wire::time::Instant;
 const MAX_TOTAL_BYTES: usize = 128 << 20;
 /// The most nodes whose manifests are kept.
 const MAX_PEERS: usize = 256;
-/// Fetches at a time, so that one node that hangs does not hold up the others.
+/// The most concurrent fetches. With several, one hung node does not hold up the others.
 const MAX_FETCHES: usize = 4;
 /// The pause after a failed fetch from a node. It doubles with each further failure.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
@@ -45,7 +45,7 @@ pub(crate) struct Fetch {
     pub(crate) volume: Option<Listing>,
 }
 
-/// What a fetch has brought, which may be newer than what was asked for.
+/// The result of a fetch, which may be newer than the version that was requested.
 #[derive(Debug)]
 pub(crate) enum Fetched<V> {
     /// A manifest and its digest.
@@ -84,7 +84,7 @@ struct Entry<V> {
     current: Version<V>,
     /// The last complete version, while `current` is that of a running scan.
     complete: Option<Version<V>>,
-    /// The process that has offered it last, if that is known.
+    /// The process that last offered the volume, if known.
     owner: Option<NodeId>,
     away_since: Option<Instant>,
 }
@@ -109,21 +109,23 @@ impl<V: Clone> Replica<V> {
         }
     }
 
-    /// Takes what a resident has read from its disk. Its own volumes leave the library unless they are among its `roots` again.
+    /// Handles the volumes read from a resident's disk. The node's own volumes leave the library unless they are still among its `roots`.
     pub(crate) fn handle_stored(&mut self, stored: Stored<V>, roots: &[VolumeId]) {
         for (mut version, was_own) in stored.volumes {
             let id = version.listing.id;
             if was_own && !roots.contains(&id) {
-                self.bury(id);
+                self.tombstone(id);
             } else if !self.entries.contains_key(&id) && !self.gone.contains(&id) {
                 version.listing.state = State::Away;
                 self.hold(version, was_own.then_some(self.process));
             }
         }
-        stored.gone.into_iter().for_each(|id| self.bury(id));
+        for id in stored.gone {
+            self.tombstone(id);
+        }
     }
 
-    /// Takes the report of one of this node's scanners.
+    /// Handles a report from one of this node's scanners.
     pub(crate) fn handle_scan(&mut self, version: Version<V>) {
         let id = version.listing.id;
         if version.listing.is_offered() {
@@ -137,7 +139,7 @@ impl<V: Clone> Replica<V> {
         self.hold(version, Some(self.process));
     }
 
-    /// Takes the running nodes that have a manifest.
+    /// Replaces the set of running nodes that have a manifest.
     pub(crate) fn handle_beacons(&mut self, beacons: &[Beacon]) {
         let mut known = std::mem::take(&mut self.peers);
         for &beacon in beacons.iter().take(MAX_PEERS) {
@@ -154,18 +156,20 @@ impl<V: Clone> Replica<V> {
         }
     }
 
-    /// A process has exited in an orderly way, and takes along all but its `--library` folders.
+    /// Handles the orderly exit of a process. Its volumes leave the library, except for its `--library` folders.
     pub(crate) fn handle_goodbye(&mut self, process: NodeId) {
         self.peers.remove(&process);
-        self.bury_all(|entry| entry.owner == Some(process) && !entry.current.listing.is_lasting);
+        self.tombstone_all(|entry| {
+            entry.owner == Some(process) && !entry.current.listing.is_lasting
+        });
     }
 
     /// Drops every volume that nobody offers.
     pub(crate) fn handle_forget(&mut self) {
-        self.bury_all(|_| true);
+        self.tombstone_all(|_| true);
     }
 
-    /// Takes the result of a fetch; `None` if that has failed.
+    /// Handles the result of a fetch, which is `None` if the fetch failed.
     pub(crate) fn handle_fetched(&mut self, fetch: &Fetch, got: Option<Fetched<V>>, now: Instant) {
         self.fetches.retain(|running| running != fetch);
         let Some(mut peer) = self.peers.remove(&fetch.from.process) else {
@@ -193,24 +197,25 @@ impl<V: Clone> Replica<V> {
         self.peers.insert(fetch.from.process, peer);
     }
 
-    /// Draws the conclusions from all input so far. Call it before reading the state.
+    /// Brings the state up to date with all input so far. Call it before reading the state.
     pub(crate) fn handle_timeout(&mut self, now: Instant) {
         self.share_manifests();
         for peer in self.peers.values_mut() {
             peer.paused_until.take_if(|until| now >= *until);
         }
         let offers = self.best_listings(Listing::is_offered);
-        (self.gone).retain(|id| !offers.contains_key(id) && !self.offered.contains(id));
+        self.gone
+            .retain(|id| !offers.contains_key(id) && !self.offered.contains(id));
         for (id, entry) in &mut self.entries {
             match offers.get(id) {
                 _ if self.offered.contains(id) => {}
                 Some((process, listing)) => entry.follow(*process, listing),
-                None => entry.go_away(now),
+                None => entry.mark_away(now),
             }
         }
         let reported = self.manifests().flat_map(|(_, manifest)| &manifest.gone);
         let reported: BTreeSet<VolumeId> = reported.copied().collect();
-        self.bury_all(|entry| {
+        self.tombstone_all(|entry| {
             reported.contains(&entry.current.listing.id)
                 || entry.expires_at().is_some_and(|at| now >= at)
         });
@@ -237,11 +242,11 @@ impl<V: Clone> Replica<V> {
             let from = peer.beacon;
             if peer.manifest.1 != from.digest {
                 let is_same = |f: &Fetch| f.volume.is_none() && f.from.digest == from.digest;
-                let volume = None;
-                return (!self.fetches.iter().any(is_same)).then_some(Fetch { from, volume });
+                return (!self.fetches.iter().any(is_same)).then_some(Fetch { from, volume: None });
             }
             let is_wanted = |listing: &&Listing| {
-                (best.get(&listing.id)).is_some_and(|(_, best)| self.wants(listing, best))
+                best.get(&listing.id)
+                    .is_some_and(|(_, best)| self.wants(listing, best))
             };
             let volume = Some(peer.manifest.0.volumes.iter().find(is_wanted)?.clone());
             Some(Fetch { from, volume })
@@ -274,21 +279,27 @@ impl<V: Clone> Replica<V> {
 
     /// The complete versions that running scans will replace. Their songs stay listed meanwhile.
     pub(crate) fn superseded(&self) -> impl Iterator<Item = &Version<V>> {
-        (self.entries.values()).filter_map(|entry| entry.complete.as_ref())
+        self.entries
+            .values()
+            .filter_map(|entry| entry.complete.as_ref())
     }
 
     /// The other nodes' addresses and manifests.
     pub(crate) fn manifests(&self) -> impl Iterator<Item = (SocketAddr, &Arc<Manifest>)> {
-        (self.peers.values()).map(|peer| (peer.beacon.addr, &peer.manifest.0))
+        self.peers
+            .values()
+            .map(|peer| (peer.beacon.addr, &peer.manifest.0))
     }
 
     /// Whether some offered volume is left out for lack of room.
     pub(crate) fn is_full(&self) -> bool {
         let offers = self.best_listings(Listing::is_offered);
-        (offers.values()).any(|(_, listing)| !self.fits(listing, true))
+        offers
+            .values()
+            .any(|(_, listing)| !self.fits(listing, true))
     }
 
-    /// What to store. The steps of a scan are left out.
+    /// The state to store on disk. Partial results of a running scan are left out.
     pub(crate) fn stored(&self) -> Stored<V> {
         let volumes = self.entries.values().filter_map(|entry| {
             let is_scanning = entry.current.listing.state == State::Scanning;
@@ -303,7 +314,7 @@ impl<V: Clone> Replica<V> {
         }
     }
 
-    /// The holders of a volume that is away mostly have the same manifest, which is then fetched only once.
+    /// Reuses a fetched manifest for all peers with the same digest. The holders of a volume that is away usually have the same one.
     fn share_manifests(&mut self) {
         let known = self.peers.values().map(|peer| &peer.manifest);
         let known: BTreeMap<_, _> = known
@@ -399,37 +410,32 @@ impl<V: Clone> Replica<V> {
         entry.update(&version.listing);
         if entry.current.listing.digest != version.listing.digest {
             let held = &mut entry.current;
-            (
-                held.listing.digest,
-                held.listing.bytes,
-                held.listing.changed_s,
-            ) = (
-                version.listing.digest,
-                version.listing.bytes,
-                version.listing.changed_s,
-            );
+            held.listing.digest = version.listing.digest;
+            held.listing.bytes = version.listing.bytes;
+            held.listing.changed_s = version.listing.changed_s;
             held.volume = version.volume;
         }
         entry.owner = owner.or(entry.owner);
         self.entries.insert(id, entry);
     }
 
-    /// Buries the chosen volumes, unless somebody offers them.
-    fn bury_all(&mut self, is_chosen: impl Fn(&Entry<V>) -> bool) {
+    /// Replaces the chosen volumes with tombstones, unless some node offers them.
+    fn tombstone_all(&mut self, is_chosen: impl Fn(&Entry<V>) -> bool) {
         let chosen = self.entries.iter().filter(|(_, entry)| is_chosen(entry));
         for id in chosen.map(|(id, _)| *id).collect::<Vec<_>>() {
-            self.bury(id);
+            self.tombstone(id);
         }
     }
 
-    fn bury(&mut self, id: VolumeId) {
+    fn tombstone(&mut self, id: VolumeId) {
         if self.offered.contains(&id) || self.manifests().any(|(_, one)| one.offers(id)) {
             return;
         }
         self.entries.remove(&id);
         if !self.gone.contains(&id) {
-            self.gone
-                .drain(..usize::from(self.gone.len() >= MAX_VOLUMES));
+            if self.gone.len() >= MAX_VOLUMES {
+                self.gone.pop_front();
+            }
             self.gone.push_back(id);
         }
     }
@@ -446,7 +452,7 @@ impl<V: Clone> Entry<V> {
         self.owner = Some(process);
     }
 
-    /// Takes all of a listing but its version.
+    /// Copies a listing's state and labels, but not its version.
     fn update(&mut self, listing: &Listing) {
         match listing.state {
             State::Scanning if self.is_scanning() => {}
@@ -461,7 +467,7 @@ impl<V: Clone> Entry<V> {
         self.away_since.take_if(|_| listing.is_offered());
     }
 
-    fn go_away(&mut self, now: Instant) {
+    fn mark_away(&mut self, now: Instant) {
         if let Some(complete) = self.complete.take() {
             self.current = complete;
         }

@@ -1,4 +1,4 @@
-//! This node's files and cached copies, as it reads them for itself and for other nodes. Everything here blocks.
+//! Read access to this node's files and cached copies, for itself and for other nodes. Everything here blocks.
 //!
 //! A file is named only by its song's id, and is checked against its offered folder each time it is opened.
 
@@ -33,7 +33,7 @@ pub(crate) struct Description {
     pub(super) bytes: u64,
     /// Changes with the file, so that pieces of two versions are never joined.
     pub(super) version: u64,
-    /// The ending of its name, which helps to guess the format.
+    /// The file's extension, which helps to guess the format.
     pub(super) extension: String,
     /// The start and the end of the song, if it is a track of a cue sheet.
     pub(super) part: Option<(Duration, Option<Duration>)>,
@@ -51,7 +51,7 @@ pub(crate) struct Piece {
 pub(crate) fn describe(library: &SiteLibrary, song: SongId) -> io::Result<Description> {
     let item = local(library, song)?;
     let (_, bytes, version) = open(&item)?;
-    // The real file may have no name, as that of an upload.
+    // Take the extension from the library path, because the real file may have no name, as with an upload.
     let path = library.catalog().song(song).map(|song| song.path());
     let extension = path.and_then(|path| Some(Path::new(&path).extension()?.to_str()?.to_owned()));
     Ok(Description {
@@ -70,7 +70,8 @@ pub(crate) fn read(library: &SiteLibrary, song: SongId, piece: Piece) -> io::Res
     }
     file.seek(SeekFrom::Start(piece.from.min(length)))?;
     let mut bytes = Vec::new();
-    (file.take(piece.bytes.min(MAX_PIECE_BYTES))).read_to_end(&mut bytes)?;
+    file.take(piece.bytes.min(MAX_PIECE_BYTES))
+        .read_to_end(&mut bytes)?;
     Ok(bytes)
 }
 
@@ -95,14 +96,17 @@ pub(crate) fn cover(library: &SiteLibrary, song: SongId) -> io::Result<Picture> 
 /// This node's cached copy of a song, as an Ogg Opus file.
 pub(crate) fn copy(library: &SiteLibrary, song: SongId) -> io::Result<Vec<u8>> {
     let read = || {
-        // Missing songs are tried again and again, which must not keep the node's thread busy.
+        // Check the snapshot first. Missing songs are retried often, and must not keep the node's thread busy.
         library
             .snapshot()
             .copies
             .binary_search(&song.location())
             .ok()?;
         let (answer, answered) = bounded(1);
-        (library.shared.as_ref()?).emit(Output::Copy(song.location(), answer));
+        library
+            .shared
+            .as_ref()?
+            .emit(Output::Copy(song.location(), answer));
         let stored = answered.recv_timeout(COPY_WITHIN).ok()?()?;
         let catalog = library.catalog();
         let song = catalog.song(song)?;
@@ -138,12 +142,15 @@ pub(super) fn local(library: &SiteLibrary, song: SongId) -> io::Result<Item> {
 fn open(item: &Item) -> io::Result<(File, u64, u64)> {
     let file = never_waiting().read(true).open(&item.path)?;
     let metadata = file.metadata()?;
-    let modified = (metadata.modified().ok()).and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+    let modified = metadata
+        .modified()
+        .ok()
+        .and_then(|at| at.duration_since(UNIX_EPOCH).ok());
     let version = modified.unwrap_or_default().as_nanos() as u64 ^ metadata.len().rotate_left(32);
     Ok((file, metadata.len(), version))
 }
 
-/// A song as it sounds on its own: its joints replace the beginning, and complete the end.
+/// Encodes a song as a standalone Ogg Opus file. Its joints replace the beginning and complete the end.
 fn ogg_of(song: &StoredSong, title: &str, artist: &str) -> Vec<u8> {
     let [beginning, ending, _] = &song.joints;
     let packets = || {
@@ -151,6 +158,8 @@ fn ogg_of(song: &StoredSong, title: &str, artist: &str) -> Vec<u8> {
         beginning.iter().chain(rest).chain(ending.iter())
     };
     let mut file = OggOpus::new(title, artist, packets().count() as u64);
-    packets().for_each(|packet| file.push(packet));
+    for packet in packets() {
+        file.push(packet);
+    }
     file.take()
 }

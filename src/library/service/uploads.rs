@@ -26,25 +26,31 @@ struct Upload {
 }
 
 impl Uploads {
-    /// Keeps a new file, and evicts the oldest ones that no queue needs if there are too many, or the disk is getting full.
+    /// Adds a file. If there are too many or the disk is getting full, it first evicts the oldest ones that no queue needs.
     pub(super) fn insert(&mut self, id: SongId, file: Arc<Spool>) {
         let is_disk_short = || file.is_disk_short();
         loop {
             let bytes: u64 = self.songs.iter().map(|song| song.file.size_bytes()).sum();
             let is_full =
                 self.songs.len() >= MAX_SPOOLS || bytes + file.size_bytes() > MAX_SPOOL_BYTES;
-            let spare = (self.songs.iter()).position(|song| Arc::strong_count(&song.file) == 1);
+            let spare = self
+                .songs
+                .iter()
+                .position(|song| Arc::strong_count(&song.file) == 1);
             match spare {
                 Some(at) if is_full || is_disk_short() => self.songs.remove(at),
                 None if is_full && !self.songs.is_empty() => self.songs.remove(0),
                 _ => break,
             };
         }
-        let record = None;
-        self.songs.push(Upload { id, file, record });
+        self.songs.push(Upload {
+            id,
+            file,
+            record: None,
+        });
     }
 
-    /// Takes the tags of a file. One without any leaves.
+    /// Stores the record of an upload. An upload without one is not music, and is removed.
     pub(super) fn describe(&mut self, id: SongId, record: Option<Record>) {
         self.songs.retain(|song| song.id != id || record.is_some());
         if let Some(song) = self.songs.iter_mut().find(|song| song.id == id) {
@@ -56,7 +62,8 @@ impl Uploads {
     pub(super) fn volume(&self, id: VolumeId) -> Volume {
         let mut builder = VolumeBuilder::new(id);
         for record in self.songs.iter().filter_map(|song| song.record.as_ref()) {
-            let _its_path_is_valid = builder.push(record);
+            // An upload's path is always valid, so this does not fail.
+            let _ = builder.push(record);
         }
         builder.build()
     }

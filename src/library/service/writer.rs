@@ -1,4 +1,4 @@
-//! The pace at which a resident writes its library, and the short-lived threads that read and write it.
+//! Rate limiting of a resident's library writes, and the short-lived threads that read and write its files.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +19,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(60);
 /// Keeps a resident's files up to date.
 pub(super) struct Writer {
     folder: SharedFolder,
-    /// What the disk has or is being given; `None` after a failure.
+    /// The index that is on disk or is being written; `None` after a failure.
     index: Option<Index>,
     /// The disk is being read or written.
     is_busy: bool,
@@ -41,7 +41,8 @@ impl Writer {
 
     /// Reads the disk. The result is an [`Input::Loaded`], which starts the keeper only if there are volumes in it.
     pub(super) fn load(&self, shared: &Arc<Shared>) -> Result<(), ThreadError> {
-        let (folder, shared) = (self.folder.clone(), Arc::clone(shared));
+        let folder = self.folder.clone();
+        let shared = Arc::clone(shared);
         let load = move || {
             let report = |error| shared.emit(Output::Trouble(error));
             let stored = files::load(folder.wait(), report);
@@ -54,7 +55,8 @@ impl Writer {
     }
 
     pub(super) fn handle_loaded(&mut self, stored: &Stored<Arc<Volume>>) {
-        (self.index, self.is_busy) = (Some(Index::of(stored)), false);
+        self.index = Some(Index::of(stored));
+        self.is_busy = false;
     }
 
     pub(super) fn handle_written(&mut self, bytes: Option<usize>, now: Instant) {
@@ -72,15 +74,18 @@ impl Writer {
         is_exiting: bool,
         now: Instant,
     ) {
-        let (index, is_hurried) = (Index::of(&stored), is_exiting && self.index.is_some());
+        let index = Index::of(&stored);
+        let is_hurried = is_exiting && self.index.is_some();
         self.paused_until
             .take_if(|until| is_hurried || now >= *until);
         self.is_behind = self.index.as_ref() != Some(&index);
         if !self.is_behind || self.is_busy || self.paused_until.is_some() {
             return;
         }
-        (self.index, self.is_busy) = (Some(index), true);
-        let (folder, shared) = (self.folder.clone(), Arc::clone(shared));
+        self.index = Some(index);
+        self.is_busy = true;
+        let folder = self.folder.clone();
+        let shared = Arc::clone(shared);
         let write = move || {
             let written = files::store(folder.wait(), &stored);
             let written = written.map_err(|error| shared.emit(Output::Trouble(error)));

@@ -1,7 +1,7 @@
 //! The entries of the queue whose songs are on disk, and the order in which they play.
 //!
-//! A queue may have 100,000 entries, of which a few hundred are on disk. It is searched for them a piece at a time, and only when it has
-//! changed in a way that matters.
+//! A queue may have 100,000 entries, of which a few hundred are on disk. It is searched in steps, and only when the station or the set of
+//! absent or adding owners has changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,17 +13,18 @@ use lanradio_wire::{NodeId, StationId};
 
 /// The entries that one step of a search looks at.
 const SEARCH_STEP: usize = 1_000;
-/// The most songs of the queue in a window, and its longest duration in frames: half an hour, as far as a sender encodes ahead.
+/// The most songs in the window, which is the set of upcoming stored songs that are kept in memory.
 const WINDOW_SONGS: usize = 64;
+/// The longest duration of the window in frames: half an hour, as far as a sender encodes ahead.
 const WINDOW_FRAMES: u64 = 30 * 60 * 50;
-/// The songs of each list that a window has after the scheduled ones, whatever their size.
-const LEAST_SONGS: usize = 3;
+/// The window always includes this many songs of each list after the scheduled ones, whatever their size.
+const MIN_WINDOW_SONGS: usize = 3;
 
 /// The entries that are on disk.
 #[derive(Debug, Default)]
 pub(super) struct Catalogue {
     entries: BTreeSet<EntryId>,
-    /// What the last search was for: the station, the owners that were gone, and those that were adding.
+    /// The state at the last search: the station, the owners that were gone, and those that were adding songs.
     searched: Option<(StationId, BTreeSet<NodeId>, BTreeSet<NodeId>)>,
     search: Search,
 }
@@ -38,8 +39,10 @@ enum Search {
 impl Catalogue {
     /// Takes the next step of a search, or begins one. Returns whether it has done anything.
     pub(super) fn advance(&mut self, node: &Node, index: &Index) -> bool {
-        let (station, queue) = (node.config().station, node.plan().queue());
-        let (gone, adding) = (&queue.state().gone, &queue.state().adding);
+        let station = node.config().station;
+        let queue = node.plan().queue();
+        let gone = &queue.state().gone;
+        let adding = &queue.state().adding;
         let searched = self.searched.as_ref();
         if searched.is_none_or(|searched| {
             (searched.0, &searched.1, &searched.2) != (station, gone, adding)
@@ -78,7 +81,7 @@ impl Catalogue {
             .retain(|id| queue.get(*id).is_some_and(is_stored));
     }
 
-    /// How soon each stored song that is still to come plays.
+    /// The distance of each stored song that is still to be played.
     pub(super) fn upcoming(&self, node: &Node) -> BTreeMap<SongKey, Distance> {
         let ranked = self.ranked(node).into_iter().rev();
         ranked
@@ -88,7 +91,10 @@ impl Catalogue {
 
     /// The stored songs that should be in memory, in play order. Beyond the first few, they take at most `limit_bytes`.
     pub(super) fn window(&self, node: &Node, index: &Index, limit_bytes: u64) -> Vec<SharedEntry> {
-        let (mut window, mut songs, mut frames, mut bytes) = (Vec::new(), [0; 2], 0, 0);
+        let mut window = Vec::new();
+        let mut songs = [0; 2];
+        let mut frames = 0;
+        let mut bytes = 0;
         for (distance, entry) in self.ranked(node) {
             let Some((_, size)) = index.get(SongKey::of(entry)) else {
                 continue;
@@ -96,7 +102,7 @@ impl Catalogue {
             let songs = &mut songs[usize::from(entry.turn == Turn::Fallback)];
             *songs += usize::from(distance.0 > 0);
             bytes += size;
-            if *songs <= LEAST_SONGS
+            if *songs <= MIN_WINDOW_SONGS
                 || *songs <= WINDOW_SONGS && frames < WINDOW_FRAMES && bytes <= limit_bytes
             {
                 frames += entry.expected_frames().unwrap_or(0);
@@ -107,11 +113,12 @@ impl Catalogue {
     }
 
     fn ranked<'a>(&self, node: &'a Node) -> Vec<(Distance, &'a SharedEntry)> {
-        let (queue, scheduled) = (node.plan().queue(), scheduled(node));
+        let queue = node.plan().queue();
+        let scheduled = scheduled(node);
         let entries = self.entries.iter().filter_map(|id| queue.get(*id));
-        let mut ranked: Vec<_> = (entries
-            .filter_map(|entry| Some((distance(queue, &scheduled, entry)?, entry))))
-        .collect();
+        let mut ranked: Vec<_> = entries
+            .filter_map(|entry| Some((distance(queue, &scheduled, entry)?, entry)))
+            .collect();
         ranked.sort_unstable_by_key(|(distance, _)| *distance);
         ranked
     }

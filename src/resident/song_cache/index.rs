@@ -62,9 +62,10 @@ impl Index {
         (self.files.len(), self.uses)
     }
 
-    /// Records a file as the one that was used last. Returns the name of another file of the same song.
+    /// Records a file as the most recently used. Returns the name of the song's previous file, if that differs.
     pub(super) fn insert(&mut self, name: SongName, bytes: u64) -> Option<SongName> {
-        let (old, bytes) = (self.remove(name.key), bytes.next_multiple_of(BLOCK_BYTES));
+        let old = self.remove(name.key);
+        let bytes = bytes.next_multiple_of(BLOCK_BYTES);
         self.uses += 1;
         self.used_bytes = self.used_bytes.saturating_add(bytes);
         let last_use = self.uses;
@@ -85,7 +86,7 @@ impl Index {
         Some(file.name)
     }
 
-    /// Derives the limit from the free space, to which the cache's own files are added. Even `--disk-cache` leaves a tenth for the queue.
+    /// Derives the limit from the free space plus the cache's own size. Even with `--disk-cache`, a tenth of that is left for the queue.
     pub(super) fn set_free(&mut self, free_bytes: Option<u64>) {
         let space = free_bytes
             .unwrap_or(u64::MAX)
@@ -108,13 +109,13 @@ impl Index {
 
     /// Whether a song of this size fits without an eviction. The size 0 asks whether the cache is within its limits.
     pub(super) fn has_room(&self, bytes: u64) -> bool {
-        self.fits(bytes, (0, 0))
+        self.fits(bytes, 0, 0)
     }
 
-    /// The files to evict for a song that plays at `distance`; none if that would take a song that plays sooner.
+    /// The files to evict for a song that plays at `distance`; `None` if a song that plays sooner would have to be evicted.
     ///
-    /// Songs that are not `upcoming` go first, the least recently used first, and then those that play last. Evicting only by age would
-    /// rewrite all of a loop that is slightly too long on every lap.
+    /// Songs that are not `upcoming` are evicted first, least recently used first, and then those that play last. Evicting only by age
+    /// would rewrite a slightly oversized loop completely on every lap.
     pub(super) fn victims(
         &self,
         bytes: u64,
@@ -133,8 +134,10 @@ impl Index {
             .filter(|file| distance_of(file) > distance)
             .collect();
         files.sort_by_cached_key(|file| (Reverse(distance_of(file)), file.last_use));
-        let (mut files, mut victims, mut freed) = (files.into_iter(), Vec::new(), 0);
-        while !self.fits(bytes, (victims.len(), freed)) {
+        let mut files = files.into_iter();
+        let mut victims = Vec::new();
+        let mut freed = 0;
+        while !self.fits(bytes, victims.len(), freed) {
             let file = files.next()?;
             victims.push(file.name);
             freed += file.bytes;
@@ -142,8 +145,10 @@ impl Index {
         Some(victims)
     }
 
-    fn fits(&self, bytes: u64, (evicted, freed_bytes): (usize, u64)) -> bool {
-        let needed = (self.used_bytes.saturating_sub(freed_bytes))
+    fn fits(&self, bytes: u64, evicted: usize, freed_bytes: u64) -> bool {
+        let needed = self
+            .used_bytes
+            .saturating_sub(freed_bytes)
             .saturating_add(bytes.next_multiple_of(BLOCK_BYTES));
         needed <= self.limit_bytes
             && self.files.len() - evicted + usize::from(bytes > 0) <= MAX_SONGS

@@ -1,4 +1,4 @@
-//! Copying a song out of the library, a piece at a time, so that a long one does not hold up the node.
+//! Copying of a song out of the library, in steps, so that a long one does not hold up the node.
 
 use crate::resident::song_files::{SongKey, SongName};
 use lanradio_core::resume::stored_song::{JOINTS, StoredSong};
@@ -9,7 +9,7 @@ use lanradio_wire::asset::Asset;
 
 /// The packets that one step copies: 40 s.
 const COPY_STEP: u64 = 2_000;
-/// A song gets its ending before the next one has this many frames.
+/// A song's ending joint is encoded before the next song has this many frames.
 const ENDING_WITHIN: u64 = 100;
 /// What a file needs besides its audio and artwork.
 const OTHER_BYTES: u64 = 4_096;
@@ -26,7 +26,7 @@ pub(super) struct Saving {
 }
 
 impl Saving {
-    /// Begins with the joints and the artwork.
+    /// Starts a copy, beginning with the joints and the artwork.
     pub(super) fn begin(
         entry: SharedEntry,
         name: SongName,
@@ -59,7 +59,7 @@ impl Saving {
     }
 }
 
-/// The songs from known files that are completely in memory.
+/// The songs that have a known source file and are completely in memory.
 pub(crate) fn whole_songs<'a>(
     node: &'a Node,
     library: &'a Library,
@@ -69,7 +69,7 @@ pub(crate) fn whole_songs<'a>(
     whole.filter_map(|entry| Some((entry.source?, entry)))
 }
 
-/// Copies one of them in a single step, without its artwork.
+/// Copies a song that is completely in memory in a single step, without its artwork.
 pub(crate) fn copy_of(entry: &Entry, library: &Library) -> Option<StoredSong> {
     let mut song = with_joints(entry, library)?;
     for k in 0..entry.finished()?.frames {
@@ -82,7 +82,9 @@ fn with_joints(entry: &Entry, library: &Library) -> Option<StoredSong> {
     let mut song = StoredSong::of(entry)?;
     for (joint, list) in JOINTS.into_iter().zip(&mut song.joints) {
         let packets = (0..).map_while(|k| Asset::Joint(entry.encoding, joint).packet(k, library));
-        packets.for_each(|packet| list.push(packet));
+        for packet in packets {
+            list.push(packet);
+        }
     }
     Some(song)
 }
@@ -95,10 +97,13 @@ pub(super) fn is_held(entry: &Entry, library: &Library) -> bool {
     entry.is_whole() && entry.assets().all(has_all)
 }
 
-/// The name and the approximate size of a song's file, if the song can be saved now. A recording of a radio is never played again.
+/// The name and approximate size of a song's file, if the song can be saved now. Radio recordings are not saved, because they are never
+/// played again.
 pub(super) fn file_of(entry: &Entry, queue: &Queue, library: &Library) -> Option<(SongName, u64)> {
-    let packets =
-        (entry.packets.as_ref()).filter(|packets| !packets.is_radio && entry.loss.is_none())?;
+    let packets = entry
+        .packets
+        .as_ref()
+        .filter(|packets| !packets.is_radio && entry.loss.is_none())?;
     let has_just_begun = |next: &SharedEntry| {
         next.is_encoded_by(packets.encoder)
             && next.finished().is_none()

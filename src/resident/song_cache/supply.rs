@@ -1,4 +1,4 @@
-//! Moving stored songs into the library and out of it again, and telling the node that it supplies them.
+//! Loading of stored songs into the library, their removal from it, and the registration of this node as their supplier.
 
 use super::catalogue;
 use super::index::Index;
@@ -12,24 +12,27 @@ use lanradio_core::station::{Frames, Node};
 use lanradio_media::library::Library;
 use lanradio_wire::TrackId;
 
-/// The memory that the window may take, unless that is more than half of the library's.
+/// The memory limit of the window, unless that exceeds half of the library's budget.
 const WINDOW_BYTES: u64 = 32 << 20;
 
-/// The limit for the window.
+/// The window's limit in bytes for this library.
 pub(super) fn window_bytes(library: &Library) -> u64 {
     WINDOW_BYTES.min(library.budget_bytes() / 2)
 }
 
-/// Whether some song lacks its supplier, or has this node in its place. Otherwise there is nothing to lend.
+/// Whether some song has no supplier, or is supplied by this node in its owner's place. Otherwise there is nothing to lend.
 pub(super) fn is_needed(node: &Node) -> bool {
     let queue = node.plan().queue();
     let next = queue.next().map(|(entry, _)| entry);
     !queue.state().gone.is_empty()
         || node.loans().next().is_some()
-        || (queue.encoded().chain(next)).any(|entry| node.is_unsupplied(entry))
+        || queue
+            .encoded()
+            .chain(next)
+            .any(|entry| node.is_unsupplied(entry))
 }
 
-/// Supplies the songs of the window that are in memory, up to the first that has to be read. Returns that one with its file.
+/// Supplies the window's songs that are in memory, up to the first one that must be read from disk. Returns that song and its file.
 pub(super) fn lend(
     window: &[SharedEntry],
     index: &Index,
@@ -46,17 +49,14 @@ pub(super) fn lend(
         };
         match entry.packets.as_deref() {
             Some(packets) if is_held(entry, library) => {
-                let (encoding, packets) = (entry.encoding, packets.clone());
-                node.supply(
-                    entry.id,
-                    Recording {
-                        encoding,
-                        packets,
-                        cover: None,
-                    },
-                );
+                let recording = Recording {
+                    encoding: entry.encoding,
+                    packets: packets.clone(),
+                    cover: None,
+                };
+                node.supply(entry.id, recording);
             }
-            // The timeline names other packets, which only their holders can supply.
+            // The song is scheduled with a different encoding from the stored one, so only that encoding's holders can supply it.
             Some(_)
                 if scheduled.contains(&entry.id)
                     && entry.finished().map(SongName::hash_of) != Some(name.hash) => {}
@@ -92,11 +92,12 @@ pub(super) fn keep(
     }
 }
 
-/// Drops stored songs outside the window from memory, the latest first, until at most `kept_bytes` are held. Unless it `takes_copies`, it
-/// drops only loans, because the node would copy the others again.
+/// Drops stored songs outside the window from memory, the latest first, until at most `kept_bytes` are held. Unless `drops_copies` is set,
+/// only loans are dropped, because the node would fetch its copies of other songs again.
 pub(super) fn make_room(
     window: &[SharedEntry],
-    (kept_bytes, takes_copies): (u64, bool),
+    kept_bytes: u64,
+    drops_copies: bool,
     index: &Index,
     node: &mut Node,
     library: &mut Library,
@@ -104,20 +105,21 @@ pub(super) fn make_room(
     if library.bytes_held() <= kept_bytes {
         return;
     }
-    let (plan, me) = (node.plan(), node.config().node);
+    let plan = node.plan();
+    let me = node.config().node;
     let recent = plan.scheduled(node.play_position().minus(KEPT_FRAMES));
     let needed: Vec<EntryId> = recent.chain(window).map(|entry| entry.id).collect();
     let is_spare = |entry: &&SharedEntry| {
         !needed.contains(&entry.id)
-            && (takes_copies || entry.is_encoded_by(me) && entry.owner != me)
+            && (drops_copies || entry.is_encoded_by(me) && entry.owner != me)
             && index.get(SongKey::of(entry)).is_some()
     };
-    let mut spare: Vec<TrackId> = (plan
+    let mut spare: Vec<TrackId> = plan
         .queue()
         .encoded_ahead()
         .filter(is_spare)
-        .map(|entry| entry.encoding))
-    .collect();
+        .map(|entry| entry.encoding)
+        .collect();
     spare.reverse();
     for encoding in library.drop_tracks(spare, kept_bytes) {
         node.handle_encoder(encoding, EncoderEvent::Dropped);
@@ -126,9 +128,10 @@ pub(super) fn make_room(
 
 /// Stops supplying the songs that have left the memory in whole or in part. They are read again before their next turn.
 pub(super) fn take_back(index: &Index, node: &mut Node, library: &Library) {
-    let (me, scheduled) = (node.config().node, catalogue::scheduled(node));
+    let me = node.config().node;
+    let scheduled = catalogue::scheduled(node);
     let queue = node.plan().queue();
-    let own = (queue.encoded()).filter(|entry| {
+    let own = queue.encoded().filter(|entry| {
         entry.owner == me && entry.is_encoded_by(me) && index.get(SongKey::of(entry)).is_some()
     });
     let is_gone = |entry: &&SharedEntry| {
@@ -138,11 +141,11 @@ pub(super) fn take_back(index: &Index, node: &mut Node, library: &Library) {
             .is_some_and(|finished| lacks_frames(finished.frames))
             && !scheduled.contains(&entry.id)
     };
-    let gone: Vec<TrackId> = (own
+    let gone: Vec<TrackId> = own
         .chain(node.loans())
         .filter(is_gone)
-        .map(|entry| entry.encoding))
-    .collect();
+        .map(|entry| entry.encoding)
+        .collect();
     for encoding in gone {
         node.handle_encoder(encoding, EncoderEvent::Dropped);
     }
