@@ -14,10 +14,10 @@ mod computer;
 pub mod devices;
 mod finding;
 mod network;
+mod probe;
 mod rooms;
 mod site;
 mod sound_device;
-mod sounding;
 mod stream;
 mod timetable;
 
@@ -57,7 +57,7 @@ pub fn run(
             computer::buffers(&session, &mut findings);
             console.note(&format!("testing the network for {duration:?}"));
             let rooms = Rooms::fetch(&mut session, console);
-            let probe = sounding::run(&mut session, &rooms, duration)?;
+            let probe = probe::run(&mut session, &rooms, duration)?;
             is_playing_here = probe.has_listener_at(session.sockets.local_addr().ip());
             rooms.report(&mut findings);
             network::judge(&probe, &rooms, &session, &mut findings);

@@ -19,7 +19,7 @@ use lanradio_sys::sockets::SocketError;
 use lanradio_sys::thread::ThreadError;
 
 /// The error for a request to a station that is received through a bridge.
-pub(crate) const BY_A_BRIDGE: &str = "this network receives the station through a bridge, for listening only; run this command on the sender's network";
+pub(crate) const BEHIND_BRIDGE: &str = "this network receives the station through a bridge, for listening only; run this command on the sender's network";
 
 /// Why a command could not do its work.
 #[derive(Debug, Error)]

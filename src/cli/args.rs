@@ -2,10 +2,10 @@
 //!
 //! Every flag has an environment variable `LANRADIO_…`, and can be set in a file (`settings`).
 
-mod care;
 mod common;
 mod examples;
 mod library;
+mod maintenance;
 mod queue;
 mod remotes;
 mod saved;
@@ -22,18 +22,18 @@ use clap::{Args, Parser, Subcommand};
 use super::values;
 use crate::control::queue::Wish;
 use crate::output::writer::OutputConfig;
-pub use care::{DismissArgs, DoctorArgs, KeyArgs, KeyWhat};
 pub use common::{Color, CommonArgs};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;
 use lanradio_wire::site::Channel;
-pub use library::{LibraryArgs, LibraryWhat, OfferArgs, SearchArgs};
-pub use queue::{MoveArgs, PlayArgs, RemoveArgs, RepeatArgs, RepeatWhat, SeekArgs, VolumeArgs};
+pub use library::{LibraryArgs, LibraryCommand, OfferArgs, SearchArgs};
+pub use maintenance::{DismissArgs, DoctorArgs, KeyArgs, KeyCommand};
+pub use queue::{MoveArgs, PlayArgs, RemoveArgs, RepeatArgs, RepeatMode, SeekArgs, VolumeArgs};
 pub use remotes::RemoteArgs;
-pub use saved::{PlaylistArgs, PlaylistWhat, RadioArgs, RadioWhat, SavedArgs};
-pub use site::{ResidentArgs, RoomsArgs, RoomsWhat, SiteArgs, SiteWhat, TuneArgs};
+pub use saved::{PlaylistArgs, PlaylistCommand, RadioArgs, RadioCommand, SavedArgs};
+pub use site::{ResidentArgs, RoomsArgs, RoomsCommand, SiteArgs, SiteCommand, TuneArgs};
 pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
-pub use timetable::{AlarmArgs, ScheduleArgs, ScheduleWhat};
+pub use timetable::{AlarmArgs, ScheduleArgs, ScheduleCommand};
 
 /// A radio station on the local network that nobody can knock off the air.
 #[derive(Debug, Parser)]
@@ -423,9 +423,9 @@ impl Command {
             Command::Remove(args) => Wish::Remove(args.songs.clone()),
             Command::Move(args) => Wish::Move(args.song, args.to),
             Command::Repeat(args) => Wish::Repeat(match args.what {
-                RepeatWhat::Off => "off",
-                RepeatWhat::All => "all",
-                RepeatWhat::One => "one",
+                RepeatMode::Off => "off",
+                RepeatMode::All => "all",
+                RepeatMode::One => "one",
             }),
             _ => return None,
         })

@@ -4,7 +4,7 @@ use std::io::{IsTerminal, Write};
 use std::time::Duration;
 
 use super::args::{
-    Command, CommonArgs, EncoderArgs, LibraryWhat, ListenArgs, LoudnessArgs, RemoteArgs,
+    Command, CommonArgs, EncoderArgs, LibraryCommand, ListenArgs, LoudnessArgs, RemoteArgs,
     ResidentArgs, SendArgs,
 };
 use super::conflicts::buffer_limits;
@@ -52,10 +52,10 @@ pub(super) fn run(
     let config = &common_config(command.common());
     peers::configure(&command.common().peer);
     let target = || target(command, source);
-    let room = |args: &RemoteArgs, begins_anew| Room {
+    let room = |args: &RemoteArgs, ignores_stored| Room {
         most: args.max_volume,
         remembers: true,
-        begins_anew,
+        ignores_stored,
     };
     let site_options = |remotes: &RemoteArgs, residence: &ResidentArgs| SiteOptions {
         is_resident: residence.resident,
@@ -237,7 +237,7 @@ pub(super) fn run(
         }
         Command::Library(args) => match args.what {
             None => print(&library::show(&mut connect(console)?, args.json)?),
-            Some(what) => library::rescan(&mut connect(console)?, what == LibraryWhat::Forget),
+            Some(what) => library::rescan(&mut connect(console)?, what == LibraryCommand::Forget),
         },
         Command::Playlist(args) => {
             let action = saved::playlist_action(args).map_err(AppError::Refused)?;

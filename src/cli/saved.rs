@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::args::{PlaylistArgs, PlaylistWhat, RadioArgs, RadioWhat, SavedArgs};
+use super::args::{PlaylistArgs, PlaylistCommand, RadioArgs, RadioCommand, SavedArgs};
 use super::settings::Source;
 use crate::console::Console;
 use crate::control::enqueue;
@@ -27,7 +27,7 @@ pub(super) enum Action {
 
 /// Translates the arguments of `playlist` into an action. The error is a usage message.
 pub(super) fn playlist_action(args: &PlaylistArgs) -> Result<Action, String> {
-    use PlaylistWhat::{Add, Delete, List, Move, Play, Remove, Rename, Save, Show};
+    use PlaylistCommand::{Add, Delete, List, Move, Play, Remove, Rename, Save, Show};
     let (what, name) = match (args.what.unwrap_or(List), &args.playlist) {
         (List | Show, None) => return Ok(Action::ListPlaylists),
         (_, None) => return Err("give the name of a playlist".into()),
@@ -81,7 +81,7 @@ pub(super) fn playlist_action(args: &PlaylistArgs) -> Result<Action, String> {
 
 /// Translates the arguments of `radio` into an action. The error is a usage message.
 pub(super) fn radio_action(args: &RadioArgs) -> Result<Action, String> {
-    use RadioWhat::{Add, List, Play, Remove};
+    use RadioCommand::{Add, List, Play, Remove};
     Ok(match (args.what.unwrap_or(List), &args.radio, &args.address) {
         (List, None, _) => Action::ListRadios,
         (List, Some(_), _) => return Err("list takes no name".into()),

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use super::args::{RoomsArgs, RoomsWhat, SiteArgs, SiteWhat};
+use super::args::{RoomsArgs, RoomsCommand, SiteArgs, SiteCommand};
 use super::values;
 use crate::console::Console;
 use crate::control::site::{commands, local};
@@ -29,22 +29,22 @@ pub(super) fn room_edit(args: &RoomsArgs) -> Result<Option<Edit>, String> {
             .ok_or_else(|| format!("give a value after the room, such as {example}"))
     };
     Ok(Some(match what {
-        RoomsWhat::Rename => (
+        RoomsCommand::Rename => (
             "rename",
             json!({ "room": room, "name": optional_name(value("Kitchen")?)? }),
         ),
-        RoomsWhat::Delay => {
+        RoomsCommand::Delay => {
             let delay_ms = values::delay_us(value("30ms")?)? as f64 / 1e3;
             ("delay", json!({ "room": room, "delay_ms": delay_ms }))
         }
-        RoomsWhat::Channel => (
+        RoomsCommand::Channel => (
             "channel",
             json!({ "room": room, "channel": value("left")?.parse::<Channel>()? }),
         ),
-        RoomsWhat::Remove if args.value.is_some() => {
+        RoomsCommand::Remove if args.value.is_some() => {
             return Err("remove takes one room; put a name with spaces in quotes".into());
         }
-        RoomsWhat::Remove => ("remove", json!({ "room": room })),
+        RoomsCommand::Remove => ("remove", json!({ "room": room })),
     }))
 }
 
@@ -56,29 +56,29 @@ pub(super) fn site_edit(args: &SiteArgs) -> Result<Option<Edit>, String> {
             .ok_or_else(|| format!("give a value, such as {example}"))
     };
     Ok(Some(match args.what {
-        SiteWhat::Reset if text.is_some() => return Err("reset takes no value".into()),
-        SiteWhat::Export | SiteWhat::Import | SiteWhat::Reset => return Ok(None),
-        SiteWhat::Name => (
+        SiteCommand::Reset if text.is_some() => return Err("reset takes no value".into()),
+        SiteCommand::Export | SiteCommand::Import | SiteCommand::Reset => return Ok(None),
+        SiteCommand::Name => (
             "name",
             json!({ "name": optional_name(value("\"Café Nord\"")?)? }),
         ),
-        SiteWhat::MaxVolume => {
+        SiteCommand::MaxVolume => {
             let percent = values::volume(value("80")?)?;
             (
                 "max-volume",
                 json!({ "percent": (percent < MAX_VOLUME).then_some(percent) }),
             )
         }
-        SiteWhat::Guests => match value("on")?.to_lowercase().as_str() {
+        SiteCommand::Guests => match value("on")?.to_lowercase().as_str() {
             "on" | "yes" | "true" => ("guests", json!({ "on": true })),
             "off" | "no" | "false" => ("guests", json!({ "on": false })),
             _ => return Err("guests takes on or off".into()),
         },
-        SiteWhat::WishLimit => match value("3")?.parse::<u16>() {
+        SiteCommand::WishLimit => match value("3")?.parse::<u16>() {
             Ok(limit @ 1..=MAX_WISH_LIMIT) => ("wish-limit", json!({ "limit": limit })),
             _ => return Err(format!("use a limit from 1 to {MAX_WISH_LIMIT} wishes")),
         },
-        SiteWhat::RemoveStation => (
+        SiteCommand::RemoveStation => (
             "remove-station",
             json!({ "station": values::station(value("jazz")?)? }),
         ),
@@ -96,8 +96,10 @@ pub(super) fn run(
         (Some((command, arguments)), _) => {
             commands::edit(&mut connect(console)?, command, arguments, console)?
         }
-        (None, SiteWhat::Export) => return commands::export(&mut connect(console)?, file, console),
-        (None, SiteWhat::Import) => commands::import(&mut connect(console)?, file, console)?,
+        (None, SiteCommand::Export) => {
+            return commands::export(&mut connect(console)?, file, console);
+        }
+        (None, SiteCommand::Import) => commands::import(&mut connect(console)?, file, console)?,
         (None, _) => local::reset(console)?,
     }
     Ok(String::new())

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::ValueEnum;
 use jiff::civil::DateTime;
 
-use super::args::{AlarmArgs, ScheduleArgs, ScheduleWhat};
+use super::args::{AlarmArgs, ScheduleArgs, ScheduleCommand};
 use super::settings::Source;
 use crate::control::timetable::arguments::Arguments;
 use crate::control::timetable::commands::{Part, Task};
@@ -18,7 +18,7 @@ type Sources<'a> = &'a dyn Fn(&str) -> Source;
 
 /// Translates the arguments of `schedule` into a task. The error is a usage message.
 pub(super) fn schedule_task(args: &ScheduleArgs, source: Sources<'_>) -> Result<Task, String> {
-    use ScheduleWhat as What;
+    use ScheduleCommand as What;
     let what = args.what.unwrap_or(What::List);
     check_flags(what, source)?;
     let words = args.values.iter().map(|word| word.to_string_lossy());
@@ -108,7 +108,7 @@ fn add(args: &ScheduleArgs, when: String, source: Sources<'_>) -> Result<Task, S
         ..Arguments::default()
     };
     match (&arguments.announce, &arguments.play, arguments.volume) {
-        (None, None, None) => return Err(usage(ScheduleWhat::Add)),
+        (None, None, None) => return Err(usage(ScheduleCommand::Add)),
         (_, None, _) if source("schedule_shuffle") == Source::Typed => {
             return Err("--shuffle needs --play".into());
         }
@@ -133,9 +133,9 @@ fn add(args: &ScheduleArgs, when: String, source: Sources<'_>) -> Result<Task, S
 }
 
 /// Refuses a typed flag that the action would ignore.
-fn check_flags(what: ScheduleWhat, source: Sources<'_>) -> Result<(), String> {
-    use ScheduleWhat::{Add, Day, Holidays, Import, NoBells};
-    let flags: [(&str, &[ScheduleWhat]); 10] = [
+fn check_flags(what: ScheduleCommand, source: Sources<'_>) -> Result<(), String> {
+    use ScheduleCommand::{Add, Day, Holidays, Import, NoBells};
+    let flags: [(&str, &[ScheduleCommand]); 10] = [
         ("announce", &[Add, Import]),
         ("play", &[Add]),
         ("shuffle", &[Add]),
@@ -147,7 +147,7 @@ fn check_flags(what: ScheduleWhat, source: Sources<'_>) -> Result<(), String> {
         ("type", &[Holidays]),
         ("undo", &[NoBells]),
     ];
-    let is_ignored = |(flag, actions): &&(&str, &[ScheduleWhat])| {
+    let is_ignored = |(flag, actions): &&(&str, &[ScheduleCommand])| {
         !actions.contains(&what) && source(&format!("schedule_{flag}")) == Source::Typed
     };
     match flags.iter().find(is_ignored) {
@@ -182,8 +182,8 @@ fn time(text: &str) -> Option<DateTime> {
         .find_map(|format| DateTime::strptime(format, text).ok())
 }
 
-fn usage(what: ScheduleWhat) -> String {
-    use ScheduleWhat as What;
+fn usage(what: ScheduleCommand) -> String {
+    use ScheduleCommand as What;
     let (needs, example) = match what {
         What::List => ("no more words", ""),
         What::Log => ("no more words", "log"),

@@ -10,7 +10,7 @@ use super::json_list::MAX_LIST_BYTES;
 use super::site::client::find_nodes;
 use crate::console::Console;
 use crate::discovery::describe;
-use crate::error::{AppError, BY_A_BRIDGE};
+use crate::error::{AppError, BEHIND_BRIDGE};
 use crate::monitor::status::{Missing, NodeStatus, StationStatus};
 use crate::monitor::table::{TITLES, table};
 use crate::node::http_client::{self, FetchError, Home, Job};
@@ -237,7 +237,7 @@ pub(crate) fn ask_leader(
         }));
     };
     if beat.succession.is_bridged() {
-        return Err(Unanswered::For(AppError::Refused(BY_A_BRIDGE.into())));
+        return Err(Unanswered::For(AppError::Refused(BEHIND_BRIDGE.into())));
     }
     let port = beat.succession.http_port;
     if port == 0 {
@@ -252,7 +252,7 @@ pub(crate) fn ask_leader(
         path: path.into(),
         body,
         limit_bytes: MAX_LIST_BYTES,
-        patience: if ["/status", QUEUE].contains(&path) {
+        timeout: if ["/status", QUEUE].contains(&path) {
             LIST_TIMEOUT
         } else {
             REQUEST_TIMEOUT

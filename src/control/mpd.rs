@@ -27,10 +27,10 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::everywhere;
-use super::lobby::PendingConnections;
+use super::pending::PendingConnections;
 use super::request::NodeHandle;
 use super::web::Limits;
-use super::web::places::ConnectionLimiter;
+use super::web::limiter::ConnectionLimiter;
 use crate::event_loop::{EventLoop, Running};
 use client::Client;
 use link::Link;
@@ -72,16 +72,16 @@ impl MpdServer {
         MpdServer::serve(event_loop, everywhere::listen_at(addr), addr, node)
     }
 
-    /// Listens on MPD's default port: on all networks, or with `only_here` on the loopback interface.
+    /// Listens on MPD's default port: on all networks, or with `is_loopback_only` on the loopback interface.
     ///
     /// # Errors
     /// If the port cannot be bound.
-    pub fn start_for_people(
+    pub fn start_on_default_port(
         event_loop: &EventLoop,
-        only_here: bool,
+        is_loopback_only: bool,
         node: NodeHandle,
     ) -> Result<MpdServer, MpdError> {
-        if only_here {
+        if is_loopback_only {
             return MpdServer::start(event_loop, (Ipv4Addr::LOCALHOST, PORT).into(), node);
         }
         let all = (Ipv4Addr::UNSPECIFIED, PORT).into();

@@ -88,7 +88,7 @@ fn page_at(addr: SocketAddr, session: &Session) -> Option<SocketAddr> {
         path: ROOMS.into(),
         body: None,
         limit_bytes: MAX_BYTES,
-        patience: NODE_TIMEOUT,
+        timeout: NODE_TIMEOUT,
     };
     let answer = session.fetch(&job);
     page_of(&serde_json::from_slice(&answer.ok()?).ok()?)

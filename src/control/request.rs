@@ -77,7 +77,7 @@ impl NodeHandle {
 
     /// Adds host names under which browsers may address this computer.
     #[must_use]
-    pub fn called(mut self, names: &[String]) -> NodeHandle {
+    pub fn with_names(mut self, names: &[String]) -> NodeHandle {
         let names = names.iter().map(|name| name.to_lowercase());
         self.names = self.names.iter().cloned().chain(names).collect();
         self
@@ -130,7 +130,7 @@ impl NodeHandle {
     }
 
     /// Changes the volume of all rooms together. A room that fails does not hold back the others; the answer is the first failure.
-    pub async fn turn_all_rooms(
+    pub async fn change_all_volumes(
         &self,
         number: u64,
         change: VolumeChange,

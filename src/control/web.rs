@@ -5,19 +5,19 @@
 //! times are limited, each connection serves one request, and a client that stops reading is dropped. A growing track is sent in pieces,
 //! each fetched after the previous one has gone out, so a slow client holds at most one piece in memory.
 
+pub(crate) mod auth;
 mod body;
 mod commands;
 mod connection;
 mod cover;
-pub(crate) mod door;
 mod enqueue;
 mod events;
 mod guard;
 mod library;
+pub(crate) mod limiter;
 mod listening;
 mod pace;
 mod page;
-pub(crate) mod places;
 mod routes;
 mod saved;
 mod site;
@@ -45,17 +45,17 @@ use tokio::task::yield_now;
 use super::error::RequestError;
 use super::everywhere;
 use super::json_list::JsonList;
-use super::lobby::PendingConnections;
+use super::pending::PendingConnections;
 use super::request::{Answer, NodeHandle, RequestKind};
 use super::songs::track_id;
 use crate::event_loop::{EventLoop, Running};
-use door::Authenticator;
+use auth::Authenticator;
 use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::listen_early;
 use lanradio_wire::at_port;
 use lanradio_wire::room::VolumeChange;
+use limiter::ConnectionLimiter;
 use pace::RateLimiter;
-use places::ConnectionLimiter;
 
 /// Server limits. A client that exceeds one gets an error that names it.
 #[derive(Clone, Copy, Debug)]
@@ -198,18 +198,18 @@ impl HttpServer {
         HttpServer::serve(event_loop, listener, own, node, limits)
     }
 
-    /// Listens on the first free port of the web page's range: on all networks, or with `only_here` on the loopback interface.
+    /// Listens on the first free port of the web page's range: on all networks, or with `is_loopback_only` on the loopback interface.
     ///
     /// # Errors
     /// If none of the ports can be bound.
-    pub fn start_for_people(
+    pub fn start_on_default_port(
         event_loop: &EventLoop,
-        only_here: bool,
+        is_loopback_only: bool,
         node: NodeHandle,
         limits: Limits,
     ) -> Result<HttpServer, HttpError> {
         let listener = ports::first_of(ports::OF_PEOPLE, |port| {
-            if only_here {
+            if is_loopback_only {
                 std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port))
             } else {
                 everywhere::listen(port)
@@ -366,11 +366,11 @@ impl Client {
         respond(self.ask(kind).await).await
     }
 
-    async fn turn_all_rooms(&self, number: u64, change: VolumeChange) -> Response {
+    async fn change_all_volumes(&self, number: u64, change: VolumeChange) -> Response {
         let node = self.shared.node.for_client(self.has_key);
         let timeout = self.shared.limits.command;
         respond(
-            node.turn_all_rooms(number, change, self.from, timeout)
+            node.change_all_volumes(number, change, self.from, timeout)
                 .await,
         )
         .await

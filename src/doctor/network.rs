@@ -6,9 +6,9 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::finding::Findings;
+use super::probe::{Node, Probe};
 use super::rooms::Rooms;
 use super::site;
-use super::sounding::{Node, Probe};
 use super::stream::Stream;
 use crate::control::neighbours::is_neighbour;
 use crate::monitor::health_details::{clock, of_ms};

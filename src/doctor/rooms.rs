@@ -49,7 +49,7 @@ impl Rooms {
             path: "/status?limit=0".into(),
             body: None,
             limit_bytes: MAX_STATUS_BYTES,
-            patience: STATUS_TIMEOUT,
+            timeout: STATUS_TIMEOUT,
         };
         let status = (job.addr.port() != 0).then(|| session.fetch(&job).ok());
         let rooms = status

@@ -10,7 +10,7 @@ use lanradio_wire::directory::is_same_name;
 /// Reports the nodes whose passphrase differs from this computer's. Returns whether any of them belongs to this station.
 pub(super) fn strangers(session: &Session, findings: &mut Findings) -> bool {
     let own_station = session.target.station.name().unwrap_or_default();
-    let mut here: BTreeSet<_> = session.strangers.untold.iter().collect();
+    let mut here: BTreeSet<_> = session.strangers.unreported.iter().collect();
     for (stranger, station) in &session.site.strangers {
         match station.as_deref() {
             // Two stations in one building may have different passphrases on purpose.

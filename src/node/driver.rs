@@ -4,6 +4,7 @@
 //! other threads reach it through channels and a waker.
 
 mod access;
+mod advertiser;
 mod clips;
 mod config;
 mod forwarding;
@@ -11,7 +12,6 @@ mod hosts;
 mod library;
 mod outputs;
 mod picks;
-mod publicity;
 mod relays;
 mod resident;
 mod searching;
@@ -57,7 +57,7 @@ pub(crate) struct Driver<'a> {
     fetched: Receiver<Fetched>,
     keys: Option<Keys>,
     relays: relays::Connections,
-    advertiser: publicity::Advertiser,
+    advertiser: advertiser::Advertiser,
     config: NodeConfig,
     /// The site and the parts below outlast the participant, which is replaced when the room moves to another station.
     site: Site,
@@ -111,7 +111,7 @@ impl<'a> Driver<'a> {
             fetched,
             keys: None,
             relays: relays::Connections::new(),
-            advertiser: publicity::Advertiser::default(),
+            advertiser: advertiser::Advertiser::default(),
             config,
             site,
             link,
@@ -356,7 +356,7 @@ impl<'a> Driver<'a> {
     }
 
     fn tick(&mut self) {
-        self.session.look_after(self.console);
+        self.session.tick(self.console);
         self.offer_services();
         if let Some(speaker) = &mut self.speaker {
             let player = self.participant.member.engine.selector.player();

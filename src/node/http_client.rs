@@ -56,7 +56,7 @@ pub struct Job {
     /// The maximum size of the response's body.
     pub limit_bytes: usize,
     /// The timeout for the whole request.
-    pub patience: Duration,
+    pub timeout: Duration,
 }
 
 /// The local end of a request. Connections use the station's ports, so that a firewall that allows those lets the response in.
@@ -219,7 +219,7 @@ impl Client {
             Some((addr, nonce, at)) if addr == job.addr && now.since(at) < NONCE_KEPT => {
                 (nonce, at)
             }
-            _ => (nonce(home, job.addr, job.patience)?, now),
+            _ => (nonce(home, job.addr, job.timeout)?, now),
         };
         let salt = random::seed().map_err(|error| job.failed(error.to_string()))?;
         let signed = sign(
@@ -247,7 +247,7 @@ pub fn nonce(home: Home, addr: SocketAddr, timeout: Duration) -> Result<u128, Fe
         path: NONCE.into(),
         body: None,
         limit_bytes: 32,
-        patience: timeout,
+        timeout,
     };
     let text = exchange(Some(home), &job, None, u32::MAX)?;
     u128::from_str_radix(&String::from_utf8_lossy(&text), 16)
@@ -273,7 +273,7 @@ fn exchange(
     let failed = |why| job.failed(why);
     let (target, signed) = signed.unzip();
     let config = ureq::Agent::config_builder()
-        .timeout_global(Some(job.patience))
+        .timeout_global(Some(job.timeout))
         .http_status_as_error(false)
         .max_redirects(0)
         .proxy(None)

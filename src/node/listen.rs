@@ -128,7 +128,7 @@ pub(crate) fn in_site(
         speaker: Some(SpeakerOptions {
             output: label(&config.output),
             volume,
-            is_volume_fixed: room.begins_anew,
+            is_volume_fixed: room.ignores_stored,
         }),
     };
     let role = Role::Listen {

@@ -228,7 +228,7 @@ impl Member {
     pub(crate) fn tick(&mut self) {
         self.compare_quorum();
         if !self.network.is_cut_off {
-            self.engine.call_roll();
+            self.engine.update_attendance();
         }
         self.free_memory();
         self.artwork.refresh(&self.engine.node, &mut self.library);

@@ -292,7 +292,7 @@ fn start(
         speaker: speaker.as_ref().map(|_| SpeakerOptions {
             output: device.name().unwrap_or_default().into(),
             volume,
-            is_volume_fixed: room.begins_anew,
+            is_volume_fixed: room.ignores_stored,
         }),
     };
     let mut driver = Driver::start(session, node, role, sources, console)?;

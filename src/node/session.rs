@@ -96,7 +96,7 @@ pub struct Session {
     /// The current multicast group and media port.
     pub group: SocketAddr,
     /// The user chose the loopback interface, so no other computer may reach this node.
-    pub only_here: bool,
+    pub is_loopback_only: bool,
     /// The user's network settings.
     pub config: CommonConfig,
     /// The user's choice of station.
@@ -262,7 +262,7 @@ impl Session {
             node: NodeId::current(random::node_id()?),
             name,
             group,
-            only_here: choice.interface.loopback && wanted.is_some(),
+            is_loopback_only: choice.interface.loopback && wanted.is_some(),
             config: config.clone(),
             target: target.clone(),
             gate,
@@ -422,7 +422,7 @@ impl Session {
 
     /// Periodic work, to be called about once a second. It reloads keys, checks the sockets, and warns of strangers and of errors in the
     /// event file.
-    pub fn look_after(&mut self, console: &mut dyn Console) {
+    pub fn tick(&mut self, console: &mut dyn Console) {
         if let (Some(gate), Some(passphrase)) = (&mut self.gate, &self.target.passphrase)
             && std::mem::replace(&mut gate.keys, passphrase.keys()) != gate.keys
         {
@@ -440,7 +440,7 @@ impl Session {
             );
         }
         self.strangers.handle_timeout(self.clock.now());
-        for stranger in std::mem::take(&mut self.strangers.untold) {
+        for stranger in std::mem::take(&mut self.strangers.unreported) {
             self.warn(console, &stranger.sentence());
         }
         self.directory.handle_timeout(self.clock.now());

@@ -118,7 +118,7 @@ fn run_side(
     };
     let clock = session.clock;
     let waker = session.waiter.waker();
-    let node = NodeConfig::passing_on(false);
+    let node = NodeConfig::for_forwarding(false);
     let role = Role::Bridge(Box::new(BridgeSide::new(clock.now())));
     let mut driver = Driver::start(
         session,

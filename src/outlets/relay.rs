@@ -39,7 +39,7 @@ pub fn run(
     if target.passphrase.is_none() {
         session.warn(console, "the Icecast password is shared with standbys, and without a passphrase any computer on this network can become a standby; set a passphrase with lanradio key");
     }
-    let node = NodeConfig::passing_on(true);
+    let node = NodeConfig::for_forwarding(true);
     let role = Role::Listen {
         once: false,
         timeout: None,

@@ -13,7 +13,7 @@ pub struct Room {
     /// Whether the volume is stored for the next run.
     pub remembers: bool,
     /// Whether the room starts at the configured volume instead of the stored one.
-    pub begins_anew: bool,
+    pub ignores_stored: bool,
 }
 
 impl Default for Room {
@@ -21,7 +21,7 @@ impl Default for Room {
         Room {
             most: MAX_VOLUME,
             remembers: false,
-            begins_anew: true,
+            ignores_stored: true,
         }
     }
 }
@@ -43,7 +43,7 @@ impl Room {
         name: &str,
         console: &mut dyn Console,
     ) -> Volume {
-        let known = memory.as_deref().filter(|_| !self.begins_anew);
+        let known = memory.as_deref().filter(|_| !self.ignores_stored);
         let volume = known.and_then(RoomMemory::recall).unwrap_or(Volume {
             percent,
             is_muted: false,
@@ -52,7 +52,7 @@ impl Room {
             percent: volume.percent.min(self.most),
             ..volume
         };
-        if let Some(memory) = memory.filter(|_| self.begins_anew) {
+        if let Some(memory) = memory.filter(|_| self.ignores_stored) {
             memory.keep(volume);
         }
         if volume.is_muted {

@@ -264,7 +264,7 @@ impl SongCache {
     }
 
     /// Reports once that the cache is too small for a song.
-    pub(crate) fn poll_trouble(&mut self) -> Option<StorageError> {
+    pub(crate) fn poll_error(&mut self) -> Option<StorageError> {
         std::mem::take(self.too_small.as_mut()?).then_some(StorageError::NoRoomForSongs)
     }
 

@@ -10,7 +10,7 @@ use super::upload::spool::Spool;
 use super::upload::uploads::{Progress, Reply};
 use super::voice::Voice;
 use crate::control::news::ms_of;
-use crate::error::{AppError, BY_A_BRIDGE};
+use crate::error::{AppError, BEHIND_BRIDGE};
 use crate::node::member::Member;
 use lanradio_core::station::Frames;
 use lanradio_core::station::mix::{MAX_VOICE_FRAMES, MAX_VOICES};
@@ -169,7 +169,7 @@ impl Announcement {
                 Some(_) if self.is_accepted && term.is_none() => State::Played,
                 // Only a new leader can have lost it.
                 Some(_) if self.seen == term => State::Cancelled(CANCELLED),
-                _ if node.is_behind_bridge() => return Err(BY_A_BRIDGE.into()),
+                _ if node.is_behind_bridge() => return Err(BEHIND_BRIDGE.into()),
                 None if overlay.voices_from(position).count() >= MAX_VOICES => {
                     return Err(Refusal::TooManyVoices.to_string());
                 }

@@ -152,7 +152,7 @@ impl Encoder {
     }
 
     /// Answers [`Encoded::Read`].
-    pub fn go_on(&self, next: Next) {
+    pub fn resume(&self, next: Next) {
         drop(self.next.try_send(next)); // the thread is waiting for this, unless it has panicked
     }
 }

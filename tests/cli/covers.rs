@@ -36,14 +36,14 @@ fn song(studio: &Studio, name: &str, picture: &[u8]) {
 /// The songs of the queue as a node tells them, as soon as it has the covers of the first two.
 #[track_caller]
 fn songs_with_covers(addr: SocketAddr) -> Vec<Value> {
-    let patience = Instant::now() + TIMEOUT;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let queue = request(addr, "/api/v1/queue", None).1;
         let queue: Value = serde_json::from_slice(&queue).unwrap_or_default();
         if queue["songs"][0]["cover"].is_string() && queue["songs"][1]["cover"].is_string() {
             return queue["songs"].as_array().unwrap().clone();
         }
-        assert!(Instant::now() < patience, "{queue:#}");
+        assert!(Instant::now() < deadline, "{queue:#}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }

@@ -24,11 +24,11 @@ impl Person {
     /// Waits until the terminal shows what is typed and hands over whole lines, or does neither.
     #[track_caller]
     fn sees_lines(&self, whole: bool) {
-        let patience = Instant::now() + TIMEOUT;
+        let deadline = Instant::now() + TIMEOUT;
         let lines = LocalFlags::ICANON | LocalFlags::ECHO;
         let expected = if whole { lines } else { LocalFlags::empty() };
         while tcgetattr(&self.0).unwrap().local_flags & lines != expected {
-            assert!(Instant::now() < patience, "still not: {whole}");
+            assert!(Instant::now() < deadline, "still not: {whole}");
             std::thread::sleep(Duration::from_millis(20));
         }
     }

@@ -261,7 +261,7 @@ fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
                     "lap"
                 }
                 Encoded::Read => {
-                    encoder.go_on(next.pop().unwrap());
+                    encoder.resume(next.pop().unwrap());
                     continue;
                 }
                 Encoded::Packet(_) | Encoded::End => continue,

@@ -37,16 +37,16 @@ mod atoms;
 mod container;
 mod covers;
 mod decoder;
+mod diagnosis;
 mod edits;
 #[doc(hidden)]
 pub mod format_hints;
 mod genres;
 mod guard;
 mod matroska;
-mod passed_over;
+mod quicktime_tags;
 mod readers;
 mod shelf;
-mod silent;
 #[doc(hidden)]
 pub mod text;
 #[doc(hidden)]

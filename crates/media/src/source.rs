@@ -110,7 +110,7 @@ impl Source {
         let mut file = File::open(path).map_err(SourceError::of_opening)?;
         let head = read_head(&mut file, FILE_HEAD_BYTES)?;
         let edits = guarded(|| super::edits::read(&mut file)).unwrap_or_default();
-        let extra_tags = guarded(|| super::passed_over::read(&mut file)).unwrap_or_default();
+        let extra_tags = guarded(|| super::quicktime_tags::read(&mut file)).unwrap_or_default();
         let extension = path.extension().and_then(|extension| extension.to_str());
         file.rewind().map_err(SourceError::Unreadable)?;
         let opened = Source::new(Box::new(file), &head, extension);
@@ -118,7 +118,7 @@ impl Source {
             Err(error @ (SourceError::NotAudio { .. } | SourceError::IndexMissing)) => {
                 Source::open_as_pipe(path, &head, extension).ok_or(error)?
             }
-            Err(SourceError::NoAudioTrack) => return Err(super::silent::diagnose(path, &head)),
+            Err(SourceError::NoAudioTrack) => return Err(super::diagnosis::diagnose(path, &head)),
             opened => opened?,
         };
         source.apply(&edits);

@@ -58,7 +58,7 @@ impl Summary {
     fn of_file(mut file: File, extension: Option<&str>) -> Result<Summary, SourceError> {
         let head = read_head(&mut file, FILE_HEAD_BYTES)?;
         let extra_tags = if begins_like_mp4(&head) || head.starts_with(b"caff") {
-            super::passed_over::read(&mut file)
+            super::quicktime_tags::read(&mut file)
         } else {
             AllTags::default()
         };

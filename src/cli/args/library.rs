@@ -42,7 +42,7 @@ pub struct SearchArgs {
 pub struct LibraryArgs {
     /// What to do; omit it to list the library's folders.
     #[arg(value_name = "WHAT")]
-    pub what: Option<LibraryWhat>,
+    pub what: Option<LibraryCommand>,
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub json: bool,
@@ -53,7 +53,7 @@ pub struct LibraryArgs {
 
 /// What `library` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum LibraryWhat {
+pub enum LibraryCommand {
     /// Look for new, changed and deleted files now.
     Rescan,
     /// Drop the folders whose computer or disk is away.

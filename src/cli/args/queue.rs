@@ -69,7 +69,7 @@ pub struct VolumeArgs {
 pub struct RepeatArgs {
     /// What to repeat.
     #[arg(value_name = "WHAT")]
-    pub what: RepeatWhat,
+    pub what: RepeatMode,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
@@ -77,7 +77,7 @@ pub struct RepeatArgs {
 
 /// What to repeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum RepeatWhat {
+pub enum RepeatMode {
     /// Nothing.
     Off,
     /// The queue.

@@ -9,7 +9,7 @@ use super::common::CommonArgs;
 pub struct PlaylistArgs {
     /// What to do; omit it to list the playlists.
     #[arg(value_name = "WHAT")]
-    pub what: Option<PlaylistWhat>,
+    pub what: Option<PlaylistCommand>,
     /// The playlist's name.
     #[arg(value_name = "NAME")]
     pub playlist: Option<String>,
@@ -32,7 +32,7 @@ pub struct PlaylistArgs {
 
 /// What `playlist` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum PlaylistWhat {
+pub enum PlaylistCommand {
     /// List the playlists.
     #[value(alias = "ls")]
     List,
@@ -63,7 +63,7 @@ pub enum PlaylistWhat {
 pub struct RadioArgs {
     /// What to do; omit it to list the radios.
     #[arg(value_name = "WHAT")]
-    pub what: Option<RadioWhat>,
+    pub what: Option<RadioCommand>,
     /// The radio's name.
     #[arg(value_name = "NAME")]
     pub radio: Option<String>,
@@ -80,7 +80,7 @@ pub struct RadioArgs {
 
 /// What `radio` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum RadioWhat {
+pub enum RadioCommand {
     /// List the radios.
     #[value(alias = "ls")]
     List,

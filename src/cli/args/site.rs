@@ -63,7 +63,7 @@ fn disk_cache(text: &str) -> Result<u64, String> {
 pub struct RoomsArgs {
     /// What to change; omit it to list the rooms.
     #[arg(value_name = "WHAT", requires = "room")]
-    pub what: Option<RoomsWhat>,
+    pub what: Option<RoomsCommand>,
     /// A room's name, or the id of one speaker.
     #[arg(value_name = "ROOM")]
     pub room: Option<String>,
@@ -83,7 +83,7 @@ pub struct RoomsArgs {
 
 /// What `rooms` changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum RoomsWhat {
+pub enum RoomsCommand {
     /// Name a room. Speakers with the same name form one room; "" restores the host name.
     Rename,
     /// Play later than the other rooms (30ms), or earlier (-20ms).
@@ -113,7 +113,7 @@ pub struct TuneArgs {
 pub struct SiteArgs {
     /// What to do.
     #[arg(value_name = "WHAT")]
-    pub what: SiteWhat,
+    pub what: SiteCommand,
     /// The file, name or number; on or off.
     #[arg(value_name = "VALUE")]
     pub value: Option<OsString>,
@@ -124,7 +124,7 @@ pub struct SiteArgs {
 
 /// What `site` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum SiteWhat {
+pub enum SiteCommand {
     /// Write a backup of the rooms, stations, playlists, radios and settings to a file, or print it.
     Export,
     /// Restore a backup from a file, or from standard input.

@@ -33,7 +33,7 @@ Examples:
 pub struct ScheduleArgs {
     /// What to do; omit it to show the timetable.
     #[arg(value_name = "WHAT")]
-    pub what: Option<ScheduleWhat>,
+    pub what: Option<ScheduleCommand>,
     /// The days and times, the ids of rules, or the file.
     #[arg(value_name = "VALUE")]
     pub values: Vec<OsString>,
@@ -107,7 +107,7 @@ pub struct ScheduleArgs {
 
 /// What `schedule` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum ScheduleWhat {
+pub enum ScheduleCommand {
     /// Show the rules, today's events, and what comes next.
     #[value(aliases = ["ls", "show"])]
     List,

@@ -64,7 +64,7 @@ impl<'a> Link<'a> {
     ) -> Vec<Output> {
         if self.now() >= self.next_tick {
             self.next_tick = self.now() + TICK;
-            self.session.look_after(console);
+            self.session.tick(console);
         }
         self.site.handle_timeout(self.now());
         self.flush();

@@ -121,10 +121,10 @@ impl Client {
     /// Handles one turn of the conversation. Returns `false` if the client has sent `close`.
     async fn handle_turn(&mut self, turn: Turn) -> io::Result<bool> {
         match turn {
-            Turn::Commands { lines, tells_each } => {
-                return self.run_commands(&lines, tells_each).await;
+            Turn::Commands { lines, acks_each } => {
+                return self.run_commands(&lines, acks_each).await;
             }
-            Turn::Wait(line) => match self
+            Turn::Idle(line) => match self
                 .session
                 .link
                 .node()
@@ -140,7 +140,7 @@ impl Client {
                     self.conversation.end_wait();
                 }
             },
-            Turn::WaitNoMore => {
+            Turn::NoIdle => {
                 self.awaited.clear();
                 self.write(OK);
             }
@@ -167,7 +167,7 @@ impl Client {
     }
 
     /// Runs commands in order, up to the first that fails. Returns `false` if the client has sent `close`.
-    async fn run_commands(&mut self, lines: &[String], tells_each: bool) -> io::Result<bool> {
+    async fn run_commands(&mut self, lines: &[String], acks_each: bool) -> io::Result<bool> {
         let mut done = 0;
         while let Some(line) = lines.get(done) {
             self.session.link.catch_up();
@@ -191,7 +191,7 @@ impl Client {
             };
             for response in responses {
                 self.respond(response).await?;
-                if tells_each {
+                if acks_each {
                     self.write("list_OK\n");
                 }
                 done += 1;

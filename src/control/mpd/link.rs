@@ -213,7 +213,7 @@ impl Link {
                 .await
             }
             Action::AllRooms(change) => {
-                node.turn_all_rooms(number, change, self.from, COMMAND_TIMEOUT)
+                node.change_all_volumes(number, change, self.from, COMMAND_TIMEOUT)
                     .await
             }
             Action::Saved(edit) => {

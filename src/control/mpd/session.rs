@@ -17,7 +17,7 @@ use super::protocol::{
     Ack, AckCode, Add, Command, Listing, Lookup, Order, Source, Stored, Tag, TagTypes,
 };
 use super::{answers, lookups};
-use crate::control::lobby::PendingHandle;
+use crate::control::pending::PendingHandle;
 use crate::library::request::{Choice, Role, When};
 use lanradio_core::site::{Saved, SavedEdit};
 use lanradio_wire::TrackId;

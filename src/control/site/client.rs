@@ -114,7 +114,7 @@ pub(crate) fn ask_among(
             path: path.into(),
             body: body.clone(),
             limit_bytes: MAX_LIST_BYTES,
-            patience: timeout,
+            timeout,
         };
         match session.fetch(&job) {
             Ok(bytes) => {

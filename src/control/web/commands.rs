@@ -59,7 +59,7 @@ pub(super) async fn command(
     };
     match to_request(&name, given) {
         Ok(RequestKind::PlanVolumes { number, change }) => {
-            client.turn_all_rooms(number, change).await
+            client.change_all_volumes(number, change).await
         }
         Ok(kind) => client.content(kind).await,
         Err(why) => refused(400, &why),

@@ -24,11 +24,11 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_io_timeout::TimeoutStream;
 
-use super::door::{Access, Authenticator};
-use super::places::{Admission, Permit};
+use super::auth::{Access, Authenticator};
+use super::limiter::{Admission, Permit};
 use super::routes::router;
 use super::{Client, JSON, Limits, error_json};
-use crate::control::lobby::PendingHandle;
+use crate::control::pending::PendingHandle;
 use lanradio_sys::system::sockets::give_up_after;
 use lanradio_wire::signature::Signer;
 

@@ -90,7 +90,7 @@ fn ask(server: &HttpServer, path: &str, body: Option<&[u8]>) -> Result<Vec<u8>, 
         path: path.into(),
         body: body.map(<[u8]>::to_vec),
         limit_bytes: 5_000,
-        patience: PATIENCE,
+        timeout: PATIENCE,
     };
     fetch(&job, u32::MAX)
 }

@@ -95,7 +95,7 @@ impl Holder {
             path: format!("/library/{path}"),
             body,
             limit_bytes,
-            patience: timeout,
+            timeout,
         };
         let home = self.shared.network.borrow().home;
         self.client.fetch(home, &job, self.bytes_per_second)

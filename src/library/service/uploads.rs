@@ -28,7 +28,7 @@ struct Upload {
 impl Uploads {
     /// Adds a file. If there are too many or the disk is getting full, it first evicts the oldest ones that no queue needs.
     pub(super) fn insert(&mut self, id: SongId, file: Arc<Spool>) {
-        let is_disk_short = || file.is_disk_short();
+        let is_disk_low = || file.is_disk_low();
         loop {
             let bytes: u64 = self.songs.iter().map(|song| song.file.size_bytes()).sum();
             let is_full =
@@ -38,7 +38,7 @@ impl Uploads {
                 .iter()
                 .position(|song| Arc::strong_count(&song.file) == 1);
             match spare {
-                Some(at) if is_full || is_disk_short() => self.songs.remove(at),
+                Some(at) if is_full || is_disk_low() => self.songs.remove(at),
                 None if is_full && !self.songs.is_empty() => self.songs.remove(0),
                 _ => break,
             };

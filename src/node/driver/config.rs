@@ -41,7 +41,7 @@ pub(crate) struct NodeConfig {
 
 impl NodeConfig {
     /// A node that receives and repairs the stream in order to pass it on.
-    pub(crate) fn passing_on(standby: bool) -> NodeConfig {
+    pub(crate) fn for_forwarding(standby: bool) -> NodeConfig {
         NodeConfig {
             standby,
             priority: 0,

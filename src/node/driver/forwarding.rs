@@ -153,7 +153,7 @@ impl Driver<'_> {
             path,
             body,
             limit_bytes: MAX_LIST_BYTES,
-            patience: FORWARD_TIMEOUT,
+            timeout: FORWARD_TIMEOUT,
         }) {
             Ok(()) => {
                 self.forwarder.waiting.insert(key, (request, nodes));

@@ -218,7 +218,7 @@ impl Driver<'_> {
                     allows_private_addresses: self.config.site.allows_private_addresses,
                     ..SiteOptions::default()
                 },
-                ..NodeConfig::passing_on(true)
+                ..NodeConfig::for_forwarding(true)
             },
             encoding: Encoding {
                 levels: remotes.levels,

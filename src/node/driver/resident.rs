@@ -263,7 +263,7 @@ impl Driver<'_> {
             cache.handle_read(result, node, library);
         }
         cache.advance(node, library, kept_bytes, now);
-        if let Some(trouble) = cache.poll_trouble() {
+        if let Some(trouble) = cache.poll_error() {
             disk.storage.report(&trouble, now);
         }
         while let Some(job) = cache.poll_job() {

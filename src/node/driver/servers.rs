@@ -44,16 +44,21 @@ impl Servers {
         handle.library = library;
         let admits_guests = remotes.control != Control::Key;
         let handle = handle
-            .called(&remotes.names)
+            .with_names(&remotes.names)
             .behind(session.target.passphrase.clone(), admits_guests);
         let event_loop = EventLoop::start()?;
-        let only_here = session.only_here;
+        let is_loopback_only = session.is_loopback_only;
         let limits = Limits::default;
         let api = open_api(&event_loop, session, handle.clone())?;
         let page = match remotes.page {
-            ServerAt::OwnPort if session.config.http.is_none() => Some(
-                HttpServer::start_for_people(&event_loop, only_here, handle.clone(), limits())?,
-            ),
+            ServerAt::OwnPort if session.config.http.is_none() => {
+                Some(HttpServer::start_on_default_port(
+                    &event_loop,
+                    is_loopback_only,
+                    handle.clone(),
+                    limits(),
+                )?)
+            }
             ServerAt::Address(addr) => Some(HttpServer::start(
                 &event_loop,
                 addr,
@@ -63,9 +68,9 @@ impl Servers {
             ServerAt::Off | ServerAt::OwnPort => None,
         };
         let mpd = match remotes.mpd {
-            ServerAt::OwnPort => Some(MpdServer::start_for_people(
+            ServerAt::OwnPort => Some(MpdServer::start_on_default_port(
                 &event_loop,
-                only_here,
+                is_loopback_only,
                 handle.clone(),
             )?),
             ServerAt::Address(addr) => Some(MpdServer::start(&event_loop, addr, handle.clone())?),

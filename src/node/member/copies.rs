@@ -132,7 +132,7 @@ impl Member {
                 Purpose::Frames(_) => MAX_FRAMES_BYTES,
                 Purpose::Proposal => 1 << 10,
             },
-            patience: REQUEST_TIMEOUT,
+            timeout: REQUEST_TIMEOUT,
         }));
     }
 

@@ -9,17 +9,17 @@ use super::{Member, Output};
 use crate::node::session::{Left, Moved};
 use crate::notice::Notice;
 use lanradio_core::station::delivery::MAX_SUBSCRIBERS;
-use lanradio_core::station::multicast_health::{self, Link, Told};
+use lanradio_core::station::multicast_health::{self, HealthEvent, Link};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::time::Instant;
 
 impl Member {
     pub(crate) fn handle_multicast(&mut self, output: multicast_health::Output) {
-        use multicast_health::Output::{Rejoin, Renew, Seek, Tell};
+        use multicast_health::Output::{Rejoin, Renew, Report, Seek};
         match output {
             Rejoin => self.emit(Output::Rejoin),
             Renew => self.emit(Output::Renew),
-            Tell(told) => self.report_multicast(told),
+            Report(event) => self.report_multicast(event),
             // The engine has handled this.
             Seek => {}
         }
@@ -42,7 +42,7 @@ impl Member {
         self.notify(Notice::Recovered(text_of_move(left, to)));
     }
 
-    fn report_multicast(&mut self, told: Told) {
+    fn report_multicast(&mut self, event: HealthEvent) {
         let node = &self.engine.node;
         let group = self.network.group;
         let leader = sanitize(node.leader_name());
@@ -56,9 +56,9 @@ impl Member {
             family: if group.is_ipv4() { "IPv4" } else { "IPv6" },
             must_poll: self.engine.must_poll(),
         };
-        let text = situation.text(told);
-        self.notify(match told {
-            Told::Again { .. } | Told::Back { .. } => Notice::Recovered(text),
+        let text = situation.text(event);
+        self.notify(match event {
+            HealthEvent::Recovered { .. } | HealthEvent::Back { .. } => Notice::Recovered(text),
             _ => Notice::Warning(text),
         });
     }
@@ -74,15 +74,15 @@ struct Situation<'a> {
 }
 
 impl Situation<'_> {
-    fn text(&self, told: Told) -> String {
+    fn text(&self, event: HealthEvent) -> String {
         let Situation {
             interface,
             leader,
             family,
             must_poll,
         } = self;
-        match told {
-            Told::Outage => {
+        match event {
+            HealthEvent::Outage => {
                 let remedy = if *must_poll {
                     format!(
                         "{leader} cannot send by unicast to this computer, so there may be gaps"
@@ -94,35 +94,35 @@ impl Situation<'_> {
                     "multicast from {leader} is missing, lossy or late on {interface}: {remedy} (lanradio doctor can find the cause)"
                 )
             }
-            Told::Refused => format!(
+            HealthEvent::Refused => format!(
                 "{leader} already sends to {MAX_SUBSCRIBERS} computers by unicast, which is its limit: this one has no live sound \
                  and cannot take over until there is room (repair multicast, or divide the rooms between two stations)"
             ),
-            Told::Again { after } => {
+            HealthEvent::Recovered { after } => {
                 format!(
                     "multicast works again on {interface} after {}",
                     seconds(after)
                 )
             }
-            Told::Link(Link::NoCarrier) => {
+            HealthEvent::Link(Link::NoCarrier) => {
                 format!(
                     "{interface} has no carrier (cable unplugged, or no access point?); waiting for it to come back"
                 )
             }
-            Told::Link(Link::SwitchedOff) => {
+            HealthEvent::Link(Link::SwitchedOff) => {
                 format!("{interface} is down; waiting for it to come up")
             }
-            Told::Link(Link::NoAddress) => {
+            HealthEvent::Link(Link::NoAddress) => {
                 format!("{interface} has lost its {family} address; waiting for a new one")
             }
-            Told::Link(Link::Gone | Link::There) => {
+            HealthEvent::Link(Link::Gone | Link::There) => {
                 format!("{interface} is gone; waiting for an interface with that name")
             }
-            Told::Back { after } => format!("{interface} is back after {}", seconds(after)),
-            Told::Remade => {
+            HealthEvent::Back { after } => format!("{interface} is back after {}", seconds(after)),
+            HealthEvent::Recreated => {
                 format!("{interface} was removed and recreated: rejoined the group")
             }
-            Told::Address { now, before } => format!(
+            HealthEvent::Address { now, before } => format!(
                 "{interface} changed its address from {before} to {now}: rejoined the group and sending from the new address"
             ),
         }
@@ -205,36 +205,39 @@ mod tests {
         let [before, now] = ["10.0.0.5", "10.0.0.7"].map(|text| text.parse().unwrap());
         let cases = [
             (
-                Told::Outage,
+                HealthEvent::Outage,
                 "multicast from kitchen is missing, lossy or late on lan0: receiving the music by unicast instead \
                  (lanradio doctor can find the cause)",
             ),
             (
-                Told::Again { after },
+                HealthEvent::Recovered { after },
                 "multicast works again on lan0 after 3.1 s",
             ),
             (
-                Told::Link(Link::NoCarrier),
+                HealthEvent::Link(Link::NoCarrier),
                 "lan0 has no carrier (cable unplugged, or no access point?); waiting for it to come back",
             ),
             (
-                Told::Link(Link::NoAddress),
+                HealthEvent::Link(Link::NoAddress),
                 "lan0 has lost its IPv4 address; waiting for a new one",
             ),
-            (Told::Back { after: after * 30 }, "lan0 is back after 94 s"),
             (
-                Told::Address { now, before },
+                HealthEvent::Back { after: after * 30 },
+                "lan0 is back after 94 s",
+            ),
+            (
+                HealthEvent::Address { now, before },
                 "lan0 changed its address from 10.0.0.5 to 10.0.0.7: rejoined the group and sending from the new address",
             ),
         ];
-        for (told, text) in cases {
-            assert_eq!(situation(false).text(told), text);
+        for (event, text) in cases {
+            assert_eq!(situation(false).text(event), text);
         }
-        let polling = situation(true).text(Told::Outage);
+        let polling = situation(true).text(HealthEvent::Outage);
         assert!(polling.contains("cannot send by unicast"), "{polling}");
         assert!(
             situation(true)
-                .text(Told::Refused)
+                .text(HealthEvent::Refused)
                 .contains("128 computers")
         );
     }

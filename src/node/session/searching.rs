@@ -116,7 +116,7 @@ impl Session {
         peers: &[String],
         console: &mut dyn Console,
     ) -> Result<(), AppError> {
-        if !self.only_here {
+        if !self.is_loopback_only {
             self.searching.peers = Peers::start(peers, self.group.ip(), self.clock)?;
         } else if !peers.is_empty() {
             let text = "--peer has no effect on the loopback interface; choose another --interface";

@@ -94,7 +94,7 @@ pub struct Strangers {
     /// A stranger that leads a station on this group.
     pub on_air: Option<Stranger>,
     /// The strangers that have not been reported to the user yet.
-    pub untold: Vec<Stranger>,
+    pub unreported: Vec<Stranger>,
     /// The strangers that were heard in the current hour.
     known: BTreeSet<Stranger>,
     /// The start of that hour.
@@ -159,7 +159,7 @@ impl Strangers {
             self.since = datagram.arrived;
         }
         if self.known.len() < MAX_WARNINGS_PER_HOUR && self.known.insert(stranger) {
-            self.untold.push(stranger);
+            self.unreported.push(stranger);
         }
     }
 }

@@ -88,7 +88,7 @@ impl Residence {
                 kept_bytes,
                 now,
             );
-            self.errors.extend(cache.poll_trouble());
+            self.errors.extend(cache.poll_error());
         }
         self.carry_out(member, now);
     }

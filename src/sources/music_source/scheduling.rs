@@ -62,7 +62,7 @@ impl ActiveEncoder {
 
     fn resume(&mut self, next: Next) {
         self.is_read = false;
-        self.encoder.go_on(next);
+        self.encoder.resume(next);
     }
 }
 

@@ -107,7 +107,7 @@ impl Spool {
     }
 
     /// Whether its disk is so full that the next large upload might be refused.
-    pub(crate) fn is_disk_short(&self) -> bool {
+    pub(crate) fn is_disk_low(&self) -> bool {
         files::free_bytes(&self.folder).is_ok_and(|free| free < 2 * u128::from(SPARE_BYTES))
     }
 

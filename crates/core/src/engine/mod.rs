@@ -33,7 +33,7 @@ use crate::playout::station_selector::StationSelector;
 use crate::playout::store::Missing;
 use crate::station::attendance::{self, Attendance};
 use crate::station::clock::StationClock;
-use crate::station::multicast_health::{self, Expected, MulticastHealth, Told};
+use crate::station::multicast_health::{self, Expected, HealthEvent, MulticastHealth};
 use crate::station::node::{self, Frames, Node};
 use crate::station::random::Random;
 use crate::station::relays::Relays;
@@ -314,7 +314,7 @@ impl Engine {
 
     /// Compares what arrives on the group with what should.
     fn watch_multicast(&mut self) {
-        use multicast_health::Output::{Seek, Tell};
+        use multicast_health::Output::{Report, Seek};
         if self.node.is_covering() {
             self.multicast.handle_covering(self.now);
         }
@@ -326,7 +326,7 @@ impl Engine {
         while let Some(output) = self.multicast.poll_output() {
             match output {
                 Seek => self.node.seek_station(),
-                Tell(Told::Outage | Told::Again { .. })
+                Report(HealthEvent::Outage | HealthEvent::Recovered { .. })
                     if !self.plays || self.is_unicast_only() => {}
                 other => self.outputs.push_back(Output::Multicast(other)),
             }

@@ -14,7 +14,7 @@ const GOODBYE_COPIES: usize = 2;
 
 impl Engine {
     /// Records which listeners have joined and left. Call it once a second.
-    pub fn call_roll(&mut self) {
+    pub fn update_attendance(&mut self) {
         if self.node.followed_term().is_none() {
             self.attendance.handle_off_air();
             return;
@@ -29,7 +29,7 @@ impl Engine {
             .call(listeners(&self.node, self.now), leads, self.now);
         self.outputs
             .extend(changes.into_iter().map(Output::Attendance));
-        let parts = self.attendance.to_tell(
+        let parts = self.attendance.poll_messages(
             self.node.config().station,
             self.node.term().is_some(),
             self.now,

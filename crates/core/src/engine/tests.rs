@@ -50,7 +50,7 @@ struct Computer {
     shelf: Shelf,
     played: Vec<FrameIndex>,
     concealed: usize,
-    told: Vec<Told>,
+    told: Vec<HealthEvent>,
     other_releases: usize,
     frames_sent: usize,
     /// Nothing that is sent to all gets in.
@@ -171,7 +171,9 @@ impl Room {
                 Output::Node(output) => self.carry_out(number, output),
                 Output::Player(player::Output::Play { index }) => computer.played.push(index),
                 Output::Player(player::Output::Conceal { .. }) => computer.concealed += 1,
-                Output::Multicast(multicast_health::Output::Tell(told)) => computer.told.push(told),
+                Output::Multicast(multicast_health::Output::Report(told)) => {
+                    computer.told.push(told)
+                }
                 Output::OtherRelease(_) => computer.other_releases += 1,
                 _ => {}
             }
@@ -287,7 +289,7 @@ fn node_without_multicast_polls_a_released_leader_and_plays_on() {
     room.computers[1].is_deaf = true;
     room.run_for(8_000);
     let listener = &room.computers[1];
-    assert_eq!(listener.told, [Told::Outage]);
+    assert_eq!(listener.told, [HealthEvent::Outage]);
     assert!(listener.engine.must_poll());
     let last = listener.played.last().unwrap();
     assert!(last.0 > 450, "{last}");

@@ -8,7 +8,7 @@ use crate::station::delivery::{
     Copies, Delivery, Forwarder, Outcome, Polling, Subscribers, Subscriptions, bundles,
     is_forwarded,
 };
-use crate::station::multicast_health::{self, Told};
+use crate::station::multicast_health::{self, HealthEvent};
 use crate::station::node;
 use lanradio_wire::control::Message;
 use lanradio_wire::frames::Replica;
@@ -419,8 +419,8 @@ impl Engine {
             .is_some_and(|(_, addr)| self.unicast.subscriptions.is_refused_by(addr, self.now));
         if !std::mem::replace(&mut self.unicast.is_refused, is_refused) && is_refused {
             self.outputs
-                .push_back(Output::Multicast(multicast_health::Output::Tell(
-                    Told::Refused,
+                .push_back(Output::Multicast(multicast_health::Output::Report(
+                    HealthEvent::Refused,
                 )));
         }
     }

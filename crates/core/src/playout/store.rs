@@ -30,7 +30,7 @@ pub enum Via {
 impl Via {
     /// Whether the frame was stored locally before it was needed. Such a frame says nothing about the network or whether the station is on
     /// air.
-    pub const fn was_at_hand(self) -> bool {
+    pub const fn is_local(self) -> bool {
         matches!(self, Via::Replica | Via::Fetched)
     }
 }

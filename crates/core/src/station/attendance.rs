@@ -199,7 +199,7 @@ impl Attendance {
     }
 
     /// The parts of the missing list to send after a roll call. Usually none is due.
-    pub fn to_tell(&self, station: StationId, leads: bool, now: Instant) -> Vec<Missing> {
+    pub fn poll_messages(&self, station: StationId, leads: bool, now: Instant) -> Vec<Missing> {
         let is_due = |calls: u32| {
             calls < REPEATS || calls.is_multiple_of(REPEATS) && !self.missing.is_empty()
         };
@@ -422,7 +422,10 @@ mod tests {
         leader.calls(1, &all);
         leader.calls(MISSING_AFTER_CALLS + 100 * REPEATS, &[]);
         for count in [MAX_MISSING, 0] {
-            for part in leader.attendance.to_tell(StationId(1), true, leader.now) {
+            for part in leader
+                .attendance
+                .poll_messages(StationId(1), true, leader.now)
+            {
                 follower.handle_missing(&part, Instant::default());
                 assert!(Message::parse(&Message::Missing(part).to_bytes()).is_ok());
             }
@@ -438,7 +441,7 @@ mod tests {
         assert!(
             leader
                 .attendance
-                .to_tell(StationId(1), true, leader.now)
+                .poll_messages(StationId(1), true, leader.now)
                 .is_empty()
         );
     }

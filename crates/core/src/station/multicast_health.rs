@@ -21,10 +21,10 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use super::random::Random;
-pub use interface::{Expected, Heard, Link, Output, Told};
+pub use interface::{Expected, HealthEvent, Heard, Link, Output};
 use lanradio_wire::time::Instant;
 use link::LinkMonitor;
-pub use link::TELL_AFTER;
+pub use link::REPORT_AFTER;
 use membership::Membership;
 use reception::Reception;
 
@@ -115,10 +115,10 @@ impl MulticastHealth {
         now: Instant,
     ) {
         self.latest = self.latest.max(now);
-        let remade = (is_remade && !self.link.is_reported()).then_some(Told::Remade);
-        let address = address.map(|(now, before)| Told::Address { now, before });
+        let remade = (is_remade && !self.link.is_reported()).then_some(HealthEvent::Recreated);
+        let address = address.map(|(now, before)| HealthEvent::Address { now, before });
         self.outputs
-            .extend(remade.into_iter().chain(address).map(Output::Tell));
+            .extend(remade.into_iter().chain(address).map(Output::Report));
         self.reception.restart();
         self.membership.handle_joined(self.latest);
     }
@@ -222,12 +222,12 @@ impl MulticastHealth {
     fn report_outage(&mut self) {
         let since = self.reception.outage_since();
         let notice = match (std::mem::replace(&mut self.reported, since), since) {
-            (None, Some(_)) => Told::Outage,
-            (Some(since), None) => Told::Again {
+            (None, Some(_)) => HealthEvent::Outage,
+            (Some(since), None) => HealthEvent::Recovered {
                 after: self.latest.since(since),
             },
             _ => return,
         };
-        self.outputs.push_back(Output::Tell(notice));
+        self.outputs.push_back(Output::Report(notice));
     }
 }

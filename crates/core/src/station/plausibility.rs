@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::arrival_clock::ArrivalClock;
-use super::rejections::Doubt;
+use super::rejections::Rejection;
 use lanradio_wire::control::{Heartbeat, State};
 use lanradio_wire::election::is_number_leap;
 use lanradio_wire::time::Instant;
@@ -57,25 +57,25 @@ impl Plausibility {
         has_moved: bool,
         arrivals: &ArrivalClock,
         arrived: Instant,
-    ) -> Result<Order, Doubt> {
+    ) -> Result<Order, Rejection> {
         let number = beat.number;
         if self.suspect == Some((number, from)) {
             return Ok(Order::Late); // a subscriber gets each heartbeat twice
         }
         let doubt = match self.newest {
             None => None,
-            Some(_) if has_moved => Some(Doubt::Sender),
+            Some(_) if has_moved => Some(Rejection::Sender),
             Some(_) if arrivals.is_ahead(beat.sent_at_us, arrived, MAX_CLOCK_LEAD) => {
-                Some(Doubt::Clock)
+                Some(Rejection::Clock)
             }
             Some((last, _)) if number <= last => {
                 if last - number <= MAX_REORDERING {
                     return Ok(Order::Late);
                 }
-                Some(Doubt::Number)
+                Some(Rejection::Number)
             }
             Some((last, at)) => {
-                is_number_leap(last, number, arrived.since(at)).then_some(Doubt::Number)
+                is_number_leap(last, number, arrived.since(at)).then_some(Rejection::Number)
             }
         };
         let confirms = self.suspect.take().is_some_and(|(last, sender)| {
@@ -112,14 +112,14 @@ impl Plausibility {
         index: FrameIndex,
         due: Option<Instant>,
         arrived: Instant,
-    ) -> Result<(), Doubt> {
+    ) -> Result<(), Rejection> {
         let previous = self.early.take();
         let confirms = previous.is_some_and(|previous| (1..=5).contains(&index.since(previous)));
         if confirms || due.is_none_or(|due| due <= arrived + EARLY) {
             return Ok(());
         }
         self.early = Some(index);
-        Err(Doubt::Frame)
+        Err(Rejection::Frame)
     }
 
     /// True once a heartbeat has been accepted.

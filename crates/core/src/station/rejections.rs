@@ -20,7 +20,7 @@ const FLOOD_PAUSE: Duration = Duration::from_secs(1);
 
 /// The reason for rejecting a message or a packet. Each has a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Doubt {
+pub(super) enum Rejection {
     /// A term counter that is higher than takeovers can explain.
     TermLeap,
     /// A heartbeat number that does not fit the previous one.
@@ -47,40 +47,40 @@ pub(super) enum Doubt {
     Flood,
 }
 
-impl Doubt {
+impl Rejection {
     /// The name of the counter.
     pub(super) const fn reason(self) -> &'static str {
         match self {
-            Doubt::TermLeap => "term_leap",
-            Doubt::Number => "heartbeat_number",
-            Doubt::Clock => "heartbeat_clock",
-            Doubt::Sender => "heartbeat_sender",
-            Doubt::Frame => "frame_too_early",
-            Doubt::UnknownConfirmer => "confirm_stranger",
-            Doubt::UnknownReporter => "report_stranger",
-            Doubt::UnknownProber => "probe_stranger",
-            Doubt::UnknownCommander => "command_stranger",
-            Doubt::UnrequestedTime => "time_unasked",
-            Doubt::Crowd => "roster_full",
-            Doubt::Flood => "answer_flood",
+            Rejection::TermLeap => "term_leap",
+            Rejection::Number => "heartbeat_number",
+            Rejection::Clock => "heartbeat_clock",
+            Rejection::Sender => "heartbeat_sender",
+            Rejection::Frame => "frame_too_early",
+            Rejection::UnknownConfirmer => "confirm_stranger",
+            Rejection::UnknownReporter => "report_stranger",
+            Rejection::UnknownProber => "probe_stranger",
+            Rejection::UnknownCommander => "command_stranger",
+            Rejection::UnrequestedTime => "time_unasked",
+            Rejection::Crowd => "roster_full",
+            Rejection::Flood => "answer_flood",
         }
     }
 
     /// The warning for the user; `None` if a healthy network can cause the rejection too.
     const fn text(self) -> Option<&'static str> {
         match self {
-            Doubt::TermLeap => Some("a term that is too high"),
-            Doubt::Number => Some("a heartbeat out of order"),
-            Doubt::Clock => Some("a heartbeat from the future"),
-            Doubt::Sender => Some("a heartbeat in the leader's name from another address"),
-            Doubt::Crowd => Some("more computers than a station can have"),
-            Doubt::Flood => Some("too many requests"),
-            Doubt::Frame
-            | Doubt::UnknownConfirmer
-            | Doubt::UnknownReporter
-            | Doubt::UnknownProber
-            | Doubt::UnknownCommander
-            | Doubt::UnrequestedTime => None,
+            Rejection::TermLeap => Some("a term that is too high"),
+            Rejection::Number => Some("a heartbeat out of order"),
+            Rejection::Clock => Some("a heartbeat from the future"),
+            Rejection::Sender => Some("a heartbeat in the leader's name from another address"),
+            Rejection::Crowd => Some("more computers than a station can have"),
+            Rejection::Flood => Some("too many requests"),
+            Rejection::Frame
+            | Rejection::UnknownConfirmer
+            | Rejection::UnknownReporter
+            | Rejection::UnknownProber
+            | Rejection::UnknownCommander
+            | Rejection::UnrequestedTime => None,
         }
     }
 }
@@ -99,9 +99,9 @@ pub(super) struct Rejections {
 
 impl Rejections {
     /// Counts a rejection, and returns a warning if one is due.
-    pub(super) fn handle_doubt(
+    pub(super) fn handle_rejection(
         &mut self,
-        doubt: Doubt,
+        doubt: Rejection,
         from: Option<SocketAddr>,
         now: Instant,
     ) -> Option<String> {
@@ -141,10 +141,10 @@ impl Rejections {
     }
 
     /// True if the rejection may have a harmless cause.
-    fn is_excused(&mut self, doubt: Doubt, now: Instant) -> bool {
+    fn is_excused(&mut self, doubt: Rejection, now: Instant) -> bool {
         let may_be_harmless = match doubt {
-            Doubt::Sender => !std::mem::replace(&mut self.leader_may_have_moved, true),
-            Doubt::Flood => {
+            Rejection::Sender => !std::mem::replace(&mut self.leader_may_have_moved, true),
+            Rejection::Flood => {
                 let ongoing = self
                     .flood
                     .filter(|(_, last)| now.since(*last) <= FLOOD_PAUSE);

@@ -162,7 +162,7 @@ impl Roster {
     }
 
     /// Discards all watermarks, because the queue has been reordered. Returns the time from which new ones are accepted.
-    pub fn forget_copies(&mut self, now: Instant) -> Instant {
+    pub fn forget_watermarks(&mut self, now: Instant) -> Instant {
         for peer in self.peers.values_mut() {
             peer.held_to = None;
             peer.own_held_to = None;

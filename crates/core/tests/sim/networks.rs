@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use lanradio_core::engine::Output;
 use lanradio_core::station::delivery::{Delivery, MAX_SUBSCRIBERS};
-use lanradio_core::station::multicast_health::Told;
+use lanradio_core::station::multicast_health::HealthEvent;
 use lanradio_wire::Channel;
 use lanradio_wire::command::Change;
 use lanradio_wire::control::Message;
@@ -192,7 +192,7 @@ fn switch_to_unicast_and_back_is_inaudible() {
         for room in &world.hosts[1..] {
             assert!(matches!(
                 room.watch.told[..],
-                [Told::Outage, Told::Again { .. }]
+                [HealthEvent::Outage, HealthEvent::Recovered { .. }]
             ));
             assert!(
                 standby || room.engine.statistics().duplicate <= 2,
@@ -308,7 +308,7 @@ fn room_beyond_the_limit_is_told_and_polls_until_there_is_room() {
     world.multicast.insert(MAX_SUBSCRIBERS + 1, Lossy(1_000));
     let late = world.add_listener(false);
     world.run_for(2 * SECOND);
-    assert!(world.hosts[late].watch.told.contains(&Told::Refused));
+    assert!(world.hosts[late].watch.told.contains(&HealthEvent::Refused));
     assert_gapless(&mut world, 1);
     world.strike(&Fault::Crash(1));
     world.run_for(7 * SECOND);

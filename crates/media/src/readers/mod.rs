@@ -7,11 +7,11 @@
 mod adts;
 mod caf;
 mod coding;
-mod film;
 mod flac;
 mod frames;
 mod id3;
 mod input;
+mod mp4;
 mod mpeg;
 mod riff;
 
@@ -46,7 +46,7 @@ pub(super) fn probe() -> &'static Probe {
         probe.register_metadata::<id3::Version2<'_>>();
         probe.register_format::<Reader<'_, caf::Caf>>();
         probe.register_format::<formats::CafReader<'_>>();
-        probe.register_format::<film::Mp4<'_>>();
+        probe.register_format::<mp4::Mp4<'_>>();
         probe.register_format::<formats::MkvReader<'_>>();
         probe.register_format::<formats::OggReader<'_>>();
         probe.register_metadata::<ApeReader<'_>>();

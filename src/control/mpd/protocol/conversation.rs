@@ -20,12 +20,12 @@ pub enum Turn {
         /// The unparsed command lines.
         lines: Vec<String>,
         /// Whether each response ends with `list_OK`.
-        tells_each: bool,
+        acks_each: bool,
     },
     /// `idle`: report changes as soon as there are any. Holds the whole line, which names the subsystems.
-    Wait(String),
+    Idle(String),
     /// `noidle`: stop waiting for changes.
-    WaitNoMore,
+    NoIdle,
 }
 
 /// A violation of the protocol, which closes the connection.
@@ -61,7 +61,7 @@ pub struct Conversation {
 #[derive(Debug, Default)]
 struct List {
     lines: Vec<String>,
-    tells_each: bool,
+    acks_each: bool,
     bytes: usize,
 }
 
@@ -116,7 +116,7 @@ impl Conversation {
             let was_waiting = std::mem::take(&mut self.is_waiting);
             return match self.list {
                 Some(_) => Err(ProtocolError::WaitInList),
-                None => Ok(was_waiting.then_some(Turn::WaitNoMore)),
+                None => Ok(was_waiting.then_some(Turn::NoIdle)),
             };
         }
         if self.is_waiting {
@@ -126,10 +126,10 @@ impl Conversation {
             Some(_) if waits => Err(ProtocolError::WaitInList),
             Some(list) if line == "command_list_end" => {
                 let List {
-                    lines, tells_each, ..
+                    lines, acks_each, ..
                 } = std::mem::take(list);
                 self.list = None;
-                Ok(Some(Turn::Commands { lines, tells_each }))
+                Ok(Some(Turn::Commands { lines, acks_each }))
             }
             Some(list) => {
                 list.bytes += line.len() + LINE_COST;
@@ -142,18 +142,18 @@ impl Conversation {
             }
             None if waits => {
                 self.is_waiting = true;
-                Ok(Some(Turn::Wait(line)))
+                Ok(Some(Turn::Idle(line)))
             }
             None if ["command_list_begin", "command_list_ok_begin"].contains(&&*line) => {
                 self.list = Some(List {
-                    tells_each: line == "command_list_ok_begin",
+                    acks_each: line == "command_list_ok_begin",
                     ..List::default()
                 });
                 Ok(None)
             }
             None => Ok(Some(Turn::Commands {
                 lines: vec![line],
-                tells_each: false,
+                acks_each: false,
             })),
         }
     }
@@ -180,9 +180,9 @@ mod tests {
         whole
     }
 
-    fn commands(lines: &[&str], tells_each: bool) -> Turn {
+    fn commands(lines: &[&str], acks_each: bool) -> Turn {
         let lines = lines.iter().map(ToString::to_string).collect();
-        Turn::Commands { lines, tells_each }
+        Turn::Commands { lines, acks_each }
     }
 
     #[test]
@@ -201,8 +201,8 @@ mod tests {
 
     #[test]
     fn only_who_waits_can_wait_no_more() {
-        let wait = |line: &str| Turn::Wait(line.into());
-        let turns = vec![wait("idle player"), Turn::WaitNoMore, wait("idle")];
+        let wait = |line: &str| Turn::Idle(line.into());
+        let turns = vec![wait("idle player"), Turn::NoIdle, wait("idle")];
         let said = b"noidle\nidle player\nnoidle\nnoidle\nidle\n";
         assert_eq!(hear(said), Ok(turns));
         // The news and "noidle" have met on their way.

@@ -11,7 +11,7 @@ use axum::response::Response;
 use crate::control::news::Rooms;
 use crate::control::request::{Answer, RequestKind};
 use crate::control::web::Client;
-use crate::control::web::door::{Access, NONCE};
+use crate::control::web::auth::{Access, NONCE};
 
 /// Lets the page read the timestamps from which it estimates the station's clock.
 const TIMING_ALLOW_ORIGIN: HeaderName = HeaderName::from_static("timing-allow-origin");

@@ -112,7 +112,7 @@ fn nobody_there_is_an_error_soon() {
         path: "/status".into(),
         body: None,
         limit_bytes: 1,
-        patience: PATIENCE,
+        timeout: PATIENCE,
     };
     let error = fetch(&job, u32::MAX).unwrap_err();
     assert!(
@@ -129,7 +129,7 @@ fn whoever_takes_a_connection_and_says_nothing_has_not_answered_in_time() {
         path: "/status".into(),
         body: None,
         limit_bytes: 1,
-        patience: Duration::from_millis(200),
+        timeout: Duration::from_millis(200),
     };
     let error = fetch(&job, u32::MAX).unwrap_err().to_string();
     assert!(error.ends_with("the request timed out"), "{error}");

@@ -30,7 +30,7 @@ fn a_full_queue_arrives_whole_with_and_without_a_signature() {
             path: "/api/v1/queue".into(),
             body: None,
             limit_bytes: usize::MAX,
-            patience: PATIENCE,
+            timeout: PATIENCE,
         };
         let home = Home {
             addr,
@@ -65,7 +65,7 @@ fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed()
             path: "/programme".into(),
             body,
             limit_bytes: 9,
-            patience: PATIENCE,
+            timeout: PATIENCE,
         };
         http_client::Client::new(passphrase.clone()).fetch(home, &job, u32::MAX)
     });

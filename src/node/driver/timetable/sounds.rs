@@ -121,7 +121,7 @@ impl Sounds {
             path: format!("/api/v1/schedule/sounds/{}", sound.id),
             body: None,
             limit_bytes: sound.bytes as usize,
-            patience: ANSWER_WITHIN
+            timeout: ANSWER_WITHIN
                 + Duration::from_secs((sound.bytes / SLOWEST_BYTES_PER_SECOND).into()),
         };
         let client = Client::new(session.target.passphrase.clone());

@@ -378,7 +378,7 @@ impl Player {
 
     fn count_order(&mut self, head: &Head, first_copy: bool) {
         let index = head.index;
-        if head.via.was_at_hand() {
+        if head.via.is_local() {
             return; // a local frame is no sign of the station
         }
         if first_copy && head.via == Via::Stream && self.high.is_some_and(|high| high > index) {

@@ -15,7 +15,7 @@ use super::station_clock::StationClock;
 use super::sync::{Answer, Sync};
 use crate::station::budget::Budget;
 use crate::station::random::Random;
-use crate::station::rejections::Doubt;
+use crate::station::rejections::Rejection;
 use crate::station::roster::Roster;
 use lanradio_wire::probe::{Probe, Time};
 use lanradio_wire::time::Instant;
@@ -131,19 +131,19 @@ impl Clock {
         roster: &Roster,
         arrived: Instant,
         now: Instant,
-    ) -> Result<ProbeOutcome, Doubt> {
+    ) -> Result<ProbeOutcome, Rejection> {
         // The address identifies the follower, so one that probes under many ids is one witness.
         let (follower, _) = roster
             .peers()
             .find(|(_, peer)| peer.addr == from)
             .filter(|_| probe.station == self.station)
-            .ok_or(Doubt::UnknownProber)?;
+            .ok_or(Rejection::UnknownProber)?;
         let is_too_soon = self
             .witnesses
             .get(&follower)
             .is_some_and(|witness| now.since(witness.probed_at) < MIN_ANSWER_INTERVAL);
         if is_too_soon || !self.answers.spend(now) {
-            return Err(Doubt::Flood);
+            return Err(Rejection::Flood);
         }
         let lifetime = REPORT_LIFETIME.max(Sync::share(roster.len()) * REPORT_INTERVALS);
         self.witnesses
@@ -180,7 +180,7 @@ impl Clock {
         &mut self,
         time: &Time,
         arrived: Instant,
-    ) -> Result<(), Doubt> {
+    ) -> Result<(), Rejection> {
         let answer = Answer {
             received_us: time.received_us,
             replied_us: time.received_us.saturating_add(time.waited_us.into()),
@@ -188,7 +188,9 @@ impl Clock {
             doubted: time.doubted,
         };
         let was_requested = self.sync.handle_answer(time.number, &answer, arrived);
-        was_requested.then_some(()).ok_or(Doubt::UnrequestedTime)
+        was_requested
+            .then_some(())
+            .ok_or(Rejection::UnrequestedTime)
     }
 
     /// Freezes the estimate and returns the clock to lead with, if it is accurate enough.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::view::{Followed, View};
 use crate::station::budget::Budget;
 use crate::station::flaws::Flaw;
-use crate::station::rejections::Doubt;
+use crate::station::rejections::Rejection;
 use lanradio_wire::election::{MAX_HEIRS, MAX_LEAP, Refusal, Round, VoteRequest, VoteResponse};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, StationId, Term};
@@ -67,7 +67,7 @@ impl Voter {
         stance: &Stance,
         budget: &mut Budget,
         now: Instant,
-    ) -> Result<Option<VoteResponse>, Doubt> {
+    ) -> Result<Option<VoteResponse>, Rejection> {
         let is_ours = request.station == view.station;
         // A quorum may need the votes of outsiders. They cannot check a high counter, so they ignore it.
         let needs_outsiders = request.quorum > 1
@@ -85,7 +85,7 @@ impl Voter {
             return Ok(None);
         }
         if !budget.spend(now) {
-            return Err(Doubt::Flood);
+            return Err(Rejection::Flood);
         }
         let refusal = refusal_by_role(request, view, stance, now)
             .or_else(|| self.refusal_by_promise(request, view, stance, now));

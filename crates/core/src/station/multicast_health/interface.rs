@@ -42,18 +42,18 @@ pub enum Output {
     /// Ask which station is on air.
     Seek,
     /// Report this to the user.
-    Tell(Told),
+    Report(HealthEvent),
 }
 
 /// A notice for the user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Told {
+pub enum HealthEvent {
     /// The station's multicast is missing, lossy or late.
     Outage,
     /// The leader has no room for another subscriber.
     Refused,
     /// The outage has ended.
-    Again {
+    Recovered {
         /// How long it lasted.
         after: Duration,
     },
@@ -65,7 +65,7 @@ pub enum Told {
         after: Duration,
     },
     /// The interface was recreated under the same name, so quickly that its absence was not reported.
-    Remade,
+    Recreated,
     /// The interface has another address.
     Address {
         /// The new address.

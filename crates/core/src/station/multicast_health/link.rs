@@ -3,11 +3,11 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::{Link, Output, Told};
+use super::{HealthEvent, Link, Output};
 use lanradio_wire::time::Instant;
 
 /// A shorter loss of the link is not reported. It happens when a machine roams or a driver restarts.
-pub const TELL_AFTER: Duration = Duration::from_millis(500);
+pub const REPORT_AFTER: Duration = Duration::from_millis(500);
 
 /// The link state, with what has been reported about it.
 #[derive(Debug)]
@@ -57,7 +57,7 @@ impl LinkMonitor {
             (_, Link::There) => {
                 if self.reported.take().is_some() {
                     let after = now.since(self.lost_at);
-                    outputs.push_back(Output::Tell(Told::Back { after }));
+                    outputs.push_back(Output::Report(HealthEvent::Back { after }));
                 }
             }
             _ => return false,
@@ -68,12 +68,12 @@ impl LinkMonitor {
     pub(super) fn handle_timeout(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
         if self.poll_timeout().is_some_and(|at| now >= at) {
             self.reported = Some(self.link);
-            outputs.push_back(Output::Tell(Told::Link(self.link)));
+            outputs.push_back(Output::Report(HealthEvent::Link(self.link)));
         }
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         let is_news = !self.is_up() && self.reported != Some(self.link);
-        is_news.then(|| self.changed_at + TELL_AFTER)
+        is_news.then(|| self.changed_at + REPORT_AFTER)
     }
 }

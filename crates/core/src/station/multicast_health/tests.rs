@@ -127,9 +127,9 @@ impl Bench {
         outputs.filter(|output| *output != Output::Renew).collect()
     }
 
-    fn told(&self) -> Vec<Told> {
+    fn told(&self) -> Vec<HealthEvent> {
         let told = |output| match output {
-            Output::Tell(told) => Some(told),
+            Output::Report(told) => Some(told),
             _ => None,
         };
         self.outputs().into_iter().filter_map(told).collect()
@@ -158,7 +158,7 @@ fn missing_lossy_or_bursty_multicast_is_one_outage_until_it_is_good_again() {
     for (expected, air) in cases {
         let mut bench = Bench::new(expected);
         bench.run(air, SECOND * if air == Air::Loses(10) { 15 } else { 1 });
-        assert_eq!(bench.told(), [Told::Outage], "{air:?}");
+        assert_eq!(bench.told(), [HealthEvent::Outage], "{air:?}");
         bench.run(air, SECOND * 600);
         bench.run(GOOD, SECOND * 8);
         assert!(
@@ -166,7 +166,10 @@ fn missing_lossy_or_bursty_multicast_is_one_outage_until_it_is_good_again() {
             "{air:?}"
         );
         bench.run(GOOD, SECOND * 3);
-        assert!(matches!(bench.told()[1..], [Told::Again { .. }]), "{air:?}");
+        assert!(
+            matches!(bench.told()[1..], [HealthEvent::Recovered { .. }]),
+            "{air:?}"
+        );
         assert!(!bench.monitor.wants_unicast(), "{air:?}");
     }
 }
@@ -181,7 +184,7 @@ fn slight_loss_is_left_to_repair_unless_it_causes_a_gap() {
     bench.run(GOOD, FRAME);
     bench.monitor.handle_gap(bench.now);
     bench.wake();
-    assert_eq!(bench.told(), [Told::Outage]);
+    assert_eq!(bench.told(), [HealthEvent::Outage]);
 }
 
 #[test]
@@ -226,7 +229,7 @@ fn multicast_that_comes_and_goes_does_not_make_the_delivery_flap() {
         bench.run(MISSING, SECOND * 3);
         bench.run(GOOD, SECOND * 30);
     }
-    assert_eq!(bench.times(Output::Tell(Told::Outage)).len(), 3);
+    assert_eq!(bench.times(Output::Report(HealthEvent::Outage)).len(), 3);
 }
 
 #[test]
@@ -235,10 +238,10 @@ fn outage_outlasts_its_station() {
     bench.run(MISSING, SECOND * 3);
     bench.expected = WAITING;
     bench.run(GOOD, SECOND * 60);
-    assert!(bench.monitor.wants_unicast() && bench.told() == [Told::Outage]);
+    assert!(bench.monitor.wants_unicast() && bench.told() == [HealthEvent::Outage]);
     bench.monitor.handle_network(bench.now);
     bench.wake();
-    assert!(!bench.monitor.wants_unicast() && bench.told() == [Told::Outage]);
+    assert!(!bench.monitor.wants_unicast() && bench.told() == [HealthEvent::Outage]);
 }
 
 #[test]
@@ -251,17 +254,17 @@ fn lost_link_is_reported_after_half_a_second_and_is_no_outage() {
     ] {
         let mut bench = Bench::new(PLAYING);
         bench.set_link(link);
-        bench.run(Air::LeaderDead, TELL_AFTER - FRAME);
+        bench.run(Air::LeaderDead, REPORT_AFTER - FRAME);
         assert_eq!(bench.outputs(), [], "{link:?}");
         bench.run(Air::LeaderDead, FRAME);
-        assert_eq!(bench.told(), [Told::Link(link)]);
+        assert_eq!(bench.told(), [HealthEvent::Link(link)]);
         bench.run(Air::LeaderDead, SECOND * 3);
         bench.set_link(Link::There);
         bench.run(GOOD, SECOND * 10);
-        let after = TELL_AFTER + SECOND * 3;
+        let after = REPORT_AFTER + SECOND * 3;
         assert_eq!(
             bench.outputs()[1..],
-            [Output::Tell(Told::Back { after }), Output::Rejoin]
+            [Output::Report(HealthEvent::Back { after }), Output::Rejoin]
         );
     }
 }
@@ -271,7 +274,7 @@ fn short_flap_is_not_reported_but_the_groups_are_joined_again() {
     let mut bench = Bench::new(PLAYING);
     bench.set_link(Link::SwitchedOff);
     bench.set_link(Link::Gone);
-    bench.run(Air::LeaderDead, TELL_AFTER - FRAME);
+    bench.run(Air::LeaderDead, REPORT_AFTER - FRAME);
     bench.set_link(Link::There);
     bench.run(GOOD, SECOND * 5);
     assert_eq!(bench.outputs(), [Output::Rejoin]);
@@ -287,7 +290,7 @@ fn interface_that_was_off_from_the_start_is_not_reported_twice() {
     monitor.set_link(Link::There, START + after);
     assert_eq!(
         monitor.poll_output(),
-        Some(Output::Tell(Told::Back { after }))
+        Some(Output::Report(HealthEvent::Back { after }))
     );
 }
 
@@ -299,7 +302,10 @@ fn new_address_and_recreated_interface_are_reported_at_once() {
         .monitor
         .handle_moved(true, Some((now, before)), bench.now);
     bench.wake();
-    assert_eq!(bench.told(), [Told::Remade, Told::Address { now, before }]);
+    assert_eq!(
+        bench.told(),
+        [HealthEvent::Recreated, HealthEvent::Address { now, before }]
+    );
 
     let mut bench = Bench::new(PLAYING);
     bench.set_link(Link::Gone);
@@ -308,7 +314,7 @@ fn new_address_and_recreated_interface_are_reported_at_once() {
     bench.set_link(Link::There);
     assert!(matches!(
         bench.told()[..],
-        [Told::Link(Link::Gone), Told::Back { .. }]
+        [HealthEvent::Link(Link::Gone), HealthEvent::Back { .. }]
     ));
 }
 
@@ -320,7 +326,7 @@ fn move_to_another_network_does_not_report_the_old_link_as_back() {
     bench.monitor.handle_network(bench.now);
     bench.set_link(Link::There);
     bench.run(GOOD, SECOND * 3);
-    assert_eq!(bench.told(), [Told::Link(Link::NoCarrier)]);
+    assert_eq!(bench.told(), [HealthEvent::Link(Link::NoCarrier)]);
 }
 
 #[test]

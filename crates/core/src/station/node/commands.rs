@@ -14,7 +14,7 @@ use crate::station::flaws::Flaw;
 use crate::station::plan::Plan;
 use crate::station::planner::heard_song;
 use crate::station::queue::RequestId;
-use crate::station::rejections::Doubt;
+use crate::station::rejections::Rejection;
 use lanradio_wire::command::{Change, Command, Done, Outcome, Refusal};
 use lanradio_wire::control::Message;
 use lanradio_wire::room::{SetVolume, VolumeChange};
@@ -116,7 +116,7 @@ impl Node {
             .get(command.node)
             .is_some_and(|peer| peer.addr == from);
         if !is_known || leader.commands.to_do.len() >= MAX_WAITING {
-            return self.refuse(Doubt::UnknownCommander, Some(from));
+            return self.refuse(Rejection::UnknownCommander, Some(from));
         }
         leader
             .commands

@@ -11,7 +11,7 @@ use super::succession::Relation;
 use super::{Event, Node, Output, Verdict};
 use crate::station::election::Election;
 use crate::station::flaws::Flaw;
-use crate::station::rejections::Doubt;
+use crate::station::rejections::Rejection;
 use lanradio_wire::control::{Heartbeat, Message, State};
 use lanradio_wire::election::{CLAIM_AFTER, GRACE, MAX_HEIRS, Offer};
 use lanradio_wire::ids::Slot;
@@ -56,7 +56,7 @@ impl Node {
         if !self.is_plausible_index(index, HORIZONS, arrived)
             || stands_in && self.is_cover_early(index, arrived)
         {
-            self.refuse(Doubt::Frame, None);
+            self.refuse(Rejection::Frame, None);
             return if solo { SOLO } else { by_term };
         }
         // Any packet of a frame suppresses covers of it (trace 11).
@@ -103,7 +103,7 @@ impl Node {
             .filter(|slot| slot.0 < index.0 + idle + (1 << 20));
         let digest = self.session.plan.digest();
         if slot.is_some_and(|slot| self.is_early(index, slot, arrived)) {
-            self.refuse(Doubt::Frame, None);
+            self.refuse(Rejection::Frame, None);
             return Verdict::Unknown;
         }
         self.session.history.count(index, packet.payload.len());
@@ -140,7 +140,7 @@ impl Node {
         if let Some(last) = last.filter(|last| !self.is_plausible_index(*last, horizons, arrived))
             && !self.confirms_far_heartbeat(last, beat)
         {
-            self.refuse(Doubt::Frame, Some(from));
+            self.refuse(Rejection::Frame, Some(from));
             self.abandon_leader();
             return false;
         }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::roles::Role;
 use super::split_brain::CONTEST;
 use super::{Frames, Node};
-use crate::station::rejections::Doubt;
+use crate::station::rejections::Rejection;
 use crate::station::replication::{Holdings, holds_next};
 use crate::station::roster::Heard;
 use lanradio_wire::control::{Heartbeat, Hello, MAX_NAME_BYTES, Message};
@@ -88,7 +88,7 @@ impl Node {
                     // `add` and `announce` wait to learn whether there is a room.
                     self.announce_volume();
                 }
-                Heard::Full => self.refuse(Doubt::Crowd, Some(from)),
+                Heard::Full => self.refuse(Rejection::Crowd, Some(from)),
                 Heard::New | Heard::Again => {}
             }
         } else {
@@ -139,7 +139,7 @@ impl Node {
             return;
         }
         if !self.rate_limits.confirms.spend(self.latest) {
-            return self.refuse(Doubt::Flood, Some(to));
+            return self.refuse(Rejection::Flood, Some(to));
         }
         self.voter.handle_confirmed(self.latest);
         let confirm = Confirm {
@@ -169,7 +169,7 @@ impl Node {
                 .roster
                 .handle_confirm(confirm, from, strangers, self.latest);
             if !known {
-                self.refuse(Doubt::UnknownConfirmer, Some(from));
+                self.refuse(Rejection::UnknownConfirmer, Some(from));
                 return false;
             }
             if confirm.plan == self.session.plan.digest() {

@@ -72,7 +72,7 @@ use super::plan::OnAir;
 pub use super::planner::CUSHION_FRAMES;
 use super::planner::PLANNED_FRAMES;
 use super::random::Random;
-use super::rejections::{Doubt, Rejections};
+use super::rejections::{Rejection, Rejections};
 pub use super::repair::Repaired;
 pub use super::reporting::REPORT_EVERY;
 use super::reporting::Reporter;
@@ -310,8 +310,8 @@ impl Node {
             }
             Role::Following(_) | Role::Leading(_) if packet.station == self.config.station => {
                 if self.is_leap(packet.element.term.counter) {
-                    self.refuse(Doubt::TermLeap, None);
-                    return Verdict::Refused(Doubt::TermLeap.reason());
+                    self.refuse(Rejection::TermLeap, None);
+                    return Verdict::Refused(Rejection::TermLeap.reason());
                 }
                 return self.handle_station_media(packet, arrived.min(self.latest));
             }

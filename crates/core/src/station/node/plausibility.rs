@@ -8,7 +8,7 @@ use super::follower::CoverState;
 use super::roles::Role;
 use super::{Event, Node};
 use crate::station::plausibility::{EARLY, Order};
-use crate::station::rejections::Doubt;
+use crate::station::rejections::Rejection;
 use lanradio_wire::control::{Heartbeat, Message};
 use lanradio_wire::election::{MAX_LEAP, Round};
 use lanradio_wire::time::Instant;
@@ -31,8 +31,8 @@ impl Node {
     }
 
     /// Counts a rejection, and warns if that is due.
-    pub(super) fn refuse(&mut self, doubt: Doubt, from: Option<SocketAddr>) {
-        if let Some(warning) = self.rejections.handle_doubt(doubt, from, self.latest) {
+    pub(super) fn refuse(&mut self, doubt: Rejection, from: Option<SocketAddr>) {
+        if let Some(warning) = self.rejections.handle_rejection(doubt, from, self.latest) {
             self.tell(Event::Warning(warning));
         }
     }
@@ -65,7 +65,7 @@ impl Node {
         };
         let is_leap = station == self.config.station && self.is_leap(counter);
         if is_leap {
-            self.refuse(Doubt::TermLeap, Some(from));
+            self.refuse(Rejection::TermLeap, Some(from));
             if let Message::Heartbeat(_) = message {
                 self.abandon_leader();
             }

@@ -188,7 +188,7 @@ impl Node {
         };
         session.copier.handle_change();
         if is_reordered {
-            let at = session.roster.forget_copies(self.latest);
+            let at = session.roster.forget_watermarks(self.latest);
             session.assessed_at = None;
             // The delay is random, because all nodes see the change at the same time.
             self.timers.hello_at = self.timers.hello_at.min(at + self.random.wait_ms(0..=100));

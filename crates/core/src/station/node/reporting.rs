@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use super::Node;
 use super::roles::Role;
-use crate::station::rejections::Doubt;
+use crate::station::rejections::Rejection;
 use lanradio_wire::NodeId;
 use lanradio_wire::control::Message;
 use lanradio_wire::report::{Cuts, NodeReport};
@@ -73,7 +73,7 @@ impl Node {
                 .roster
                 .handle_report(report.node, report.report, from, self.latest)
         {
-            self.refuse(Doubt::UnknownReporter, Some(from));
+            self.refuse(Rejection::UnknownReporter, Some(from));
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use super::{Event, Node};
-use crate::station::rejections::Doubt;
+use crate::station::rejections::Rejection;
 use crate::station::room::RoomCommand;
 use lanradio_wire::NodeId;
 use lanradio_wire::command::{Done, Refusal};
@@ -77,7 +77,7 @@ impl Node {
         let sender = self.session.roster.get(command.node);
         let is_known = sender.is_some_and(|peer| peer.addr == from);
         if !is_known {
-            return self.refuse(Doubt::UnknownCommander, Some(from));
+            return self.refuse(Rejection::UnknownCommander, Some(from));
         }
         if self.apply_volume(command.number, command.change) {
             return self.send_volume(Some(from), Some(command.number));
@@ -101,7 +101,7 @@ impl Node {
         }
         match loudness.number {
             Some(number) if is_known => self.answer_own(number, Ok(())),
-            Some(_) if weight.is_none() => self.refuse(Doubt::UnknownCommander, Some(from)),
+            Some(_) if weight.is_none() => self.refuse(Rejection::UnknownCommander, Some(from)),
             // A node that is not in the roster yet will announce its volume again.
             _ => {}
         }

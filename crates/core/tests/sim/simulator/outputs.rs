@@ -1,7 +1,7 @@
 //! The execution of what the hosts' engines decide: packets go onto the network, requests become errands, and events are noted.
 
 use lanradio_core::engine;
-use lanradio_core::station::multicast_health::{self, Told};
+use lanradio_core::station::multicast_health::{self, HealthEvent};
 use lanradio_core::station::node::{Event, Fetch, Output};
 use lanradio_wire::control::Message;
 
@@ -20,8 +20,8 @@ impl World {
                 engine::Output::Player(decision) => self.hosts[number].listen(&decision),
                 engine::Output::OtherRelease(error) => panic!("our own message: {error}"),
                 engine::Output::Unicast { to, message } => self.unicast(number, &to, &message),
-                engine::Output::Multicast(multicast_health::Output::Tell(told)) => {
-                    self.count("multicast outages", (told == Told::Outage).into());
+                engine::Output::Multicast(multicast_health::Output::Report(told)) => {
+                    self.count("multicast outages", (told == HealthEvent::Outage).into());
                     self.say(&format!("{number} reports {told:?}"));
                     self.hosts[number].watch.told.push(told);
                 }

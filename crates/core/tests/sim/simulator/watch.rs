@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lanradio_core::station::multicast_health::Told;
+use lanradio_core::station::multicast_health::HealthEvent;
 use lanradio_core::station::queue::Stamp;
 use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::{FrameIndex, PlanDigest, StationId};
@@ -46,7 +46,7 @@ pub(crate) struct Watch {
     /// While it leads: since when, and when its next broadcast is due.
     pub(crate) beacons: Option<(u64, u64)>,
     /// What it has reported about its multicast.
-    pub(crate) told: Vec<Told>,
+    pub(crate) told: Vec<HealthEvent>,
 }
 
 /// How the leader was heard.

@@ -165,18 +165,18 @@ fn a_network_where_others_are_heard_is_not_left_for_another_one() {
 #[test]
 fn a_loose_cable_is_trusted_less_each_time() {
     let mut machine = laptop();
-    let mut patience = Vec::new();
+    let mut waits = Vec::new();
     for _ in 0..4 {
         machine.of("eth0").running = false;
         assert_eq!(machine.wait(1_000), "wlan0 10.0.0.6");
         machine.of("eth0").running = true;
         assert_eq!(machine.wait(1_000), "wlan0 10.0.0.6");
         let at = machine.selection.poll_timeout().unwrap();
-        patience.push(at.since(machine.now).as_secs());
+        waits.push(at.since(machine.now).as_secs());
         machine.now = at;
         assert_eq!(machine.look(), "eth0 10.0.0.5");
     }
-    assert_eq!(patience, [3, 6, 12, 24]);
+    assert_eq!(waits, [3, 6, 12, 24]);
     machine.now += STABLE_AFTER;
     machine.of("eth0").running = false;
     assert_eq!(machine.look(), "wlan0 10.0.0.6");

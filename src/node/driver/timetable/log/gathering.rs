@@ -127,7 +127,7 @@ impl Gathering {
             body: None,
             // Silenced bells come on top of the limit.
             limit_bytes: (bells::MAX_ENTRIES + 1) * ENTRY_BYTES,
-            patience: ROOM_TIMEOUT,
+            timeout: ROOM_TIMEOUT,
         }
     }
 

@@ -11,7 +11,7 @@ use axum::body::{Body, to_bytes};
 use axum::http::{HeaderValue, Method, Request, header};
 use axum::response::Response;
 
-use super::places::is_for_nodes;
+use super::limiter::is_for_nodes;
 use super::{Limits, body, content, refused};
 use crate::control::json_list::MAX_LIST_BYTES;
 use crate::control::request::NodeHandle;

@@ -16,7 +16,7 @@ use lanradio_wire::keys::Password;
 pub struct KeyArgs {
     /// What to do. The passphrase is never given as an argument, because other users could see it.
     #[arg(value_name = "WHAT", default_value = "show")]
-    pub what: KeyWhat,
+    pub what: KeyCommand,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
@@ -24,7 +24,7 @@ pub struct KeyArgs {
 
 /// What `key` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum KeyWhat {
+pub enum KeyCommand {
     /// Print the passphrase; create one if there is none.
     Show,
     /// Enter the passphrase that the other computers use.
@@ -47,19 +47,19 @@ pub enum KeyWhat {
     Retire,
 }
 
-impl From<KeyWhat> for Action {
-    fn from(what: KeyWhat) -> Action {
+impl From<KeyCommand> for Action {
+    fn from(what: KeyCommand) -> Action {
         match what {
-            KeyWhat::Show => Action::Show,
-            KeyWhat::Enter => Action::Enter,
-            KeyWhat::Page => Action::Password(Password::Page),
-            KeyWhat::Mpd => Action::Password(Password::Mpd),
-            KeyWhat::Api => Action::Password(Password::Api),
-            KeyWhat::Metrics => Action::Password(Password::Metrics),
-            KeyWhat::Next => Action::Next,
-            KeyWhat::EnterNext => Action::EnterNext,
-            KeyWhat::Switch => Action::Switch,
-            KeyWhat::Retire => Action::Retire,
+            KeyCommand::Show => Action::Show,
+            KeyCommand::Enter => Action::Enter,
+            KeyCommand::Page => Action::Password(Password::Page),
+            KeyCommand::Mpd => Action::Password(Password::Mpd),
+            KeyCommand::Api => Action::Password(Password::Api),
+            KeyCommand::Metrics => Action::Password(Password::Metrics),
+            KeyCommand::Next => Action::Next,
+            KeyCommand::EnterNext => Action::EnterNext,
+            KeyCommand::Switch => Action::Switch,
+            KeyCommand::Retire => Action::Retire,
         }
     }
 }
