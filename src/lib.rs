@@ -15,6 +15,8 @@ mod compat;
 pub use compat::*;
 
 #[doc(hidden)]
+pub mod api;
+#[doc(hidden)]
 pub mod cli;
 #[doc(hidden)]
 pub mod control;

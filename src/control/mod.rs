@@ -1,13 +1,14 @@
 //! Remote control: the web page and HTTP API, MPD, and the commands that ask the leader.
 //!
-//! The servers run on the event loop's thread. They send a [`request`] to the node, and follow its changes through [`news`].
+//! The servers run on the event loop's thread. They make [`calls`] to the node through a [`handle`], and follow its changes through [`news`].
 
 pub(crate) mod announce;
 pub(crate) mod answers;
 pub(crate) mod artwork;
+pub mod calls;
 pub(crate) mod enqueue;
-pub mod error;
 pub(crate) mod everywhere;
+pub mod handle;
 pub mod json_list;
 pub mod leader;
 pub(crate) mod library;
@@ -26,7 +27,7 @@ pub mod request;
 pub mod rooms;
 pub mod site;
 pub mod songs;
-mod status;
+pub(crate) mod status;
 pub mod timetable;
 pub(crate) mod view;
 pub mod web;

@@ -27,8 +27,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::everywhere;
+use super::handle::NodeHandle;
 use super::pending::PendingConnections;
-use super::request::NodeHandle;
 use super::web::Limits;
 use super::web::limiter::ConnectionLimiter;
 use crate::event_loop::{EventLoop, Running};

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::error::RequestError;
 use super::leader::Unanswered;
 use super::queue::{ask, get};
 use super::site;
 use super::site::report::{Report, Room};
+use crate::api::error::RequestError;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{NodeStatus, StationStatus};

@@ -7,5 +7,6 @@ pub(crate) mod client;
 pub(crate) mod commands;
 pub(crate) mod local;
 pub mod report;
+pub mod request;
 pub(crate) mod saved;
 pub(super) mod table;

@@ -2,11 +2,11 @@
 
 use std::net::SocketAddr;
 
-use super::error::RequestError;
 use super::json_list::JsonList;
 use super::listing::{self, summary};
 use super::news::ms_of;
 use super::view::NodeView;
+use crate::api::error::RequestError;
 use crate::monitor::listener_health::health;
 use crate::monitor::status::{
     Delivery, Missing, NodeStatus, Playing, Role, SongSummary, StationStatus, TermStatus,
@@ -18,7 +18,7 @@ use lanradio_wire::NodeId;
 use lanradio_wire::room::Volume;
 
 /// The station's status, with at most `limit` upcoming songs.
-pub(super) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonList, RequestError> {
+pub(crate) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonList, RequestError> {
     let node = &view.engine.node;
     let station = (
         node.followed_term(),

@@ -1,12 +1,13 @@
 //! HTTP/1.1 server for the web page, the API and transfers between nodes.
 //!
-//! The server runs on the servers' thread and knows nothing about stations. Each request becomes a `Request` to the node's thread,
+//! The server runs on the servers' thread and knows nothing about stations. Each route makes a typed request to the node's thread,
 //! which wakes up and responds, so nothing is shared or locked. A misbehaving client affects only this thread: connections, sizes and
 //! times are limited, each connection serves one request, and a client that stops reading is dropped. A growing track is sent in pieces,
 //! each fetched after the previous one has gone out, so a slow client holds at most one piece in memory.
 
 pub(crate) mod auth;
 mod body;
+mod client;
 mod commands;
 mod connection;
 mod cover;
@@ -18,15 +19,16 @@ pub(crate) mod limiter;
 mod listening;
 mod pace;
 mod page;
+mod response;
 mod routes;
 mod saved;
 mod site;
 mod sounds;
+mod station;
 mod timetable;
 mod tracks;
 mod upload;
 
-use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::rc::Rc;
@@ -34,28 +36,24 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use axum::body::Body;
-use axum::http::{HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Response};
-use futures_util::{StreamExt, stream};
+use axum::response::Response;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
-use tokio::task::yield_now;
 
-use super::error::RequestError;
 use super::everywhere;
-use super::json_list::JsonList;
+use super::handle::NodeHandle;
 use super::pending::PendingConnections;
-use super::request::{Answer, NodeHandle, RequestKind};
 use super::songs::track_id;
+use crate::api::code::ErrorCode;
 use crate::event_loop::{EventLoop, Running};
 use auth::Authenticator;
+use client::Client;
 use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::listen_early;
 use lanradio_wire::at_port;
-use lanradio_wire::room::VolumeChange;
 use limiter::ConnectionLimiter;
 use pace::RateLimiter;
+use response::{BLOCKS, HttpResult, JSON, content, json, long_json, refused};
 
 /// Server limits. A client that exceeds one gets an error that names it.
 #[derive(Clone, Copy, Debug)]
@@ -108,8 +106,6 @@ impl Default for Limits {
     }
 }
 
-/// JSON documents up to this size are sent in one piece.
-const UNSTREAMED_BYTES: usize = 1 << 20;
 /// The interval at which a growing track is polled. It is also the delay after a failed `accept`.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -148,7 +144,7 @@ impl Refusals {
     /// Refuses a connection that exceeds a limit, and counts it.
     fn connection(&self, why: &str) -> Response {
         self.connections.fetch_add(1, Ordering::Relaxed);
-        refused(503, why)
+        refused(ErrorCode::Busy, why)
     }
 }
 
@@ -306,115 +302,6 @@ async fn serve(
             connection::handle(stream, client, authenticator, pending, admission)
         });
     }
-}
-
-/// The state of one connection that its routes need.
-#[derive(Clone)]
-struct Client {
-    shared: Arc<Shared>,
-    from: SocketAddr,
-    has_key: bool,
-}
-
-fn refused(status: u16, why: &str) -> Response {
-    let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let body = error_json(why);
-    (status, [(header::CONTENT_TYPE, JSON)], body).into_response()
-}
-
-fn failed(error: &RequestError) -> Response {
-    refused(error.http_status(), &error.to_string())
-}
-
-impl IntoResponse for RequestError {
-    fn into_response(self) -> Response {
-        failed(&self)
-    }
-}
-
-fn error_json(why: &str) -> String {
-    serde_json::json!({ "error": why }).to_string()
-}
-
-fn content(kind: &'static str, body: impl Into<Body>) -> Response {
-    let mut response = Response::new(body.into());
-    let kind = HeaderValue::from_static(kind);
-    response.headers_mut().insert(header::CONTENT_TYPE, kind);
-    response
-}
-
-const BLOCKS: &str = "application/octet-stream";
-const JSON: &str = "application/json";
-
-impl Client {
-    /// Sends a request to the node, with the timeout for its kind.
-    async fn ask(&self, kind: RequestKind) -> Answer {
-        let timeout = match kind {
-            RequestKind::Change { .. }
-            | RequestKind::Volume { .. }
-            | RequestKind::Site(_)
-            | RequestKind::Timetable(_)
-            | RequestKind::Enqueue(_)
-            | RequestKind::Undo { .. } => self.shared.limits.command,
-            _ => self.shared.limits.answer,
-        };
-        let node = self.shared.node.for_client(self.has_key);
-        node.ask(kind, self.from, timeout).await
-    }
-
-    async fn content(&self, kind: RequestKind) -> Response {
-        respond(self.ask(kind).await).await
-    }
-
-    async fn change_all_volumes(&self, number: u64, change: VolumeChange) -> Response {
-        let node = self.shared.node.for_client(self.has_key);
-        let timeout = self.shared.limits.command;
-        respond(
-            node.change_all_volumes(number, change, self.from, timeout)
-                .await,
-        )
-        .await
-    }
-}
-
-async fn respond(answer: Answer) -> Response {
-    match answer {
-        Answer::Content { kind, bytes } => content(kind, bytes),
-        Answer::List(list) => long_json(list).await,
-        Answer::Frames { bytes, .. } => content(BLOCKS, bytes),
-        Answer::Picture(picture) => cover::picture(picture),
-        Answer::Enqueued(enqueued) => content(JSON, enqueued.to_json().to_string()),
-        Answer::Role(role, wish_limit) => content(
-            JSON,
-            serde_json::json!({ "role": role, "wish_limit": wish_limit }).to_string(),
-        ),
-        Answer::Saved(_)
-        | Answer::Timetable(..)
-        | Answer::Situation(_)
-        | Answer::Confirmed(_)
-        | Answer::File { .. }
-        | Answer::OnAir(_)
-        | Answer::Volumes(_)
-        | Answer::Announcements(_) => refused(500, "internal error: unexpected type of response"),
-        Answer::Refused(error) => failed(&error),
-    }
-}
-
-/// Sends a short document with its length, and streams a long one. Yields to other clients between the pieces.
-async fn long_json(mut list: JsonList) -> Response {
-    let mut start = Vec::new();
-    while start.len() < UNSTREAMED_BYTES {
-        let Some(piece) = list.next() else {
-            return content(JSON, start);
-        };
-        start.extend(piece);
-        yield_now().await;
-    }
-    let pieces = stream::iter([start].into_iter().chain(list)).then(|piece| async {
-        yield_now().await;
-        Ok::<_, Infallible>(piece)
-    });
-    content(JSON, Body::from_stream(pieces))
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::console::{Console, title_of};
 use crate::error::AppError;
-use crate::monitor::table::aligned;
+use crate::monitor::table::columns;
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
 use lanradio_sys::sockets::Join;
@@ -109,5 +109,5 @@ fn table(stations: &[Station]) -> String {
             title_of(&station.title, &station.artist),
         ]
     }));
-    aligned(&rows, [2; 5]).collect()
+    columns(&rows)
 }

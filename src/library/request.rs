@@ -3,22 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::control::error::RequestError;
+use crate::api::access::{Permission, Scope};
+use crate::api::error::RequestError;
+use crate::api::request::Request;
 use lanradio_catalog::{AlbumId, Catalog, Song, SongId, fold};
 use lanradio_core::site::Saved;
 use lanradio_core::station::queue::EntryId;
-
-/// What a client may do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Role {
-    /// Everything.
-    Staff,
-    /// Search for songs, request them and upload them.
-    Guest,
-    /// Only read.
-    Viewer,
-}
 
 /// What is to be played.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,7 +52,7 @@ pub enum When {
     Wish,
 }
 
-/// A request to add music to a station's queue.
+/// Adds music to the queue of the answering node's station.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Enqueue {
     /// Identifies the request across retries.
@@ -77,11 +67,43 @@ pub struct Enqueue {
     pub repeat: bool,
     /// A tag for the requesting guest, by which their requests are counted.
     pub guest: Option<u32>,
-    /// The station, which is empty for the unnamed one; `None` means that of the answering node.
-    pub station: Option<String>,
 }
 
-/// The result of an [`Enqueue`], or of an undo.
+impl Request for Enqueue {
+    type Response = Enqueued;
+    const PERMISSION: Permission = Permission::AddSongs;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Adds music to the queue of any station, and starts that station if necessary.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EnqueueAt {
+    /// The station's name; empty for the unnamed one.
+    pub station: String,
+    /// The request for a node of that station.
+    pub enqueue: Enqueue,
+}
+
+impl Request for EnqueueAt {
+    type Response = Added;
+    const PERMISSION: Permission = Permission::AddSongs;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Puts back the songs that were removed last.
+#[derive(Clone, Copy, Debug)]
+pub struct Undo {
+    /// Identifies the command across retries.
+    pub number: u64,
+}
+
+impl Request for Undo {
+    type Response = Enqueued;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The response to [`Enqueue`] and [`Undo`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Enqueued {
     /// The new entries, in order.
@@ -92,6 +114,19 @@ pub struct Enqueued {
     pub title: String,
     /// Its artist.
     pub artist: String,
+}
+
+/// A summary of [`Enqueued`], as the HTTP API shows it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Added {
+    /// Always true.
+    done: bool,
+    added: usize,
+    skipped: usize,
+    /// The id of the first new entry.
+    first: Option<String>,
+    title: String,
+    artist: String,
 }
 
 impl Choice {
@@ -158,7 +193,7 @@ impl Choice {
 }
 
 impl Enqueue {
-    /// Adds the choice at the end of the answering node's queue.
+    /// Adds the choice at the end of the queue.
     pub fn new(number: u64, choice: Choice) -> Enqueue {
         Enqueue {
             number,
@@ -167,7 +202,6 @@ impl Enqueue {
             shuffle: false,
             repeat: false,
             guest: None,
-            station: None,
         }
     }
 
@@ -191,17 +225,16 @@ impl Enqueue {
     }
 }
 
-impl Enqueued {
-    /// The body of the HTTP response.
-    pub(crate) fn to_json(&self) -> Value {
-        json!({
-            "done": true,
-            "added": self.ids.len(),
-            "skipped": self.skipped,
-            "first": self.ids.first().map(EntryId::to_string),
-            "title": self.title,
-            "artist": self.artist,
-        })
+impl From<Enqueued> for Added {
+    fn from(enqueued: Enqueued) -> Added {
+        Added {
+            done: true,
+            added: enqueued.ids.len(),
+            skipped: enqueued.skipped,
+            first: enqueued.ids.first().map(EntryId::to_string),
+            title: enqueued.title,
+            artist: enqueued.artist,
+        }
     }
 }
 

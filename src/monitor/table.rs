@@ -115,11 +115,13 @@ fn node_table(mut nodes: Vec<&NodeStatus>, everything: bool) -> String {
         .collect()
 }
 
+/// The text of a table whose columns are two spaces apart.
+pub(crate) fn columns<const N: usize>(rows: &[[String; N]]) -> String {
+    aligned(rows, [2; N]).collect()
+}
+
 /// Aligns `rows` in columns, and returns a line for each. `gaps` is the number of spaces after each column.
-pub(crate) fn aligned<const N: usize>(
-    rows: &[[String; N]],
-    gaps: [usize; N],
-) -> impl Iterator<Item = String> {
+fn aligned<const N: usize>(rows: &[[String; N]], gaps: [usize; N]) -> impl Iterator<Item = String> {
     let widths: [usize; N] =
         std::array::from_fn(|at| rows.iter().map(|row| row[at].width()).max().unwrap_or(0));
     rows.iter().map(move |row| {

@@ -7,6 +7,7 @@ mod access;
 mod advertiser;
 mod clips;
 mod config;
+mod dispatch;
 mod forwarding;
 mod hosts;
 mod library;
@@ -309,8 +310,8 @@ impl<'a> Driver<'a> {
         for fetched in self.fetched.try_iter() {
             participant.member.handle_fetched(fetched, clock.now());
         }
-        while let Ok(request) = self.servers.requests.try_recv() {
-            self.dispatch(request);
+        while let Ok(envelope) = self.servers.requests.try_recv() {
+            self.dispatch(envelope);
         }
         self.take_forwarded();
     }

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
+use crate::api::code::ErrorCode;
 use crate::key::passphrase::Passphrase;
 use connection::Route;
 use lanradio_sys::clock::Clock;
@@ -40,6 +41,9 @@ const MAX_REFUSAL_BYTES: u64 = 1_024;
 #[derive(serde::Deserialize)]
 struct ErrorBody {
     error: String,
+    /// Not an [`ErrorCode`], so that an unknown code does not hide the message.
+    #[serde(default)]
+    code: serde_json::Value,
 }
 
 /// An HTTP request.
@@ -99,6 +103,8 @@ pub enum FetchError {
         path: String,
         /// The HTTP status.
         status: u16,
+        /// The error's code. Older releases send none.
+        code: Option<ErrorCode>,
         /// The server's error message.
         why: String,
     },
@@ -300,12 +306,16 @@ fn exchange(
         let reader = response.body_mut().as_reader();
         // A partial body fails to parse below, which gives the default reason.
         let _ = reader.take(MAX_REFUSAL_BYTES).read_to_string(&mut text);
-        let why = serde_json::from_str(&text).map(|body: ErrorBody| body.error);
+        let (code, why) = match serde_json::from_str(&text) {
+            Ok(ErrorBody { error, code }) => (serde_json::from_value(code).ok(), error),
+            Err(_) => (None, "no reason given".into()),
+        };
         return Err(FetchError::Refused {
             addr: job.addr,
             path: job.path.clone(),
             status,
-            why: why.unwrap_or_else(|_| "no reason given".into()),
+            code,
+            why,
         });
     }
     let tag = response

@@ -3,6 +3,7 @@
 //! A member holds the station's frames, copies those that it has not received, answers requests, and takes over when the leader is
 //! gone. It does no I/O: whatever has to happen outside is queued as an [`Output`].
 
+mod access;
 mod copies;
 mod items;
 mod memory;
@@ -14,9 +15,9 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 
+use crate::api::request::{Done, PreparedResponse, Reply};
 use crate::control::artwork::Artwork;
 use crate::control::remotes::Control;
-use crate::control::request::{Answer, Request};
 use crate::library::service::SiteLibrary;
 use crate::monitor::metrics::BellCounts;
 use crate::node::http_client::Job;
@@ -64,7 +65,7 @@ pub(crate) enum Output {
     /// Make this request to another node, and pass the result to [`Member::handle_fetched`].
     Fetch(Job),
     /// Publish the node's state to watching clients, then answer. A client thus sees the effect of its own command.
-    Answer(Request, Answer),
+    Respond(PreparedResponse),
     /// Close the ports of the web page and MPD, which the next command may want before this one has exited.
     ReleasePorts,
     /// The participant takes this itself, and passes it to its sources.
@@ -152,7 +153,7 @@ pub(crate) struct Member {
     artwork: Artwork,
     copies: Copies,
     /// Requests that wait for the leader's answer, with their command numbers. The engine limits how many there are.
-    commands: Vec<(u64, Request)>,
+    commands: Vec<(u64, Reply<Done>)>,
     control: Control,
     /// The quorum that the user asked for, until the station's is known.
     quorum: Option<u16>,

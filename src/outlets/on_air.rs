@@ -7,7 +7,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::control::request::{Answer, NodeHandle, OnAir, RequestKind, Wanted};
+use crate::control::handle::NodeHandle;
+use crate::control::request::{GetOnAir, OnAir};
 use lanradio_media::ogg_export::OggChain;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random;
@@ -45,13 +46,11 @@ impl OggStream {
     /// Waits for the next pages. Returns `None` when the node has stopped.
     pub(crate) async fn next_pages(&mut self) -> Option<Vec<u8>> {
         loop {
-            let wanted = RequestKind::OnAir(Wanted {
+            let request = GetOnAir {
                 from: self.next,
                 ahead: 0,
-            });
-            let Answer::OnAir(on_air) = self.node.ask(wanted, self.client, TIMEOUT).await else {
-                return None;
             };
+            let on_air = self.node.call(request, self.client, TIMEOUT).await.ok()?;
             let now = Clock::new().now();
             let pages = match on_air {
                 Some(OnAir {

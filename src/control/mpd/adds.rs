@@ -9,7 +9,7 @@ use super::playlists::{self, RADIOS, radio_of};
 use super::protocol::{Ack, Add, Command, Place, Source};
 use super::track::Track;
 use super::view::View;
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
 use crate::library::request::{Choice, When};
 use lanradio_catalog::SongId;
 use lanradio_core::site::Saved;

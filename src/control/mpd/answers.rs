@@ -6,8 +6,8 @@ use super::orders::positions_of;
 use super::protocol::{Ack, Command, OneLine, Query, Tag};
 use super::track::Track;
 use super::view::{Entry, View};
+use crate::api::access::Role;
 use crate::control::songs::SongState;
-use crate::library::request::Role;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
 

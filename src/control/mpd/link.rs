@@ -11,10 +11,15 @@ use tokio::time::timeout;
 use super::orders::Action;
 use super::protocol::{Ack, AckCode};
 use super::station::Station;
-use crate::control::error::{ErrorClass, RequestError};
+use crate::api::access::Role;
+use crate::api::error::{ErrorClass, RequestError};
+use crate::api::request::{Call, Request};
+use crate::control::calls::AnyCall;
+use crate::control::handle::NodeHandle;
 use crate::control::news::Watcher;
-use crate::control::request::{Answer, NodeHandle, RequestKind, SiteRequest};
-use crate::library::request::{Choice, Enqueue, Role, When};
+use crate::control::request::{ChangeQueue, ChangeVolume};
+use crate::control::site::request::{EditSite, GetRole, GetSaved};
+use crate::library::request::{Choice, Enqueue, When};
 use lanradio_core::site::{Edit, Saved};
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
@@ -105,22 +110,22 @@ impl Link {
         }
     }
 
-    pub(super) async fn ask(&self, kind: RequestKind) -> Result<Answer, Ack> {
-        accepted(self.node()?.ask(kind, self.from, COMMAND_TIMEOUT).await)
+    pub(super) async fn call<R: Request>(&self, request: R) -> Result<R::Response, Ack>
+    where
+        AnyCall: From<Call<R>>,
+    {
+        Ok(self
+            .node()?
+            .call(request, self.from, COMMAND_TIMEOUT)
+            .await?)
     }
 
     pub(super) async fn role(&self) -> Result<Role, Ack> {
-        match self.ask(RequestKind::Role).await? {
-            Answer::Role(role, _) => Ok(role),
-            _ => Err(ack(&RequestError::Internal("expected a role"))),
-        }
+        Ok(self.call(GetRole).await?.role)
     }
 
     pub(super) async fn saved(&self) -> Result<Arc<Saved>, Ack> {
-        match self.ask(RequestKind::Saved).await? {
-            Answer::Saved(saved) => Ok(saved),
-            _ => Err(ack(&RequestError::Internal("expected the playlists"))),
-        }
+        self.call(GetSaved).await
     }
 
     /// Carries out actions in their order, up to the first that fails.
@@ -153,12 +158,10 @@ impl Link {
             repeat,
             ..Enqueue::new(number()?, choice)
         };
-        let kind = RequestKind::Enqueue(Box::new(enqueue));
-        let Answer::Enqueued(added) =
-            accepted(self.node()?.ask(kind, self.from, ENQUEUE_TIMEOUT).await)?
-        else {
-            return Err(ack(&RequestError::Internal("expected the new entries")));
-        };
+        let added = self
+            .node()?
+            .call(enqueue, self.from, ENQUEUE_TIMEOUT)
+            .await?;
         let ids = Vec::from_iter(added.ids.into_iter().map(TrackId::from));
         if let Some(last) = ids.last() {
             let is_listed = |link: &Link| {
@@ -180,49 +183,53 @@ impl Link {
     async fn carry_out(&self, action: Action) -> Result<(), Ack> {
         let number = number()?;
         let node = self.node()?;
-        let ask = |kind| node.ask(kind, self.from, COMMAND_TIMEOUT);
-        let answer = match action {
-            Action::Queue(change) => {
-                match (change, ask(RequestKind::Change { number, change }).await) {
-                    // Clients send these before they add music, and MPD accepts them while it is stopped.
-                    (
-                        Change::Clear
-                        | Change::Pause
-                        | Change::Resume
-                        | Change::Toggle
-                        | Change::Shuffle
-                        | Change::Repeat(Repeat::Off),
-                        Answer::Refused(RequestError::NothingOnAir),
-                    ) => return Ok(()),
-                    (_, answer) => answer,
-                }
-            }
+        match action {
+            Action::Queue(change) => match node
+                .call(ChangeQueue { number, change }, self.from, COMMAND_TIMEOUT)
+                .await
+            {
+                Err(RequestError::NothingOnAir) if is_accepted_while_stopped(change) => {}
+                Err(error) => return Err(error.into()),
+                Ok(_) => {}
+            },
             Action::Discard(song) => {
                 let change = Change::Remove(song);
                 // The song may already be gone.
-                let _ = ask(RequestKind::Change { number, change }).await;
-                return Ok(());
+                let _ = self.call(ChangeQueue { number, change }).await;
             }
             Action::Room(room, change) => {
                 let room = Some(room.to_string());
-                ask(RequestKind::Volume {
+                self.call(ChangeVolume {
                     number,
                     room,
                     change,
                 })
-                .await
+                .await?;
             }
             Action::AllRooms(change) => {
                 node.change_all_volumes(number, change, self.from, COMMAND_TIMEOUT)
-                    .await
+                    .await?;
             }
             Action::Saved(edit) => {
                 let edit = Edit::Saved(edit);
-                ask(RequestKind::Site(SiteRequest::Edit { number, edit })).await
+                self.call(EditSite { number, edit }).await?;
             }
-        };
-        accepted(answer).map(drop)
+        }
+        Ok(())
     }
+}
+
+/// Clients send these before they add music, and MPD accepts them while it is stopped.
+fn is_accepted_while_stopped(change: Change) -> bool {
+    matches!(
+        change,
+        Change::Clear
+            | Change::Pause
+            | Change::Resume
+            | Change::Toggle
+            | Change::Shuffle
+            | Change::Repeat(Repeat::Off)
+    )
 }
 
 /// A random number that identifies a request.
@@ -230,21 +237,16 @@ fn number() -> Result<u64, Ack> {
     random::node_id().map_err(|error| Ack::new(AckCode::System, error.to_string()))
 }
 
-fn accepted(answer: Answer) -> Result<Answer, Ack> {
-    match answer {
-        Answer::Refused(error) => Err(ack(&error)),
-        answer => Ok(answer),
+impl From<RequestError> for Ack {
+    fn from(error: RequestError) -> Ack {
+        let code = match error.class() {
+            _ if matches!(error, RequestError::TooManyWishes(_)) => AckCode::Permission,
+            ErrorClass::Invalid => AckCode::Argument,
+            ErrorClass::Forbidden => AckCode::Permission,
+            ErrorClass::NotFound => AckCode::NotThere,
+            ErrorClass::Conflict => AckCode::NothingPlays,
+            ErrorClass::Unavailable | ErrorClass::Internal => AckCode::System,
+        };
+        Ack::new(code, error.to_string())
     }
-}
-
-fn ack(error: &RequestError) -> Ack {
-    let code = match error.class() {
-        _ if matches!(error, RequestError::TooManyWishes(_)) => AckCode::Permission,
-        ErrorClass::Invalid => AckCode::Argument,
-        ErrorClass::Forbidden => AckCode::Permission,
-        ErrorClass::NotFound => AckCode::NotThere,
-        ErrorClass::Conflict => AckCode::NothingPlays,
-        ErrorClass::Unavailable | ErrorClass::Internal => AckCode::System,
-    };
-    Ack::new(code, error.to_string())
 }

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use super::protocol::{Ack, AckCode, Command, Order, Place, Songs};
 use super::view::View;
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
 use crate::control::songs::SongState;
 use lanradio_core::site::SavedEdit;
 use lanradio_wire::command::{Change, Repeat};

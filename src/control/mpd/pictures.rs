@@ -5,7 +5,7 @@ use super::lines::Lines;
 use super::link::Link;
 use super::protocol::{Ack, AckCode};
 use super::track::Track;
-use crate::control::request::{Answer, RequestKind};
+use crate::control::request::GetCover;
 use lanradio_media::picture::Picture;
 use lanradio_wire::TrackId;
 use lanradio_wire::cover::MAX_COVER_BYTES;
@@ -115,8 +115,5 @@ async fn fetch(
 }
 
 async fn of_entry(link: &Link, entry: TrackId) -> Option<Picture> {
-    match link.ask(RequestKind::Cover(entry)).await {
-        Ok(Answer::Picture(picture)) => Some(picture),
-        _ => None,
-    }
+    link.call(GetCover(entry)).await.ok()
 }

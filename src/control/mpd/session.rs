@@ -17,8 +17,9 @@ use super::protocol::{
     Ack, AckCode, Add, Command, Listing, Lookup, Order, Source, Stored, Tag, TagTypes,
 };
 use super::{answers, lookups};
+use crate::api::access::Role;
 use crate::control::pending::PendingHandle;
-use crate::library::request::{Choice, Role, When};
+use crate::library::request::{Choice, When};
 use lanradio_core::site::{Saved, SavedEdit};
 use lanradio_wire::TrackId;
 use lanradio_wire::command::Change;

@@ -9,8 +9,8 @@ use super::database::Database;
 use super::protocol::Changes;
 use super::stamps::Stamps;
 use super::view::View;
+use crate::control::handle::NodeHandle;
 use crate::control::news::News;
-use crate::control::request::NodeHandle;
 use lanradio_sys::clock::Clock;
 use lanradio_wire::time::Instant;
 

@@ -6,12 +6,15 @@ use std::sync::mpsc;
 
 use super::view::tests::{news, queue, room};
 use super::*;
-use crate::control::error::RequestError;
+use crate::api::access::Role;
+use crate::api::error::RequestError;
+use crate::api::request::Done;
+use crate::control::calls::{AnyCall, SiteCall, StationCall};
 use crate::control::news::Queue;
-use crate::control::request::{Answer, RequestKind};
+use crate::control::request::{ChangeVolume, GetCover, PlanVolumes, VolumePlan};
+use crate::control::site::request::Me;
 use crate::control::songs::Songs;
 use crate::control::songs::tests::{song, states};
-use crate::library::request::Role;
 use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waiter;
@@ -33,16 +36,53 @@ fn cover() -> Picture {
     Picture::of(&[&head[..], &[b'x'; 9_992]].concat()).unwrap()
 }
 
-fn in_words(kind: &RequestKind) -> String {
-    match kind {
-        RequestKind::Change { change, .. } => format!("{change:?}"),
-        RequestKind::Volume {
-            room: Some(room),
-            change,
-            ..
-        } => format!("{room} {change:?}"),
-        RequestKind::PlanVolumes { change, .. } => format!("all {change:?}"),
+fn in_words(call: &AnyCall) -> String {
+    match call {
+        AnyCall::Station(StationCall::ChangeQueue(call)) => format!("{:?}", call.request.change),
+        AnyCall::Station(StationCall::ChangeVolume(call)) => format!(
+            "{} {:?}",
+            call.request.room.as_ref().unwrap(),
+            call.request.change
+        ),
+        AnyCall::Station(StationCall::PlanVolumes(call)) => {
+            format!("all {:?}", call.request.change)
+        }
         other => format!("{other:?}"),
+    }
+}
+
+fn respond(call: AnyCall) {
+    match call {
+        AnyCall::Station(StationCall::ChangeQueue(call)) => {
+            call.respond(|request| match request.change {
+                Change::Previous => Err(Refusal::NothingPlays.into()),
+                Change::Clear => Err(RequestError::NothingOnAir),
+                _ => Ok(Done::PLAIN),
+            })
+        }
+        AnyCall::Station(StationCall::PlanVolumes(call)) => {
+            call.respond(|PlanVolumes { number, change }| {
+                let room = Some(NodeId(3).to_string());
+                Ok(VolumePlan::Commands(vec![ChangeVolume {
+                    number,
+                    room,
+                    change,
+                }]))
+            })
+        }
+        AnyCall::Station(StationCall::ChangeVolume(call)) => call.reply.send(Ok(Done::PLAIN)),
+        AnyCall::Station(StationCall::GetCover(call)) => {
+            call.respond(|GetCover(song)| {
+                (song.0[0] == b'a')
+                    .then(cover)
+                    .ok_or(RequestError::NoArtwork(song))
+            });
+        }
+        AnyCall::Site(SiteCall::GetRole(call)) => call.reply.send(Ok(Me {
+            role: Role::Staff,
+            wish_limit: 3,
+        })),
+        other => other.refuse(RequestError::Internal("the mock node lacks this request")),
     }
 }
 
@@ -54,29 +94,9 @@ impl Scene {
         let server = MpdServer::start(&EventLoop::start().unwrap(), any, node.clone()).unwrap();
         let (tell, asked) = mpsc::channel();
         let answer = move || {
-            while let Ok(request) = requests.recv() {
-                let answer = match request.kind {
-                    RequestKind::Change {
-                        change: Change::Previous,
-                        ..
-                    } => Answer::Refused(RequestError::Command(Refusal::NothingPlays)),
-                    RequestKind::PlanVolumes { number, change } => {
-                        Answer::Volumes(vec![(NodeId(3), number, change)])
-                    }
-                    RequestKind::Change {
-                        change: Change::Clear,
-                        ..
-                    } => Answer::Refused(RequestError::NothingOnAir),
-                    RequestKind::Role => Answer::Role(Role::Staff, 3),
-                    RequestKind::Cover(song) if song.0[0] == b'a' => Answer::Picture(cover()),
-                    RequestKind::Cover(song) => Answer::Refused(RequestError::NoArtwork(song)),
-                    _ => Answer::Content {
-                        kind: "",
-                        bytes: vec![],
-                    },
-                };
-                let _test_is_over = tell.send(in_words(&request.kind));
-                request.answer(answer);
+            for envelope in requests {
+                let _test_is_over = tell.send(in_words(&envelope.call));
+                respond(envelope.call);
             }
         };
         thread::spawn("answers", answer).unwrap();

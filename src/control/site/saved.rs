@@ -7,11 +7,12 @@ use serde_json::{Value, json};
 
 use super::client::{ask, no_node};
 use super::commands::warn_unless_stored;
-use super::table::{UNNAMED, aligned};
+use super::table::UNNAMED;
 use crate::console::{Console, title_of};
 use crate::control::leader::parse;
 use crate::error::AppError;
 use crate::monitor::health_details::of_length;
+use crate::monitor::table::columns;
 use crate::node::session::Session;
 use crate::sources::radio::shown;
 use lanradio_core::site::MAX_PLAYLIST_SONGS;
@@ -151,7 +152,7 @@ fn list<const N: usize>(
     match json {
         Some(json) => format!("{json}\n"),
         None if rows.len() == 1 => format!("{empty}\n"),
-        None => aligned(&rows),
+        None => columns(&rows),
     }
 }
 

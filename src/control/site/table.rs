@@ -1,9 +1,8 @@
 //! Formatting of a site's rooms as a table.
 
-use unicode_width::UnicodeWidthStr;
-
 use super::report::{Report, Room, Speaker};
 use crate::console::title_of;
+use crate::monitor::table::columns;
 use lanradio_sys::terminal::sanitize;
 
 /// What stands for the unnamed station in the table and on the command line.
@@ -29,7 +28,7 @@ pub(super) fn table(report: &Report) -> String {
         .name
         .iter()
         .map(|name| format!("{}\n\n", sanitize(name)));
-    name.collect::<String>() + &aligned(&rows) + &stations(report)
+    name.collect::<String>() + &columns(&rows) + &stations(report)
 }
 
 fn row(room: &Room, speaker: &Speaker) -> [String; 8] {
@@ -77,21 +76,7 @@ fn stations(report: &Report) -> String {
             sanitize(&playing),
         ]
     }));
-    format!("\n{}", aligned(&rows))
-}
-
-/// The rows, with their columns aligned.
-pub(crate) fn aligned<const N: usize>(rows: &[[String; N]]) -> String {
-    let widths: [usize; N] =
-        std::array::from_fn(|at| rows.iter().map(|row| row[at].width()).max().unwrap_or(0));
-    let line = |row: &[String; N]| {
-        let cells = row
-            .iter()
-            .zip(widths)
-            .map(|(cell, width)| format!("{cell}{}", " ".repeat(width + 2 - cell.width())));
-        cells.collect::<String>().trim_end().to_owned() + "\n"
-    };
-    rows.iter().map(line).collect()
+    format!("\n{}", columns(&rows))
 }
 
 #[cfg(test)]

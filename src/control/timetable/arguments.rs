@@ -4,7 +4,7 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::Timetable;
 use lanradio_timetable::{Action, Rule, When};

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::report::{Alarm, Day, Edge, Event, Report, Rule, Summary};
 use super::warnings::NO_CLOCK;
-use crate::control::site::table::aligned;
+use crate::monitor::table::columns;
 use crate::timetable::clock_words::origin;
 use lanradio_sys::terminal::sanitize;
 
@@ -213,7 +213,7 @@ fn today(day: &Day, rules: &BTreeMap<&str, &Rule>) -> String {
         0 => String::new(),
         more => format!("  and {more} more\n"),
     };
-    line(&format!("{heading}:")) + &aligned(&Vec::from_iter(rows)) + &more
+    line(&format!("{heading}:")) + &columns(&Vec::from_iter(rows)) + &more
 }
 
 fn action(rule: &Rule, edge: Edge) -> String {
@@ -264,7 +264,7 @@ fn table<const N: usize>(heading: [&str; N], rows: impl Iterator<Item = [String;
         }
     });
     rows.insert(0, heading);
-    aligned(&rows)
+    columns(&rows)
 }
 
 fn line(text: &str) -> String {

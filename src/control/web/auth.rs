@@ -13,8 +13,9 @@ use axum::response::Response;
 
 use super::limiter::is_for_nodes;
 use super::{Limits, body, content, refused};
+use crate::api::code::ErrorCode;
+use crate::control::handle::NodeHandle;
 use crate::control::json_list::MAX_LIST_BYTES;
-use crate::control::request::NodeHandle;
 use crate::control::timetable::request::MAX_SOUND_FILE_BYTES;
 pub(super) use crate::node::http_client::NONCE;
 use lanradio_sys::clock::Clock;
@@ -130,7 +131,10 @@ impl Authenticator {
                     tagged(route(request).await, signed).await
                 }
                 Some(request) => route(request).await,
-                None => refused(400, "the request body does not match its signature"),
+                None => refused(
+                    ErrorCode::InvalidRequest,
+                    "the request body does not match its signature",
+                ),
             },
             Access::Public | Access::Guest | Access::Password => route(request).await,
         }
@@ -151,7 +155,7 @@ fn bearer<B>(request: &Request<B>) -> Option<&str> {
 
 fn unauthorized() -> Response {
     let why = "this station has a passphrase: run lanradio key api, and send the password it prints as Authorization: Bearer PASSWORD";
-    let mut response = refused(401, why);
+    let mut response = refused(ErrorCode::PasswordRequired, why);
     response
         .headers_mut()
         .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
@@ -187,7 +191,7 @@ async fn tagged(response: Response, signed: Signed) -> Response {
     }
     let (mut head, body) = response.into_parts();
     let Ok(bytes) = to_bytes(body, MAX_LIST_BYTES).await else {
-        return refused(500, "the response is too long to sign");
+        return refused(ErrorCode::Internal, "the response is too long to sign");
     };
     if let Ok(tag) = HeaderValue::from_str(&signed.answer_tag(&bytes).to_hex()) {
         head.headers.insert(ANSWER_TAG, tag);

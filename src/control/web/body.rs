@@ -1,7 +1,14 @@
 //! Reading of request bodies, up to a size limit.
 
 use axum::body::Body;
+use axum::http::HeaderMap;
 use futures_util::StreamExt;
+use serde::de::DeserializeOwned;
+
+use super::guard::is_form;
+use super::{Client, HttpResult};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
 
 /// An oversized body is read up to this multiple of the limit before the connection is closed.
 const DRAIN_FACTOR: usize = 8;
@@ -31,5 +38,43 @@ pub(super) async fn read(body: Body, limit_bytes: usize) -> Result<Vec<u8>, Unre
         Ok(kept)
     } else {
         Err(Unread::TooLong)
+    }
+}
+
+/// Reads a command's arguments from a JSON body of up to `limit_bytes`, which may be empty.
+pub(super) async fn arguments<T: Default + DeserializeOwned>(
+    client: &Client,
+    headers: &HeaderMap,
+    body: Body,
+    limit_bytes: usize,
+) -> HttpResult<T> {
+    match json_body(client, headers, body, limit_bytes).await? {
+        bytes if bytes.is_empty() => Ok(T::default()),
+        bytes => {
+            serde_json::from_slice(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))
+        }
+    }
+}
+
+/// Reads a body of up to `limit_bytes`. Refuses the content types that a plain HTML form can send.
+pub(super) async fn json_body(
+    client: &Client,
+    headers: &HeaderMap,
+    body: Body,
+    limit_bytes: usize,
+) -> HttpResult<Vec<u8>> {
+    if is_form(headers) {
+        let why = "commands must be JSON; send Content-Type: application/json, as curl --json does";
+        return Err(RequestError::new(ErrorCode::UnsupportedMediaType, why));
+    }
+    match tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await {
+        Ok(Ok(bytes)) => Ok(bytes),
+        Ok(Err(Unread::TooLong)) => Err(RequestError::new(
+            ErrorCode::TooLarge,
+            "the request body is too long for a command",
+        )),
+        Ok(Err(Unread::Broken)) | Err(_) => Err(RequestError::Invalid(
+            "the request body is incomplete; send it again".into(),
+        )),
     }
 }

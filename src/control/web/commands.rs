@@ -1,19 +1,16 @@
 //! Queue and volume commands: `POST /api/v1/NAME`, with the arguments as a JSON body.
 
 use axum::body::Body;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::HeaderMap;
-use axum::response::Response;
 use futures_util::future::join;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use serde_json::json;
 
-use super::body::{Unread, read};
-use super::guard::is_form;
-use super::{Client, JSON, RequestKind, content, failed, refused, track_id};
-use crate::control::error::RequestError;
-use crate::control::request::Answer;
+use super::body::arguments;
+use super::{Client, HttpResult, json, track_id};
+use crate::api::error::RequestError;
+use crate::control::request::{CancelClips, ChangeQueue, ChangeVolume};
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
@@ -48,21 +45,40 @@ struct CommandBody {
 
 /// `POST /api/v1/{command}`.
 pub(super) async fn command(
-    State(client): State<Client>,
+    client: Client,
     Path(name): Path<String>,
     headers: HeaderMap,
     body: Body,
-) -> Response {
-    let given = match arguments(&client, &headers, body).await {
-        Ok(given) => given,
-        Err((status, why)) => return refused(status, &why),
-    };
-    match to_request(&name, given) {
-        Ok(RequestKind::PlanVolumes { number, change }) => {
-            client.change_all_volumes(number, change).await
+) -> HttpResult {
+    let given: CommandBody = arguments(&client, &headers, body, MAX_BYTES).await?;
+    let number = number(given.id.as_deref())?;
+    if name != "volume" {
+        let change = change(&name, &given).map_err(RequestError::Invalid)?;
+        return client.call_for_json(ChangeQueue { number, change }).await;
+    }
+    let change = volume(given.percent, given.by, given.muted).map_err(RequestError::Invalid)?;
+    match (given.all, given.room) {
+        (false, room) => {
+            client
+                .call_for_json(ChangeVolume {
+                    number,
+                    room,
+                    change,
+                })
+                .await
         }
-        Ok(kind) => client.content(kind).await,
-        Err(why) => refused(400, &why),
+        (true, None) => {
+            let timeout = client.shared.limits.command;
+            Ok(json(
+                &client
+                    .node()
+                    .change_all_volumes(number, change, client.from, timeout)
+                    .await?,
+            ))
+        }
+        (true, Some(_)) => Err(RequestError::Invalid(
+            "volume takes either room or all, not both".into(),
+        )),
     }
 }
 
@@ -74,92 +90,29 @@ struct CancelArguments {
 }
 
 /// `POST /api/v1/announce/cancel`.
-pub(super) async fn cancel(
-    State(client): State<Client>,
-    headers: HeaderMap,
-    body: Body,
-) -> Response {
-    let CancelArguments { id, announcement } = match arguments(&client, &headers, body).await {
-        Ok(arguments) => arguments,
-        Err((status, why)) => return refused(status, &why),
-    };
-    let (number, only) = match (number(id.as_deref()), announcement.as_deref().map(track_id)) {
-        (Err(why), _) => return refused(400, &why),
-        (_, Some(None)) => {
-            return refused(400, "announcement must be an id from POST /api/v1/announce");
+pub(super) async fn cancel(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let CancelArguments { id, announcement } =
+        arguments(&client, &headers, body, MAX_BYTES).await?;
+    let number = number(id.as_deref())?;
+    let only = match announcement.as_deref().map(track_id) {
+        Some(None) => {
+            return Err(RequestError::Invalid(
+                "announcement must be an id from POST /api/v1/announce".into(),
+            ));
         }
-        (Ok(number), only) => (number, only.flatten()),
+        only => only.flatten(),
     };
-    let node = client.shared.node.for_client(client.has_key);
+    let node = client.node();
     let timeout = client.shared.limits.command;
     let in_stream = node.cancel_announcements(number, only, client.from, timeout);
-    let clips = node.ask(RequestKind::CancelClips(only), client.from, timeout);
+    let clips = node.call(CancelClips(only), client.from, timeout);
     let cancelled = match join(in_stream, clips).await {
-        (Ok(count), Answer::Announcements(clips)) => Ok(count + clips.len()),
+        (Ok(count), Ok(clips)) => count + clips,
         // There was only a clip to cancel.
-        (Err(error), Answer::Announcements(clips))
-            if !clips.is_empty() && error != RequestError::CannotCancel =>
-        {
-            Ok(clips.len())
-        }
-        (in_stream, _) => in_stream,
+        (Err(error), Ok(clips)) if clips > 0 && error != RequestError::CannotCancel => clips,
+        (in_stream, _) => in_stream?,
     };
-    match cancelled {
-        Ok(count) => content(
-            JSON,
-            json!({ "done": true, "cancelled": count }).to_string(),
-        ),
-        Err(error) => failed(&error),
-    }
-}
-
-/// Reads a command's JSON body, which may be empty. An error is an HTTP status and its reason.
-pub(super) async fn arguments<T: Default + DeserializeOwned>(
-    client: &Client,
-    headers: &HeaderMap,
-    body: Body,
-) -> Result<T, (u16, String)> {
-    match json_body(client, headers, body, MAX_BYTES).await? {
-        bytes if bytes.is_empty() => Ok(T::default()),
-        bytes => serde_json::from_slice(&bytes).map_err(|error| (400, error.to_string())),
-    }
-}
-
-/// Reads a body of up to `limit_bytes`. Refuses the content types that a plain HTML form can send.
-pub(super) async fn json_body(
-    client: &Client,
-    headers: &HeaderMap,
-    body: Body,
-    limit_bytes: usize,
-) -> Result<Vec<u8>, (u16, String)> {
-    if is_form(headers) {
-        let why = "commands must be JSON; send Content-Type: application/json, as curl --json does";
-        return Err((415, why.into()));
-    }
-    match tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await {
-        Ok(Ok(bytes)) => Ok(bytes),
-        Ok(Err(Unread::TooLong)) => Err((413, "the request body is too long for a command".into())),
-        Ok(Err(Unread::Broken)) | Err(_) => {
-            Err((400, "the request body is incomplete; send it again".into()))
-        }
-    }
-}
-
-fn to_request(name: &str, given: CommandBody) -> Result<RequestKind, String> {
-    let number = number(given.id.as_deref())?;
-    if name == "volume" {
-        let change = volume(given.percent, given.by, given.muted)?;
-        return match (given.all, given.room) {
-            (false, room) => Ok(RequestKind::Volume {
-                number,
-                room,
-                change,
-            }),
-            (true, None) => Ok(RequestKind::PlanVolumes { number, change }),
-            (true, Some(_)) => Err("volume takes either room or all, not both".into()),
-        };
-    }
-    change(name, &given).map(|change| RequestKind::Change { number, change })
+    Ok(json(&json!({ "done": true, "cancelled": cancelled })))
 }
 
 /// The change that a volume command's arguments ask for.
@@ -181,11 +134,14 @@ pub(super) fn volume(
 }
 
 /// The number of a command with this `id`, or else a random one.
-pub(super) fn number(id: Option<&str>) -> Result<u64, String> {
+pub(super) fn number(id: Option<&str>) -> HttpResult<u64> {
     match id {
-        Some(id) => u64::from_str_radix(id, 16)
-            .map_err(|_| "id must be a random number of up to 16 hexadecimal digits".into()),
-        None => random::node_id().map_err(|error| error.to_string()),
+        Some(id) => u64::from_str_radix(id, 16).map_err(|_| {
+            RequestError::Invalid(
+                "id must be a random number of up to 16 hexadecimal digits".into(),
+            )
+        }),
+        None => random::node_id().map_err(|error| RequestError::System(error.to_string())),
     }
 }
 

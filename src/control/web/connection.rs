@@ -16,9 +16,8 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use hyper::body::Incoming;
-use hyper::service::{Service, service_fn};
+use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::service::TowerToHyperService;
 use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
@@ -26,8 +25,9 @@ use tokio_io_timeout::TimeoutStream;
 
 use super::auth::{Access, Authenticator};
 use super::limiter::{Admission, Permit};
-use super::routes::router;
-use super::{Client, JSON, Limits, error_json};
+use super::response::error_json;
+use super::{Client, JSON, Limits, routes};
+use crate::api::code::ErrorCode;
 use crate::control::pending::PendingHandle;
 use lanradio_sys::system::sockets::give_up_after;
 use lanradio_wire::signature::Signer;
@@ -84,12 +84,7 @@ pub(super) async fn handle(
             ..client.clone()
         };
         let same_client = client.clone();
-        let route = async |incoming| {
-            let Ok(response) = TowerToHyperService::new(router(client))
-                .call(incoming)
-                .await;
-            response
-        };
+        let route = async |incoming| routes::route(client, incoming).await;
         async move {
             Ok::<_, Infallible>(if is_full {
                 refusals.connection(TOO_MANY)
@@ -122,7 +117,11 @@ pub(super) async fn handle(
         _ => status_of(&held_back).unwrap_or(StatusCode::BAD_REQUEST),
     };
     let stream = stream.get_ref();
-    let written = stream.try_write(&refusal(status, &why(status, limits)));
+    let written = stream.try_write(&refusal(
+        status,
+        ErrorCode::of_status(status.as_u16()),
+        &why(status, limits),
+    ));
     let may_still_send = status != StatusCode::REQUEST_TIMEOUT;
     if written.is_ok() && may_still_send && SockRef::from(stream).shutdown(Shutdown::Write).is_ok()
     {
@@ -152,7 +151,11 @@ async fn discard(stream: &TcpStream) {
 /// Rejects a connection over the limit, without waiting for the client.
 pub(super) fn reject(stream: &TcpStream) {
     // Best effort: the response is lost if the socket cannot take it at once.
-    let _ = stream.try_write(&refusal(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY));
+    let _ = stream.try_write(&refusal(
+        StatusCode::SERVICE_UNAVAILABLE,
+        ErrorCode::Busy,
+        TOO_MANY,
+    ));
     // Closing a socket with unread input resets the connection, and the client could not read the response.
     let _ = stream.try_read(&mut [0; 4_096]);
 }
@@ -172,8 +175,8 @@ fn why(status: StatusCode, limits: Limits) -> String {
 }
 
 /// Serialises a complete error response.
-fn refusal(status: StatusCode, why: &str) -> Vec<u8> {
-    let body = error_json(why);
+fn refusal(status: StatusCode, code: ErrorCode, why: &str) -> Vec<u8> {
+    let body = error_json(code, why);
     let length = body.len();
     let head = format!(
         "HTTP/1.1 {status}\r\ncontent-type: {JSON}\r\ncontent-length: {length}\r\nconnection: close\r\n\r\n"

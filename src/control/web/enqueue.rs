@@ -1,16 +1,16 @@
 //! The routes that play from the library, and undo removals.
 
 use axum::body::Body;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::HeaderMap;
-use axum::response::Response;
 use serde::Deserialize;
 
-use super::commands::{MAX_BYTES, arguments, json_body, number};
-use super::site::station_name;
-use super::{Client, RequestKind, refused, track_id};
-use crate::control::request::SiteRequest;
-use crate::library::request::{Choice, Enqueue, When};
+use super::body::arguments;
+use super::commands::{MAX_BYTES, number};
+use super::site::{forward_command, station_name};
+use super::{Client, HttpResult, json, track_id};
+use crate::api::error::RequestError;
+use crate::library::request::{Added, Choice, Enqueue, EnqueueAt, Undo, When};
 use lanradio_catalog::{AlbumId, SongId};
 use lanradio_core::station::queue::EntryId;
 
@@ -41,77 +41,45 @@ struct UndoArguments {
 }
 
 /// `POST /api/v1/enqueue`.
-pub(super) async fn here(State(client): State<Client>, headers: HeaderMap, body: Body) -> Response {
-    enqueue(&client, None, &headers, body).await
+pub(super) async fn here(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let given = arguments(&client, &headers, body, client.shared.limits.body_bytes).await?;
+    Ok(json(&Added::from(client.call(to_request(given)?).await?)))
 }
 
 /// `POST /api/v1/stations/{station}/enqueue`.
 pub(super) async fn at_station(
-    State(client): State<Client>,
+    client: Client,
     Path(station): Path<String>,
     headers: HeaderMap,
     body: Body,
-) -> Response {
-    enqueue(&client, Some(station_name(station)), &headers, body).await
+) -> HttpResult {
+    let given = arguments(&client, &headers, body, client.shared.limits.body_bytes).await?;
+    let request = EnqueueAt {
+        station: station_name(station),
+        enqueue: to_request(given)?,
+    };
+    client.call_for_json(request).await
 }
 
 /// `POST /api/v1/undo`.
-pub(super) async fn undo(State(client): State<Client>, headers: HeaderMap, body: Body) -> Response {
-    let given = arguments::<UndoArguments>(&client, &headers, body).await;
-    match given.and_then(|given| number(given.id.as_deref()).map_err(|why| (400, why))) {
-        Ok(number) => client.content(RequestKind::Undo { number }).await,
-        Err((status, why)) => refused(status, &why),
-    }
+pub(super) async fn undo(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let UndoArguments { id } = arguments(&client, &headers, body, MAX_BYTES).await?;
+    let number = number(id.as_deref())?;
+    Ok(json(&Added::from(client.call(Undo { number }).await?)))
 }
 
 /// `POST /api/v1/stations/{station}/undo`.
 pub(super) async fn undo_at_station(
-    State(client): State<Client>,
+    client: Client,
     Path(station): Path<String>,
     headers: HeaderMap,
     body: Body,
-) -> Response {
-    match json_body(&client, &headers, body, MAX_BYTES).await {
-        Ok(bytes) => {
-            let forward = SiteRequest::Forward {
-                station: station_name(station),
-                path: "/api/v1/undo".into(),
-                body: Some(bytes),
-            };
-            client.content(RequestKind::Site(forward)).await
-        }
-        Err((status, why)) => refused(status, &why),
-    }
+) -> HttpResult {
+    forward_command(&client, station, "undo", &headers, body).await
 }
 
-async fn enqueue(
-    client: &Client,
-    station: Option<String>,
-    headers: &HeaderMap,
-    body: Body,
-) -> Response {
-    match json_body(client, headers, body, client.shared.limits.body_bytes)
-        .await
-        .map(|bytes| parse(&bytes))
-    {
-        Ok(Ok(enqueue)) => {
-            client
-                .content(RequestKind::Enqueue(Box::new(Enqueue {
-                    station,
-                    ..enqueue
-                })))
-                .await
-        }
-        Ok(Err(why)) => refused(400, &why),
-        Err((status, why)) => refused(status, &why),
-    }
-}
-
-fn parse(body: &[u8]) -> Result<Enqueue, String> {
-    let given: Arguments = match body {
-        [] => Arguments::default(),
-        body => serde_json::from_slice(body).map_err(|error| error.to_string())?,
-    };
+fn to_request(given: Arguments) -> HttpResult<Enqueue> {
+    let invalid = |why: &str| Err(RequestError::Invalid(why.into()));
     let choices = [
         given.songs.map(Choice::Songs),
         given.album.map(Choice::Album),
@@ -124,16 +92,15 @@ fn parse(body: &[u8]) -> Result<Enqueue, String> {
     ];
     let mut choices = choices.into_iter().flatten();
     let (Some(choice), None) = (choices.next(), choices.next()) else {
-        return Err(
-            "give exactly one of songs, album, artist, folder, find, playlist, radio and address"
-                .into(),
+        return invalid(
+            "give exactly one of songs, album, artist, folder, find, playlist, radio and address",
         );
     };
     let when = match (given.when, given.before.as_deref().map(track_id)) {
         (when, None) => when.unwrap_or_default(),
         (None, Some(Some(song))) => When::Before(EntryId(song.0)),
-        (None, Some(None)) => return Err("before must be a song id from GET /api/v1/queue".into()),
-        (Some(_), Some(_)) => return Err("give either when or before, not both".into()),
+        (None, Some(None)) => return invalid("before must be a song id from GET /api/v1/queue"),
+        (Some(_), Some(_)) => return invalid("give either when or before, not both"),
     };
     Ok(Enqueue {
         when,
@@ -147,6 +114,11 @@ fn parse(body: &[u8]) -> Result<Enqueue, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn parse(body: &[u8]) -> Result<Enqueue, String> {
+        let given = serde_json::from_slice(body).map_err(|error| error.to_string())?;
+        to_request(given).map_err(|error| error.to_string())
+    }
 
     #[test]
     fn forwarded_request_arrives_unchanged() {
@@ -178,7 +150,7 @@ mod tests {
     #[test]
     fn unclear_requests_are_refused() {
         for (body, why) in [
-            ("", "exactly one"),
+            ("{}", "exactly one"),
             (r#"{"find":"a","artist":"b"}"#, "exactly one"),
             (r#"{"find":"a","when":"soon"}"#, "unknown variant"),
             (r#"{"find":"a","before":"x"}"#, "a song id"),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 
@@ -31,7 +31,7 @@ pub(super) struct Topics {
 
 /// `GET /api/v1/events`.
 pub(super) async fn events(
-    State(client): State<Client>,
+    client: Client,
     Query(selection): Query<Selection>,
     Query(topics): Query<Topics>,
 ) -> Response {

@@ -5,28 +5,21 @@
 //! only a page served from here may make one.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
-use axum::middleware::Next;
 use axum::response::Response;
 
-use super::{Shared, refused};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
 
+/// The header with which a client shows that the request does not come from a plain HTML form.
+const NOT_A_FORM_HEADER: &str = "x-lanradio";
 /// Domains that are reserved for local networks, so nobody can register a name in them on the internet.
 const LOCAL_DOMAINS: [&str; 4] = [".local", ".lan", ".internal", ".home.arpa"];
 
-/// Refuses requests that a foreign web site may have sent, and adds security headers to the response.
-pub(super) async fn guard(
-    State(shared): State<Arc<Shared>>,
-    request: Request,
-    next: Next,
-) -> Response {
-    let mut response = match refusal(&request, &shared.node.names) {
-        Some((status, why)) => refused(status, &why),
-        None => next.run(request).await,
-    };
+/// Adds the headers that restrict what a browser does with a response.
+pub(super) fn with_security_headers(mut response: Response) -> Response {
     // The web page and the stream have policies of their own.
     for (name, value) in [
         (
@@ -44,8 +37,8 @@ pub(super) async fn guard(
     response
 }
 
-/// The status and the reason, if the request must be refused.
-fn refusal(request: &Request, names: &[String]) -> Option<(u16, String)> {
+/// Refuses a request that a foreign web site may have sent.
+pub(super) fn check(request: &Request, names: &[String]) -> Result<(), RequestError> {
     let headers = request.headers();
     let named = request.uri().authority().map(|name| name.as_str());
     let mut hosts = all(headers, &header::HOST).chain(named);
@@ -54,13 +47,24 @@ fn refusal(request: &Request, names: &[String]) -> Option<(u16, String)> {
         let why = format!(
             "{name} is not a known name of this computer: use its IP address, or start lanradio with --http-name {name}"
         );
-        return Some((421, why));
+        return Err(RequestError::new(ErrorCode::UnknownHost, why));
     }
     let changes = ![Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method());
-    (changes && !is_from_here(headers)).then(|| {
-        let why = "other web sites cannot make changes; use this computer's own web page, or a client such as curl";
-        (403, why.into())
-    })
+    if changes && !is_from_here(headers) {
+        return Err(RequestError::Forbidden(
+            "other web sites cannot make changes; use this computer's own web page, or a client such as curl",
+        ));
+    }
+    Ok(())
+}
+
+/// Refuses an upload that a plain HTML form could have sent.
+pub(super) fn check_upload(headers: &HeaderMap) -> Result<(), RequestError> {
+    if is_form(headers) && !headers.contains_key(NOT_A_FORM_HEADER) {
+        let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
+        return Err(RequestError::new(ErrorCode::UnsupportedMediaType, why));
+    }
+    Ok(())
 }
 
 /// All values of a header. A value that is not text becomes a placeholder that matches no host or origin.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::body::{Body, Bytes};
-use axum::extract::{FromRequestParts, Path, Query, State};
+use axum::extract::{FromRequestParts, Path, Query};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
@@ -14,9 +14,10 @@ use axum::routing::{get, post};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Answer, Client, JSON, RequestKind, body, content, failed, refused};
+use super::{Client, HttpResult, body, content, json, refused};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
 use crate::control::news::ms_of;
-use crate::library::request::Role;
 use crate::library::service::manifest::State as VolumeState;
 use crate::library::service::{Input, SiteLibrary};
 use lanradio_catalog::{Album, Artist, Catalog, Folder, Song, SongId};
@@ -30,8 +31,6 @@ const SEARCH_GROUPS: usize = 12;
 /// The timeout for reading a cover for a client, or a file for another node.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
-const NO_LIBRARY: &str =
-    "this command holds no library; ask a computer that runs lanradio listen or lanradio send";
 const NO_SONG: &str =
     "the library has no song with this id; GET /api/v1/library/search finds songs";
 
@@ -46,7 +45,7 @@ pub(super) struct Paging {
 struct LocalLibrary(SiteLibrary);
 
 /// The routes for people and for other nodes.
-pub(super) fn routes() -> Router<Client> {
+pub(super) fn routes() -> Router {
     Router::new()
         .route("/api/v1/library", get(summary))
         .route("/api/v1/library/search", get(search))
@@ -107,15 +106,16 @@ impl Paging {
     }
 }
 
-impl FromRequestParts<Client> for LocalLibrary {
-    type Rejection = Response;
+impl FromRequestParts<()> for LocalLibrary {
+    type Rejection = RequestError;
 
-    async fn from_request_parts(_: &mut Parts, client: &Client) -> Result<LocalLibrary, Response> {
+    async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<LocalLibrary> {
+        let client = Client::from_request_parts(parts, &()).await?;
         let library = &client.shared.node.library;
         if library.exists() {
             Ok(LocalLibrary(library.clone()))
         } else {
-            Err(refused(503, NO_LIBRARY))
+            Err(RequestError::NoLibrary)
         }
     }
 }
@@ -148,7 +148,7 @@ async fn summary(LocalLibrary(library): LocalLibrary) -> Response {
             "scanning": listing.state == VolumeState::Scanning,
         })
     });
-    found(json!({
+    json(&json!({
         "songs": snapshot.catalog.len(),
         "albums": snapshot.catalog.albums().len(),
         "artists": snapshot.catalog.artists().len(),
@@ -183,7 +183,7 @@ async fn search(
         .take(groups)
         .map(artist_json)
         .collect();
-    found(page)
+    json(&page)
 }
 
 async fn songs(
@@ -195,7 +195,7 @@ async fn songs(
     match chosen_artist(&catalog, &filter) {
         Some(artist) => {
             let songs = artist.map_or_else(|| catalog.songs(), |artist| artist.songs());
-            found(paging.page("songs", songs, song_json))
+            json(&paging.page("songs", songs, song_json))
         }
         None => no_artist(),
     }
@@ -204,13 +204,16 @@ async fn songs(
 async fn song(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Response {
     let catalog = library.catalog();
     let song = id.parse().ok().and_then(|id| catalog.song(id));
-    song.map_or_else(|| refused(404, NO_SONG), |song| found(song_json(song)))
+    song.map_or_else(
+        || refused(ErrorCode::NotInLibrary, NO_SONG),
+        |song| json(&song_json(song)),
+    )
 }
 
 /// A file may get other artwork and keep its id, so browsers cache the picture only for an hour.
 async fn cover(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Response {
     let Ok(id) = id.parse() else {
-        return refused(404, NO_SONG);
+        return refused(ErrorCode::NotInLibrary, NO_SONG);
     };
     match tokio::time::timeout(READ_TIMEOUT, library.cover(id)).await {
         Ok(Some(picture)) => {
@@ -222,10 +225,13 @@ async fn cover(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> R
             response
         }
         Ok(None) => refused(
-            404,
+            ErrorCode::NoArtwork,
             "this song has no artwork, or its computer or disk is away",
         ),
-        Err(_) => refused(503, "the song's disk did not respond in time; try again"),
+        Err(_) => refused(
+            ErrorCode::Timeout,
+            "the song's disk did not respond in time; try again",
+        ),
     }
 }
 
@@ -238,7 +244,7 @@ async fn albums(
     match chosen_artist(&catalog, &filter) {
         Some(artist) => {
             let albums = artist.map_or_else(|| catalog.albums(), |artist| artist.albums());
-            found(paging.page("albums", albums, album_json))
+            json(&paging.page("albums", albums, album_json))
         }
         None => no_artist(),
     }
@@ -252,15 +258,15 @@ async fn album(
     let catalog = library.catalog();
     let Some(album) = id.parse().ok().and_then(|id| catalog.album(id)) else {
         let why = "the library has no album with this id; GET /api/v1/library/albums lists them";
-        return refused(404, why);
+        return refused(ErrorCode::NotInLibrary, why);
     };
     let mut page = paging.page("songs", album.songs(), song_json);
     page["album"] = album_json(album);
-    found(page)
+    json(&page)
 }
 
 async fn artists(LocalLibrary(library): LocalLibrary, Query(paging): Query<Paging>) -> Response {
-    found(paging.page("artists", library.catalog().artists(), artist_json))
+    json(&paging.page("artists", library.catalog().artists(), artist_json))
 }
 
 /// The subfolders and the songs are one list, which is paged as a whole.
@@ -272,7 +278,7 @@ async fn folders(
     let catalog = library.catalog();
     let Some(folder) = catalog.folder(&filter.path) else {
         let why = "the library has no such folder; GET /api/v1/library/folders lists the top level";
-        return refused(404, why);
+        return refused(ErrorCode::NotInLibrary, why);
     };
     let folders = folder.folders().len();
     let songs = folder.songs().len();
@@ -281,14 +287,10 @@ async fn folders(
     let mut page = paging.page("folders", folder.folders(), folder_json);
     page["songs"] = rest.take(paging.limit() - shown).map(song_json).collect();
     page["total"] = (folders + songs).into();
-    found(page)
+    json(&page)
 }
 
-async fn rescan(
-    LocalLibrary(library): LocalLibrary,
-    State(client): State<Client>,
-    body: Body,
-) -> Response {
+async fn rescan(LocalLibrary(library): LocalLibrary, client: Client, body: Body) -> HttpResult {
     let limits = client.shared.limits;
     let bytes = tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await;
     let arguments = match bytes {
@@ -297,23 +299,23 @@ async fn rescan(
         _ => None,
     };
     let Some(Rescan { forget }) = arguments else {
-        return refused(400, r#"send no body, or {"forget": true}"#);
+        return Err(RequestError::Invalid(
+            r#"send no body, or {"forget": true}"#.into(),
+        ));
     };
-    match client.ask(RequestKind::Role).await {
-        Answer::Role(Role::Staff, _) => start_rescan(&library, forget, true),
-        Answer::Refused(error) => failed(&error),
-        _ => refused(
-            403,
+    client
+        .require_staff(
             "only staff can rescan the library; do this on a computer that sends or listens",
-        ),
-    }
+        )
+        .await?;
+    Ok(start_rescan(&library, forget, true))
 }
 
 fn start_rescan(library: &SiteLibrary, forgets: bool, spreads: bool) -> Response {
     if library.send(Input::Rescan { forgets, spreads }) {
-        found(json!({ "done": true }))
+        json(&json!({ "done": true }))
     } else {
-        refused(503, "the library is busy; try again")
+        refused(ErrorCode::Busy, "the library is busy; try again")
     }
 }
 
@@ -327,11 +329,7 @@ fn chosen_artist<'a>(catalog: &'a Catalog, filter: &Filter) -> Option<Option<Art
 
 fn no_artist() -> Response {
     let why = "the library has no such artist; GET /api/v1/library/artists lists them";
-    refused(404, why)
-}
-
-fn found(document: Value) -> Response {
-    content(JSON, document.to_string())
+    refused(ErrorCode::NotInLibrary, why)
 }
 
 fn cover_path(song: SongId) -> String {

@@ -6,14 +6,15 @@
 use std::convert::Infallible;
 
 use axum::body::Body;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{Answer, BLOCKS, Client, JSON, RequestKind, content, failed, refused};
-use crate::control::request::{OnAir, Wanted};
+use super::{BLOCKS, Client, HttpResult, content, json};
+use crate::api::error::RequestError;
+use crate::control::request::GetOnAir;
 use crate::outlets::on_air::OggStream;
 use lanradio_wire::{Slot, StationId};
 
@@ -31,7 +32,7 @@ const MEDIA_POLICY: [(header::HeaderName, &str); 1] = [(
 )];
 
 /// `GET /stream.opus`.
-pub(super) async fn stream(State(client): State<Client>, headers: HeaderMap) -> Response {
+pub(super) async fn stream(client: Client, headers: HeaderMap) -> Response {
     let range = range_of(&headers);
     let length = range.map_or(u64::MAX, |(first, last)| last - first + 1);
     let state = (
@@ -82,16 +83,13 @@ fn range_of(headers: &HeaderMap) -> Option<(u64, u64)> {
 }
 
 /// `GET /api/v1/time`.
-pub(super) async fn time(State(client): State<Client>) -> Response {
-    client
-        .on_air(Wanted::default(), |on_air| {
-            content(
-                JSON,
-                json!({ "station": on_air.station.to_string(), "heard_us": on_air.heard_us })
-                    .to_string(),
-            )
-        })
-        .await
+pub(super) async fn time(client: Client) -> HttpResult {
+    let on_air = client
+        .call(GetOnAir::default())
+        .await?
+        .ok_or(RequestError::NoStation)?;
+    let time = json!({ "station": on_air.station.to_string(), "heard_us": on_air.heard_us });
+    Ok((NO_STORE, json(&time)).into_response())
 }
 
 #[derive(Deserialize)]
@@ -102,50 +100,22 @@ pub(super) struct SoundQuery {
 
 /// `GET /api/v1/sound?station=ID&from=SLOT`. The response is big-endian: station (u32), plan (u32), first slot (u64), and then each packet
 /// prefixed with its length (u16).
-pub(super) async fn sound(
-    State(client): State<Client>,
-    Query(query): Query<SoundQuery>,
-) -> Response {
+pub(super) async fn sound(client: Client, Query(query): Query<SoundQuery>) -> HttpResult {
     let station = query
         .station
         .and_then(|id| u32::from_str_radix(&id, 16).ok())
         .map(StationId);
-    let wanted = Wanted {
+    let request = GetOnAir {
         from: station.zip(query.from.map(Slot)),
         ahead: u64::MAX,
     };
-    client
-        .on_air(
-            wanted,
-            |OnAir {
-                 station,
-                 plan,
-                 first,
-                 packets,
-                 ..
-             }| {
-                let mut bytes = [
-                    &station.0.to_be_bytes()[..],
-                    &plan.0.to_be_bytes(),
-                    &first.0.to_be_bytes(),
-                ]
-                .concat();
-                for packet in packets {
-                    bytes.extend((packet.len() as u16).to_be_bytes());
-                    bytes.extend(packet);
-                }
-                content(BLOCKS, bytes)
-            },
-        )
-        .await
-}
-
-impl Client {
-    async fn on_air(&self, wanted: Wanted, answer: impl FnOnce(OnAir) -> Response) -> Response {
-        match self.ask(RequestKind::OnAir(wanted)).await {
-            Answer::OnAir(Some(on_air)) => (NO_STORE, answer(on_air)).into_response(),
-            Answer::Refused(error) => failed(&error),
-            _ => refused(404, "this node is not receiving a station"),
-        }
+    let on_air = client.call(request).await?.ok_or(RequestError::NoStation)?;
+    let mut bytes = Vec::from(on_air.station.0.to_be_bytes());
+    bytes.extend(on_air.plan.0.to_be_bytes());
+    bytes.extend(on_air.first.0.to_be_bytes());
+    for packet in on_air.packets {
+        bytes.extend((packet.len() as u16).to_be_bytes());
+        bytes.extend(packet);
     }
+    Ok((NO_STORE, content(BLOCKS, bytes)).into_response())
 }

@@ -13,7 +13,7 @@ use std::sync::LazyLock;
 
 use axum::Router;
 use axum::extract::rejection::QueryRejection;
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
@@ -21,6 +21,7 @@ use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::Deserialize;
 
 use super::{Client, content, refused};
+use crate::api::code::ErrorCode;
 use crate::control::qr_code;
 
 /// `connect-src http:` lets the page reach another node when its own is gone.
@@ -105,12 +106,12 @@ static FOLDER: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// The routes of the page's modules and style.
-pub(super) fn routes() -> Router<Client> {
+pub(super) fn routes() -> Router {
     Router::new().route("/page/{digest}/{*name}", get(file))
 }
 
 /// `GET /`.
-pub(super) async fn page(State(client): State<Client>) -> Response {
+pub(super) async fn page(client: Client) -> Response {
     let headers = [
         (header::CONTENT_SECURITY_POLICY, POLICY),
         (header::CACHE_CONTROL, "no-store"),
@@ -141,7 +142,10 @@ fn is_loaded_later(name: &str) -> bool {
 async fn file(Path((digest, name)): Path<(String, String)>, headers: HeaderMap) -> Response {
     let is_current = FOLDER.strip_prefix("/page/") == Some(&digest);
     let Some((_, source)) = FILES.iter().find(|(known, _)| is_current && *known == name) else {
-        return refused(404, "this release has no such file; reload the web page");
+        return refused(
+            ErrorCode::NotFound,
+            "this release has no such file; reload the web page",
+        );
     };
     let kind = if name.ends_with(".css") {
         "text/css; charset=utf-8"
@@ -210,7 +214,7 @@ pub(super) async fn qr_code(query: Result<Query<QrQuery>, QueryRejection>) -> Re
     match svg {
         Some(svg) => content("image/svg+xml", svg),
         None => refused(
-            400,
+            ErrorCode::InvalidRequest,
             "address must be an IP address and a port, as in ?address=192.0.2.7:7777",
         ),
     }

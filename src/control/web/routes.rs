@@ -1,126 +1,119 @@
-//! The HTTP routes, and the request that each one makes to the node.
+//! The table of HTTP routes.
 
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::LazyLock;
 
 use axum::Router;
 use axum::body::Body;
-use axum::extract::rejection::QueryRejection;
-use axum::extract::{Path, Query, State};
-use axum::http::header;
-use axum::middleware;
-use axum::response::Response;
+use axum::http::{Request, header};
+use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post, put};
+use hyper::service::Service;
+use hyper_util::service::TowerToHyperService;
 
-use super::body::{self, Unread};
+use super::response::error_json;
 use super::{
-    Client, JSON, RequestKind, commands, cover, enqueue, events, guard, library, listening, page,
-    refused, saved, site, sounds, timetable, track_id, upload,
+    Client, JSON, commands, content, cover, enqueue, events, guard, library, listening, page,
+    refused, saved, site, sounds, station, timetable, tracks, upload,
 };
+use crate::api::code::ErrorCode;
 use lanradio_core::station::node::ProposalFormat;
-use lanradio_core::station::replication::PlanRequest;
-use lanradio_wire::PlanDigest;
 
 /// The longest error message from axum that is passed on.
 const MAX_REASON_BYTES: usize = 1_024;
 
-/// The routes, for one client.
-pub(super) fn router(client: Client) -> Router {
+/// Built for the first request, and shared by all servers.
+static ROUTER: LazyLock<Router> = LazyLock::new(router);
+
+/// Responds to an authenticated request.
+pub(super) async fn route(client: Client, mut request: Request<Body>) -> Response {
+    let response = match guard::check(&request, &client.shared.node.names) {
+        Ok(()) => {
+            request.extensions_mut().insert(client);
+            let Ok(response) = TowerToHyperService::new(ROUTER.clone()).call(request).await;
+            errors_as_json(response).await
+        }
+        Err(error) => error.into_response(),
+    };
+    guard::with_security_headers(response)
+}
+
+fn router() -> Router {
     Router::new()
         .route("/", get(page::page))
         .route("/qr.svg", get(page::qr_code))
-        .route(
-            "/status",
-            get(|client, Query(Limit { limit })| ask(client, RequestKind::Status { limit })),
-        )
-        .route(
-            "/stop",
-            post(|client| ask(client, RequestKind::Stop)),
-        )
+        .route("/opus-decoder.js", get(page::decoder))
+        .route("/status", get(station::status))
+        .route("/metrics", get(station::metrics))
+        .route("/stop", post(station::stop))
+        .route("/dismiss", post(station::dismiss))
         .route(
             "/programme",
-            get(|client| ask(client, RequestKind::Programme))
-            .post(|client, body| propose(client, ProposalFormat::Released, body)),
-        )
-        .route("/queue", post(|client, body| propose(client, ProposalFormat::Current, body)))
-        .route(
-            "/api/v1/queue",
-            get(|client, Query(selection)| ask(client, RequestKind::Queue(selection))),
+            get(station::programme)
+                .post(|client, body| station::propose(client, ProposalFormat::Released, body)),
         )
         .route(
-            "/api/v1/rooms",
-            get(|client| ask(client, RequestKind::Rooms)),
+            "/queue",
+            post(|client, body| station::propose(client, ProposalFormat::Current, body)),
         )
-        .route("/metrics", get(|client| ask(client, RequestKind::Metrics)))
-        .route("/dismiss", post(dismiss))
-        .route("/opus-decoder.js", get(page::decoder))
+        .route("/plan/{digest}", get(station::plan))
+        .route("/tracks/{id}", get(tracks::track))
         .route(listening::STREAM, get(listening::stream))
+        .route("/api/v1/queue", get(station::queue))
+        .route("/api/v1/rooms", get(station::rooms))
         .route("/api/v1/time", get(listening::time))
         .route("/api/v1/sound", get(listening::sound))
-        .route("/api/v1/announce", post(upload::announce).put(upload::announce))
+        .route(
+            "/api/v1/announce",
+            post(upload::announce).put(upload::announce),
+        )
         .route("/api/v1/announce/cancel", post(commands::cancel))
         .route("/api/v1/events", get(events::events))
         .route("/api/v1/songs", post(upload::upload))
         .route("/api/v1/songs/{name}", put(upload::upload))
         .route("/{name}", put(upload::upload).fallback(no_such_path))
         .route("/api/v1/songs/{id}/cover", get(cover::cover))
+        .route("/api/v1/me", get(site::me))
         .route("/api/v1/site", get(site::show))
         .route("/api/v1/site/export", get(site::export))
         .route("/api/v1/site/import", post(site::import))
         .route("/api/v1/site/{command}", post(site::command))
         .route("/api/v1/stations/{station}/queue", get(site::queue))
-        .route("/api/v1/stations/{station}/{command}", post(site::station_command))
-        .route("/api/v1/stations/{station}/enqueue", post(enqueue::at_station))
-        .route("/api/v1/stations/{station}/undo", post(enqueue::undo_at_station))
+        .route(
+            "/api/v1/stations/{station}/{command}",
+            post(site::station_command),
+        )
+        .route(
+            "/api/v1/stations/{station}/enqueue",
+            post(enqueue::at_station),
+        )
+        .route(
+            "/api/v1/stations/{station}/undo",
+            post(enqueue::undo_at_station),
+        )
         .route("/api/v1/enqueue", post(enqueue::here))
         .route("/api/v1/undo", post(enqueue::undo))
-        .route("/api/v1/me", get(|client| ask(client, RequestKind::Role)))
+        .route("/api/v1/{command}", post(commands::command))
         .merge(library::routes())
         .merge(saved::routes())
         .merge(timetable::routes())
         .merge(sounds::routes())
         .merge(page::routes())
-        .route("/api/v1/{command}", post(commands::command))
-        .route("/plan/{digest}", get(plan))
-        .route("/tracks/{id}", get(track))
         .fallback(no_such_path)
-        .method_not_allowed_fallback(|| async {
-            refused(
-                405,
-                "method not allowed: use GET to read, and POST for changes (/programme, /stop and /api/v1/{command})",
-            )
-        })
-        .layer(middleware::from_fn_with_state(
-            Arc::clone(&client.shared),
-            guard::guard,
-        ))
-        .layer(middleware::map_response(errors_as_json))
-        .with_state(client)
-}
-
-async fn ask(State(client): State<Client>, kind: RequestKind) -> Response {
-    client.content(kind).await
-}
-
-#[derive(serde::Deserialize)]
-struct Limit {
-    limit: Option<usize>,
-}
-
-#[derive(serde::Deserialize)]
-struct DismissQuery {
-    name: Option<String>,
-}
-
-async fn dismiss(client: State<Client>, Query(query): Query<DismissQuery>) -> Response {
-    ask(client, RequestKind::Dismiss(query.name)).await
+        .method_not_allowed_fallback(wrong_method)
 }
 
 /// Released command-line clients look for the first three words of this message.
 async fn no_such_path() -> Response {
     refused(
-        404,
+        ErrorCode::NoSuchPath,
         "no such path; see GET /status, /programme, /api/v1/queue, /tracks/{id} and /tracks/{id}.opus",
+    )
+}
+
+async fn wrong_method() -> Response {
+    refused(
+        ErrorCode::MethodNotAllowed,
+        "method not allowed: use GET to read, and POST for changes (/programme, /stop and /api/v1/{command})",
     )
 }
 
@@ -137,85 +130,9 @@ async fn errors_as_json(response: Response) -> Response {
     }
     let message = axum::body::to_bytes(response.into_body(), MAX_REASON_BYTES).await;
     let message = message.unwrap_or_default();
-    refused(status.as_u16(), &String::from_utf8_lossy(&message))
-}
-
-async fn propose(State(client): State<Client>, format: ProposalFormat, body: Body) -> Response {
-    let limits = client.shared.limits;
-    let refusal = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await
-    {
-        Ok(Ok(bytes)) => return client.content(RequestKind::Append(format, bytes)).await,
-        Ok(Err(Unread::TooLong)) => {
-            let most = limits.body_bytes;
-            refused(
-                413,
-                &format!("the request body exceeds {most} bytes; send less per request"),
-            )
-        }
-        Ok(Err(Unread::Broken)) => refused(
-            400,
-            "the request body does not match its headers; send it with a correct content-length",
-        ),
-        Err(_) => refused(
-            408,
-            "timed out waiting for the request body; send all of it at once",
-        ),
-    };
-    client
-        .shared
-        .refusals
-        .bodies
-        .fetch_add(1, Ordering::Relaxed);
-    refusal
-}
-
-#[derive(serde::Deserialize)]
-struct PlanQuery {
-    queue: Option<String>,
-}
-
-async fn plan(
-    State(client): State<Client>,
-    Path(digest): Path<String>,
-    Query(query): Query<PlanQuery>,
-) -> Response {
-    let Ok(digest @ ..0x100_0000) = u32::from_str_radix(&digest, 16) else {
-        return refused(404, "a plan digest has six hexadecimal digits");
-    };
-    match PlanRequest::parse(PlanDigest(digest), query.queue.as_deref()) {
-        Some(request) => client.content(RequestKind::Plan(request)).await,
-        None => refused(400, "queue must be 0, AUTHOR.NUMBER or AUTHOR.NUMBER.FIRST"),
-    }
-}
-
-#[derive(serde::Deserialize)]
-struct Piece {
-    #[serde(default)]
-    from: u64,
-    /// If present, only the frames that exist now are sent, without waiting for more.
-    once: Option<String>,
-}
-
-async fn track(
-    State(client): State<Client>,
-    Path(name): Path<String>,
-    piece: Result<Query<Piece>, QueryRejection>,
-) -> Response {
-    let Ok(Query(piece)) = piece else {
-        return refused(400, "from must be a frame number, as in ?from=250");
-    };
-    let (id, file) = match name.strip_suffix(".opus") {
-        Some(id) => (id, true),
-        None => (&*name, false),
-    };
-    let Some(track) = track_id(id) else {
-        return refused(
-            404,
-            "a track id has 32 hexadecimal digits; GET /programme lists the ids",
-        );
-    };
-    if file {
-        return client.file(track).await;
-    }
-    client.frames(track, piece.from, piece.once.is_some()).await
+    let body = error_json(
+        ErrorCode::of_status(status.as_u16()),
+        &String::from_utf8_lossy(&message),
+    );
+    (status, content(JSON, body)).into_response()
 }

@@ -1,24 +1,22 @@
 //! The routes of the saved playlists and radios.
 
-use std::sync::Arc;
-
 use axum::Router;
-use axum::body::{Body, to_bytes};
-use axum::extract::{Path, Query, State};
+use axum::body::Body;
+use axum::extract::{Path, Query};
 use axum::http::HeaderMap;
-use axum::response::Response;
 use axum::routing::{get, post};
-use serde::Deserialize;
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::commands::{json_body, number};
+use super::commands::number;
 use super::library::{Paging, song_json};
-use super::site::{is_staff, station_name};
-use super::{Answer, Client, JSON, RequestKind, content, failed, refused};
-use crate::control::error::RequestError;
-use crate::control::json_list::MAX_LIST_BYTES;
-use crate::control::request::SiteRequest;
+use super::site::station_name;
+use super::{Client, HttpResult, body, json};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::api::request::Done;
+use crate::control::request::GetQueue;
+use crate::control::site::request::{EditSite, ForwardQuery, GetSaved};
 use crate::control::songs::{Selection, SongState};
 use crate::library::request::Choice;
 use crate::sources::radio::Reach;
@@ -62,51 +60,40 @@ struct Queued {
     library_id: Option<SongId>,
 }
 
-/// An error is the response that refuses the request.
-type Outcome<T = Response> = Result<T, Box<Response>>;
+/// The response to a command for a playlist.
+#[derive(Serialize)]
+struct PlaylistEdited {
+    #[serde(flatten)]
+    done: Done,
+    /// For commands that add songs: how many, and which is the first.
+    #[serde(flatten)]
+    details: Value,
+}
 
-pub(super) fn routes() -> Router<Client> {
+pub(super) fn routes() -> Router {
     Router::new()
-        .route(
-            "/api/v1/playlists",
-            get(async |client, named, paging| {
-                into_response(playlists(client, named, paging).await)
-            }),
-        )
-        .route(
-            "/api/v1/radios",
-            get(async |client| into_response(radios(client).await)),
-        )
-        .route(
-            "/api/v1/playlists/{command}",
-            post(async |client, name, headers, body| {
-                into_response(change_playlist(client, name, headers, body).await)
-            }),
-        )
-        .route(
-            "/api/v1/radios/{command}",
-            post(async |client, name, headers, body| {
-                into_response(change_radio(client, name, headers, body).await)
-            }),
-        )
+        .route("/api/v1/playlists", get(playlists))
+        .route("/api/v1/radios", get(radios))
+        .route("/api/v1/playlists/{command}", post(change_playlist))
+        .route("/api/v1/radios/{command}", post(change_radio))
 }
 
 async fn playlists(
-    State(client): State<Client>,
+    client: Client,
     Query(named): Query<Named>,
     Query(paging): Query<Paging>,
-) -> Outcome {
-    let saved = saved(&client).await?;
+) -> HttpResult {
+    let saved = client.call(GetSaved).await?;
     let Some(name) = named.name else {
         let all = saved
             .playlists
             .iter()
             .map(|one| json!({ "name": one.name, "songs": one.songs.len() }));
-        return Ok(found(&json!({ "playlists": Value::from_iter(all) })));
+        return Ok(json(&json!({ "playlists": Value::from_iter(all) })));
     };
     let playlist = saved
         .playlist(&name)
-        .ok_or_else(|| failed(&RequestError::NoSuchPlaylist(name)))?;
+        .ok_or(RequestError::NoSuchPlaylist(name))?;
     let catalog = client.shared.node.library.catalog();
     let ids = playlist.songs.iter().copied().map(SongId);
     let mut page = paging.page("songs", ids, |id| {
@@ -115,12 +102,12 @@ async fn playlists(
             .map_or_else(|| json!({ "id": id, "available": false }), song_json)
     });
     page["name"] = json!(playlist.name);
-    Ok(found(&page))
+    Ok(json(&page))
 }
 
-async fn radios(State(client): State<Client>) -> Outcome {
-    let saved = saved(&client).await?;
-    let is_staff = is_staff(&client).await;
+async fn radios(client: Client) -> HttpResult {
+    let saved = client.call(GetSaved).await?;
+    let is_staff = client.is_staff().await?;
     let all = saved.radios.iter().map(|radio| {
         if is_staff {
             json!({ "name": radio.name, "address": radio.address })
@@ -128,17 +115,17 @@ async fn radios(State(client): State<Client>) -> Outcome {
             json!({ "name": radio.name })
         }
     });
-    Ok(found(&json!({ "radios": Value::from_iter(all) })))
+    Ok(json(&json!({ "radios": Value::from_iter(all) })))
 }
 
 async fn change_playlist(
-    State(client): State<Client>,
+    client: Client,
     Path(command): Path<String>,
     headers: HeaderMap,
     body: Body,
-) -> Outcome {
+) -> HttpResult {
     let (number, name, given) = arguments(&client, &headers, body).await?;
-    let needs = |what: &str| Box::new(refused(400, &format!("{command} needs {what}")));
+    let needs = |what: &str| RequestError::Invalid(format!("{command} needs {what}"));
     let position = || {
         given
             .position
@@ -171,38 +158,39 @@ async fn change_playlist(
         }
         "delete" => SavedEdit::DeletePlaylist(name),
         _ => {
-            return Err(refused(
-                400,
-                "unknown command; the commands are save, add, remove, move, rename, delete",
-            )
-            .into());
+            return Err(RequestError::Invalid(
+                "unknown command; the commands are save, add, remove, move, rename, delete".into(),
+            ));
         }
     };
-    let mut done: serde_json::Map<String, Value> = ask_json(&client, request(number, edit)).await?;
-    done.extend(details.as_object().cloned().unwrap_or_default());
-    Ok(found(&done.into()))
+    let done = client.call(request(number, edit)).await?;
+    Ok(json(&PlaylistEdited { done, details }))
 }
 
 async fn change_radio(
-    State(client): State<Client>,
+    client: Client,
     Path(command): Path<String>,
     headers: HeaderMap,
     body: Body,
-) -> Outcome {
+) -> HttpResult {
     let (number, name, given) = arguments(&client, &headers, body).await?;
     let edit = match (command.as_str(), given.address) {
         ("save", Some(address)) => {
             // A private address is saved too, because some node may be allowed to play it.
             Reach::default()
                 .check(address.trim())
-                .map_err(|error| refused(400, &error.to_string()))?;
+                .map_err(|error| RequestError::Invalid(error.to_string()))?;
             SavedEdit::SaveRadio(name, address)
         }
-        ("save", None) => return Err(refused(400, "save needs an address").into()),
+        ("save", None) => return Err(RequestError::Invalid("save needs an address".into())),
         ("delete", _) => SavedEdit::DeleteRadio(name),
-        _ => return Err(refused(400, "unknown command; the commands are save, delete").into()),
+        _ => {
+            return Err(RequestError::Invalid(
+                "unknown command; the commands are save, delete".into(),
+            ));
+        }
     };
-    Ok(client.content(request(number, edit)).await)
+    client.call_for_json(request(number, edit)).await
 }
 
 /// The number of a command, the name that it concerns, and its other arguments.
@@ -210,23 +198,19 @@ async fn arguments(
     client: &Client,
     headers: &HeaderMap,
     body: Body,
-) -> Outcome<(u64, String, Arguments)> {
-    let bytes = json_body(client, headers, body, client.shared.limits.body_bytes).await;
-    let bytes = bytes.map_err(|(status, why)| refused(status, &why))?;
-    let mut given: Arguments = match &bytes[..] {
-        [] => Arguments::default(),
-        bytes => serde_json::from_slice(bytes).map_err(|error| refused(400, &error.to_string()))?,
-    };
+) -> HttpResult<(u64, String, Arguments)> {
+    let mut given: Arguments =
+        body::arguments(client, headers, body, client.shared.limits.body_bytes).await?;
     let name = given
         .name
         .take()
-        .ok_or_else(|| refused(400, "give the name of the playlist or radio"))?;
-    let number = number(given.id.as_deref()).map_err(|why| refused(400, &why))?;
+        .ok_or_else(|| RequestError::Invalid("give the name of the playlist or radio".into()))?;
+    let number = number(given.id.as_deref())?;
     Ok((number, name, given))
 }
 
 /// The songs that a command names, and how many of the queue's are left out.
-async fn chosen_songs(client: &Client, given: Arguments) -> Outcome<(Vec<SongId>, usize)> {
+async fn chosen_songs(client: &Client, given: Arguments) -> HttpResult<(Vec<SongId>, usize)> {
     let choices = [
         given.songs.map(Choice::Songs),
         given.album.map(Choice::Album),
@@ -239,38 +223,49 @@ async fn chosen_songs(client: &Client, given: Arguments) -> Outcome<(Vec<SongId>
         (Some(Choice::Songs(songs)), None, false) if songs.is_empty() => Ok((songs, 0)),
         (Some(choice), None, false) => {
             let songs = choice.songs(&client.shared.node.library.catalog(), &Saved::default());
-            Ok((songs.map_err(|error| failed(&error))?, 0))
+            Ok((songs?, 0))
         }
-        (None, _, true) => match upcoming(ask_json(client, queue_request(given.station)).await?) {
-            (songs, _) if songs.is_empty() => Err(refused(
-                409,
+        (None, _, true) => match upcoming(queue_of(client, given.station).await?) {
+            (songs, _) if songs.is_empty() => Err(RequestError::new(
+                ErrorCode::Conflict,
                 "the queue has no songs from the library; add some first",
-            )
-            .into()),
+            )),
             upcoming => Ok(upcoming),
         },
-        _ => Err(refused(
-            400,
-            "give exactly one of songs, album, artist, folder, find and queue",
-        )
-        .into()),
+        _ => Err(RequestError::Invalid(
+            "give exactly one of songs, album, artist, folder, find and queue".into(),
+        )),
     }
 }
 
-/// Asks for just enough of a queue to notice that it is too long for a playlist.
-fn queue_request(station: Option<String>) -> RequestKind {
+/// Just enough of a station's queue to notice that it is too long for a playlist.
+async fn queue_of(client: &Client, station: Option<String>) -> HttpResult<Queue> {
     let around = MAX_PLAYLIST_SONGS + 1;
-    match station {
-        None => RequestKind::Queue(Selection {
+    let Some(station) = station else {
+        let selection = Selection {
             around: Some(around),
             ..Selection::default()
-        }),
-        Some(station) => RequestKind::Site(SiteRequest::Forward {
-            station: station_name(station),
-            path: format!("/api/v1/queue?around={around}"),
-            body: None,
-        }),
-    }
+        };
+        let songs = client
+            .call(GetQueue)
+            .await?
+            .songs
+            .select(&selection)
+            .flatten();
+        let songs = songs.map(|song| Queued {
+            state: song.state,
+            library_id: song.library_id,
+        });
+        return Ok(Queue {
+            songs: songs.collect(),
+        });
+    };
+    let request = ForwardQuery {
+        station: station_name(station),
+        path: format!("/api/v1/queue?around={around}"),
+    };
+    serde_json::from_slice(&client.call(request).await?)
+        .map_err(|_| RequestError::Internal("the other node's response cannot be read"))
 }
 
 /// The current and waiting songs in the order in which they play, and how many of them are not in the library.
@@ -285,39 +280,11 @@ fn upcoming(Queue { mut songs }: Queue) -> (Vec<SongId>, usize) {
     (ids, skipped)
 }
 
-fn request(number: u64, edit: SavedEdit) -> RequestKind {
-    RequestKind::Site(SiteRequest::Edit {
+fn request(number: u64, edit: SavedEdit) -> EditSite {
+    EditSite {
         number,
         edit: Edit::Saved(edit),
-    })
-}
-
-async fn saved(client: &Client) -> Outcome<Arc<Saved>> {
-    match client.ask(RequestKind::Saved).await {
-        Answer::Saved(saved) => Ok(saved),
-        Answer::Refused(error) => Err(failed(&error).into()),
-        _ => Err(failed(&RequestError::Internal("expected playlists and radios")).into()),
     }
-}
-
-async fn ask_json<T: DeserializeOwned>(client: &Client, kind: RequestKind) -> Outcome<T> {
-    let response = client.content(kind).await;
-    if !response.status().is_success() {
-        return Err(response.into());
-    }
-    let bytes = to_bytes(response.into_body(), MAX_LIST_BYTES)
-        .await
-        .unwrap_or_default();
-    serde_json::from_slice(&bytes)
-        .map_err(|_| failed(&RequestError::Internal("the node's answer cannot be read")).into())
-}
-
-fn found(value: &Value) -> Response {
-    content(JSON, value.to_string())
-}
-
-fn into_response(outcome: Outcome) -> Response {
-    outcome.unwrap_or_else(|refusal| *refusal)
 }
 
 #[cfg(test)]

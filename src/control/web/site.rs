@@ -1,16 +1,18 @@
 //! The routes of the site, and those that reach another station through this node.
 
 use axum::body::Body;
-use axum::extract::{Path, RawQuery, State};
+use axum::extract::{Path, RawQuery};
 use axum::http::HeaderMap;
-use axum::response::Response;
 use serde::Deserialize;
 
-use super::commands::{self, MAX_BYTES, arguments, json_body};
-use super::{Answer, Client, RequestKind, refused};
-use crate::control::request::SiteRequest;
+use super::body::{arguments, json_body};
+use super::commands::{self, MAX_BYTES};
+use super::{Client, HttpResult, JSON, content};
+use crate::api::error::RequestError;
 use crate::control::site::backup;
-use crate::library::request::Role;
+use crate::control::site::request::{
+    EditSite, ExportSite, ForwardCommand, ForwardQuery, GetRole, GetSite,
+};
 use lanradio_core::site::Edit;
 use lanradio_wire::site::Channel;
 
@@ -40,112 +42,93 @@ struct Arguments {
     limit: Option<u16>,
 }
 
+/// `GET /api/v1/me`.
+pub(super) async fn me(client: Client) -> HttpResult {
+    client.call_for_json(GetRole).await
+}
+
 /// `GET /api/v1/site`.
-pub(super) async fn show(State(client): State<Client>) -> Response {
-    client.content(RequestKind::Site(SiteRequest::Show)).await
+pub(super) async fn show(client: Client) -> HttpResult {
+    client.call_for_json(GetSite).await
 }
 
 /// `GET /api/v1/site/export`.
-pub(super) async fn export(State(client): State<Client>) -> Response {
-    if !is_staff(&client).await {
-        return refused(
-            403,
-            "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site",
-        );
-    }
-    client.content(RequestKind::Site(SiteRequest::Export)).await
+pub(super) async fn export(client: Client) -> HttpResult {
+    let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
+    client.require_staff(why).await?;
+    Ok(content(JSON, client.call(ExportSite).await?))
 }
 
 /// `POST /api/v1/site/import`.
-pub(super) async fn import(
-    State(client): State<Client>,
-    headers: HeaderMap,
-    body: Body,
-) -> Response {
-    let bytes = match json_body(&client, &headers, body, MAX_BACKUP_BYTES).await {
-        Ok(bytes) => bytes,
-        Err((status, why)) => return refused(status, &why),
-    };
-    let edit = backup::parse(&bytes).map(Edit::Import);
-    carry_out(&client, None, edit.map_err(|error| error.to_string())).await
+pub(super) async fn import(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let bytes = json_body(&client, &headers, body, MAX_BACKUP_BYTES).await?;
+    let values = backup::parse(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))?;
+    let number = commands::number(None)?;
+    client
+        .call_for_json(EditSite {
+            number,
+            edit: Edit::Import(values),
+        })
+        .await
 }
 
 /// `POST /api/v1/site/{command}`.
 pub(super) async fn command(
-    State(client): State<Client>,
+    client: Client,
     Path(name): Path<String>,
     headers: HeaderMap,
     body: Body,
-) -> Response {
-    match arguments::<Arguments>(&client, &headers, body).await {
-        Ok(mut arguments) => carry_out(&client, arguments.id.take(), edit(&name, arguments)).await,
-        Err((status, why)) => refused(status, &why),
-    }
+) -> HttpResult {
+    let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
+    let number = commands::number(given.id.as_deref())?;
+    let edit = edit(&name, given).map_err(RequestError::Invalid)?;
+    client.call_for_json(EditSite { number, edit }).await
 }
 
 /// `GET /api/v1/stations/{station}/queue`.
 pub(super) async fn queue(
-    State(client): State<Client>,
+    client: Client,
     Path(station): Path<String>,
     RawQuery(query): RawQuery,
-) -> Response {
-    let path = format!("/api/v1/queue?{}", query.unwrap_or_default());
-    forward(&client, station, path, None).await
+) -> HttpResult {
+    let request = ForwardQuery {
+        station: station_name(station),
+        path: format!("/api/v1/queue?{}", query.unwrap_or_default()),
+    };
+    Ok(content(JSON, client.call(request).await?))
 }
 
 /// `POST /api/v1/stations/{station}/{command}`.
 pub(super) async fn station_command(
-    State(client): State<Client>,
+    client: Client,
     Path((station, name)): Path<(String, String)>,
     headers: HeaderMap,
     body: Body,
-) -> Response {
+) -> HttpResult {
     // The other node trusts this one as a member, so only these commands may be forwarded.
     if !commands::COMMANDS.split(", ").any(|known| known == name) {
-        return refused(
-            400,
-            &format!("unknown command; the commands are {}", commands::COMMANDS),
-        );
+        return Err(RequestError::Invalid(format!(
+            "unknown command; the commands are {}",
+            commands::COMMANDS
+        )));
     }
-    match json_body(&client, &headers, body, MAX_BYTES).await {
-        Ok(bytes) => forward(&client, station, format!("/api/v1/{name}"), Some(bytes)).await,
-        Err((status, why)) => refused(status, &why),
-    }
+    forward_command(&client, station, &name, &headers, body).await
 }
 
-async fn forward(
+/// Passes a command to a node of the station that the path names.
+pub(super) async fn forward_command(
     client: &Client,
     station: String,
-    path: String,
-    body: Option<Vec<u8>>,
-) -> Response {
-    let station = station_name(station);
-    client
-        .content(RequestKind::Site(SiteRequest::Forward {
-            station,
-            path,
-            body,
-        }))
-        .await
-}
-
-async fn carry_out(client: &Client, id: Option<String>, edit: Result<Edit, String>) -> Response {
-    match edit.and_then(|edit| Ok((commands::number(id.as_deref())?, edit))) {
-        Ok((number, edit)) => {
-            client
-                .content(RequestKind::Site(SiteRequest::Edit { number, edit }))
-                .await
-        }
-        Err(why) => refused(400, &why),
-    }
-}
-
-/// Whether the client may do everything.
-pub(super) async fn is_staff(client: &Client) -> bool {
-    matches!(
-        client.ask(RequestKind::Role).await,
-        Answer::Role(Role::Staff, _)
-    )
+    command: &str,
+    headers: &HeaderMap,
+    body: Body,
+) -> HttpResult {
+    let request = ForwardCommand {
+        station: station_name(station),
+        path: format!("/api/v1/{command}"),
+        body: json_body(client, headers, body, MAX_BYTES).await?,
+    };
+    Ok(content(JSON, client.call(request).await?))
 }
 
 /// Translates a station's name in a request, in which `-` means the unnamed one.

@@ -4,15 +4,19 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::body::{Body, BodyDataStream};
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use axum::http::HeaderMap;
 use axum::response::Response;
 use axum::routing::{get, post};
 use serde::Deserialize;
 
-use super::upload::{Refusal, is_on, name_of, refuse};
-use super::{Answer, Client, RequestKind, refused, respond};
-use crate::control::timetable::request::{MAX_SOUND_FILE_BYTES, TimetableRequest};
+use super::upload::{is_on, name_of, refuse};
+use super::{BLOCKS, Client, HttpResult, content, json};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::control::timetable::request::{
+    AddSound, AddedSound, GetSound, MAX_SOUND_FILE_BYTES, MayAddSound,
+};
 
 /// The timeout for storing a sound. It allows a small computer to encode a minute of sound, and another node to copy it.
 const STORE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -24,22 +28,22 @@ struct SoundQuery {
     replace: Option<String>,
 }
 
-pub(super) fn routes() -> Router<Client> {
+pub(super) fn routes() -> Router {
     Router::new()
         .route("/api/v1/schedule/sounds", post(upload).put(upload))
         .route("/api/v1/schedule/sounds/{id}", get(copy))
 }
 
 async fn upload(
-    State(client): State<Client>,
+    client: Client,
     Query(query): Query<SoundQuery>,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
     let mut pieces = body.into_data_stream();
     match store(&client, &query, &headers, &mut pieces).await {
-        Ok(answer) => respond(answer).await,
-        Err(refusal) => refuse(refusal, &headers, pieces).await,
+        Ok(sound) => json(&sound),
+        Err(error) => refuse(error, &headers, pieces).await,
     }
 }
 
@@ -48,28 +52,34 @@ async fn store(
     query: &SoundQuery,
     headers: &HeaderMap,
     pieces: &mut BodyDataStream,
-) -> Result<Answer, Refusal> {
+) -> HttpResult<AddedSound> {
     let name = name_of(&query.name);
     if name.is_empty() {
-        return Err((400, "give the sound a name, as in ?name=bell.mp3".into()));
+        return Err(RequestError::Invalid(
+            "give the sound a name, as in ?name=bell.mp3".into(),
+        ));
     }
-    let may_add = RequestKind::Timetable(TimetableRequest::MayAddSound);
+    let may_add = client.call(MayAddSound);
     let (file, _permit) = client
         .spool(may_add, MAX_SOUND_FILE_BYTES as u64, headers, pieces)
         .await?;
-    let kind = RequestKind::Timetable(TimetableRequest::AddSound {
+    let request = AddSound {
         file: Box::new(file),
         name,
         replaces: is_on(query.replace.as_deref()),
-    });
-    let node = client.shared.node.for_client(client.has_key);
-    Ok(node.ask(kind, client.from, STORE_TIMEOUT).await)
+    };
+    client
+        .node()
+        .call(request, client.from, STORE_TIMEOUT)
+        .await
 }
 
-async fn copy(State(client): State<Client>, Path(id): Path<String>) -> Response {
-    let Ok(id) = id.parse() else {
-        return refused(404, "a sound's id has 32 hexadecimal digits");
-    };
-    let kind = RequestKind::Timetable(TimetableRequest::Sound(id));
-    client.content(kind).await
+async fn copy(client: Client, Path(id): Path<String>) -> HttpResult {
+    let id = id.parse().map_err(|_| {
+        RequestError::new(
+            ErrorCode::NotFound,
+            "a sound's id has 32 hexadecimal digits",
+        )
+    })?;
+    Ok(content(BLOCKS, client.call(GetSound(id)).await?))
 }

@@ -10,7 +10,12 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
 use super::*;
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Done};
+use crate::control::calls::{AnyCall, ClipCall, StationCall};
+use crate::control::json_list::JsonList;
 use crate::control::news::{News, Queue, Room, Rooms};
+use crate::control::request::*;
 use crate::control::songs::Songs;
 use crate::control::songs::tests::{song, states};
 use crate::key::passphrase::Passphrase;
@@ -29,6 +34,7 @@ use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
 use lanradio_wire::command::{Change, Refusal};
 use lanradio_wire::keys::{Key, Keyring};
+use lanradio_wire::room::VolumeChange;
 use lanradio_wire::signature::sign;
 
 /// Longer than anything takes, on any machine.
@@ -51,32 +57,26 @@ const SHORT: Limits = Limits {
     command: Duration::from_millis(1_500),
 };
 
-/// Starts a server whose questions `answer` answers, on a thread of its own, until the server is gone.
-fn serve(
-    limits: Limits,
-    answer: impl FnMut(&RequestKind) -> Option<Answer> + Send + 'static,
-) -> HttpServer {
-    serve_behind(None, limits, answer)
+/// The document with which [`accept`] responds to `GET /status` and `GET /programme`.
+const FINE: &[u8] = br#"{"fine":true,"songs":[]}"#;
+
+/// Starts a server whose requests go to `handle`, on a thread of its own, until the server is gone.
+fn serve(limits: Limits, handle: impl FnMut(AnyCall) + Send + 'static) -> HttpServer {
+    serve_behind(None, limits, handle)
 }
 
 fn serve_behind(
     passphrase: Option<Passphrase>,
     limits: Limits,
-    mut answer: impl FnMut(&RequestKind) -> Option<Answer> + Send + 'static,
+    mut handle: impl FnMut(AnyCall) + Send + 'static,
 ) -> HttpServer {
     let waiter = Waiter::new().unwrap();
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
     let (node, requests) = NodeHandle::new(waiter.waker());
-    let node = node.behind(passphrase, false);
+    let node = node.with_passphrase(passphrase, false);
     let server = HttpServer::start(&EventLoop::start().unwrap(), any, node, limits).unwrap();
     thread::spawn("answers", move || {
-        let mut unanswered = Vec::new();
-        while let Ok(request) = requests.recv() {
-            match answer(&request.kind) {
-                Some(said) => request.answer(said),
-                None => unanswered.push(request),
-            }
-        }
+        requests.iter().for_each(|envelope| handle(envelope.call));
         drop(waiter);
     })
     .unwrap();
@@ -95,11 +95,46 @@ fn ask(server: &HttpServer, path: &str, body: Option<&[u8]>) -> Result<Vec<u8>, 
     fetch(&job, u32::MAX)
 }
 
-fn says(text: &str) -> Option<Answer> {
-    Some(Answer::Content {
-        kind: "text/plain",
-        bytes: text.as_bytes().to_vec(),
-    })
+/// A node that grants every request, with the least possible content.
+fn accept(call: AnyCall) {
+    let fine = || {
+        JsonList::new(
+            &serde_json::json!({ "fine": true }),
+            "songs",
+            std::iter::empty::<Option<()>>(),
+        )
+    };
+    let AnyCall::Station(call) = call else {
+        let AnyCall::Clip(ClipCall::CancelClips(call)) = call else {
+            panic!("{call:?}")
+        };
+        return call.reply.send(Ok(0));
+    };
+    match call {
+        StationCall::GetStatus(Call { reply, .. })
+        | StationCall::GetProgramme(Call { reply, .. }) => reply.send(Ok(fine())),
+        StationCall::Propose(Call { reply, .. })
+        | StationCall::MayUpload(Call { reply, .. })
+        | StationCall::MayAnnounce(Call { reply, .. })
+        | StationCall::AddUpload(Call { reply, .. })
+        | StationCall::Stop(Call { reply, .. }) => reply.send(Ok(())),
+        StationCall::ChangeQueue(call) => call.reply.send(Ok(Done::PLAIN)),
+        StationCall::GetAnnouncements(call) => call.reply.send(Ok(Vec::new())),
+        StationCall::GetPlan(call) => call.reply.send(Ok(Vec::new())),
+        StationCall::GetOnAir(call) => call.reply.send(Ok(None)),
+        StationCall::GetFrames(call) => call.reply.send(Ok(FrameRun {
+            bytes: Vec::new(),
+            next: 0,
+            is_last: true,
+        })),
+        other => panic!("{other:?}"),
+    }
+}
+
+/// A node that holds on to its requests, and never responds.
+fn never_respond() -> impl FnMut(AnyCall) + Send {
+    let mut waiting = Vec::new();
+    move |call| waiting.push(call)
 }
 
 fn status_of(result: Result<Vec<u8>, FetchError>) -> u16 {
@@ -127,6 +162,8 @@ fn refusal_of(said: &[u8]) -> (u16, String) {
     let length = format!("content-length: {}", body.len());
     assert!(head.contains(&length), "{head}\n{body}");
     let told: serde_json::Value = serde_json::from_str(body).unwrap();
+    let code: ErrorCode = serde_json::from_value(told["code"].clone()).unwrap();
+    assert_eq!(code.http_status().to_string(), head[9..12]);
     let why = told["error"].as_str().unwrap();
     (head[9..12].parse().unwrap(), why.to_owned())
 }

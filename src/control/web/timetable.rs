@@ -5,25 +5,22 @@ mod files;
 mod work;
 
 use axum::Router;
-use axum::extract::{Query, State};
-use axum::response::Response;
+use axum::extract::Query;
 use axum::routing::{get, post};
 use jiff::civil::Date;
 use serde::Deserialize;
 
-use super::{Client, RequestKind};
-use crate::control::error::RequestError;
-use crate::control::request::Answer;
+use super::{Client, HttpResult};
 use crate::control::timetable::arguments::invalid;
 use crate::control::timetable::report::{MAX_DAYS, Report};
-use crate::control::timetable::request::TimetableRequest;
-use work::{ask, json_off_thread};
+use crate::control::timetable::request::{GetLog, GetOwnLog, GetSituation};
+use work::json_off_thread;
 
 /// How many bells the log lists by default, and at most.
 const LOG_BELLS: usize = 100;
 const MAX_LOG_BELLS: usize = 1_000;
 
-pub(super) fn routes() -> Router<Client> {
+pub(super) fn routes() -> Router {
     Router::new()
         .route("/api/v1/schedule", get(show))
         .route("/api/v1/schedule/log", get(log))
@@ -53,32 +50,29 @@ struct Limit {
     limit: Option<usize>,
 }
 
-async fn show(
-    State(client): State<Client>,
-    Query(period): Query<Period>,
-) -> Result<Response, RequestError> {
+async fn show(client: Client, Query(period): Query<Period>) -> HttpResult {
     let days = period.days.unwrap_or(1);
     if days > MAX_DAYS {
         return Err(invalid(format!("ask for at most {MAX_DAYS} days")));
     }
-    let Answer::Situation(situation) = ask(&client, TimetableRequest::Show).await? else {
-        return Err(RequestError::Internal("expected the timetable"));
-    };
+    let situation = client.call(GetSituation).await?;
     json_off_thread(move || Report::new(&situation, period.from, days)).await
 }
 
-async fn log(State(client): State<Client>, Query(limit): Query<Limit>) -> Response {
-    let request = TimetableRequest::Log {
-        limit: limit.bells(),
-    };
-    client.content(RequestKind::Timetable(request)).await
+async fn log(client: Client, Query(limit): Query<Limit>) -> HttpResult {
+    client
+        .call_for_json(GetLog {
+            limit: limit.bells(),
+        })
+        .await
 }
 
-async fn own_log(State(client): State<Client>, Query(limit): Query<Limit>) -> Response {
-    let request = TimetableRequest::OwnLog {
-        limit: limit.bells(),
-    };
-    client.content(RequestKind::Timetable(request)).await
+async fn own_log(client: Client, Query(limit): Query<Limit>) -> HttpResult {
+    client
+        .call_for_json(GetOwnLog {
+            limit: limit.bells(),
+        })
+        .await
 }
 
 impl Limit {

@@ -5,26 +5,54 @@
 use std::time::Duration;
 
 use axum::body::{Body, Bytes};
-use axum::response::Response;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Path, Query};
+use serde::Deserialize;
 
-use super::{Answer, BLOCKS, Client, POLL_INTERVAL, RequestKind, content, failed, refused};
+use super::{BLOCKS, Client, HttpResult, POLL_INTERVAL, content, track_id};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::control::request::{FrameRun, GetFile, GetFrames, TrackFile};
 use lanradio_media::ogg_export::OggOpus;
 use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
 
+#[derive(Deserialize)]
+pub(super) struct TrackQuery {
+    #[serde(default)]
+    from: u64,
+    /// If present, only the frames that exist now are sent, without waiting for more.
+    once: Option<String>,
+}
+
+/// `GET /tracks/{id}` and `GET /tracks/{id}.opus`.
+pub(super) async fn track(
+    client: Client,
+    Path(name): Path<String>,
+    query: Result<Query<TrackQuery>, QueryRejection>,
+) -> HttpResult {
+    let Query(query) = query.map_err(|_| {
+        RequestError::Invalid("from must be a frame number, as in ?from=250".into())
+    })?;
+    let of_file = name.strip_suffix(".opus");
+    let why = "a track id has 32 hexadecimal digits; GET /programme lists the ids";
+    let track = track_id(of_file.unwrap_or(&name))
+        .ok_or_else(|| RequestError::new(ErrorCode::NoSuchTrack, why))?;
+    match of_file {
+        Some(_) => client.file(track).await,
+        None => client.frames(track, query.from, query.once.is_some()).await,
+    }
+}
+
 impl Client {
     /// Streams a track as an Ogg Opus file. The file is assembled on this thread, because an hour of music would make the node miss its
     /// deadlines.
-    pub(super) async fn file(self, track: TrackId) -> Response {
-        let (title, artist, parts) = match self.ask(RequestKind::File(track)).await {
-            Answer::File {
-                title,
-                artist,
-                parts,
-            } => (title, artist, parts),
-            Answer::Refused(error) => return failed(&error),
-            _ => return refused(500, "internal error: expected a file"),
-        };
+    async fn file(self, track: TrackId) -> HttpResult {
+        let TrackFile {
+            title,
+            artist,
+            parts,
+        } = self.call(GetFile(track)).await?;
         let frames = parts.iter().map(|(_, part)| part.end - part.start).sum();
         let initial = (self, parts, OggOpus::new(&title, &artist, frames));
         let pieces = futures_util::stream::try_unfold(
@@ -35,16 +63,14 @@ impl Client {
                 };
                 let track = *track;
                 let from = part.start;
-                let Answer::Frames { bytes, .. } = client
-                    .ask(RequestKind::Frames {
+                let run = client
+                    .call(GetFrames {
                         track,
                         from,
                         is_exact: true,
                     })
-                    .await
-                else {
-                    return Err(std::io::Error::from(std::io::ErrorKind::TimedOut));
-                };
+                    .await;
+                let FrameRun { bytes, .. } = run.map_err(std::io::Error::other)?;
                 let mut rest = bytes.as_slice();
                 while let Ok((block, after)) = Block::parse(rest) {
                     for packet in block.packets.iter().take((part.end - part.start) as usize) {
@@ -60,34 +86,22 @@ impl Client {
                 Ok(Some((Bytes::from(file.take()), (client, parts, file))))
             },
         );
-        content("audio/ogg", Body::from_stream(pieces))
+        Ok(content("audio/ogg", Body::from_stream(pieces)))
     }
 
     /// Sends a track's frames: with `once` only those that exist now, and otherwise also the rest as the track grows.
-    pub(super) async fn frames(self, track: TrackId, from: u64, once: bool) -> Response {
-        let (first, next, complete) = match self
-            .ask(RequestKind::Frames {
+    async fn frames(self, track: TrackId, from: u64, once: bool) -> HttpResult {
+        let first = self
+            .call(GetFrames {
                 track,
                 from,
                 is_exact: once,
             })
-            .await
-        {
-            Answer::Frames {
-                bytes,
-                next,
-                complete,
-            } => (bytes, next, complete),
-            Answer::Refused(error) => return failed(&error),
-            Answer::Content { kind, bytes } => return content(kind, bytes),
-            _ => {
-                return refused(500, "internal error: expected frames");
-            }
-        };
-        if once || complete {
-            return content(BLOCKS, first);
+            .await?;
+        if once || first.is_last {
+            return Ok(content(BLOCKS, first.bytes));
         }
-        let initial = Next::Piece(self, first, next);
+        let initial = Next::Piece(self, first.bytes, first.next);
         let pieces = futures_util::stream::unfold(initial, move |state| async move {
             match state {
                 Next::Piece(client, piece, next) => {
@@ -99,7 +113,7 @@ impl Client {
             }
         });
         let pieces = futures_util::TryStreamExt::map_err(pieces, std::io::Error::from);
-        content(BLOCKS, Body::from_stream(pieces))
+        Ok(content(BLOCKS, Body::from_stream(pieces)))
     }
 
     /// The next piece of a growing track, as soon as there is one.
@@ -107,23 +121,19 @@ impl Client {
         let mut waited = Duration::ZERO;
         loop {
             match self
-                .ask(RequestKind::Frames {
+                .call(GetFrames {
                     track,
                     from,
                     is_exact: false,
                 })
                 .await
             {
-                Answer::Frames { bytes, next, .. } if !bytes.is_empty() => {
-                    return Next::Piece(self, bytes, next);
-                }
-                Answer::Frames {
-                    complete: false, ..
-                } if waited < self.shared.limits.idle => {
+                Ok(run) if !run.bytes.is_empty() => return Next::Piece(self, run.bytes, run.next),
+                Ok(run) if run.is_last => return Next::Complete,
+                Ok(_) if waited < self.shared.limits.idle => {
                     tokio::time::sleep(POLL_INTERVAL).await;
                     waited += POLL_INTERVAL;
                 }
-                Answer::Frames { complete: true, .. } => return Next::Complete,
                 _ => return Next::Stalled,
             }
         }

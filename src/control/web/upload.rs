@@ -8,16 +8,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, BodyDataStream, Bytes};
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use axum::http::{HeaderMap, header};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use futures_util::{StreamExt, stream};
 use serde::Deserialize;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::mpsc::Receiver;
 
-use super::guard::is_form;
-use super::{Answer, Client, JSON, Limits, RequestKind, content, refused, track_id};
+use super::{Client, HttpResult, Limits, content, guard, json, refused, track_id};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::control::request::{AddClip, AddUpload, MayAnnounce, MayUpload};
 use crate::sources::upload::spool::{Spool, SpoolError};
 use crate::sources::upload::uploads::{Place, Progress, Upload};
 use lanradio_core::clips::Address;
@@ -34,11 +36,6 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// How long, and for how many bytes, a refused upload is drained.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const DRAIN_BYTES: usize = 64 << 20;
-/// The header with which a client shows that the request does not come from a plain HTML form.
-const NOT_A_FORM_HEADER: &str = "x-lanradio";
-
-/// Why an upload is refused: the HTTP status, and a message with the remedy.
-pub(super) type Refusal = (u16, String);
 
 /// The query parameters of an upload.
 #[derive(Debug, Default, Deserialize)]
@@ -53,7 +50,7 @@ pub(super) struct UploadQuery {
 
 /// `POST /api/v1/songs?name=NAME`, or `PUT` with the name at the end of the path.
 pub(super) async fn upload(
-    State(client): State<Client>,
+    client: Client,
     name: Option<Path<String>>,
     Query(query): Query<UploadQuery>,
     headers: HeaderMap,
@@ -67,17 +64,17 @@ pub(super) async fn upload(
                 .accept_upload(&name, place, None, &headers, &mut pieces)
                 .await
         }
-        Err(refusal) => Err(refusal),
+        Err(error) => Err(error),
     };
     match progress {
         Ok(progress) => stream_progress(progress).await,
-        Err(refusal) => refuse(refusal, &headers, pieces).await,
+        Err(error) => refuse(error, &headers, pieces).await,
     }
 }
 
 /// `POST /api/v1/announce`, or `PUT`. Responds as soon as the station or the chosen rooms have the announcement.
 pub(super) async fn announce(
-    State(client): State<Client>,
+    client: Client,
     Query(query): Query<UploadQuery>,
     Query(parameters): Query<Vec<(String, String)>>,
     headers: HeaderMap,
@@ -93,21 +90,24 @@ pub(super) async fn announce(
                 .accept_upload("the announcement", place, address, &headers, &mut pieces)
                 .await
         }
-        Err(refusal) => Err(refusal),
+        Err(error) => Err(error),
     };
     match progress {
         Ok(mut progress) => match progress.recv().await {
-            Some(Progress::Failed { error }) => refused(422, &error),
-            Some(accepted) => content(JSON, serde_json::to_string(&accepted).unwrap_or_default()),
-            None => refused(503, "the announcement was not played; try again"),
+            Some(Progress::Failed { error }) => refused(ErrorCode::Unplayable, &error),
+            Some(accepted) => json(&accepted),
+            None => refused(
+                ErrorCode::Unavailable,
+                "the announcement was not played; try again",
+            ),
         },
-        Err(refusal) => refuse(refusal, &headers, pieces).await,
+        Err(error) => refuse(error, &headers, pieces).await,
     }
 }
 
 /// Responds with a refusal, after draining what the client is still sending.
 pub(super) async fn refuse(
-    (status, why): Refusal,
+    error: RequestError,
     headers: &HeaderMap,
     mut pieces: BodyDataStream,
 ) -> Response {
@@ -115,7 +115,7 @@ pub(super) async fn refuse(
     if !headers.contains_key(header::EXPECT) {
         let _ = tokio::time::timeout(DRAIN_TIMEOUT, drain(&mut pieces)).await;
     }
-    refused(status, &why)
+    error.into_response()
 }
 
 /// Discards up to `DRAIN_BYTES` of the body, because a browser reads no response until it has sent the whole file.
@@ -137,18 +137,20 @@ pub(super) fn is_on(value: Option<&str>) -> bool {
 fn address_of(
     query: &UploadQuery,
     parameters: Vec<(String, String)>,
-) -> Result<Option<Address>, Refusal> {
+) -> HttpResult<Option<Address>> {
     let rooms = parameters.into_iter().filter(|(key, _)| key == "room");
     let rooms: Vec<String> = rooms.map(|(_, name)| name).collect();
     match (rooms.is_empty(), is_on(query.everywhere.as_deref())) {
         (true, false) => Ok(None),
         (true, true) => Ok(Some(Address::Everywhere)),
         (false, false) => Ok(Some(Address::Rooms(rooms))),
-        (false, true) => Err((400, "give either room or everywhere, not both".into())),
+        (false, true) => Err(RequestError::Invalid(
+            "give either room or everywhere, not both".into(),
+        )),
     }
 }
 
-fn place_of(query: &UploadQuery) -> Result<Place, Refusal> {
+fn place_of(query: &UploadQuery) -> HttpResult<Place> {
     let before = query.before.as_deref().map(track_id);
     match (&query.next, before) {
         (None, None) => Ok(Place::Queue(queue::Place::End)),
@@ -157,7 +159,7 @@ fn place_of(query: &UploadQuery) -> Result<Place, Refusal> {
         _ => {
             let why =
                 "before must be a song id from GET /api/v1/queue, and cannot be combined with next";
-            Err((400, why.into()))
+            Err(RequestError::Invalid(why.into()))
         }
     }
 }
@@ -177,44 +179,39 @@ impl Client {
         address: Option<Address>,
         headers: &HeaderMap,
         pieces: &mut BodyDataStream,
-    ) -> Result<Receiver<Progress>, Refusal> {
-        let may_upload = match place {
-            Place::Over { .. } => RequestKind::MayAnnounce,
-            _ => RequestKind::MayUpload,
+    ) -> HttpResult<Receiver<Progress>> {
+        let may_upload = async {
+            match place {
+                Place::Over { .. } => self.call(MayAnnounce).await,
+                _ => self.call(MayUpload).await,
+            }
         };
         let (file, permit) = self.spool(may_upload, u64::MAX, headers, pieces).await?;
         let (upload, progress) = Upload::new(file, (name_of(name), place), permit);
-        let kind = match address {
-            Some(address) => RequestKind::Clip(upload.into(), address),
-            None => RequestKind::Upload(upload.into()),
-        };
-        match self.ask(kind).await {
-            Answer::Refused(error) => Err((error.http_status(), error.to_string())),
-            _ => Ok(progress),
+        let upload = Box::new(upload);
+        match address {
+            Some(address) => self.call(AddClip { upload, address }).await?,
+            None => self.call(AddUpload(upload)).await?,
         }
+        Ok(progress)
     }
 
-    /// Receives a file of up to `max_bytes`, if the node grants `may_upload`. It counts as an upload until the permit is dropped.
+    /// Receives a file of up to `max_bytes`, if `may_upload` succeeds. It counts as an upload until the permit is dropped.
     pub(super) async fn spool(
         &self,
-        may_upload: RequestKind,
+        may_upload: impl Future<Output = HttpResult<()>>,
         max_bytes: u64,
         headers: &HeaderMap,
         pieces: &mut BodyDataStream,
-    ) -> Result<(Spool, OwnedSemaphorePermit), Refusal> {
-        if is_form(headers) && !headers.contains_key(NOT_A_FORM_HEADER) {
-            let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
-            return Err((415, why.into()));
-        }
-        let may_upload = self.ask(may_upload).await;
+    ) -> HttpResult<(Spool, OwnedSemaphorePermit)> {
+        guard::check_upload(headers)?;
+        let may_upload = may_upload.await;
         let uploads = Arc::clone(&self.shared.uploads);
         let Ok(permit) = uploads.try_acquire_owned() else {
             let why = "too many uploads are in progress; try again when one has finished";
-            return Err((503, why.into()));
+            return Err(RequestError::new(ErrorCode::Busy, why));
         };
-        if let Answer::Refused(error) = may_upload {
-            return Err((error.http_status(), error.to_string()));
-        }
+        may_upload?;
         let length = headers.get(header::CONTENT_LENGTH);
         let length = length.and_then(|length| length.to_str().ok()?.parse().ok());
         let limits = Limits {
@@ -222,8 +219,12 @@ impl Client {
             ..self.shared.limits
         };
         let file = tokio::time::timeout(UPLOAD_TIMEOUT, receive(pieces, length, limits)).await;
-        let file =
-            file.unwrap_or_else(|_| Err((408, "the upload took too long; try again".into())))?;
+        let file = file.unwrap_or_else(|_| {
+            Err(RequestError::new(
+                ErrorCode::RequestTimeout,
+                "the upload took too long; try again",
+            ))
+        })?;
         Ok((file, permit))
     }
 }
@@ -233,7 +234,7 @@ async fn receive(
     pieces: &mut BodyDataStream,
     length: Option<u64>,
     limits: Limits,
-) -> Result<Spool, Refusal> {
+) -> HttpResult<Spool> {
     let max_bytes = limits.file_bytes;
     let mut spool = off_thread(move || Spool::new(length, max_bytes)).await?;
     let mut buffer = Vec::new();
@@ -244,12 +245,14 @@ async fn receive(
             Ok(Some(Ok(piece))) => piece,
             Ok(None) => Bytes::new(),
             Ok(Some(Err(_))) => {
-                return Err((400, "the upload is incomplete; send the file again".into()));
+                return Err(RequestError::Invalid(
+                    "the upload is incomplete; send the file again".into(),
+                ));
             }
             Err(_) => {
-                return Err((
-                    408,
-                    "timed out waiting for the rest of the file; send it again".into(),
+                return Err(RequestError::new(
+                    ErrorCode::RequestTimeout,
+                    "timed out waiting for the rest of the file; send it again",
                 ));
             }
         };
@@ -261,7 +264,11 @@ async fn receive(
             spool = off_thread(move || spool.write(&bytes).map(|()| spool)).await?;
         }
         match (is_over, is_empty) {
-            (true, true) => return Err((400, "the upload is empty; send a music file".into())),
+            (true, true) => {
+                return Err(RequestError::Invalid(
+                    "the upload is empty; send a music file".into(),
+                ));
+            }
             (true, false) => return Ok(spool),
             (false, _) => {}
         }
@@ -271,24 +278,25 @@ async fn receive(
 /// Runs disk I/O on a blocking thread, so that it does not stall other clients.
 async fn off_thread<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, SpoolError> + Send + 'static,
-) -> Result<T, Refusal> {
+) -> HttpResult<T> {
     let done = tokio::task::spawn_blocking(work).await;
-    let done = done.map_err(|_| (500, "cannot store the file; try again".to_owned()))?;
+    let done = done
+        .map_err(|_| RequestError::new(ErrorCode::Internal, "cannot store the file; try again"))?;
     done.map_err(|error| {
-        let status = match error {
-            SpoolError::TooLong(_) => 413,
-            SpoolError::Full(_) => 507,
-            SpoolError::Os { .. } => 500,
+        let code = match error {
+            SpoolError::TooLong(_) => ErrorCode::TooLarge,
+            SpoolError::Full(_) => ErrorCode::DiskFull,
+            SpoolError::Os { .. } => ErrorCode::Internal,
         };
-        (status, error.to_string())
+        RequestError::new(code, error.to_string())
     })
 }
 
 /// Streams the upload's progress as one JSON object per line. An upload that fails at once gets an error status instead.
 async fn stream_progress(mut progress: Receiver<Progress>) -> Response {
     let first = match progress.recv().await {
-        Some(Progress::Failed { error }) => return refused(422, &error),
-        None => return refused(503, "the song was not added; try again"),
+        Some(Progress::Failed { error }) => return refused(ErrorCode::Unplayable, &error),
+        None => return refused(ErrorCode::Unavailable, "the song was not added; try again"),
         first => first,
     };
     let lines = stream::unfold((first, progress), |(first, mut progress)| async {

@@ -7,11 +7,12 @@ use std::net::IpAddr;
 
 use super::Driver;
 use super::site_requests::NO_TICKET;
-use crate::control::error::RequestError;
+use crate::api::access::{Caller, Role, Scope};
+use crate::api::error::RequestError;
+use crate::control::calls::{AnyCall, Envelope, ForwardCall, PickCall, SiteCall};
 use crate::control::neighbours::is_neighbour;
 use crate::control::remotes::Control;
-use crate::control::request::{Request, RequestKind, SiteRequest};
-use crate::library::request::{Choice, Enqueue, Role, When};
+use crate::library::request::{Choice, Enqueue, When};
 use lanradio_core::site::{Edit, SavedEdit};
 
 impl Driver<'_> {
@@ -19,54 +20,52 @@ impl Driver<'_> {
     ///
     /// # Errors
     /// If the client lacks permission.
-    pub(super) fn authorise(&mut self, request: &mut Request) -> Result<(), RequestError> {
-        let from = request.from.ip();
-        let now = self.now();
+    pub(super) fn authorise(
+        &mut self,
+        Envelope { caller, call }: &mut Envelope,
+    ) -> Result<(), RequestError> {
+        let from = caller.addr.ip();
+        let has_passphrase = self.session.target.passphrase.is_some();
         // Without a passphrase, a computer that runs a node may control all stations, and passes on the commands of its clients.
-        let spans_stations = matches!(
-            request.kind,
-            RequestKind::Site(_)
-                | RequestKind::Timetable(_)
-                | RequestKind::Change { .. }
-                | RequestKind::Volume { .. }
-                | RequestKind::PlanVolumes { .. }
-                | RequestKind::Enqueue(_)
-                | RequestKind::Undo { .. }
-                | RequestKind::Role
-        );
-        request.has_key |= self.session.target.passphrase.is_none()
-            && spans_stations
+        caller.has_key |= !has_passphrase
+            && call.scope() == Scope::Site
             && self.site.neighbours().any(|node| node.addr.ip() == from);
         self.apply_control();
-        if let Some(error) = self
-            .participant
-            .member
-            .refusal(request, || is_neighbour(from), now)
-        {
-            return Err(error);
-        }
+        let member = &self.participant.member;
+        member.authorise(
+            *caller,
+            call.permission(),
+            || is_neighbour(from),
+            self.now(),
+        )?;
         // With a passphrase, ffmpeg may be given an address, and follows its links unchecked.
-        if self.session.target.passphrase.is_some()
-            && !request.has_key
-            && names_address(&request.kind)
-        {
+        if has_passphrase && !caller.has_key && names_address(call) {
             return Err(RequestError::Forbidden(
                 "only clients with the password can give addresses; lanradio qr shows it",
             ));
         }
-        let is_guest =
-            matches!(request.kind, RequestKind::Enqueue(_)) && self.role(request) == Role::Guest;
-        match &mut request.kind {
-            RequestKind::Enqueue(enqueue) if is_guest => self.make_wish(enqueue, from),
+        match call {
+            AnyCall::Pick(PickCall::Enqueue(call)) if self.role(*caller) == Role::Guest => {
+                self.make_wish(&mut call.request, from)
+            }
+            AnyCall::Forward(ForwardCall::EnqueueAt(call)) if self.role(*caller) == Role::Guest => {
+                self.make_wish(&mut call.request.enqueue, from)?;
+                match self.site.view().station(&call.request.station) {
+                    Some(_) => Ok(()),
+                    None => Err(RequestError::Forbidden(
+                        "guests cannot start a new station; choose one that exists",
+                    )),
+                }
+            }
             _ => Ok(()),
         }
     }
 
     /// The role of an authorised request's client.
-    pub(super) fn role(&self, request: &Request) -> Role {
+    pub(super) fn role(&self, caller: Caller) -> Role {
         self.participant
             .member
-            .role(request, || is_neighbour(request.from.ip()), self.now())
+            .role(caller, || is_neighbour(caller.addr.ip()), self.now())
     }
 
     /// Applies the site's setting for guests. During start-up, a node with `--control guests` turns the setting on.
@@ -108,16 +107,6 @@ impl Driver<'_> {
             }
             _ => return Err(ONE_SONG),
         }
-        let view = self.site.view();
-        if enqueue
-            .station
-            .as_deref()
-            .is_some_and(|name| view.station(name).is_none())
-        {
-            return Err(RequestError::Forbidden(
-                "guests cannot start a new station; choose one that exists",
-            ));
-        }
         let hash = blake3::hash(guest.to_string().as_bytes());
         let tag = u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]));
         enqueue.when = When::Wish;
@@ -127,11 +116,13 @@ impl Driver<'_> {
     }
 }
 
-fn names_address(request: &RequestKind) -> bool {
-    match request {
-        RequestKind::Enqueue(enqueue) => matches!(enqueue.choice, Choice::Address(_)),
-        RequestKind::Site(SiteRequest::Edit { edit, .. }) => matches!(
-            edit,
+fn names_address(call: &AnyCall) -> bool {
+    let is_address = |enqueue: &Enqueue| matches!(enqueue.choice, Choice::Address(_));
+    match call {
+        AnyCall::Pick(PickCall::Enqueue(call)) => is_address(&call.request),
+        AnyCall::Forward(ForwardCall::EnqueueAt(call)) => is_address(&call.request.enqueue),
+        AnyCall::Site(SiteCall::EditSite(call)) => matches!(
+            call.request.edit,
             Edit::Saved(SavedEdit::SaveRadio(..)) | Edit::Import(_)
         ),
         _ => false,

@@ -4,17 +4,19 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::Driver;
+use crate::api::error::RequestError;
+use crate::api::request::{self, Call};
 use crate::control::announce::outgoing::{Outgoing, sanitized};
-use crate::control::error::RequestError;
+use crate::control::calls::ClipCall;
 use crate::control::news::ms_of;
-use crate::control::request::{Answer, Request, RequestKind};
+use crate::control::request::AddClip;
 use crate::notice::Notice;
 use crate::sources::encoder::Encoding;
 use crate::sources::upload::spool::Spool;
 use crate::sources::upload::uploads::{Place, Progress, Reply, Upload};
 use crate::sources::voice::Voice;
 use crate::sources::workers::{Threads, Workers};
-use lanradio_core::clips::{self, Address, Audience, Output, Peer, Playback, Receipt, RoomEvent};
+use lanradio_core::clips::{self, Audience, Output, Peer, Playback, Receipt, RoomEvent};
 use lanradio_core::station::mix::MAX_VOICES;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::site::Body;
@@ -33,10 +35,10 @@ pub(super) struct Clips {
     /// Created for the first clip.
     protocol: Option<Box<clips::Clips>>,
     /// Uploads that wait until the node knows the rooms.
-    early: Vec<Request>,
+    early: Vec<Call<AddClip>>,
     uploaded: Vec<Uploaded>,
     /// Cancellations that are waiting for the rooms' answers, with their command numbers.
-    cancelling: Vec<(u64, Request)>,
+    cancelling: Vec<(u64, request::Reply<usize>)>,
     deadline: Option<Instant>,
 }
 
@@ -122,32 +124,29 @@ impl Driver<'_> {
         self.flush_clips();
     }
 
-    /// Takes the requests that concern clips, and returns all others.
-    pub(super) fn take_clip_request(&mut self, request: Request) -> Option<Request> {
+    pub(super) fn handle_clip_request(&mut self, call: ClipCall) {
         let now = self.now();
-        match request.kind {
-            RequestKind::Clip(..) if self.clips.early.len() < MAX_WAITING => {
+        match call {
+            ClipCall::AddClip(call) if self.clips.early.len() < MAX_WAITING => {
                 self.clip_protocol();
-                self.clips.early.push(request);
+                self.clips.early.push(call);
             }
-            RequestKind::CancelClips(only) if self.clips.cancelling.len() < MAX_WAITING => {
+            ClipCall::CancelClips(Call { request, reply })
+                if self.clips.cancelling.len() < MAX_WAITING =>
+            {
                 let number = self.participant.member.command_number();
-                self.clip_protocol().cancel(number, only, now);
-                self.clips.cancelling.push((number, request));
+                self.clip_protocol().cancel(number, request.0, now);
+                self.clips.cancelling.push((number, reply));
             }
-            RequestKind::Clip(..) | RequestKind::CancelClips(_) => {
-                request.answer(Answer::Refused(RequestError::TooManyRequests));
-            }
-            _ => return Some(request),
+            call => call.refuse(RequestError::TooManyRequests),
         }
-        None
     }
 
     /// Advances the clip protocol, and returns its next deadline.
     fn run_clip_protocol(&mut self, now: Instant) -> Option<Instant> {
         if self.site.is_settled(now) {
-            for request in std::mem::take(&mut self.clips.early) {
-                self.take_clip_upload(request);
+            for call in std::mem::take(&mut self.clips.early) {
+                call.respond(|request| self.encode_clip(request));
             }
         }
         self.feed_clips();
@@ -189,29 +188,18 @@ impl Driver<'_> {
         protocol
     }
 
-    fn take_clip_upload(&mut self, mut request: Request) {
-        if let RequestKind::Clip(upload, address) =
-            std::mem::replace(&mut request.kind, RequestKind::MayAnnounce)
-        {
-            request.answer(match self.encode_clip(*upload, &address) {
-                Ok(id) => Answer::Announcements(vec![id]),
-                Err(error) => Answer::Refused(error),
-            });
-        }
-    }
-
-    fn encode_clip(&mut self, upload: Upload, address: &Address) -> Result<TrackId, RequestError> {
+    fn encode_clip(&mut self, AddClip { upload, address }: AddClip) -> Result<(), RequestError> {
         if self.clips.uploaded.len() >= MAX_VOICES {
             return Err(Refusal::TooManyVoices.into());
         }
-        let audience = Audience::of(address, &self.site.view())?;
+        let audience = Audience::of(&address, &self.site.view())?;
         let Upload {
             file,
             name,
             place,
             reply,
             ..
-        } = upload;
+        } = *upload;
         let member = &mut self.participant.member;
         let encoding = Encoding {
             config: member.mixer.get_mut().config,
@@ -226,7 +214,7 @@ impl Driver<'_> {
             outgoing: Outgoing::new(id, audience, voice),
             upload: Some((file, reply)),
         });
-        Ok(id)
+        Ok(())
     }
 
     fn new_clip_id(&mut self) -> TrackId {
@@ -269,12 +257,12 @@ impl Driver<'_> {
                     is_cancelled,
                 } => self.finish_clip(clip, &receipts, is_cancelled),
                 Output::Cancelled { number, clips } => {
-                    for (_, request) in self
+                    for (_, reply) in self
                         .clips
                         .cancelling
                         .extract_if(.., |(known, _)| *known == number)
                     {
-                        request.answer(Answer::Announcements(clips.clone()));
+                        reply.send(Ok(clips.len()));
                     }
                 }
             }

@@ -11,10 +11,11 @@ use crossbeam_channel::Receiver;
 use serde_json::Value;
 
 use super::Driver;
-use crate::control::answers::JSON;
-use crate::control::error::{ErrorClass, RequestError};
+use crate::api::error::{ErrorClass, RequestError};
+use crate::api::request::Call;
+use crate::control::calls::ForwardCall;
 use crate::control::json_list::MAX_LIST_BYTES;
-use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
+use crate::library::request::{Added, EnqueueAt};
 use crate::node::http_client::{Client, FetchError, Fetched, Fetcher, Job};
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
@@ -29,32 +30,36 @@ const MAX_TRIED: usize = 3;
 #[derive(Default)]
 pub(super) struct Forwarder {
     /// The requests by ticket, each with the nodes that remain to be tried, the best last. The fetcher limits how many there are.
-    waiting: BTreeMap<u64, (Request, Vec<SocketAddr>)>,
+    waiting: BTreeMap<u64, (ForwardCall, Vec<SocketAddr>)>,
     next_ticket: u64,
     /// Started for the first request.
     fetcher: Option<(Fetcher, Receiver<Fetched>)>,
 }
 
 impl Driver<'_> {
-    /// Forwards a request that names a station. Returns any other request, including one for songs that this node adds itself.
-    pub(super) fn take_station_request(&mut self, mut request: Request) -> Option<Request> {
-        if let RequestKind::Site(SiteRequest::Forward {
-            body: Some(body), ..
-        }) = &mut request.kind
-        {
-            give_id(body, self.participant.member.command_number());
-        }
-        let station = match &request.kind {
-            RequestKind::Site(SiteRequest::Forward { station, .. }) => station,
-            RequestKind::Enqueue(enqueue) => match &enqueue.station {
-                Some(station) if !self.adds_to(station) => station,
-                _ => return Some(request),
-            },
-            _ => return Some(request),
+    /// Forwards a request to a node of its station, unless it is for songs that this node adds itself.
+    pub(super) fn handle_forward_request(&mut self, mut call: ForwardCall) {
+        let nodes = match &mut call {
+            ForwardCall::ForwardQuery(call) => self.nodes_of(&call.request.station, false),
+            ForwardCall::ForwardCommand(call) => {
+                give_id(
+                    &mut call.request.body,
+                    self.participant.member.command_number(),
+                );
+                self.nodes_of(&call.request.station, false)
+            }
+            ForwardCall::EnqueueAt(call) => self.nodes_of(&call.request.station, true),
         };
-        let nodes = self.nodes_of(station, matches!(request.kind, RequestKind::Enqueue(_)));
-        self.forward(request, nodes, RequestError::NothingOnAir);
-        None
+        match call {
+            ForwardCall::EnqueueAt(Call { request, reply }) if self.adds_to(&request.station) => {
+                let call = Call {
+                    request: request.enqueue,
+                    reply: reply.map(Added::from),
+                };
+                self.handle_pick_request(call.into());
+            }
+            call => self.forward(call, nodes, RequestError::NothingOnAir),
+        }
     }
 
     /// Passes the answers of other stations to the waiting clients, or tries the next node.
@@ -65,20 +70,22 @@ impl Driver<'_> {
             .as_ref()
             .and_then(|(_, answers)| answers.try_recv().ok())
         {
-            let Some((request, others)) = self.forwarder.waiting.remove(&fetched.key) else {
+            let Some((call, others)) = self.forwarder.waiting.remove(&fetched.key) else {
                 continue;
             };
             match fetched.result {
-                Ok(bytes) => request.answer(Answer::Content { kind: JSON, bytes }),
-                Err(FetchError::Refused { status, why, .. }) => {
-                    let error = RequestError::Forwarded { status, why };
+                Ok(bytes) => respond(call, bytes),
+                Err(FetchError::Refused {
+                    status, code, why, ..
+                }) => {
+                    let error = RequestError::forwarded(status, code, why);
                     match error.class() {
-                        ErrorClass::Unavailable => self.forward(request, others, error),
-                        _ => request.answer(Answer::Refused(error)),
+                        ErrorClass::Unavailable => self.forward(call, others, error),
+                        _ => call.refuse(error),
                     }
                 }
                 Err(error) => self.forward(
-                    request,
+                    call,
                     others,
                     RequestError::System(format!("{error}; try again")),
                 ),
@@ -126,25 +133,25 @@ impl Driver<'_> {
     }
 
     /// Sends a request to the last of `nodes`. If there is none, a host takes it, or it fails with `otherwise`.
-    fn forward(&mut self, request: Request, mut nodes: Vec<SocketAddr>, otherwise: RequestError) {
-        let (path, body) = match &request.kind {
-            RequestKind::Site(SiteRequest::Forward { path, body, .. }) => {
-                (path.clone(), body.clone())
-            }
-            RequestKind::Enqueue(enqueue) => {
-                if nodes.is_empty() {
-                    return self.pass_to_host(request);
-                }
-                (
-                    "/api/v1/enqueue".into(),
-                    Some(enqueue.to_json().to_string().into_bytes()),
-                )
-            }
-            _ => return request.answer(Answer::Refused(otherwise)),
-        };
+    fn forward(&mut self, call: ForwardCall, mut nodes: Vec<SocketAddr>, otherwise: RequestError) {
         let Some(addr) = nodes.pop() else {
-            return request.answer(Answer::Refused(otherwise));
+            return match call {
+                ForwardCall::EnqueueAt(Call {
+                    request: EnqueueAt { station, enqueue },
+                    reply,
+                }) => {
+                    self.pass_to_host(
+                        &station,
+                        Call {
+                            request: enqueue,
+                            reply: reply.map(Added::from),
+                        },
+                    );
+                }
+                call => call.refuse(otherwise),
+            };
         };
+        let (path, body) = path_and_body(&call);
         self.forwarder.next_ticket += 1;
         let key = self.forwarder.next_ticket;
         match self.submit(Job {
@@ -156,9 +163,9 @@ impl Driver<'_> {
             timeout: FORWARD_TIMEOUT,
         }) {
             Ok(()) => {
-                self.forwarder.waiting.insert(key, (request, nodes));
+                self.forwarder.waiting.insert(key, (call, nodes));
             }
-            Err(error) => request.answer(Answer::Refused(error)),
+            Err(error) => call.refuse(error),
         }
     }
 
@@ -175,6 +182,35 @@ impl Driver<'_> {
         fetcher
             .submit(session.home(), job)
             .map_err(|_| RequestError::TooManyRequests)
+    }
+}
+
+fn path_and_body(call: &ForwardCall) -> (String, Option<Vec<u8>>) {
+    match call {
+        ForwardCall::ForwardQuery(call) => (call.request.path.clone(), None),
+        ForwardCall::ForwardCommand(call) => {
+            (call.request.path.clone(), Some(call.request.body.clone()))
+        }
+        ForwardCall::EnqueueAt(call) => {
+            let body = call.request.enqueue.to_json().to_string();
+            ("/api/v1/enqueue".into(), Some(body.into_bytes()))
+        }
+    }
+}
+
+/// Passes the other node's JSON document to the client.
+fn respond(call: ForwardCall, document: Vec<u8>) {
+    match call {
+        ForwardCall::ForwardQuery(Call { reply, .. })
+        | ForwardCall::ForwardCommand(Call { reply, .. }) => reply.send(Ok(document)),
+        ForwardCall::EnqueueAt(call) => {
+            let added = serde_json::from_slice(&document);
+            call.reply.send(
+                added.map_err(|_| {
+                    RequestError::Internal("the other node's response cannot be read")
+                }),
+            );
+        }
     }
 }
 

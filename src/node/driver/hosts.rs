@@ -8,13 +8,14 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, TryRecvError, TrySendError, bounded};
 
 use super::{Driver, NodeConfig, SiteOptions};
+use crate::api::error::RequestError;
+use crate::api::request::Call;
 use crate::console::{Console, Status};
-use crate::control::error::RequestError;
 use crate::control::remotes::{Remotes, ServerAt};
-use crate::control::request::{Answer, Request, RequestKind};
 use crate::discovery::peers;
 use crate::error::AppError;
 use crate::library::offer::LibraryOptions;
+use crate::library::request::Enqueue;
 use crate::node::participant::{Role, Sources};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::{Station, Target};
@@ -44,7 +45,7 @@ pub(super) struct Hosts(Vec<Host>);
 struct Host {
     station: String,
     /// The host leaves when this is dropped.
-    requests: Sender<Request>,
+    requests: Sender<Call<Enqueue>>,
     /// `None` until it has started.
     waker: Option<Waker>,
     /// Disconnected once the host has exited.
@@ -83,41 +84,36 @@ impl Host {
 }
 
 impl Driver<'_> {
-    /// Passes the songs to this process's host of the request's station, and starts that host if necessary.
-    pub(super) fn pass_to_host(&mut self, mut request: Request) {
-        let RequestKind::Enqueue(enqueue) = &mut request.kind else {
-            return request.answer(Answer::Refused(RequestError::NothingOnAir));
-        };
-        let station = enqueue.station.take().unwrap_or_default();
-        request.has_key = true;
+    /// Passes an authorised request to this process's host of `station`, and starts that host if necessary.
+    pub(super) fn pass_to_host(&mut self, station: &str, mut call: Call<Enqueue>) {
         self.run_hosts();
         // A host that is leaving takes no requests.
         for host in self
             .hosts
             .0
             .iter()
-            .filter(|host| is_same_name(&host.station, &station))
+            .filter(|host| is_same_name(&host.station, station))
         {
-            match host.requests.try_send(request) {
+            match host.requests.try_send(call) {
                 Ok(()) => {
                     if let Some(waker) = &host.waker {
                         waker.wake();
                     }
                     return;
                 }
-                Err(TrySendError::Full(request)) => {
-                    return request.answer(Answer::Refused(RequestError::TooManyRequests));
+                Err(TrySendError::Full(call)) => {
+                    return call.reply.refuse(RequestError::TooManyRequests);
                 }
-                Err(TrySendError::Disconnected(returned)) => request = returned,
+                Err(TrySendError::Disconnected(returned)) => call = returned,
             }
         }
-        match self.start_host(&station, &request) {
+        match self.start_host(station, &call.request) {
             Ok(host) => {
                 // This fails only if the host has already failed.
-                let _ = host.requests.try_send(request);
+                let _ = host.requests.try_send(call);
                 self.hosts.0.push(host);
             }
-            Err(error) => request.answer(Answer::Refused(error)),
+            Err(error) => call.reply.refuse(error),
         }
     }
 
@@ -149,15 +145,13 @@ impl Driver<'_> {
         }
     }
 
-    fn start_host(&self, station: &str, request: &Request) -> Result<Host, RequestError> {
+    fn start_host(&self, station: &str, enqueue: &Enqueue) -> Result<Host, RequestError> {
         if matches!(self.config.site.library, LibraryOptions::None) {
             return Err(RequestError::NoLibrary);
         }
-        if let RequestKind::Enqueue(enqueue) = &request.kind {
-            enqueue
-                .choice
-                .check(&self.library.handle().catalog(), &self.site.saved())?;
-        }
+        enqueue
+            .choice
+            .check(&self.library.handle().catalog(), &self.site.saved())?;
         if self.hosts.0.len() >= MAX_HOSTS {
             return Err(RequestError::TooManyStations(MAX_HOSTS));
         }
@@ -252,7 +246,7 @@ fn checked_name(name: &str) -> Result<String, RequestError> {
 /// The body of a host's thread.
 fn run(
     config: HostConfig,
-    inbox: Receiver<Request>,
+    inbox: Receiver<Call<Enqueue>>,
     console: &mut HostConsole,
 ) -> Result<(), AppError> {
     let Some(session) = Session::await_network(
@@ -284,10 +278,9 @@ fn run(
     while !driver.participant.is_done() {
         let now = driver.now();
         match inbox.as_ref().map(Receiver::try_recv) {
-            Some(Ok(request)) => {
+            Some(Ok(call)) => {
                 busy_at = now;
-                driver.dispatch(request);
-                driver.session.waiter.waker().wake();
+                driver.dispatch_own(call);
             }
             Some(Err(TryRecvError::Empty)) if driver.participant.has_music_to_come() => {
                 busy_at = now

@@ -37,9 +37,9 @@ impl Driver<'_> {
                     member.handle_fetched(refused, now);
                 }
             }
-            (Output::Answer(request, answer), _) => {
+            (Output::Respond(response), _) => {
                 self.publish_now();
-                request.answer(answer);
+                response.send();
             }
             (Output::ReleasePorts, _) => self.servers.release_ports(),
             (Output::Rejoin, _) => {

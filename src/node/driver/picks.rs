@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use super::Driver;
-use crate::control::error::RequestError;
-use crate::control::request::{Answer, Request, RequestKind};
+use crate::api::error::RequestError;
+use crate::control::calls::PickCall;
+use crate::library::offer::LibraryOptions;
 use crate::sources::music_source::Terms;
 use crate::sources::radio::Reach;
 use lanradio_core::site::Saved;
@@ -37,17 +38,13 @@ impl Driver<'_> {
         }
     }
 
-    /// Takes an authorised request to enqueue or to undo at this node's station, and returns any other.
-    pub(super) fn take_pick_request(&mut self, request: Request) -> Option<Request> {
-        if !matches!(
-            request.kind,
-            RequestKind::Enqueue(_) | RequestKind::Undo { .. }
-        ) {
-            return Some(request);
-        }
+    /// Takes a request to enqueue or to undo at this node's station.
+    pub(super) fn handle_pick_request(&mut self, call: PickCall) {
         if self.tuner.is_off() {
-            request.answer(Answer::Refused(RequestError::RoomIsOff));
-            return None;
+            return call.refuse(RequestError::RoomIsOff);
+        }
+        if matches!(self.config.site.library, LibraryOptions::None) {
+            return call.refuse(RequestError::NoLibrary);
         }
         let saved = self.site.saved();
         let now = self.now();
@@ -56,8 +53,7 @@ impl Driver<'_> {
             wish_limit: self.site.guests().wish_limit,
             reach: self.reach(),
         };
-        self.participant.handle_pick_request(request, &terms, now);
-        None
+        self.participant.handle_pick_request(call, &terms, now);
     }
 
     fn reach(&self) -> Reach {

@@ -6,10 +6,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use crossbeam_channel::Receiver;
 
 use super::Driver;
+use crate::control::calls::Envelope;
+use crate::control::handle::NodeHandle;
 use crate::control::mpd::MpdServer;
 use crate::control::page_url;
 use crate::control::remotes::{Control, Remotes, ServerAt};
-use crate::control::request::{NodeHandle, Request};
 use crate::control::web::{HttpError, HttpServer, Limits};
 use crate::error::AppError;
 use crate::event_loop::EventLoop;
@@ -23,7 +24,7 @@ use lanradio_wire::at_port;
 pub(super) struct Servers {
     /// The servers' handle to the node's thread.
     pub(super) handle: NodeHandle,
-    pub(super) requests: Receiver<Request>,
+    pub(super) requests: Receiver<Envelope>,
     pub(super) event_loop: EventLoop,
     pub(super) api: HttpServer,
     /// Serves the same routes as `api`, on a well-known port.
@@ -45,7 +46,7 @@ impl Servers {
         let admits_guests = remotes.control != Control::Key;
         let handle = handle
             .with_names(&remotes.names)
-            .behind(session.target.passphrase.clone(), admits_guests);
+            .with_passphrase(session.target.passphrase.clone(), admits_guests);
         let event_loop = EventLoop::start()?;
         let is_loopback_only = session.is_loopback_only;
         let limits = Limits::default;

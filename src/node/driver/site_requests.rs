@@ -3,18 +3,15 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use serde_json::json;
-
 use super::Driver;
-use crate::control::answers::{JSON, content};
-use crate::control::error::RequestError;
-use crate::control::neighbours::is_neighbour;
-use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
+use crate::api::access::Caller;
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Done, Reply};
+use crate::control::calls::SiteCall;
 use crate::control::site::backup;
 use crate::control::site::report::{self, Report};
-use crate::control::timetable::request::TimetableRequest;
+use crate::control::site::request::Me;
 use crate::control::timetable::situation::{Confirmed, Edited};
-use crate::library::offer::LibraryOptions;
 use crate::notice::Notice;
 use lanradio_core::site::{Confirmation, Edit};
 use lanradio_timetable::Timetable;
@@ -28,7 +25,7 @@ pub(super) const NO_TICKET: u64 = 0;
 #[derive(Default)]
 pub(super) struct SiteRequests {
     /// The edits that wait for confirmation, by ticket. The site limits how many there are.
-    waiting: BTreeMap<u64, (Remembered, Request)>,
+    waiting: BTreeMap<u64, (Remembered, EditReply)>,
     next_ticket: u64,
     /// The latest edits.
     recent: VecDeque<Remembered>,
@@ -48,57 +45,37 @@ struct Remembered {
     confirmation: Option<Confirmation>,
 }
 
+/// The way back to the client of an edit.
+pub(super) enum EditReply {
+    Site(Reply<Done>),
+    Timetable(Reply<Confirmed>),
+}
+
+impl EditReply {
+    fn refuse(self, error: RequestError) {
+        match self {
+            EditReply::Site(reply) => reply.refuse(error),
+            EditReply::Timetable(reply) => reply.refuse(error),
+        }
+    }
+}
+
 impl Driver<'_> {
-    /// Authorises a request, and passes it to whichever part it concerns.
-    pub(super) fn dispatch(&mut self, mut request: Request) {
-        let from = request.from.ip();
-        let now = self.now();
-        if let Some(edit) = self.as_edit(&request.kind) {
-            request.kind = RequestKind::Site(edit);
-        }
-        if let Err(error) = self.authorise(&mut request) {
-            return request.answer(Answer::Refused(error));
-        }
-        let request = self
-            .take_clip_request(request)
-            .and_then(|request| self.take_station_request(request));
-        let Some(mut request) = request else {
-            return;
-        };
-        if let RequestKind::OnAir(_) = request.kind {
-            self.participant.handle_streaming(now);
-        }
-        match &mut request.kind {
-            RequestKind::Site(kind) => {
-                let kind = std::mem::replace(kind, SiteRequest::Show);
-                self.handle_site_request(kind, request);
+    pub(super) fn handle_site_request(&mut self, call: SiteCall, caller: Caller) {
+        match call {
+            SiteCall::GetSite(call) => {
+                self.update_activity();
+                call.reply.send(Ok(self.site_report()));
             }
-            RequestKind::Timetable(kind) => {
-                let kind = std::mem::replace(kind, TimetableRequest::Table);
-                self.handle_timetable_request(kind, request);
+            SiteCall::ExportSite(call) => call.respond(|_| Ok(backup::write(self.site.document()))),
+            SiteCall::EditSite(Call { request, reply }) => {
+                self.edit_site(request.number, request.edit, reply)
             }
-            RequestKind::Saved => request.answer(Answer::Saved(self.site.saved())),
-            RequestKind::Role => {
-                let role = self.role(&request);
-                request.answer(Answer::Role(role, self.site.guests().wish_limit));
-            }
-            RequestKind::MayUpload | RequestKind::Upload(_) | RequestKind::Enqueue(_)
-                if self.tuner.is_off() =>
-            {
-                request.answer(Answer::Refused(RequestError::RoomIsOff));
-            }
-            RequestKind::Enqueue(_) | RequestKind::Undo { .. }
-                if matches!(self.config.site.library, LibraryOptions::None) =>
-            {
-                request.answer(Answer::Refused(RequestError::NoLibrary));
-            }
-            _ => {
-                if let Some(request) = self.take_pick_request(request) {
-                    self.participant
-                        .member
-                        .handle_request(request, || is_neighbour(from), now);
-                }
-            }
+            SiteCall::GetSaved(call) => call.respond(|_| Ok(self.site.saved())),
+            SiteCall::GetRole(call) => call.reply.send(Ok(Me {
+                role: self.role(caller),
+                wish_limit: self.site.guests().wish_limit,
+            })),
         }
     }
 
@@ -108,10 +85,10 @@ impl Driver<'_> {
         if let Some(known) = recent.find(|known| known.ticket == ticket) {
             known.confirmation = Some(confirmation);
         }
-        if let Some((mut edit, request)) = self.requests.waiting.remove(&ticket) {
+        if let Some((mut edit, reply)) = self.requests.waiting.remove(&ticket) {
             edit.confirmation = Some(confirmation);
             self.publish_now();
-            request.answer(self.answer_to(&edit));
+            self.respond_to_edit(&edit, reply);
         }
     }
 
@@ -133,49 +110,8 @@ impl Driver<'_> {
         }
     }
 
-    /// Converts a volume command to an edit of the site where necessary. The volume commands of older releases reach only this node's
-    /// station.
-    fn as_edit(&self, kind: &RequestKind) -> Option<SiteRequest> {
-        let node = &self.participant.member.engine.node;
-        let (number, edit) = match kind {
-            RequestKind::Volume {
-                number,
-                room: Some(name),
-                change,
-            } => {
-                let view = self.site.view();
-                let room = view.find_room(name).ok()?;
-                (room.members.len() > 1 || node.room_called(name).is_none())
-                    .then(|| (*number, Edit::Volume(name.clone(), *change)))?
-            }
-            RequestKind::PlanVolumes { number, change } if node.followed_term().is_none() => {
-                let station = self.site.presence().station.clone()?;
-                (*number, Edit::Volumes(Some(station), *change))
-            }
-            _ => return None,
-        };
-        Some(SiteRequest::Edit { number, edit })
-    }
-
-    fn handle_site_request(&mut self, kind: SiteRequest, request: Request) {
-        let answer = match kind {
-            SiteRequest::Show => {
-                self.update_activity();
-                content(json!(self.site_report()))
-            }
-            SiteRequest::Export => Answer::Content {
-                kind: JSON,
-                bytes: backup::write(self.site.document()).into_bytes(),
-            },
-            SiteRequest::Edit { number, edit } => return self.edit_site(number, edit, request),
-            SiteRequest::Forward { .. } => {
-                Answer::Refused(RequestError::Internal("the request was not forwarded"))
-            }
-        };
-        request.answer(answer);
-    }
-
-    fn edit_site(&mut self, number: u64, edit: Edit, request: Request) {
+    /// Applies an edit of the site once, and responds when it is confirmed.
+    pub(super) fn edit_site(&mut self, number: u64, edit: Edit, reply: Reply<Done>) {
         let rules = match &edit {
             Edit::Rename(room, name) => self.rename_in_rules(room, name.as_deref()),
             _ => None,
@@ -186,7 +122,7 @@ impl Driver<'_> {
             }
             Ok((edit, None))
         };
-        if self.edit_once(number, request, prepare)
+        if self.edit_once(number, EditReply::Site(reply), prepare)
             && let Some(Err(error)) = rules.map(|edit| self.edit_timetable(edit))
         {
             self.report(&Notice::Warning(format!(
@@ -200,7 +136,7 @@ impl Driver<'_> {
     pub(super) fn edit_once(
         &mut self,
         number: u64,
-        request: Request,
+        reply: EditReply,
         prepare: impl FnOnce(&mut Self) -> Result<(Edit, Option<Edited>), RequestError>,
     ) -> bool {
         if let Some(known) = self
@@ -209,7 +145,7 @@ impl Driver<'_> {
             .iter()
             .find(|known| known.number == number)
         {
-            request.answer(self.answer_to(known));
+            self.respond_to_edit(known, reply);
             return false;
         }
         self.requests.next_ticket += 1;
@@ -222,7 +158,7 @@ impl Driver<'_> {
         let edited = match made {
             Ok(edited) => edited,
             Err(error) => {
-                request.answer(Answer::Refused(error));
+                reply.refuse(error);
                 return false;
             }
         };
@@ -236,19 +172,24 @@ impl Driver<'_> {
             confirmation: None,
         };
         self.requests.recent.push_back(edit.clone());
-        self.requests.waiting.insert(ticket, (edit, request));
+        self.requests.waiting.insert(ticket, (edit, reply));
         true
     }
 
-    fn answer_to(&self, edit: &Remembered) -> Answer {
-        match (edit.confirmation, &edit.edited) {
-            (None, _) => Answer::Refused(RequestError::TooManyCommands),
-            (Some(confirmation), None) => confirmed(confirmation),
-            (Some(confirmation), Some(edited)) => Answer::Confirmed(Box::new(Confirmed {
+    fn respond_to_edit(&self, edit: &Remembered, reply: EditReply) {
+        let Some(confirmation) = edit.confirmation else {
+            return reply.refuse(RequestError::TooManyCommands);
+        };
+        match (reply, &edit.edited) {
+            (EditReply::Site(reply), None) => reply.send(Ok(confirmation.into())),
+            (EditReply::Timetable(reply), Some(edited)) => reply.send(Ok(Confirmed {
                 edited: Arc::clone(edited),
                 confirmation,
                 situation: self.situation(),
             })),
+            (reply, _) => reply.refuse(RequestError::Invalid(
+                "this id belongs to another command; use a new random one".into(),
+            )),
         }
     }
 
@@ -272,10 +213,4 @@ impl Driver<'_> {
         report.timetable = self.timetable_summary();
         report
     }
-}
-
-fn confirmed(confirmation: Confirmation) -> Answer {
-    content(
-        json!({ "done": true, "applied": confirmation.is_applied, "stored": confirmation.is_stored }),
-    )
 }

@@ -3,7 +3,7 @@
 //! A frame comes from the player if it has one, and otherwise from the plan.
 
 use super::Member;
-use crate::control::request::{OnAir, Wanted};
+use crate::control::request::{GetOnAir, OnAir};
 use crate::outlets::on_air::SILENT_PACKET;
 use lanradio_core::station::timeline::KEPT_FRAMES;
 use lanradio_media::mixer::Desk;
@@ -18,7 +18,7 @@ const MAX_LAG_SLOTS: u64 = KEPT_FRAMES / 2;
 
 impl Member {
     /// Returns the packets that a client wants, or `None` while no station is known.
-    pub(super) fn on_air(&self, wanted: Wanted, now: Instant) -> Option<OnAir> {
+    pub(super) fn on_air(&self, wanted: GetOnAir, now: Instant) -> Option<OnAir> {
         let node = &self.engine.node;
         let plan = node.plan();
         let desk = Desk(&self.library, &self.mixer);

@@ -1,132 +1,60 @@
-//! Authorisation and dispatch of the requests that reach this node by HTTP or MPD.
-
-use serde_json::json;
+//! The requests about this node's station, which reach it by HTTP or MPD.
 
 use super::{Member, Output};
-use crate::control::answers::{self, content};
-use crate::control::error::RequestError;
-use crate::control::remotes::Control;
-use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
+use crate::api::access::Caller;
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Done, Reply};
+use crate::control::answers;
+use crate::control::calls::StationCall;
+use crate::control::request::{AddUpload, ChangeQueue, ChangeVolume, GetStatus, Propose};
+use crate::control::status::status;
 use crate::control::view::NodeView;
-use crate::library::request::Role;
 use crate::monitor::metrics;
 use crate::sources::upload::uploads::Place;
 use lanradio_core::station::queue;
 use lanradio_wire::command::{Change, Outcome};
+use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
 
 impl Member {
-    /// Answers a request, now or once the leader has answered. `is_neighbour` returns whether the client is on one of this computer's
-    /// networks.
-    pub(crate) fn handle_request(
-        &mut self,
-        mut request: Request,
-        is_neighbour: impl FnOnce() -> bool,
-        now: Instant,
-    ) {
-        if let Some(error) = self.refusal(&request, is_neighbour, now) {
-            return request.answer(Answer::Refused(error));
+    /// Responds to an authorised request, now or once the leader has answered.
+    pub(crate) fn handle_request(&mut self, call: StationCall, caller: Caller, now: Instant) {
+        let view = &mut self.view(now);
+        match call {
+            StationCall::GetStatus(call) => call.respond(|GetStatus { limit }| status(view, limit)),
+            StationCall::GetProgramme(call) => call.respond(|_| Ok(answers::programme(view))),
+            StationCall::GetQueue(call) => call.respond(|_| answers::queue(view)),
+            StationCall::GetAnnouncements(call) => call.respond(|_| answers::announcements(view)),
+            StationCall::GetRooms(call) => call.respond(|_| Ok(answers::rooms(view))),
+            StationCall::GetCover(call) => call.respond(|request| answers::cover(view, request)),
+            StationCall::GetPlan(call) => call.respond(|request| answers::plan(view, request)),
+            StationCall::GetFrames(call) => call.respond(|request| answers::frames(view, request)),
+            StationCall::GetFile(call) => call.respond(|request| answers::file(view, request)),
+            StationCall::PlanVolumes(call) => {
+                call.respond(|request| Ok(answers::volume_plan(view, request)))
+            }
+            StationCall::Dismiss(call) => call.respond(|request| answers::dismiss(view, request)),
+            StationCall::MayUpload(call) => call.respond(|_| answers::may_upload(view)),
+            StationCall::MayAnnounce(call) => call.respond(|_| Ok(())),
+            StationCall::GetMetrics(call) => call.respond(|_| Ok(self.metrics(now))),
+            StationCall::GetOnAir(call) => call.respond(|request| Ok(self.on_air(request, now))),
+            StationCall::Propose(call) => {
+                call.respond(|request| self.accept_proposal(request, now))
+            }
+            StationCall::AddUpload(Call { request, reply }) => {
+                self.add_upload(request, caller);
+                reply.send(Ok(()));
+            }
+            StationCall::ChangeQueue(Call { request, reply }) => {
+                let number = self.change_queue(request, now);
+                self.await_command(number, reply);
+            }
+            StationCall::ChangeVolume(Call { request, reply }) => {
+                let number = self.change_volume(request, now);
+                self.await_command(number, reply);
+            }
+            StationCall::Stop(call) => self.stop_station(call.reply, now),
         }
-        let is_guest = self.control == Control::Guests && !self.is_from_member(&request);
-        let node = &mut self.engine.node;
-        let answer = match &request.kind {
-            RequestKind::Change { .. } if node.followed_term().is_none() => {
-                Answer::Refused(RequestError::NothingOnAir)
-            }
-            &RequestKind::Change { number, change } => {
-                // If the station is paused for lack of listeners, use the number that ends that idle pause. Otherwise the next listener
-                // would resume the music.
-                let idle_pause = node
-                    .plan()
-                    .queue()
-                    .idle_pause()
-                    .filter(|_| change == Change::Pause);
-                let number = idle_pause.map_or(number, queue::idle_resume_number);
-                if node.handle_command(number, change, now) {
-                    return self.commands.push((number, request));
-                }
-                Answer::Refused(RequestError::TooManyCommands)
-            }
-            RequestKind::Volume {
-                number,
-                room,
-                change,
-            } => {
-                let here = Some(node.config().node);
-                match room.as_ref().map_or(here, |name| node.room_called(name)) {
-                    Some(room) if node.handle_volume(*number, room, *change, now) => {
-                        return self.commands.push((*number, request));
-                    }
-                    Some(_) => Answer::Refused(RequestError::TooManyCommands),
-                    None => Answer::Refused(RequestError::NoSuchRoom),
-                }
-            }
-            RequestKind::Upload(_) => {
-                if let RequestKind::Upload(mut upload) =
-                    std::mem::replace(&mut request.kind, RequestKind::MayUpload)
-                {
-                    if is_guest {
-                        upload.place = Place::Queue(queue::Place::End);
-                    }
-                    self.emit(Output::Upload(upload));
-                }
-                content(json!({}))
-            }
-            RequestKind::OnAir(wanted) => Answer::OnAir(self.on_air(*wanted, now)),
-            RequestKind::Metrics => {
-                let mut text = metrics::text(&self.engine, self.statistics().rejected, now);
-                if let Some(bells) = self.bells {
-                    text += &bells.text();
-                }
-                Answer::Content {
-                    kind: metrics::KIND,
-                    bytes: text.into_bytes(),
-                }
-            }
-            kind => answers::answer(&mut self.view(now), kind),
-        };
-        let has_stopped =
-            matches!(request.kind, RequestKind::Stop) && !matches!(answer, Answer::Refused(_));
-        if has_stopped && self.engine.node.config().sends && !self.keeps_running {
-            self.emit(Output::ReleasePorts);
-            return self.emit(Output::Answer(request, answer));
-        }
-        request.answer(answer);
-    }
-
-    /// Sets the permissions of clients that are not members.
-    pub(crate) fn set_control(&mut self, control: Control) {
-        self.control = control;
-    }
-
-    /// The role of this request's client.
-    pub(crate) fn role(
-        &self,
-        request: &Request,
-        is_neighbour: impl FnOnce() -> bool,
-        now: Instant,
-    ) -> Role {
-        let from = request.from.ip();
-        let own = self.network.addr.ip();
-        match self.control {
-            _ if self.is_from_member(request) => Role::Staff,
-            _ if !self.engine.may_stop(from, own, now) && !is_neighbour() => Role::Viewer,
-            Control::Guests => Role::Guest,
-            Control::Key | Control::Everyone => Role::Staff,
-        }
-    }
-
-    /// Checks the client's permission, and returns the error if the request is forbidden.
-    pub(crate) fn refusal(
-        &self,
-        request: &Request,
-        is_neighbour: impl FnOnce() -> bool,
-        now: Instant,
-    ) -> Option<RequestError> {
-        let is_guest = self.control == Control::Guests;
-        let why = (!self.is_from_member(request))
-            .then(|| self.objection(request, is_guest, is_neighbour, now))?;
-        why.map(RequestError::Forbidden)
     }
 
     /// The state that requests and notifications read.
@@ -153,64 +81,96 @@ impl Member {
         {
             self.note(refusal.to_string());
         }
-        for (_, request) in waiting {
-            let answer = match outcome {
-                Ok(()) => content(json!({ "done": true })),
-                Err(refusal) => Answer::Refused(refusal.into()),
-            };
-            self.emit(Output::Answer(request, answer));
+        for (_, reply) in waiting {
+            let result = outcome.map(|()| Done::PLAIN).map_err(RequestError::from);
+            self.emit(Output::Respond(reply.prepare(result)));
         }
     }
 
-    fn is_from_member(&self, request: &Request) -> bool {
-        let own = self.network.addr.ip();
-        request.has_key
-            || !self.network.has_passphrase && self.engine.may_add(request.from.ip(), own)
+    fn metrics(&self, now: Instant) -> String {
+        let mut text = metrics::text(&self.engine, self.statistics().rejected, now);
+        if let Some(bells) = self.bells {
+            text += &bells.text();
+        }
+        text
     }
 
-    /// The reason why a non-member may not make this request, if any. Such a client is known only by its address.
-    fn objection(
-        &self,
-        request: &Request,
-        is_guest: bool,
-        is_neighbour: impl FnOnce() -> bool,
+    fn accept_proposal(
+        &mut self,
+        Propose { format, bytes }: Propose,
         now: Instant,
-    ) -> Option<&'static str> {
-        let from = request.from.ip();
-        let own = self.network.addr.ip();
-        let may_stop = || self.engine.may_stop(from, own, now);
-        match request.kind {
-            RequestKind::Timetable(ref kind) if kind.is_for_staff() => (is_guest || !may_stop() && !is_neighbour())
-                .then_some("only staff can change the timetable or use the alarm; do this on a computer that sends or listens"),
-            RequestKind::Change { .. }
-            | RequestKind::Volume { .. }
-            | RequestKind::Stop
-            | RequestKind::Dismiss(_)
-            | RequestKind::MayAnnounce
-            | RequestKind::CancelClips(_)
-            | RequestKind::Undo { .. }
-            | RequestKind::Site(SiteRequest::Edit { .. } | SiteRequest::Export | SiteRequest::Forward { body: Some(_), .. })
-                if is_guest =>
-            {
-                Some("guests can only add songs; do this on a computer that sends or listens")
-            }
-            RequestKind::Change { .. }
-            | RequestKind::Volume { .. }
-            | RequestKind::MayUpload
-            | RequestKind::MayAnnounce
-            | RequestKind::CancelClips(_)
-            | RequestKind::Enqueue(_)
-            | RequestKind::Undo { .. }
-            | RequestKind::Site(SiteRequest::Edit { .. } | SiteRequest::Export | SiteRequest::Forward { body: Some(_), .. })
-            | RequestKind::Dismiss(_) => (!may_stop() && !is_neighbour()).then_some(
-                "only computers on the station's network can change the queue; run lanradio on one of them",
-            ),
-            RequestKind::Stop => (!may_stop()).then_some(
-                "only the station's computers and lanradio stop can end the music; run lanradio stop on the station's network",
-            ),
-            RequestKind::Append(..) => (!self.engine.may_add(from, own))
-                .then_some("only the station's computers can add music; run lanradio on one of them"),
-            _ => None,
+    ) -> Result<(), RequestError> {
+        Ok(self.engine.node.handle_proposal(format, &bytes, now)?)
+    }
+
+    fn add_upload(&mut self, AddUpload(mut upload): AddUpload, caller: Caller) {
+        if self.is_guest(caller) {
+            upload.place = Place::Queue(queue::Place::End);
+        }
+        self.emit(Output::Upload(upload));
+    }
+
+    /// Sends the command to the leader, and returns its number.
+    fn change_queue(
+        &mut self,
+        ChangeQueue { number, change }: ChangeQueue,
+        now: Instant,
+    ) -> Result<u64, RequestError> {
+        let node = &mut self.engine.node;
+        if node.followed_term().is_none() {
+            return Err(RequestError::NothingOnAir);
+        }
+        // If the station is paused for lack of listeners, use the number that ends that idle pause. Otherwise the next listener would
+        // resume the music.
+        let idle_pause = node
+            .plan()
+            .queue()
+            .idle_pause()
+            .filter(|_| change == Change::Pause);
+        let number = idle_pause.map_or(number, queue::idle_resume_number);
+        let is_accepted = node.handle_command(number, change, now);
+        is_accepted
+            .then_some(number)
+            .ok_or(RequestError::TooManyCommands)
+    }
+
+    /// Sends the command to the room, and returns its number.
+    fn change_volume(
+        &mut self,
+        ChangeVolume {
+            number,
+            room,
+            change,
+        }: ChangeVolume,
+        now: Instant,
+    ) -> Result<u64, RequestError> {
+        let node = &mut self.engine.node;
+        let room = match room {
+            Some(name) => node.room_called(&name).ok_or(RequestError::NoSuchRoom)?,
+            None => node.config().node,
+        };
+        let is_accepted = node.handle_volume(number, room, change, now);
+        is_accepted
+            .then_some(number)
+            .ok_or(RequestError::TooManyCommands)
+    }
+
+    fn await_command(&mut self, number: Result<u64, RequestError>, reply: Reply<Done>) {
+        match number {
+            Ok(number) => self.commands.push((number, reply)),
+            Err(error) => reply.refuse(error),
+        }
+    }
+
+    fn stop_station(&mut self, reply: Reply<()>, now: Instant) {
+        if !self.engine.node.handle_stop(EndReason::Stopped, now) {
+            reply.refuse(RequestError::NotLeader);
+        } else if self.engine.node.config().sends && !self.keeps_running {
+            // This process is about to exit. Whatever the client starts next must find the well-known ports free.
+            self.emit(Output::ReleasePorts);
+            self.emit(Output::Respond(reply.prepare(Ok(()))));
+        } else {
+            reply.send(Ok(()));
         }
     }
 }

@@ -1,8 +1,8 @@
 //! A command's part in playing from the library: it takes requests, and stays for as long as others need its files.
 
 use super::{Participant, Phase, Role};
-use crate::control::error::RequestError;
-use crate::control::request::{Answer, Request};
+use crate::api::error::RequestError;
+use crate::control::calls::PickCall;
 use crate::node::member::library_song;
 use crate::sources::music_source::Terms;
 use crate::sources::radio::Reach;
@@ -11,20 +11,15 @@ use lanradio_wire::time::Instant;
 
 impl Participant {
     /// Takes an authorised request to enqueue or to undo, and answers it once the queue shows the songs.
-    pub(crate) fn handle_pick_request(
-        &mut self,
-        request: Request,
-        terms: &Terms<'_>,
-        now: Instant,
-    ) {
+    pub(crate) fn handle_pick_request(&mut self, call: PickCall, terms: &Terms<'_>, now: Instant) {
         if !matches!(self.phase, Phase::Running) || matches!(self.role, Role::Bridge(_)) {
             let why = "this computer cannot add songs at the moment; try again, or ask another one";
-            return request.answer(Answer::Refused(RequestError::System(why.into())));
+            return call.refuse(RequestError::System(why.into()));
         }
         self.match_senders_bitrate();
         self.sources
             .music
-            .handle_request(request, terms, &mut self.member, now);
+            .handle_request(call, terms, &mut self.member, now);
     }
 
     /// Whether some picks have lost their owner. The node then needs [`Participant::set_radios`].

@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Flags, World, flags, looped, no_standby};
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
 use crate::control::remotes::Control;
-use crate::control::request::{Request, RequestKind};
+use crate::control::request::{ChangeQueue, GetQueue, MayAnnounce, MayUpload, Stop};
 use crate::node::participant::Place;
 use lanradio_wire::command::Change;
 
@@ -64,22 +64,14 @@ fn two_edits_and_a_pause_survive_the_leader_whenever_it_dies() {
 
         let edits = [Change::Next(None), Change::Remove(world.song(sender, "c"))];
         let answers = rooms.into_iter().zip(edits).map(|(room, change)| {
-            let (number, now) = (world.random.bits(), world.now);
-            let (request, answered) = Request::new(
-                RequestKind::Change { number, change },
-                world[room].addr,
-                false,
-            );
-            world[room].member().handle_request(request, || true, now);
-            world.wake(room);
-            answered
+            let number = world.random.bits();
+            world.call(world[room].addr, room, ChangeQueue { number, change })
         });
         let answers: Vec<_> = answers.collect();
         world.run(f64::from(delay_ms) / 1e3);
         world.kill(sender);
-        for mut answered in answers {
-            world.until("an answer", |_| !answered.is_empty());
-            answered.try_recv().unwrap().into_json().unwrap();
+        for response in answers {
+            world.wait_response(response).unwrap();
         }
         world.until("a successor", |world| {
             standbys
@@ -124,16 +116,16 @@ fn guests_can_look_but_not_command() {
     world.wait_event(member, "tuned_in");
     world.run(1.0);
     let guest = SocketAddr::from(([10, 0, 0, 99], 40_000));
-    let command = |change| RequestKind::Change { number: 1, change };
-    world
-        .ask_from(guest, sender, RequestKind::Queue(Default::default()))
-        .unwrap();
-    for kind in [
-        command(Change::Next(None)),
-        RequestKind::Stop,
-        RequestKind::MayAnnounce,
+    let command = |change| ChangeQueue { number: 1, change };
+    world.ask_from(guest, sender, GetQueue).unwrap();
+    world.ask_from(guest, sender, MayUpload).unwrap();
+    for refused in [
+        world
+            .ask_from(guest, sender, command(Change::Next(None)))
+            .map(drop),
+        world.ask_from(guest, sender, Stop),
+        world.ask_from(guest, sender, MayAnnounce),
     ] {
-        let refused = world.ask_from(guest, sender, kind);
         assert!(
             matches!(refused, Err(RequestError::Forbidden(_))),
             "{refused:?}"
@@ -186,7 +178,7 @@ fn stopped_sender_succeeds_although_a_file_was_skipped() {
     let mut world = World::with(&["a"]);
     let sender = world.send("kitchen", &["broken", "a"], &flags());
     world.wait_event(sender, "track");
-    world.ask(sender, RequestKind::Stop).unwrap();
+    world.ask(sender, Stop).unwrap();
     world.wait_success(sender);
     assert!(world[sender].says("broken"));
 }

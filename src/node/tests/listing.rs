@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{Flags, World, flags, looped};
+use super::{Flags, World, flags, looped, to_json};
 use crate::control::news::NewsBoard;
 use crate::control::publisher::Publisher;
-use crate::control::request::RequestKind;
+use crate::control::request::GetStatus;
 use crate::control::songs::Selection;
 use crate::monitor::metrics;
 use lanradio_core::station::queue::MAX_ENTRIES;
@@ -34,9 +34,7 @@ fn status_lists_each_upcoming_song_once_up_to_its_limit() {
     ] {
         world.change(sender, change);
         for _ in 0..4 {
-            let status = world
-                .ask(sender, RequestKind::Status { limit: Some(2) })
-                .unwrap();
+            let status = to_json(world.ask(sender, GetStatus { limit: Some(2) }).unwrap());
             assert_eq!(status["playing"]["title"], playing, "{change:?}");
             assert_eq!(
                 (&*titles(&status["queue"]), &status["waiting"]),
@@ -146,7 +144,7 @@ fn full_queue_is_read_in_parts_and_whole() {
         offset: MAX_ENTRIES - 2,
         ..Selection::default()
     };
-    let queue = world.ask(sender, RequestKind::Queue(last)).unwrap();
+    let queue = world.select(sender, &last);
     assert_eq!(titles(&queue["songs"]), ["99998", "99999"]);
     assert_eq!(queue["total"], MAX_ENTRIES);
     let status = world.status(sender);

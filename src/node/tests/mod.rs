@@ -28,8 +28,12 @@ use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
 use super::participant::{Place, Role, Sources};
-use crate::control::error::RequestError;
-use crate::control::request::RequestKind;
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Request};
+use crate::control::calls::StationCall;
+use crate::control::json_list::JsonList;
+use crate::control::request::{AddUpload, ChangeQueue, GetQueue, GetStatus, Stop};
+use crate::control::songs::Selection;
 use crate::sources::announcement::Announcement;
 use crate::sources::song_list::Songs;
 use crate::sources::upload::spool::Spool;
@@ -127,7 +131,7 @@ impl World {
         self.disk.put_at(&path, name, seconds);
         let permit = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
         let (upload, mut response) = Upload::new(file, (name.into(), place), permit);
-        self.ask(id, RequestKind::Upload(upload.into())).unwrap();
+        self.ask(id, AddUpload(upload.into())).unwrap();
         self.until("the end of a response", |_| response.is_closed());
         let lines = std::iter::from_fn(|| response.try_recv().ok())
             .map(|line| json!(line))
@@ -163,26 +167,33 @@ impl World {
 
     /// Makes a request from the node's own computer.
     #[track_caller]
-    fn ask(&mut self, id: Id, kind: RequestKind) -> Result<Value, RequestError> {
-        self.ask_from(self[id].addr, id, kind)
+    fn ask<R: Request>(&mut self, id: Id, request: R) -> Result<R::Response, RequestError>
+    where
+        StationCall: From<Call<R>>,
+    {
+        self.ask_from(self[id].addr, id, request)
     }
 
     #[track_caller]
     fn change(&mut self, id: Id, change: Change) {
         let number = self.random.bits();
-        self.ask(id, RequestKind::Change { number, change })
-            .unwrap();
+        self.ask(id, ChangeQueue { number, change }).unwrap();
     }
 
     #[track_caller]
     fn status(&mut self, id: Id) -> Value {
-        self.ask(id, RequestKind::Status { limit: None }).unwrap()
+        to_json(self.ask(id, GetStatus { limit: None }).unwrap())
     }
 
     #[track_caller]
     fn queue(&mut self, id: Id) -> Value {
-        self.ask(id, RequestKind::Queue(Default::default()))
-            .unwrap()
+        self.select(id, &Selection::default())
+    }
+
+    #[track_caller]
+    fn select(&mut self, id: Id, selection: &Selection) -> Value {
+        let queue = self.ask(id, GetQueue).unwrap();
+        to_json(queue.to_json(selection, queue.at))
     }
 
     /// The titles in the queue, with an asterisk after the one that plays.
@@ -337,4 +348,8 @@ fn node<'a>(status: &'a Value, name: &str) -> &'a Value {
     nodes
         .find(|node| node["name"] == name)
         .unwrap_or_else(|| panic!("no {name} in {status}"))
+}
+
+fn to_json(list: JsonList) -> Value {
+    serde_json::from_slice(&Vec::from_iter(list.flatten())).unwrap()
 }

@@ -9,8 +9,8 @@ mod wishes;
 use std::time::Duration;
 
 use super::{Flags, Id, World, flags, looped, no_standby};
-use crate::control::error::RequestError;
-use crate::control::request::RequestKind;
+use crate::api::error::RequestError;
+use crate::control::request::Stop;
 use crate::library::request::{Choice, Enqueue, When};
 use crate::node::participant::Role;
 use lanradio_core::site::Radio;
@@ -326,7 +326,7 @@ fn a_sender_with_a_library_and_a_host_outlast_their_stations() {
         world.pick(node, &["x", "a"], When::Now);
         world.run(3.0);
         assert!(has_music(&world));
-        world.ask(node, RequestKind::Stop).unwrap();
+        world.ask(node, Stop).unwrap();
         world.run(10.0);
         assert!(!has_music(&world));
         world.pick(bar, &["y"], When::End);

@@ -68,7 +68,7 @@ impl Cafe {
     }
 
     fn stop(&mut self) {
-        self.world.ask(self.sender, RequestKind::Stop).unwrap();
+        self.world.ask(self.sender, Stop).unwrap();
         self.world.run(2.0);
     }
 

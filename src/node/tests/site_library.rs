@@ -4,12 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use tokio::sync::oneshot::Receiver;
-
 use super::{Id, World};
-use crate::control::error::RequestError;
-use crate::control::request::{Answer, Request, RequestKind};
-use crate::library::request::{Choice, Enqueue, Enqueued, When};
+use crate::api::error::RequestError;
+use crate::api::request::{Call, PendingResponse, Reply, Request};
+use crate::control::calls::PickCall;
+use crate::library::request::{Choice, Enqueue, Enqueued, Undo, When};
 use crate::sources::music_source::Terms;
 use crate::sources::radio::Reach;
 use crate::sources::song_list::{Found, Songs};
@@ -100,20 +99,27 @@ impl World {
 
     #[track_caller]
     pub(super) fn enqueue(&mut self, node: Id, enqueue: Enqueue) -> Result<Enqueued, RequestError> {
-        let answer = self.submit(node, RequestKind::Enqueue(enqueue.into()));
-        self.wait_enqueued(answer)
+        let answer = self.submit(node, enqueue);
+        self.wait_response(answer)
     }
 
     #[track_caller]
     pub(super) fn undo(&mut self, node: Id) -> Result<Enqueued, RequestError> {
         let number = self.random.bits();
-        let answer = self.submit(node, RequestKind::Undo { number });
-        self.wait_enqueued(answer)
+        let answer = self.submit(node, Undo { number });
+        self.wait_response(answer)
     }
 
     /// Makes a request without running the world.
-    pub(super) fn submit(&mut self, node: Id, kind: RequestKind) -> Receiver<Answer> {
-        let (request, answer) = Request::new(kind, self[node].addr, false);
+    pub(super) fn submit<R: Request>(
+        &mut self,
+        node: Id,
+        request: R,
+    ) -> PendingResponse<R::Response>
+    where
+        PickCall: From<Call<R>>,
+    {
+        let (reply, answer) = Reply::channel();
         let (saved, now) = (self.offers.saved.clone(), self.now);
         let terms = Terms {
             saved: &saved,
@@ -121,26 +127,9 @@ impl World {
             reach: Reach::from_network(false, false),
         };
         let participant = self[node].participant.as_mut().unwrap();
-        participant.handle_pick_request(request, &terms, now);
+        participant.handle_pick_request(Call { request, reply }.into(), &terms, now);
         self.wake(node);
         answer
-    }
-
-    #[track_caller]
-    pub(super) fn wait_enqueued(
-        &mut self,
-        mut answered: Receiver<Answer>,
-    ) -> Result<Enqueued, RequestError> {
-        let mut answer = None;
-        self.until("an answer", |_| {
-            answer = answered.try_recv().ok();
-            answer.is_some()
-        });
-        match answer.unwrap() {
-            Answer::Enqueued(enqueued) => Ok(enqueued),
-            Answer::Refused(error) => Err(error),
-            other => panic!("{other:?}"),
-        }
     }
 
     /// The source and the length that a sender would find.

@@ -143,7 +143,7 @@ fn resident_sender_encodes_a_song_again_only_if_its_file_or_the_bitrate_has_chan
     assert_two_laps(&mut world, room, &songs);
     for is_stopped in [false, true] {
         match is_stopped {
-            true => drop(world.ask(sender, RequestKind::Stop).unwrap()),
+            true => world.ask(sender, Stop).unwrap(),
             false => world.kill(sender),
         }
         world.run(10.0);
@@ -213,7 +213,7 @@ fn sender_encodes_a_damaged_song_again_and_leaves_a_newer_file_alone() {
     let songs = loop_of(&world, 5);
     let sender = world.send("sender", &songs, &small(resident(&card)));
     world.run(10.0);
-    world.ask(sender, RequestKind::Stop).unwrap();
+    world.ask(sender, Stop).unwrap();
     world.wait_success(sender);
     let names = card.names("songs");
     card.contents().files.get_mut(&names[0]).unwrap().1[500] ^= 1;

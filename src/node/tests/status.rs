@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{Flags, World, flags, no_standby, node};
-use crate::control::request::RequestKind;
+use crate::control::request::GetRooms;
 use crate::monitor::metrics;
 use lanradio_core::playout::player::BufferChoice;
 
@@ -138,8 +138,8 @@ fn every_node_shows_how_each_room_gets_its_sound() {
         let bar = world.listen("bar", &no_standby());
         world.run(10.0);
         for id in [sender, hall, bar] {
-            let rooms = world.ask(id, RequestKind::Rooms).unwrap();
-            for listing in [world.status(id), json!({ "nodes": rooms["rooms"] })] {
+            let rooms = world.ask(id, GetRooms).unwrap();
+            for listing in [world.status(id), json!({ "nodes": rooms.rooms })] {
                 assert_has(node(&listing, "kitchen"), &json!({ "delivery": null }));
                 for room in ["hall", "bar"] {
                     assert_has(node(&listing, room), &json!({ "delivery": delivery }));

@@ -14,8 +14,11 @@ use super::command_flags::Flags;
 use super::disk::{Disk, Frame};
 use super::residence::Residence;
 use super::site_library::Offers;
-use crate::control::error::RequestError;
-use crate::control::request::{Answer, Request, RequestKind};
+use crate::api::access::Caller;
+use crate::api::error::RequestError;
+use crate::api::request::{Call, PendingResponse, Reply, Request};
+use crate::control::calls::StationCall;
+use crate::control::request::{GetFrames, GetPlan, Propose};
 use crate::error::AppError;
 use crate::library::service::SiteLibrary;
 use crate::node::http_client::{FetchError, Fetched, Job};
@@ -227,22 +230,51 @@ impl World {
 
     /// Makes a request from the address `from`, and runs until it is answered.
     #[track_caller]
-    pub(super) fn ask_from(
+    pub(super) fn ask_from<R: Request>(
         &mut self,
         from: SocketAddr,
         id: Id,
-        kind: RequestKind,
-    ) -> Result<Value, RequestError> {
-        let (request, mut answered) = Request::new(kind, from, false);
+        request: R,
+    ) -> Result<R::Response, RequestError>
+    where
+        StationCall: From<Call<R>>,
+    {
+        let response = self.call(from, id, request);
+        self.wait_response(response)
+    }
+
+    /// Makes a request from the address `from`, without running the world.
+    pub(super) fn call<R: Request>(
+        &mut self,
+        from: SocketAddr,
+        id: Id,
+        request: R,
+    ) -> PendingResponse<R::Response>
+    where
+        StationCall: From<Call<R>>,
+    {
+        let (reply, response) = Reply::channel();
+        let caller = Caller {
+            addr: from,
+            has_key: false,
+        };
         let now = self.now;
-        self[id].member().handle_request(request, || true, now);
+        let member = self[id].member();
+        match member.authorise(caller, R::PERMISSION, || true, now) {
+            Ok(()) => member.handle_request(Call { request, reply }.into(), caller, now),
+            Err(error) => reply.refuse(error),
+        }
         self.wake(id);
-        let mut answer = None;
-        self.until("an answer", |_| {
-            answer = answered.try_recv().ok();
-            answer.is_some()
-        });
-        answer.unwrap().into_json()
+        response
+    }
+
+    #[track_caller]
+    pub(super) fn wait_response<T>(
+        &mut self,
+        mut response: PendingResponse<T>,
+    ) -> Result<T, RequestError> {
+        self.until("a response", |_| !response.is_empty());
+        response.try_recv().unwrap()
     }
 
     /// Gives a turn to every participant that has input or a deadline, and advances to the next such time.
@@ -383,7 +415,7 @@ impl World {
                     };
                     self[id].inbox.push_back(Input::Fetched(fetched));
                 }
-                Output::Answer(request, answer) => request.answer(answer),
+                Output::Respond(response) => response.send(),
                 Output::Play(player::Output::Play { index }) => {
                     let player = participant.member.engine.selector.player().unwrap();
                     self[id]
@@ -428,52 +460,62 @@ impl World {
         let Job {
             addr, path, body, ..
         } = job;
-        let (request, mut answered) = Request::new(route(&path, body), self[client].addr, false);
         let is_server = |id: &Id| {
             self[*id].addr == addr
                 && self[*id].participant.is_some()
                 && self.is_connected(client, *id)
         };
         let server = (0..self.hosts.len()).map(Id).find(is_server);
-        let Some(server) = server.map(|id| &mut self.hosts[id.0]) else {
+        let Some(server) = server else {
             return Err(FetchError::Failed {
                 addr,
                 path,
                 why: "connection refused".into(),
             });
         };
-        server.member().handle_request(request, || true, self.now);
-        server.wakes_at = self.now;
-        match answered.try_recv().unwrap() {
-            Answer::Content { bytes, .. } | Answer::Frames { bytes, .. } => Ok(bytes),
-            Answer::Refused(error) => Err(FetchError::Refused {
-                addr,
-                path,
-                status: error.http_status(),
-                why: error.to_string(),
-            }),
-            other => panic!("{path}: {other:?}"),
-        }
+        let result = self.route(self[client].addr, server, &path, body);
+        result.map_err(|error| FetchError::Refused {
+            addr,
+            path,
+            status: error.code().http_status(),
+            code: Some(error.code()),
+            why: error.to_string(),
+        })
     }
-}
 
-fn route(path: &str, body: Option<Vec<u8>>) -> RequestKind {
-    let parts: Vec<&str> = path.split(['/', '?', '=', '&']).collect();
-    match (&parts[1..], body) {
-        (["queue"], Some(body)) => RequestKind::Append(ProposalFormat::Current, body),
-        (["plan", digest, query @ ..], None) => RequestKind::Plan(
-            PlanRequest::parse(
-                PlanDigest(u32::from_str_radix(digest, 16).unwrap()),
-                query.get(1).copied(),
-            )
-            .unwrap(),
-        ),
-        (["tracks", track, "from", from, "once"], None) => RequestKind::Frames {
-            track: super::track_id(track),
-            from: from.parse().unwrap(),
-            is_exact: true,
-        },
-        _ => panic!("no route for {path}"),
+    /// Stands in for the HTTP routes that nodes use.
+    fn route(
+        &mut self,
+        from: SocketAddr,
+        server: Id,
+        path: &str,
+        body: Option<Vec<u8>>,
+    ) -> Result<Vec<u8>, RequestError> {
+        let parts: Vec<&str> = path.split(['/', '?', '=', '&']).collect();
+        match (&parts[1..], body) {
+            (["queue"], Some(bytes)) => {
+                let request = Propose {
+                    format: ProposalFormat::Current,
+                    bytes,
+                };
+                self.call(from, server, request).try_recv().unwrap()?;
+                Ok(Vec::new())
+            }
+            (["plan", digest, query @ ..], None) => {
+                let digest = PlanDigest(u32::from_str_radix(digest, 16).unwrap());
+                let request = GetPlan(PlanRequest::parse(digest, query.get(1).copied()).unwrap());
+                self.call(from, server, request).try_recv().unwrap()
+            }
+            (["tracks", track, "from", first, "once"], None) => {
+                let request = GetFrames {
+                    track: super::track_id(track),
+                    from: first.parse().unwrap(),
+                    is_exact: true,
+                };
+                Ok(self.call(from, server, request).try_recv().unwrap()?.bytes)
+            }
+            _ => panic!("no route for {path}"),
+        }
     }
 }
 

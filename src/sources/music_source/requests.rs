@@ -7,8 +7,9 @@ use super::batches::{Addition, Batches, Origin, label_of};
 use super::replacing::Replacing;
 use super::streams::Stream;
 use super::undo;
-use crate::control::error::RequestError;
-use crate::control::request::{Answer, Request, RequestKind};
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Reply};
+use crate::control::calls::PickCall;
 use crate::library::request::{Choice, Enqueue, Enqueued, When};
 use crate::node::member::{Member, Output};
 use crate::sources::radio::Reach;
@@ -44,7 +45,8 @@ pub(super) struct Requests {
 
 struct Waiting {
     /// `None` once it is answered.
-    request: Option<Request>,
+    reply: Option<Reply<Enqueued>>,
+    is_undo: bool,
     result: Enqueued,
     step: Step,
     since: Instant,
@@ -69,26 +71,32 @@ enum Step {
 }
 
 impl MusicSource {
-    /// Takes a [`RequestKind::Enqueue`] or a [`RequestKind::Undo`].
+    /// Takes a request to enqueue or to undo, and responds once the queue shows its songs.
     pub(crate) fn handle_request(
         &mut self,
-        request: Request,
+        call: PickCall,
         terms: &Terms<'_>,
         member: &mut Member,
         now: Instant,
     ) {
-        let accepted = match &request.kind {
-            _ if self.requests.waiting.len() >= MAX_WAITING => Err(RequestError::TooManyCommands),
-            RequestKind::Enqueue(enqueue) => self.enqueue(enqueue, terms, member, now),
-            RequestKind::Undo { number } => self
-                .undo(*number, member)
-                .map(|result| (result, Step::Answer, None)),
-            _ => Err(RequestError::Internal("expected songs to add")),
+        if self.requests.waiting.len() >= MAX_WAITING {
+            return call.refuse(RequestError::TooManyCommands);
+        }
+        let is_undo = matches!(call, PickCall::Undo(_));
+        let (accepted, reply) = match call {
+            PickCall::Enqueue(Call { request, reply }) => {
+                (self.enqueue(&request, terms, member, now), reply)
+            }
+            PickCall::Undo(Call { request, reply }) => {
+                let restored = self.undo(request.number, member);
+                (restored.map(|result| (result, Step::Answer, None)), reply)
+            }
         };
         match accepted {
             Ok((result, step, replacing)) => {
                 self.requests.waiting.push(Waiting {
-                    request: Some(request),
+                    reply: Some(reply),
+                    is_undo,
                     result,
                     step,
                     since: now,
@@ -99,7 +107,7 @@ impl MusicSource {
                 self.batches.advance(member, self.encoding);
                 self.is_open = true;
             }
-            Err(error) => request.answer(Answer::Refused(error)),
+            Err(error) => reply.refuse(error),
         }
     }
 
@@ -176,12 +184,7 @@ impl MusicSource {
     }
 
     fn undo(&mut self, number: u64, member: &mut Member) -> Result<Enqueued, RequestError> {
-        let is_undo = |other: &Waiting| {
-            other
-                .request
-                .iter()
-                .any(|request| matches!(request.kind, RequestKind::Undo { .. }))
-        };
+        let is_undo = |other: &Waiting| other.is_undo && other.reply.is_some();
         let is_under_way = self.requests.waiting.iter().any(is_undo);
         if let Some((last, result)) = &self.requests.last_undo
             && (*last == number || is_under_way)
@@ -258,11 +261,9 @@ impl Requests {
                 Ok(Progress::Opening | Progress::Done) => Ok(()),
                 Err(error) => Err(error),
             };
-            if let Some(request) = waiting.request.take() {
-                let answer = answer.map_or_else(Answer::Refused, |()| {
-                    Answer::Enqueued(waiting.result.clone())
-                });
-                member.emit(Output::Answer(request, answer));
+            if let Some(reply) = waiting.reply.take() {
+                let result = answer.map(|()| waiting.result.clone());
+                member.emit(Output::Respond(reply.prepare(result)));
             }
             continues
         });

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
 use crate::sources::item::Item;
 use crate::sources::radio::{Reach, shown};
 use lanradio_core::station::queue::{Label, SourceId};

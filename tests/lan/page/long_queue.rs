@@ -3,12 +3,15 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use lanradio::api::access::Role;
+use lanradio::api::request::Done;
+use lanradio::control::calls::{AnyCall, SiteCall, StationCall};
+use lanradio::control::handle::NodeHandle;
 use lanradio::control::news::{News, Queue};
-use lanradio::control::request::{Answer, NodeHandle, RequestKind};
+use lanradio::control::site::request::Me;
 use lanradio::control::songs::{Song, SongState};
 use lanradio::control::web::{HttpServer, Limits};
 use lanradio::event_loop::EventLoop;
-use lanradio::library::request::Role;
 use lanradio::monitor::status::Reason;
 use lanradio::wire::TrackId;
 use lanradio::wire::command::Change;
@@ -59,20 +62,21 @@ fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
         HttpServer::start(&EventLoop::start().unwrap(), any, node, Limits::default()).unwrap();
     let (changes, changed) = std::sync::mpsc::channel();
     let node = move || {
-        for request in requests {
-            let answer = match &request.kind {
-                RequestKind::Role => Answer::Role(Role::Staff, 1),
-                RequestKind::Queue(selection) => Answer::List(queue.to_json(selection, queue.at)),
-                RequestKind::Change { change, .. } => {
-                    changes.send(*change).unwrap();
-                    Answer::Content {
-                        kind: "application/json",
-                        bytes: b"{}".to_vec(),
-                    }
+        for envelope in requests {
+            match envelope.call {
+                AnyCall::Site(SiteCall::GetRole(call)) => call.reply.send(Ok(Me {
+                    role: Role::Staff,
+                    wish_limit: 1,
+                })),
+                AnyCall::Station(StationCall::GetQueue(call)) => {
+                    call.reply.send(Ok(Queue::clone(&queue)))
+                }
+                AnyCall::Station(StationCall::ChangeQueue(call)) => {
+                    changes.send(call.request.change).unwrap();
+                    call.reply.send(Ok(Done::PLAIN));
                 }
                 other => panic!("{other:?}"),
-            };
-            request.answer(answer);
+            }
         }
     };
     lanradio_sys::thread::spawn("node", node).unwrap();

@@ -11,7 +11,9 @@ use axum::response::Response;
 use axum::routing::{get, post};
 
 use super::{LocalLibrary, READ_TIMEOUT, start_rescan};
-use crate::control::web::{BLOCKS, Client, JSON, content, refused};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::control::web::{BLOCKS, Client, HttpResult, JSON, content, refused};
 use crate::library::service::SiteLibrary;
 use crate::library::service::serving::{self, Piece};
 use lanradio_catalog::{SongId, VolumeId};
@@ -19,7 +21,7 @@ use lanradio_catalog::{SongId, VolumeId};
 /// Extracts the library, and refuses the request unless the client is a node of the site.
 struct ForMember(SiteLibrary);
 
-pub(super) fn routes() -> Router<Client> {
+pub(super) fn routes() -> Router {
     Router::new()
         .route("/library/manifest", get(manifest))
         .route("/library/volumes/{id}", get(volume))
@@ -38,16 +40,17 @@ pub(super) fn routes() -> Router<Client> {
         )
 }
 
-impl FromRequestParts<Client> for ForMember {
-    type Rejection = Response;
+impl FromRequestParts<()> for ForMember {
+    type Rejection = RequestError;
 
-    async fn from_request_parts(parts: &mut Parts, client: &Client) -> Result<ForMember, Response> {
-        let LocalLibrary(library) = LocalLibrary::from_request_parts(parts, client).await?;
+    async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<ForMember> {
+        let client = Client::from_request_parts(parts, &()).await?;
+        let LocalLibrary(library) = LocalLibrary::from_request_parts(parts, &()).await?;
         let why = "only the site's computers can use this path; see GET /api/v1/library";
         if client.has_key || library.is_member(client.from.ip()) {
             Ok(ForMember(library))
         } else {
-            Err(refused(403, why))
+            Err(RequestError::Forbidden(why))
         }
     }
 }
@@ -111,7 +114,10 @@ async fn serve(
 ) -> Response {
     match tokio::time::timeout(READ_TIMEOUT, library.serve(read)).await {
         Ok(Some(Ok(bytes))) => content(kind, bytes),
-        Ok(Some(Err(error))) => refused(404, &error.to_string()),
-        Ok(None) | Err(_) => refused(503, "the disk did not respond in time; try again"),
+        Ok(Some(Err(error))) => refused(ErrorCode::NotFound, &error.to_string()),
+        Ok(None) | Err(_) => refused(
+            ErrorCode::Timeout,
+            "the disk did not respond in time; try again",
+        ),
     }
 }

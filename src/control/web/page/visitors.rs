@@ -9,7 +9,7 @@ use axum::http::{HeaderName, Request, header};
 use axum::response::Response;
 
 use crate::control::news::Rooms;
-use crate::control::request::{Answer, RequestKind};
+use crate::control::request::GetRooms;
 use crate::control::web::Client;
 use crate::control::web::auth::{Access, NONCE};
 
@@ -43,10 +43,7 @@ pub(in crate::control::web) async fn serve(
 }
 
 async fn is_own_id(client: &Client, id: &str) -> bool {
-    let Answer::Content { bytes, .. } = client.ask(RequestKind::Rooms).await else {
-        return false;
-    };
-    let Ok(Rooms { rooms }) = serde_json::from_slice(&bytes) else {
+    let Ok(Rooms { rooms }) = client.call(GetRooms).await else {
         return false;
     };
     rooms

@@ -3,77 +3,85 @@
 use super::*;
 
 #[test]
-fn each_path_asks_its_question() {
-    let server = serve(Limits::default(), |kind| says(&format!("{kind:?}")));
-    let id = "000102030405060708090a0b0c0d0e0f";
+fn each_path_makes_its_request() {
+    let (made, requests) = crossbeam_channel::unbounded();
+    let server = serve(Limits::default(), move |call| {
+        made.send(format!("{call:?}")).unwrap();
+        accept(call);
+    });
     let track = TrackId(std::array::from_fn(|n| n as u8));
-    let plan = |queue| RequestKind::Plan(PlanRequest::parse(PlanDigest(0xabcd), queue).unwrap());
-    let table = [
-        (
-            "/status".to_string(),
-            None,
-            RequestKind::Status { limit: None },
-        ),
-        (
-            "/status?limit=5".into(),
-            None,
-            RequestKind::Status { limit: Some(5) },
-        ),
-        ("/programme".into(), None, RequestKind::Programme),
-        ("/plan/00abcd".into(), None, plan(None)),
-        ("/plan/00abcd?queue=7.9".into(), None, plan(Some("7.9"))),
-        (
-            "/queue".into(),
-            Some(&b"new"[..]),
-            RequestKind::Append(ProposalFormat::Current, b"new".to_vec()),
-        ),
-        (
-            format!("/tracks/{id}?from=7&once"),
-            None,
-            RequestKind::Frames {
-                track,
-                from: 7,
-                is_exact: true,
-            },
-        ),
-        ("/stop".into(), Some(&b""[..]), RequestKind::Stop),
-        (
-            "/programme".into(),
-            Some(&b"new"[..]),
-            RequestKind::Append(ProposalFormat::Released, b"new".to_vec()),
-        ),
-    ];
-    for (path, body, kind) in table {
-        let said = ask(&server, &path, body).unwrap();
-        assert_eq!(
-            String::from_utf8(said).unwrap(),
-            format!("{kind:?}"),
-            "{path}"
+    let plan = |queue| GetPlan(PlanRequest::parse(PlanDigest(0xabcd), queue).unwrap());
+    let propose = |format| Propose {
+        format,
+        bytes: b"new".to_vec(),
+    };
+    let check = |path: &str, body: Option<&[u8]>, expected: &dyn std::fmt::Debug| {
+        ask(&server, path, body).unwrap();
+        let request = requests.try_recv().unwrap();
+        assert!(
+            request.ends_with(&format!("({expected:?}))")),
+            "{path}: {request}"
         );
-    }
+    };
+    check("/status", None, &GetStatus { limit: None });
+    check("/status?limit=5", None, &GetStatus { limit: Some(5) });
+    check("/programme", None, &GetProgramme);
+    check("/plan/00abcd", None, &plan(None));
+    check("/plan/00abcd?queue=7.9", None, &plan(Some("7.9")));
+    check("/queue", Some(b"new"), &propose(ProposalFormat::Current));
+    check(
+        "/programme",
+        Some(b"new"),
+        &propose(ProposalFormat::Released),
+    );
+    check(
+        &format!("/tracks/{track}?from=7&once"),
+        None,
+        &GetFrames {
+            track,
+            from: 7,
+            is_exact: true,
+        },
+    );
+    check("/stop", Some(b""), &Stop);
+}
+
+#[test]
+fn refusal_of_the_node_reaches_the_client_with_its_code() {
+    let server = serve(Limits::default(), |call| call.refuse(Refusal::Live.into()));
+    let refused = ask(&server, "/api/v1/next", Some(b"")).unwrap_err();
+    let code = Some(ErrorCode::LiveOnAir);
+    assert!(
+        matches!(refused, FetchError::Refused { status: 409, code: given, .. } if given == code),
+        "{refused:?}"
+    );
 }
 
 #[test]
 fn volume_of_all_rooms_reaches_every_room_even_if_one_fails() {
     use VolumeChange::To;
     let (turned, rooms) = crossbeam_channel::unbounded();
-    let server = serve(Limits::default(), move |kind| match kind {
-        RequestKind::PlanVolumes {
-            number: 0xab,
-            change: To(40),
-        } => Some(Answer::Volumes(vec![
-            (NodeId(1), 7, To(40)),
-            (NodeId(2), 8, To(10)),
-        ])),
-        RequestKind::PlanVolumes { .. } => Some(Answer::Volumes(Vec::new())),
-        RequestKind::Volume { number, change, .. } => {
-            turned.send((*number, *change)).unwrap();
-            match number {
-                7 => says("done"),
-                _ => Some(Answer::Refused(RequestError::Timeout)),
-            }
-        }
-        _ => None,
+    let command = |room, number, change| ChangeVolume {
+        number,
+        room: Some(NodeId(room).to_string()),
+        change,
+    };
+    let server = serve(Limits::default(), move |call| match call {
+        AnyCall::Station(StationCall::PlanVolumes(call)) => call.respond(|request| {
+            Ok(VolumePlan::Commands(
+                match (request.number, request.change) {
+                    (0xab, To(40)) => vec![command(1, 7, To(40)), command(2, 8, To(10))],
+                    _ => Vec::new(),
+                },
+            ))
+        }),
+        AnyCall::Station(StationCall::ChangeVolume(call)) => call.respond(|request| {
+            turned.send((request.number, request.change)).unwrap();
+            (request.number == 7)
+                .then_some(Done::PLAIN)
+                .ok_or(RequestError::Timeout)
+        }),
+        other => panic!("{other:?}"),
     });
     let status = |body: &str| status_of(ask(&server, "/api/v1/volume", Some(body.as_bytes())));
     assert_eq!(status(r#"{"all":true,"percent":40,"id":"ab"}"#), 503);
@@ -89,19 +97,19 @@ fn announcing(
 ) -> (HttpServer, crossbeam_channel::Receiver<u8>) {
     let voices: Vec<_> = voices.iter().map(|voice| TrackId([*voice; 16])).collect();
     let (removed, ids) = crossbeam_channel::unbounded();
-    let server = serve(Limits::default(), move |kind| match kind {
-        RequestKind::Announcements => Some(Answer::Announcements(voices.clone())),
-        RequestKind::Change {
-            change: Change::Remove(id),
-            ..
-        } => {
-            removed.send(id.0[0]).unwrap();
-            outcome.map_or_else(
-                |refusal| Some(Answer::Refused(refusal.into())),
-                |()| says("{}"),
-            )
+    let server = serve(Limits::default(), move |call| match call {
+        AnyCall::Station(StationCall::GetAnnouncements(call)) => {
+            call.reply.send(Ok(voices.clone()))
         }
-        _ => says("{}"),
+        AnyCall::Station(StationCall::ChangeQueue(call)) => call.respond(|request| {
+            let Change::Remove(id) = request.change else {
+                panic!("{request:?}")
+            };
+            removed.send(id.0[0]).unwrap();
+            outcome?;
+            Ok(Done::PLAIN)
+        }),
+        call => accept(call),
     });
     (server, ids)
 }
@@ -133,14 +141,16 @@ fn cancel_removes_all_announcements_from_the_last_or_only_the_named_one() {
 
 #[test]
 fn cancel_says_why_it_fails() {
-    let refusal = |error: RequestError| Err((error.http_status(), error.to_string()));
+    let refusal = |error: RequestError| Err((error.code().http_status(), error.to_string()));
     let (idle, _removed) = announcing(&[], Ok(()));
     assert_eq!(cancel(&idle, ""), refusal(RequestError::NoAnnouncement));
     let (released, _removed) = announcing(&[1], Err(Refusal::NoSuchSong));
     assert_eq!(cancel(&released, ""), refusal(RequestError::CannotCancel));
-    let for_guests = serve(Limits::default(), |kind| match kind {
-        RequestKind::MayAnnounce => Some(Answer::Refused(RequestError::Forbidden("no"))),
-        _ => Some(Answer::Announcements(Vec::new())),
+    let for_guests = serve(Limits::default(), |call| match call {
+        AnyCall::Station(StationCall::MayAnnounce(call)) => {
+            call.reply.refuse(RequestError::Forbidden("no"))
+        }
+        call => accept(call),
     });
     assert_eq!(cancel(&for_guests, ""), Err((403, "no".into())));
 }

@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn a_body_without_an_end_is_cut_off_and_counted() {
-    let server = serve(SHORT, |_| says("fine"));
+    let server = serve(SHORT, accept);
     let mut stream = TcpStream::connect(server.local_addr()).unwrap();
     let head = b"POST /programme HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\n";
     stream.write_all(head).unwrap();
@@ -14,12 +14,12 @@ fn a_body_without_an_end_is_cut_off_and_counted() {
     assert!(taken.count() < 10_000, "somebody reads all of it");
     let refused = |reason| server.refusals().contains(&(reason, 1));
     assert!(refused("http_body"), "{:?}", server.refusals());
-    assert_eq!(ask(&server, "/status", None).unwrap(), b"fine");
+    assert_eq!(ask(&server, "/status", None).unwrap(), FINE);
 }
 
 #[test]
 fn slow_clients_are_dropped_and_make_room_for_others() {
-    let server = serve(SHORT, |_| says("fine"));
+    let server = serve(SHORT, accept);
     let clock = Clock::new();
     let slow: Vec<TcpStream> = (0..SHORT.connections / 2)
         .map(|_| {
@@ -34,7 +34,7 @@ fn slow_clients_are_dropped_and_make_room_for_others() {
     }
     let waited = clock.now().since(began);
     assert!(waited < PATIENCE, "dropped after {waited:?}");
-    assert_eq!(ask(&server, "/status", None).unwrap(), b"fine");
+    assert_eq!(ask(&server, "/status", None).unwrap(), FINE);
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn one_connection_too_many_is_turned_away_at_once() {
         head: PATIENCE * 2,
         ..SHORT
     };
-    let server = serve(patient, |_| says("fine"));
+    let server = serve(patient, accept);
     let held: Vec<TcpStream> = (0..patient.connections / 2)
         .map(|_| {
             let mut stream = TcpStream::connect(server.local_addr()).unwrap();
@@ -58,12 +58,12 @@ fn one_connection_too_many_is_turned_away_at_once() {
 
 #[test]
 fn a_head_without_end_is_refused() {
-    let server = serve(SHORT, |_| says("fine"));
+    let server = serve(SHORT, accept);
     let mut stream = TcpStream::connect(server.local_addr()).unwrap();
     let flood = [b"GET /status HTTP/1.1\r\n".to_vec(), vec![b'a'; 20_000]].concat();
     let _reset = stream.write_all(&flood);
     assert!(!read_all(&stream).starts_with(b"HTTP/1.1 200"));
-    assert_eq!(ask(&server, "/status", None).unwrap(), b"fine");
+    assert_eq!(ask(&server, "/status", None).unwrap(), FINE);
 }
 
 #[test]
@@ -78,12 +78,12 @@ fn who_asks_by_ipv4_is_known_by_that_address_where_ipv6_listens() {
         .write_all(b"GET /status HTTP/1.1\r\nhost: x\r\n\r\n")
         .unwrap();
     let request = requests.recv().unwrap();
-    assert_eq!(request.from, stream.local_addr().unwrap());
+    assert_eq!(request.caller.addr, stream.local_addr().unwrap());
 }
 
 #[test]
 fn an_address_that_is_taken_is_named() {
-    let server = serve(SHORT, |_| None);
+    let server = serve(SHORT, never_respond());
     let waiter = Waiter::new().unwrap();
     let (node, _questions) = NodeHandle::new(waiter.waker());
     let error = HttpServer::start(

@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn what_makes_no_sense_is_refused_with_a_reason() {
-    let server = serve(SHORT, |_| says("fine"));
+    let server = serve(SHORT, accept);
     for (path, body, status) in [
         ("/nothing", None, 404),
         ("/plan/xyz", None, 404),
@@ -23,7 +23,7 @@ fn what_makes_no_sense_is_refused_with_a_reason() {
 
 #[test]
 fn a_node_that_does_not_answer_is_a_503_and_not_a_hang() {
-    let server = serve(SHORT, |_| None);
+    let server = serve(SHORT, never_respond());
     assert_eq!(status_of(ask(&server, "/status", None)), 503);
 }
 
@@ -35,9 +35,10 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
         people: 64,
         ..SHORT
     };
-    let server = serve(limits, |kind| match kind {
-        RequestKind::Programme => None,
-        _ => says("fine"),
+    let mut ignore = never_respond();
+    let server = serve(limits, move |call| match call {
+        AnyCall::Station(StationCall::GetProgramme(_)) => ignore(call),
+        call => accept(call),
     });
     let long = "a".repeat(70_000);
     let many = "x-more: and more\r\n".repeat(1_000);
@@ -93,12 +94,12 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
         let (said, why) = refusal_of(&read_all(&stream));
         assert!(said == 408 && why.contains("1.5 s"), "{said}: {why}");
     }
-    assert_eq!(ask(&server, "/status", None).unwrap(), b"fine");
+    assert_eq!(ask(&server, "/status", None).unwrap(), FINE);
 }
 
 #[test]
 fn a_page_of_a_web_site_reads_and_changes_nothing() {
-    let server = serve(SHORT, |_| says("fine"));
+    let server = serve(SHORT, accept);
     for (request, status) in [
         ("GET /status", "200"),
         ("GET /status HTTP/1.1\r\nhost: example.org", "421"),
@@ -132,7 +133,7 @@ fn a_page_of_a_web_site_reads_and_changes_nothing() {
 
 #[test]
 fn invalid_input_gets_400_without_a_request_to_the_node() {
-    let server = serve(Limits::default(), |_| says("asked"));
+    let server = serve(Limits::default(), accept);
     for (path, body) in [
         ("/api/v1/seek", Some(r#"{"to_ms":1000000000000000000}"#)),
         ("/api/v1/seek", Some(r#"{"by_ms":-1000000000000000000}"#)),
@@ -158,11 +159,7 @@ fn invalid_input_gets_400_without_a_request_to_the_node() {
 
 #[test]
 fn only_the_stream_may_load_media() {
-    // Any other answer ends the stream, and a range that is cut short may be closed before its headers are sent.
-    let server = serve(Limits::default(), |kind| match kind {
-        RequestKind::OnAir(_) => Some(Answer::OnAir(None)),
-        _ => says("fine"),
-    });
+    let server = serve(Limits::default(), accept);
     let policy = |request: &str| {
         let stream = begin(&server, request, b"");
         stream.set_read_timeout(Some(PATIENCE)).unwrap();

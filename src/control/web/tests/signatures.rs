@@ -16,11 +16,9 @@ fn a_full_queue_arrives_whole_with_and_without_a_signature() {
         let server = serve_behind(
             passphrase.clone(),
             Limits::default(),
-            move |kind| match kind {
-                RequestKind::Queue(selection) => {
-                    Some(Answer::List(queue.to_json(selection, queue.at)))
-                }
-                _ => None,
+            move |call| match call {
+                AnyCall::Station(StationCall::GetQueue(call)) => call.reply.send(Ok(queue.clone())),
+                other => panic!("{other:?}"),
             },
         );
         let addr = server.local_addr();
@@ -52,7 +50,7 @@ fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed()
     let key = Key::new([1; 32]);
     let passphrase = Some(Passphrase::from(Keyring::from(key.clone())));
     let [genuine, impostor] =
-        [passphrase.clone(), None].map(|has| serve_behind(has, Limits::default(), |_| says("yes")));
+        [passphrase.clone(), None].map(|has| serve_behind(has, Limits::default(), accept));
     let home = Home {
         addr: genuine.local_addr(),
         media_port: u16::MAX,
@@ -64,12 +62,12 @@ fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed()
             addr,
             path: "/programme".into(),
             body,
-            limit_bytes: 9,
+            limit_bytes: 99,
             timeout: PATIENCE,
         };
         http_client::Client::new(passphrase.clone()).fetch(home, &job, u32::MAX)
     });
-    assert_eq!(taken.unwrap(), b"yes");
+    assert_eq!(taken.unwrap(), br#"{"accepted":true}"#);
     assert!(
         refused
             .unwrap_err()

@@ -2,22 +2,32 @@
 
 use super::*;
 
+/// A node that responds to each request for frames with `run(from)`.
+fn frames(mut run: impl FnMut(u64) -> FrameRun + Send) -> impl FnMut(AnyCall) + Send {
+    move |call| match call {
+        AnyCall::Station(StationCall::GetFrames(call)) => {
+            call.respond(|request| Ok(run(request.from)))
+        }
+        other => panic!("{other:?}"),
+    }
+}
+
 #[test]
 fn a_growing_track_is_sent_as_it_grows_until_it_is_complete() {
     let mut asked = 0;
-    let server = serve(SHORT, move |kind| {
-        let RequestKind::Frames { from, .. } = kind else {
-            panic!("{kind:?}")
-        };
-        asked += 1;
-        // Every second time there is nothing new.
-        let new = if asked % 2 == 1 { 10 } else { 0 };
-        Some(Answer::Frames {
-            bytes: vec![*from as u8; new],
-            next: from + new as u64,
-            complete: from + new as u64 >= 50,
-        })
-    });
+    let server = serve(
+        SHORT,
+        frames(move |from| {
+            asked += 1;
+            // Every second time there is nothing new.
+            let new = if asked % 2 == 1 { 10 } else { 0 };
+            FrameRun {
+                bytes: vec![from as u8; new],
+                next: from + new as u64,
+                is_last: from + new as u64 >= 50,
+            }
+        }),
+    );
     let path = format!("/tracks/{}", "0".repeat(32));
     let said = ask(&server, &path, None).unwrap();
     let expected: Vec<u8> = [0, 10, 20, 30, 40]
@@ -31,14 +41,14 @@ fn a_growing_track_is_sent_as_it_grows_until_it_is_complete() {
 
 #[test]
 fn more_than_was_asked_for_is_not_taken() {
-    let server = serve(Limits::default(), |kind| match kind {
-        RequestKind::Frames { from, .. } => Some(Answer::Frames {
+    let server = serve(
+        Limits::default(),
+        frames(|from| FrameRun {
             bytes: vec![1; 1_000],
             next: from + 1,
-            complete: false,
+            is_last: false,
         }),
-        _ => None,
-    });
+    );
     let endless = ask(&server, &format!("/tracks/{}", "0".repeat(32)), None);
     assert!(
         matches!(
@@ -61,8 +71,12 @@ fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
         artist: String::new(),
         duration_ms: None,
     };
-    let server = serve(Limits::default(), move |kind| {
-        if let RequestKind::Upload(upload) = kind {
+    let server = serve(Limits::default(), move |call| {
+        if let AnyCall::Station(StationCall::AddUpload(Call {
+            request: AddUpload(upload),
+            ..
+        })) = &call
+        {
             let bytes = std::fs::read(upload.file.path()).unwrap();
             if bytes != [7; 1_000_000] {
                 let error = format!("{} bytes", bytes.len());
@@ -76,7 +90,7 @@ fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
             upload.reply.send(song.clone());
             upload.reply.send(Progress::Safe { safe_on: 2 });
         }
-        says("taken")
+        accept(call);
     });
     let song = [7; 1_000_000];
     let query = format!("before={id}");
@@ -106,11 +120,11 @@ fn who_sends_too_much_or_nothing_more_is_told_and_leaves_his_place() {
         people: 64,
         ..SHORT
     };
-    let server = serve(limits, move |kind| {
-        if let RequestKind::Upload(_) = kind {
+    let server = serve(limits, move |call| {
+        if let AnyCall::Station(StationCall::AddUpload(_)) = call {
             given.send(()).unwrap();
         }
-        says("taken")
+        accept(call);
     });
     let most = SHORT.file_bytes;
     let put = |length: u64| format!("PUT /a.mp3 HTTP/1.1\ncontent-length: {length}");
@@ -146,17 +160,17 @@ fn who_sends_too_much_or_nothing_more_is_told_and_leaves_his_place() {
 
 #[test]
 fn a_track_that_stops_growing_is_broken_off_and_does_not_look_whole() {
-    let server = serve(SHORT, |kind| {
-        let RequestKind::Frames { from, .. } = kind else {
-            panic!("{kind:?}")
-        };
-        let new = if *from == 0 { 10 } else { 0 };
-        Some(Answer::Frames {
-            bytes: vec![1; new],
-            next: from + new as u64,
-            complete: false,
-        })
-    });
+    let server = serve(
+        SHORT,
+        frames(|from| {
+            let new = if from == 0 { 10 } else { 0 };
+            FrameRun {
+                bytes: vec![1; new],
+                next: from + new as u64,
+                is_last: false,
+            }
+        }),
+    );
     let broken = ask(&server, &format!("/tracks/{}", "0".repeat(32)), None);
     assert!(
         matches!(broken, Err(FetchError::Failed { .. })),
@@ -168,32 +182,31 @@ fn a_track_that_stops_growing_is_broken_off_and_does_not_look_whole() {
 fn a_file_is_put_together_from_pieces_and_a_lost_piece_breaks_it_off() {
     let track = TrackId([3; 16]);
     for lost_at in [u64::MAX, 60] {
-        let server = serve(SHORT, move |kind| match kind {
-            RequestKind::File(_) => Some(Answer::File {
+        let mut pieces = frames(move |first| {
+            let until = 120.min(first + 20);
+            let mut bytes = Vec::new();
+            let packets = (first..until).map(|_| &[0xfcu8, 1, 2][..]).collect();
+            if first < lost_at {
+                Block {
+                    track,
+                    first,
+                    packets,
+                }
+                .write(&mut bytes);
+            }
+            FrameRun {
+                bytes,
+                next: until,
+                is_last: until == 120,
+            }
+        });
+        let server = serve(SHORT, move |call| match call {
+            AnyCall::Station(StationCall::GetFile(call)) => call.reply.send(Ok(TrackFile {
                 title: "a title".into(),
                 artist: String::new(),
                 parts: vec![(track, 0..90), (track, 90..120)],
-            }),
-            RequestKind::Frames { from, .. } => {
-                let until = 120.min(from + 20);
-                let mut bytes = Vec::new();
-                let packets = (*from..until).map(|_| &[0xfcu8, 1, 2][..]).collect();
-                let first = *from;
-                if first < lost_at {
-                    Block {
-                        track,
-                        first,
-                        packets,
-                    }
-                    .write(&mut bytes);
-                }
-                Some(Answer::Frames {
-                    bytes,
-                    next: until,
-                    complete: until == 120,
-                })
-            }
-            _ => None,
+            })),
+            call => pieces(call),
         });
         let file = ask(&server, &format!("/tracks/{track}.opus"), None);
         if lost_at < 120 {

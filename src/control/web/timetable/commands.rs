@@ -1,19 +1,21 @@
 //! The commands of the timetable and the alarm, with their arguments as a JSON body.
 
 use axum::body::Body;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::HeaderMap;
-use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
+use serde_json::json;
 
-use super::super::commands::{json_body, number};
-use super::super::{Client, RequestKind, refused};
+use super::super::body::arguments;
+use super::super::commands::number;
+use super::super::{Client, HttpResult, json};
 use super::work;
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
+use crate::api::request::Done;
 use crate::control::timetable::arguments::{
     Arguments, Words, first_zone, invalid, unadopted_zone, zone,
 };
-use crate::control::timetable::request::TimetableRequest;
+use crate::control::timetable::request::{GetTimetable, SetTime, Trial, TryRule};
 use crate::control::timetable::warnings;
 use lanradio_timetable::{Alarm, DayType, Edit, Rule, RuleId, SpecialDay};
 
@@ -25,81 +27,64 @@ const ALARM_VOLUME: u16 = 100;
 
 /// `POST /api/v1/schedule/{command}`.
 pub(super) async fn command(
-    State(client): State<Client>,
+    client: Client,
     Path(name): Path<String>,
     headers: HeaderMap,
     body: Body,
-) -> Result<Response, Response> {
-    let given = arguments(&client, &headers, body).await?;
-    Ok(carry_out(&client, &name, given).await.into_response())
+) -> HttpResult {
+    let mut given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
+    if name == "silence" && given.date.is_none() {
+        given.date = work::table(&client).await?.1;
+    }
+    match name.as_str() {
+        "try" => try_rule(&client, &given).await,
+        "time" => set_time(&client, &given).await,
+        command => {
+            let edit = edit(command, &given)?;
+            let notes = review(&client, &edit, given.zone.as_deref()).await?;
+            work::edit(&client, given.id.as_deref(), edit, notes).await
+        }
+    }
 }
 
 /// `POST /api/v1/alarm`.
-pub(super) async fn alarm(
-    State(client): State<Client>,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, Response> {
-    let given = arguments(&client, &headers, body).await?;
+pub(super) async fn alarm(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
     let alarm = Edit::Alarm(Some(Alarm {
         sound: given.sound.unwrap_or_else(|| ALARM_SOUND.into()),
         volume: given.volume.unwrap_or(ALARM_VOLUME),
         start_us: 0,
     }));
-    let done = work::edit(&client, given.id.as_deref(), alarm, Vec::new()).await;
-    Ok(done.into_response())
+    work::edit(&client, given.id.as_deref(), alarm, Vec::new()).await
 }
 
 /// `POST /api/v1/alarm/clear`.
-pub(super) async fn clear_alarm(
-    State(client): State<Client>,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, Response> {
-    let given = arguments(&client, &headers, body).await?;
-    let done = work::edit(&client, given.id.as_deref(), Edit::Alarm(None), Vec::new()).await;
-    Ok(done.into_response())
+pub(super) async fn clear_alarm(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
+    work::edit(&client, given.id.as_deref(), Edit::Alarm(None), Vec::new()).await
 }
 
-async fn arguments(
-    client: &Client,
-    headers: &HeaderMap,
-    body: Body,
-) -> Result<Arguments, Response> {
-    match json_body(client, headers, body, MAX_BYTES).await {
-        Ok(bytes) if bytes.is_empty() => Ok(Arguments::default()),
-        Ok(bytes) => {
-            serde_json::from_slice(&bytes).map_err(|error| refused(400, &error.to_string()))
-        }
-        Err((status, why)) => Err(refused(status, &why)),
-    }
-}
-
-async fn carry_out(
-    client: &Client,
-    command: &str,
-    mut given: Arguments,
-) -> Result<Response, RequestError> {
-    if command == "silence" && given.date.is_none() {
-        given.date = work::table(client).await?.1;
-    }
-    let request = match command {
-        "try" => TimetableRequest::Try {
-            number: number(given.id.as_deref()).map_err(invalid)?,
-            rule: rule_id(command, &given)?,
-        },
-        "time" => {
-            let time = given.unix_ms.map(Timestamp::from_millisecond);
-            let time = time.and_then(Result::ok);
-            TimetableRequest::SetTime(needs(command, "unix_ms: milliseconds since 1970", time)?)
-        }
-        _ => {
-            let edit = edit(command, &given)?;
-            let notes = review(client, &edit, given.zone.as_deref()).await?;
-            return work::edit(client, given.id.as_deref(), edit, notes).await;
-        }
+async fn try_rule(client: &Client, given: &Arguments) -> HttpResult {
+    let request = TryRule {
+        number: number(given.id.as_deref())?,
+        rule: rule_id("try", given)?,
     };
-    Ok(client.content(RequestKind::Timetable(request)).await)
+    Ok(match client.call(request).await? {
+        Trial::Bell { rooms, warnings } => json(&json!({
+            "done": true, "applied": true, "stored": false, "rooms": rooms, "warnings": warnings,
+        })),
+        Trial::Music(added) => json(&added),
+        Trial::Volume => json(&Done::PLAIN),
+    })
+}
+
+async fn set_time(client: &Client, given: &Arguments) -> HttpResult {
+    let time = given
+        .unix_ms
+        .and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    let time = needs("time", "unix_ms: milliseconds since 1970", time)?;
+    let warnings = client.call(SetTime(time)).await?;
+    Ok(json(&json!({ "done": true, "warnings": warnings })))
 }
 
 /// Checks an edit against the current timetable, and returns the warnings.
@@ -118,7 +103,7 @@ async fn review(
             Ok(Vec::from_iter(unadopted_zone(&table, client_zone)))
         }
         Edit::RemoveRules(ids) | Edit::EnableRules(ids, false) => {
-            let (table, now) = work::table_at(client).await?;
+            let (table, now) = client.call(GetTimetable).await?;
             let warning = now.and_then(|now| warnings::of_ended_rules(&table, now, ids));
             Ok(Vec::from_iter(warning))
         }

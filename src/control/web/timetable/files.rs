@@ -1,31 +1,27 @@
 //! Import and export of the timetable's CSV and ICS files.
 
 use axum::body::Body;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use axum::http::{HeaderMap, HeaderValue, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 
 use super::super::body::{Unread, read};
-use super::super::guard::is_form;
-use super::super::site::is_staff;
 use super::super::upload::is_on;
-use super::super::{Client, content, refused};
+use super::super::{Client, HttpResult, content, guard};
 use super::work::{self, off_thread};
-use crate::control::error::RequestError;
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
 use crate::control::timetable::arguments::{first_zone, invalid, unadopted_zone};
 use crate::control::timetable::warnings;
 use lanradio_media::text::as_text;
 use lanradio_timetable::spreadsheet::{self, Defaults};
 use lanradio_timetable::{DayType, Edit, SpecialDay, ics};
 
-/// The header with which a client shows that the request does not come from a plain HTML form.
-const NOT_A_FORM_HEADER: &str = "x-lanradio";
-
 /// The query of a request, in which a name may be repeated.
 struct Parameters(Vec<(String, String)>);
 
 /// `GET /api/v1/schedule/export`.
-pub(super) async fn export(State(client): State<Client>) -> Result<Response, RequestError> {
+pub(super) async fn export(client: Client) -> HttpResult {
     let (table, _) = work::table(&client).await?;
     let file = off_thread(move || spreadsheet::write(&table.rules)).await?;
     let name = HeaderValue::from_static("attachment; filename=\"timetable.csv\"");
@@ -35,33 +31,27 @@ pub(super) async fn export(State(client): State<Client>) -> Result<Response, Req
 
 /// `POST /api/v1/schedule/import`.
 pub(super) async fn import(
-    State(client): State<Client>,
+    client: Client,
     Query(parameters): Query<Vec<(String, String)>>,
     headers: HeaderMap,
     body: Body,
-) -> Result<Response, Response> {
+) -> HttpResult {
     let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await?;
-    let done = add_rules(&client, file, &Parameters(parameters)).await;
-    Ok(done.into_response())
+    add_rules(&client, file, &Parameters(parameters)).await
 }
 
 /// `POST /api/v1/schedule/holidays`.
 pub(super) async fn holidays(
-    State(client): State<Client>,
+    client: Client,
     Query(parameters): Query<Vec<(String, String)>>,
     headers: HeaderMap,
     body: Body,
-) -> Result<Response, Response> {
+) -> HttpResult {
     let file = receive(&client, &headers, body, ics::MAX_BYTES).await?;
-    let done = assign_days(&client, file, &Parameters(parameters)).await;
-    Ok(done.into_response())
+    assign_days(&client, file, &Parameters(parameters)).await
 }
 
-async fn add_rules(
-    client: &Client,
-    file: Vec<u8>,
-    given: &Parameters,
-) -> Result<Response, RequestError> {
+async fn add_rules(client: &Client, file: Vec<u8>, given: &Parameters) -> HttpResult {
     let defaults = Defaults {
         days: given.get("days").map(Into::into),
         sound: given.get("announce").map(Into::into),
@@ -87,11 +77,7 @@ async fn add_rules(
     work::edit(client, given.get("id"), edit, sheet.warnings).await
 }
 
-async fn assign_days(
-    client: &Client,
-    file: Vec<u8>,
-    given: &Parameters,
-) -> Result<Response, RequestError> {
+async fn assign_days(client: &Client, file: Vec<u8>, given: &Parameters) -> HttpResult {
     let day_type: DayType = given.get("type").unwrap_or("holiday").parse()?;
     let (table, today) = work::table(client).await?;
     let mut read = off_thread(move || ics::read(&file, as_text, &day_type, today)).await??;
@@ -115,30 +101,25 @@ async fn receive(
     headers: &HeaderMap,
     body: Body,
     limit_bytes: usize,
-) -> Result<Vec<u8>, Response> {
+) -> HttpResult<Vec<u8>> {
     let file = tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await;
-    if is_form(headers) && !headers.contains_key(NOT_A_FORM_HEADER) {
-        let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
-        return Err(refused(415, why));
-    }
+    guard::check_upload(headers)?;
     match file {
-        // The node checks the edit too, but refusing here avoids parsing a guest's file.
-        Ok(Ok(_)) if !is_staff(client).await => Err(refused(
-            403,
-            "only staff can change the timetable; do this on a computer that sends or listens",
-        )),
-        Ok(Ok(file)) => Ok(file),
+        Ok(Ok(file)) => {
+            // The node checks the edit too, but refusing here avoids parsing a guest's file.
+            client.require_staff("only staff can change the timetable; do this on a computer that sends or listens").await?;
+            Ok(file)
+        }
         Ok(Err(Unread::TooLong)) => {
             let most = limit_bytes >> 20;
-            Err(refused(
-                413,
-                &format!("the file exceeds {most} MiB; split it"),
+            Err(RequestError::new(
+                ErrorCode::TooLarge,
+                format!("the file exceeds {most} MiB; split it"),
             ))
         }
-        Ok(Err(Unread::Broken)) | Err(_) => Err(refused(
-            400,
-            "the upload is incomplete; send the file again",
-        )),
+        Ok(Err(Unread::Broken)) | Err(_) => {
+            Err(invalid("the upload is incomplete; send the file again"))
+        }
     }
 }
 

@@ -4,18 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::response::Response;
-use jiff::Timestamp;
 use jiff::civil::Date;
 use serde::Serialize;
 use tokio::sync::Semaphore;
 
 use super::super::commands::number;
-use super::super::{Client, JSON, RequestKind, content};
-use crate::control::error::RequestError;
-use crate::control::request::Answer;
-use crate::control::timetable::arguments::invalid;
+use super::super::{Client, json};
+use crate::api::error::RequestError;
 use crate::control::timetable::report::{Done, Event};
-use crate::control::timetable::request::TimetableRequest;
+use crate::control::timetable::request::{EditTimetable, GetTimetable};
 use crate::control::timetable::situation::{Confirmed, zone_of};
 use crate::control::timetable::warnings;
 use lanradio_timetable::{Edit, Rule, Timetable};
@@ -31,30 +28,9 @@ pub(super) enum Concern {
     Nothing,
 }
 
-/// Sends a request to the node, and turns a refusal into an error.
-pub(super) async fn ask(
-    client: &Client,
-    request: TimetableRequest,
-) -> Result<Answer, RequestError> {
-    match client.ask(RequestKind::Timetable(request)).await {
-        Answer::Refused(error) => Err(error),
-        answer => Ok(answer),
-    }
-}
-
-/// The timetable, and the time if that is trusted.
-pub(super) async fn table_at(
-    client: &Client,
-) -> Result<(Arc<Timetable>, Option<Timestamp>), RequestError> {
-    match ask(client, TimetableRequest::Table).await? {
-        Answer::Timetable(table, now) => Ok((table, now)),
-        _ => Err(RequestError::Internal("expected the timetable")),
-    }
-}
-
 /// The timetable, and today's date if the time is trusted.
 pub(super) async fn table(client: &Client) -> Result<(Arc<Timetable>, Option<Date>), RequestError> {
-    let (table, now) = table_at(client).await?;
+    let (table, now) = client.call(GetTimetable).await?;
     let today = now.map(|now| zone_of(&table).to_datetime(now).date());
     Ok((table, today))
 }
@@ -66,13 +42,10 @@ pub(super) async fn edit(
     edit: Edit,
     notes: Vec<String>,
 ) -> Result<Response, RequestError> {
-    let number = number(id).map_err(invalid)?;
+    let number = number(id)?;
     let concern = Concern::of(&edit);
     let edit = Box::new(edit);
-    let Answer::Confirmed(confirmed) = ask(client, TimetableRequest::Edit { number, edit }).await?
-    else {
-        return Err(RequestError::Internal("expected a confirmation"));
-    };
+    let confirmed = client.call(EditTimetable { number, edit }).await?;
     let is_quick = matches!(concern, Concern::Alarm | Concern::Nothing);
     let answer = move || {
         let mut done = done(&confirmed, &concern);
@@ -104,10 +77,6 @@ pub(super) async fn json_off_thread<T: Serialize>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<Response, RequestError> {
     off_thread(move || json(&work())).await
-}
-
-fn json(value: &impl Serialize) -> Response {
-    content(JSON, serde_json::to_vec(value).unwrap_or_default())
 }
 
 impl Concern {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::super::{Driver, NodeConfig};
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
 use crate::node::session::Session;
 use crate::notice::{Notice, TimetableNotice};
 use lanradio_core::site::Destination;

@@ -5,13 +5,13 @@ mod gathering;
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde_json::json;
+use serde_json::Value;
 
 use super::super::Driver;
-use crate::control::answers::content;
-use crate::control::error::RequestError;
-use crate::control::request::{Answer, Request};
-use gathering::{Gathering, OwnLog};
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Reply};
+use crate::control::timetable::request::{GetLog, GetOwnLog, OwnLog};
+use gathering::Gathering;
 use lanradio_sys::thread;
 use lanradio_timetable::bells::MAX_ENTRIES;
 use lanradio_wire::time::Instant;
@@ -31,10 +31,14 @@ pub(super) struct Log {
 }
 
 struct Waiting {
-    request: Request,
+    reply: LogReply,
     limit: usize,
-    is_for_site: bool,
     deadline: Instant,
+}
+
+enum LogReply {
+    Site(Reply<Value>),
+    Own(Reply<OwnLog>),
 }
 
 impl Driver<'_> {
@@ -48,41 +52,42 @@ impl Driver<'_> {
         let due: Vec<_> = self.timetable.log.waiting.extract_if(.., is_due).collect();
         for one in due {
             let entries = self.timetable.bells.machine.get_mut().log(one.limit);
-            if one.is_for_site {
-                self.start_gathering(OwnLog { entries }, one);
-            } else {
-                one.request.answer(content(json!(OwnLog { entries })));
+            match one.reply {
+                LogReply::Site(reply) => self.start_gathering(OwnLog { entries }, one.limit, reply),
+                LogReply::Own(reply) => reply.send(Ok(OwnLog { entries })),
             }
         }
     }
 
-    /// Answers a `Log` request, now or later, with the log of the whole site.
-    pub(super) fn gather_log(&mut self, limit: usize, request: Request) {
-        self.queue_for_log(limit, true, request);
+    /// Responds, now or later, with the log of the whole site.
+    pub(super) fn gather_log(&mut self, call: Call<GetLog>) {
+        self.queue_for_log(call.request.limit, LogReply::Site(call.reply));
     }
 
-    /// Answers an `OwnLog` request, now or later, with this room's log.
-    pub(super) fn serve_log(&mut self, limit: usize, request: Request) {
-        self.queue_for_log(limit, false, request);
+    /// Responds, now or later, with this room's log.
+    pub(super) fn serve_log(&mut self, call: Call<GetOwnLog>) {
+        self.queue_for_log(call.request.limit, LogReply::Own(call.reply));
     }
 
-    fn queue_for_log(&mut self, limit: usize, is_for_site: bool, request: Request) {
+    fn queue_for_log(&mut self, limit: usize, reply: LogReply) {
         if self.timetable.log.waiting.len() == MAX_WAITING {
-            return request.answer(Answer::Refused(RequestError::TooManyRequests));
+            return match reply {
+                LogReply::Site(reply) => reply.refuse(RequestError::TooManyRequests),
+                LogReply::Own(reply) => reply.refuse(RequestError::TooManyRequests),
+            };
         }
         self.timetable.bells.machine.get_mut().open_log();
         let deadline = self.now() + DISK_TIMEOUT;
         self.timetable.log.waiting.push(Waiting {
-            request,
+            reply,
             limit: limit.min(MAX_ENTRIES),
-            is_for_site,
             deadline,
         });
     }
 
-    fn start_gathering(&mut self, own: OwnLog, Waiting { request, limit, .. }: Waiting) {
+    fn start_gathering(&mut self, own: OwnLog, limit: usize, reply: Reply<Value>) {
         if Arc::strong_count(&self.timetable.log.gathering) > MAX_GATHERING {
-            return request.answer(Answer::Refused(RequestError::TooManyRequests));
+            return reply.refuse(RequestError::TooManyRequests);
         }
         let time = self.site_time().filter(|time| time.is_trusted());
         let gathering = Gathering {
@@ -97,7 +102,7 @@ impl Driver<'_> {
         let token = Arc::clone(&self.timetable.log.gathering);
         // If the thread cannot be spawned, the request is dropped, and its client is told to try again.
         drop(thread::spawn("bell log", move || {
-            request.answer(content(gathering.run()));
+            reply.send(Ok(gathering.run()));
             drop(token);
         }));
     }

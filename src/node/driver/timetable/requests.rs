@@ -7,19 +7,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use serde_json::json;
 
 use super::super::Driver;
-use super::super::site_requests::NO_TICKET;
-use crate::control::answers::content;
-use crate::control::error::{ErrorClass, RequestError};
-use crate::control::request::{Answer, Request};
+use super::super::site_requests::{EditReply, NO_TICKET};
+use crate::api::error::{ErrorClass, RequestError};
+use crate::api::request::{Call, Reply};
+use crate::control::calls::TimetableCall;
 use crate::control::timetable::report::Summary;
-use crate::control::timetable::request::TimetableRequest;
+use crate::control::timetable::request::{EditTimetable, GetSound, SetTime, Trial, TryRule};
 use crate::control::timetable::situation::{Edited, Situation};
 use crate::control::timetable::warnings;
 use lanradio_core::site;
-use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, RuleId};
+use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::time::Instant;
 
@@ -33,13 +32,13 @@ const MAX_MUSIC_CHECKS: usize = 8;
 /// The requests that arrived before this node knew the site's time and rules, each with its deadline.
 #[derive(Default)]
 pub(super) struct Requests {
-    early: Vec<(Instant, TimetableRequest, Request)>,
+    early: Vec<(Instant, TimetableCall)>,
 }
 
 impl Requests {
     fn has_end_of_alarm(&self) -> bool {
-        self.early.iter().any(|(_, kind, _)| {
-            matches!(kind, TimetableRequest::Edit { edit, .. } if **edit == Edit::Alarm(None))
+        self.early.iter().any(|(_, call)| {
+            matches!(call, TimetableCall::EditTimetable(call) if *call.request.edit == Edit::Alarm(None))
         })
     }
 }
@@ -53,21 +52,17 @@ impl Driver<'_> {
         let is_ready = self.knows_timetable();
         let early = &mut self.timetable.requests.early;
         let due = early.extract_if(.., |(until, ..)| is_ready || *until <= now);
-        for (_, kind, request) in Vec::from_iter(due) {
-            self.serve_timetable_request(kind, request);
+        for (_, call) in Vec::from_iter(due) {
+            self.serve_timetable_request(call);
         }
     }
 
-    pub(in super::super) fn handle_timetable_request(
-        &mut self,
-        kind: TimetableRequest,
-        request: Request,
-    ) {
+    pub(in super::super) fn handle_timetable_request(&mut self, call: TimetableCall) {
         if self.config.site.is_host() {
-            return request.answer(Answer::Refused(RequestError::NoTimetable));
+            return call.refuse(RequestError::NoTimetable);
         }
-        let can_wait = match &kind {
-            TimetableRequest::Edit { edit, .. } => match &**edit {
+        let can_wait = match &call {
+            TimetableCall::EditTimetable(call) => match &*call.request.edit {
                 // An alarm waits only if its sound is still unknown, or if it would overtake the clearing of an earlier alarm.
                 Edit::Alarm(Some(alarm)) => {
                     !self.timetable.table.has_sound(&alarm.sound)
@@ -75,14 +70,14 @@ impl Driver<'_> {
                 }
                 _ => true,
             },
-            TimetableRequest::Show | TimetableRequest::Table => true,
+            TimetableCall::GetSituation(_) | TimetableCall::GetTimetable(_) => true,
             _ => false,
         };
         if can_wait && !self.knows_timetable() && self.timetable.requests.early.len() < MAX_EARLY {
             let until = self.now() + START_WITHIN;
-            return self.timetable.requests.early.push((until, kind, request));
+            return self.timetable.requests.early.push((until, call));
         }
-        self.serve_timetable_request(kind, request);
+        self.serve_timetable_request(call);
     }
 
     /// The timetable's part of the site's report.
@@ -140,41 +135,45 @@ impl Driver<'_> {
         Ok(effect)
     }
 
-    fn serve_timetable_request(&mut self, kind: TimetableRequest, request: Request) {
+    fn serve_timetable_request(&mut self, call: TimetableCall) {
         self.read_timetable();
-        match kind {
-            TimetableRequest::Show => {
-                let rules = self.timetable.table.rules.iter();
-                let music = self.missing_music(rules.filter(|rule| rule.is_enabled));
-                let music = music.iter().map(ToString::to_string);
-                request.answer(Answer::Situation(Box::new(Situation {
-                    clock_warnings: self.clock_warnings(),
-                    warnings: self.sound_warnings().into_iter().chain(music).collect(),
-                    ..self.situation()
-                })));
+        match call {
+            TimetableCall::GetSituation(call) => {
+                call.respond(|_| Ok(self.situation_with_warnings()))
             }
-            TimetableRequest::Table => {
-                let table = Arc::clone(&self.timetable.table);
-                request.answer(Answer::Timetable(table, self.trusted_now()));
+            TimetableCall::GetTimetable(call) => {
+                call.respond(|_| Ok((Arc::clone(&self.timetable.table), self.trusted_now())))
             }
-            TimetableRequest::Edit { number, edit } => {
-                self.edit_once(number, request, |driver| driver.site_edit_for(*edit));
+            TimetableCall::EditTimetable(Call {
+                request: EditTimetable { number, edit },
+                reply,
+            }) => {
+                self.edit_once(number, EditReply::Timetable(reply), |driver| {
+                    driver.site_edit_for(*edit)
+                });
                 self.read_timetable();
             }
-            TimetableRequest::Try { number, rule } => self.try_rule(rule, number, request),
-            TimetableRequest::SetTime(time) => request.answer(match self.set_site_time(time) {
-                Ok(()) => content(json!({ "done": true, "warnings": self.clock_warnings() })),
-                Err(error) => Answer::Refused(error),
+            TimetableCall::TryRule(call) => self.try_rule(call.request, call.reply),
+            TimetableCall::SetTime(call) => call.respond(|SetTime(time)| {
+                self.set_site_time(time)?;
+                Ok(self.clock_warnings())
             }),
-            TimetableRequest::Log { limit } => self.gather_log(limit, request),
-            TimetableRequest::OwnLog { limit } => self.serve_log(limit, request),
-            TimetableRequest::MayAddSound => self.may_add_sound(request),
-            TimetableRequest::AddSound {
-                file,
-                name,
-                replaces,
-            } => self.add_sound(*file, name, replaces, request),
-            TimetableRequest::Sound(id) => self.serve_sound(id, request),
+            TimetableCall::GetLog(call) => self.gather_log(call),
+            TimetableCall::GetOwnLog(call) => self.serve_log(call),
+            TimetableCall::MayAddSound(call) => call.respond(|_| self.may_add_sound()),
+            TimetableCall::AddSound(call) => self.add_sound(call),
+            TimetableCall::GetSound(call) => call.respond(|GetSound(id)| self.sound_file(id)),
+        }
+    }
+
+    fn situation_with_warnings(&mut self) -> Situation {
+        let rules = self.timetable.table.rules.iter();
+        let music = self.missing_music(rules.filter(|rule| rule.is_enabled));
+        let music = music.iter().map(ToString::to_string);
+        Situation {
+            clock_warnings: self.clock_warnings(),
+            warnings: self.sound_warnings().into_iter().chain(music).collect(),
+            ..self.situation()
         }
     }
 
@@ -232,16 +231,13 @@ impl Driver<'_> {
         Ok(effect)
     }
 
-    fn try_rule(&mut self, id: RuleId, number: u64, request: Request) {
+    fn try_rule(&mut self, TryRule { number, rule: id }: TryRule, reply: Reply<Trial>) {
         let table = Arc::clone(&self.timetable.table);
         match table.rule(id) {
-            Some(rule) if matches!(rule.action, Action::Announce(_)) => {
-                self.try_bell(rule, request)
-            }
-            Some(rule) => self.try_state(rule, number, request),
+            Some(rule) => self.try_action(rule, number, reply),
             None => {
                 let why = format!("there is no rule {id}; lanradio schedule lists the rules");
-                request.answer(Answer::Refused(Refusal::NotFound(why).into()));
+                reply.refuse(Refusal::NotFound(why).into());
             }
         }
     }

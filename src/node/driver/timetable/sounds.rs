@@ -10,8 +10,8 @@ use std::time::Duration;
 use crossbeam_channel::Receiver;
 
 use super::super::Driver;
-use crate::control::error::RequestError;
-use crate::control::request::{Answer, Request};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
 use crate::error::AppError;
 use crate::node::http_client::{Client, FetchError, Fetched, Fetcher, Job};
 use crate::node::session::Session;
@@ -183,18 +183,15 @@ impl Driver<'_> {
         warnings
     }
 
-    /// Answers a `Sound` request with the sound's file.
-    pub(super) fn serve_sound(&mut self, id: SoundId, request: Request) {
-        request.answer(match self.timetable.sounds.copies.by_id(id) {
-            Some(recording) => Answer::Content {
-                kind: "application/octet-stream",
-                bytes: recording.to_file(),
-            },
-            None => Answer::Refused(RequestError::Forwarded {
-                status: 404,
-                why: format!("this node does not have the sound {id}; ask another one"),
-            }),
-        });
+    /// The file of a sound, for another node.
+    pub(super) fn sound_file(&self, id: SoundId) -> Result<Vec<u8>, RequestError> {
+        match self.timetable.sounds.copies.by_id(id) {
+            Some(recording) => Ok(recording.to_file()),
+            None => Err(RequestError::new(
+                ErrorCode::NotFound,
+                format!("this node does not have the sound {id}; ask another one"),
+            )),
+        }
     }
 
     /// Tells the copies what has changed in the timetable and among the nodes.

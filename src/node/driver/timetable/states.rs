@@ -6,15 +6,17 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use serde_json::json;
-use tokio::sync::oneshot::{self, error::TryRecvError};
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::super::Driver;
 use super::super::site_requests::NO_TICKET;
-use crate::control::answers::content;
-use crate::control::error::{ErrorClass, RequestError};
-use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
+use crate::api::error::{ErrorClass, RequestError};
+use crate::api::request::{Call, PendingResponse, Reply};
+use crate::control::request::ChangeQueue;
+use crate::control::site::request::ForwardCommand;
+use crate::control::timetable::request::Trial;
 use crate::library::offer::LibraryOptions;
-use crate::library::request::{Enqueue, When};
+use crate::library::request::{Enqueue, EnqueueAt, When};
 use crate::notice::{Notice, TimetableNotice};
 use crate::sources::music_source::has_replaced;
 use lanradio_core::site::Edit;
@@ -47,7 +49,7 @@ pub(super) struct States {
 struct PendingRequest {
     station: String,
     is_pause: bool,
-    answer: oneshot::Receiver<Answer>,
+    response: PendingResponse<()>,
     until: Instant,
 }
 
@@ -58,16 +60,13 @@ impl States {
 
     fn take_answers(&mut self, time: &SiteTime, now: Instant) {
         self.pending.retain_mut(|pending| {
-            let result = match pending.answer.try_recv() {
+            let result = match pending.response.try_recv() {
                 Err(TryRecvError::Empty) if now < pending.until => return true,
                 Err(_) => Err(RequestError::Timeout),
-                Ok(Answer::Refused(error))
-                    if pending.is_pause && error.class() == ErrorClass::NotFound =>
-                {
+                Ok(Err(error)) if pending.is_pause && error.class() == ErrorClass::NotFound => {
                     Ok(())
                 }
-                Ok(Answer::Refused(error)) => Err(error),
-                Ok(_) => Ok(()),
+                Ok(result) => result,
             };
             let result = result.map_err(|error| Failure::Refused(error.to_string()));
             self.machine
@@ -142,23 +141,24 @@ impl Driver<'_> {
         checks.check(music, &self.library.handle(), self.site.saved())
     }
 
-    /// Applies a rule's music or volume now, like a manual change, and answers the request.
-    pub(super) fn try_state(&mut self, rule: &Rule, number: u64, mut request: Request) {
-        let result = match &rule.action {
+    /// Carries out a rule now, like a manual change.
+    pub(super) fn try_action(&mut self, rule: &Rule, number: u64, reply: Reply<Trial>) {
+        match &rule.action {
             Action::Play { music, shuffle } => {
                 let station = rule.station.as_deref().unwrap_or_default();
                 match self.replacement(station, music, *shuffle, number) {
-                    Ok(kind) => {
-                        request.kind = kind;
-                        return self.dispatch_own(request);
-                    }
-                    Err(error) => Err(error),
+                    Ok(request) => self.dispatch_own(Call {
+                        request,
+                        reply: reply.map(Trial::Music),
+                    }),
+                    Err(error) => reply.refuse(error),
                 }
             }
-            Action::Volume(percent) => self.try_volume(rule, *percent),
-            Action::Announce(_) => Err(RequestError::Internal("expected music or a volume")),
-        };
-        request.answer(result.map_or_else(Answer::Refused, |()| content(json!({ "done": true }))));
+            Action::Volume(percent) => {
+                reply.send(self.try_volume(rule, *percent).map(|()| Trial::Volume))
+            }
+            Action::Announce(_) => self.try_bell(rule, reply),
+        }
     }
 
     fn advance_states(&mut self, time: &SiteTime, now: Instant) {
@@ -198,8 +198,9 @@ impl Driver<'_> {
                 let machine = &self.timetable.states.machine;
                 let waits = self.library.handle().is_scanning() && machine.waits_for_scan(&station);
                 let failure = match self.replacement(&station, &music, shuffle, number) {
-                    Ok(kind) if !waits || choice::is_radio(&music, &self.site.saved()) => {
-                        return self.ask_station(station, kind);
+                    Ok(request) if !waits || choice::is_radio(&music, &self.site.saved()) => {
+                        let reply = self.await_station(station, false).map(drop);
+                        return self.dispatch_own(Call { request, reply });
                     }
                     Err(error) if !waits => Failure::Unavailable(error.to_string()),
                     _ => Failure::Scanning,
@@ -209,10 +210,7 @@ impl Driver<'_> {
                 machine.handle_result(&station, Err(failure), time, now);
                 self.session.waiter.waker().wake();
             }
-            Output::Pause { station, number } => {
-                let pause = self.pause_request(&station, number);
-                self.ask_station(station, pause);
-            }
+            Output::Pause { station, number } => self.pause_station(station, number),
             Output::Write(key, value) => {
                 if let Err(refusal) = self.site.write(vec![(key, Some(value))]) {
                     self.report(&Notice::Detail(refusal.to_string()));
@@ -275,56 +273,63 @@ impl Driver<'_> {
         music: &str,
         shuffle: bool,
         number: u64,
-    ) -> Result<RequestKind, RequestError> {
+    ) -> Result<EnqueueAt, RequestError> {
         let catalog = self.library.handle().catalog();
         let saved = self.site.saved();
         let choice = choice::find(music, &catalog, &saved)?;
         choice::check_available(&choice, &catalog, &saved)?;
-        Ok(RequestKind::Enqueue(Box::new(Enqueue {
+        let enqueue = Enqueue {
             when: When::Replace,
             shuffle,
             repeat: true,
-            station: Some(station.into()),
             ..Enqueue::new(number, choice)
-        })))
-    }
-
-    fn pause_request(&self, station: &str, number: u64) -> RequestKind {
-        let own = self.site.presence().station.as_deref();
-        if own.is_some_and(|own| is_same_name(own, station))
-            && is_on_air(&self.participant.member.engine.node)
-        {
-            let change = Change::Pause;
-            return RequestKind::Change { number, change };
-        }
-        RequestKind::Site(SiteRequest::Forward {
+        };
+        Ok(EnqueueAt {
             station: station.into(),
-            path: "/api/v1/pause".into(),
-            body: Some(
-                json!({ "id": format!("{number:x}") })
-                    .to_string()
-                    .into_bytes(),
-            ),
+            enqueue,
         })
     }
 
-    fn ask_station(&mut self, station: String, kind: RequestKind) {
-        let is_pause = !matches!(kind, RequestKind::Enqueue(_));
-        let (request, answer) = Request::new(kind, self.session.sockets.local_addr(), true);
+    fn pause_station(&mut self, station: String, number: u64) {
+        let reply = self.await_station(station.clone(), true);
+        let own = self.site.presence().station.as_deref();
+        if own.is_some_and(|own| is_same_name(own, &station))
+            && is_on_air(&self.participant.member.engine.node)
+        {
+            let request = ChangeQueue {
+                number,
+                change: Change::Pause,
+            };
+            self.dispatch_own(Call {
+                request,
+                reply: reply.map(drop),
+            });
+        } else {
+            let request = ForwardCommand {
+                station,
+                path: "/api/v1/pause".into(),
+                body: json!({ "id": format!("{number:x}") })
+                    .to_string()
+                    .into_bytes(),
+            };
+            self.dispatch_own(Call {
+                request,
+                reply: reply.map(drop),
+            });
+        }
+    }
+
+    /// Returns the reply for a request to `station`. Its result will reach the state machine.
+    fn await_station(&mut self, station: String, is_pause: bool) -> Reply<()> {
+        let (reply, response) = Reply::channel();
         let until = self.now() + ANSWERED_WITHIN;
         self.timetable.states.pending.push(PendingRequest {
             station,
             is_pause,
-            answer,
+            response,
             until,
         });
-        self.dispatch_own(request);
-    }
-
-    /// Dispatches a request of this node itself. The participant may have had its turn already, so this wakes the driver for another.
-    fn dispatch_own(&mut self, request: Request) {
-        self.dispatch(request);
-        self.session.waiter.waker().wake();
+        reply
     }
 }
 

@@ -2,7 +2,6 @@
 
 use super::super::{World, flags, looped, no_standby};
 use super::{everything, is_playing, offer_many, on_air, rooms, save_radio};
-use crate::control::request::RequestKind;
 use crate::library::request::{Enqueue, When};
 use crate::node::participant::Role;
 use lanradio_wire::command::{Change, Repeat};
@@ -67,9 +66,9 @@ fn two_nodes_with_one_request_replace_the_queue_once() {
     for after_s in [0.0, 0.05, 0.2, 2.0, 12.0] {
         let (mut world, hall, bar, _) = on_air(10, &looped());
         let enqueue = loop_of(&mut world, &["x", "y"]);
-        let first = world.submit(hall, RequestKind::Enqueue(enqueue.clone().into()));
+        let first = world.submit(hall, enqueue.clone());
         world.run(after_s);
-        assert_eq!(world.enqueue(bar, enqueue), world.wait_enqueued(first));
+        assert_eq!(world.enqueue(bar, enqueue), world.wait_response(first));
         world.run(35.0 - after_s);
         assert_eq!(world[hall].songs(), ["a", "x", "y", "x", "y"], "{after_s}");
     }
@@ -84,7 +83,7 @@ fn another_node_completes_the_request_whenever_the_first_one_dies() {
         world.enqueue(bar, enqueue).unwrap();
         world.run(3.0);
         let enqueue = loop_of(&mut world, &["x", "y"]);
-        let _unanswered = world.submit(bar, RequestKind::Enqueue(enqueue.clone().into()));
+        let _unanswered = world.submit(bar, enqueue.clone());
         world.run(f64::from(step) * 0.03);
         world.kill(bar);
         world.run(2.0);

@@ -2,9 +2,8 @@
 
 use super::super::{Id, World, flags, looped};
 use super::{everything, offer_many, on_air, rooms};
-use crate::control::error::RequestError;
-use crate::control::request::RequestKind;
-use crate::library::request::When;
+use crate::api::error::RequestError;
+use crate::library::request::{Undo, When};
 use crate::node::participant::Place;
 use lanradio_wire::command::Change;
 
@@ -55,11 +54,11 @@ fn two_people_who_undo_at_once_restore_once() {
         remove(&mut world, hall, &["b"]);
         remove(&mut world, hall, &["c"]);
         let answers = [(hall, 1), (if at_one_node { hall } else { bar }, 2)]
-            .map(|(node, number)| world.submit(node, RequestKind::Undo { number }));
-        let [first, second] = answers.map(|answer| world.wait_enqueued(answer));
+            .map(|(node, number)| world.submit(node, Undo { number }));
+        let [first, second] = answers.map(|answer| world.wait_response(answer));
         assert_eq!(first, second);
-        let repeated = world.submit(hall, RequestKind::Undo { number: 1 });
-        assert_eq!(world.wait_enqueued(repeated), first);
+        let repeated = world.submit(hall, Undo { number: 1 });
+        assert_eq!(world.wait_response(repeated), first);
         world.run(1.0);
         assert_eq!(world.titles(bar), ["a*", "c"]);
     }

@@ -2,8 +2,7 @@
 
 use super::super::{Id, World, looped};
 use super::on_air;
-use crate::control::error::RequestError;
-use crate::control::request::RequestKind;
+use crate::api::error::RequestError;
 use crate::library::request::{Enqueue, Enqueued, When};
 use lanradio_wire::command::Change;
 
@@ -50,9 +49,9 @@ fn the_limit_holds_across_nodes_and_takeovers_until_a_wish_plays() {
     let (mut world, hall, bar, sender) = on_air(60, &looped());
     let answers = [hall, bar, sender, hall, bar].map(|node| {
         let enqueue = wish(&mut world, 1, "x");
-        world.submit(node, RequestKind::Enqueue(enqueue.into()))
+        world.submit(node, enqueue)
     });
-    let granted = answers.map(|answer| world.wait_enqueued(answer).is_ok());
+    let granted = answers.map(|answer| world.wait_response(answer).is_ok());
     assert_eq!(granted.iter().filter(|granted| **granted).count(), 2);
     world.run(2.0);
     assert_eq!(world.titles(hall), ["a*", "x", "x", "b", "c"]);

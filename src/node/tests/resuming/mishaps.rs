@@ -74,7 +74,7 @@ impl Building {
     }
 
     fn stop(&mut self, room: usize) {
-        self.world.ask(self.rooms[room], RequestKind::Stop).unwrap();
+        self.world.ask(self.rooms[room], Stop).unwrap();
         self.world.run(3.0);
     }
 

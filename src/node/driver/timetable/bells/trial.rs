@@ -2,13 +2,11 @@
 
 use std::time::Duration;
 
-use serde_json::json;
-
 use super::super::super::Driver;
+use crate::api::error::RequestError;
+use crate::api::request::Reply;
 use crate::control::announce::outgoing::sanitized;
-use crate::control::answers::content;
-use crate::control::error::RequestError;
-use crate::control::request::{Answer, Request};
+use crate::control::timetable::request::Trial;
 use lanradio_core::clips::{Address, Audience};
 use lanradio_core::site::Member;
 use lanradio_sys::terminal::sanitize;
@@ -22,8 +20,8 @@ const MAX_WAITING: usize = 8;
 /// The trials that cannot start yet.
 #[derive(Default)]
 pub(super) struct Trials {
-    /// The deadline, rule and request of each trial.
-    waiting: Vec<(Instant, Rule, Request)>,
+    /// The deadline, rule and client of each trial.
+    waiting: Vec<(Instant, Rule, Reply<Trial>)>,
 }
 
 impl Trials {
@@ -34,18 +32,18 @@ impl Trials {
 
 impl Driver<'_> {
     /// Rings a rule's sound now in the rooms that it addresses, and answers the request.
-    pub(in super::super) fn try_bell(&mut self, rule: &Rule, request: Request) {
+    pub(in super::super) fn try_bell(&mut self, rule: &Rule, reply: Reply<Trial>) {
         let deadline = self.now() + TIMEOUT;
         let trials = &mut self.timetable.bells.trials;
         if trials.waiting.len() == MAX_WAITING {
-            return request.answer(Answer::Refused(RequestError::TooManyRequests));
+            return reply.refuse(RequestError::TooManyRequests);
         }
-        trials.waiting.push((deadline, rule.clone(), request));
+        trials.waiting.push((deadline, rule.clone(), reply));
     }
 
     pub(super) fn run_trials(&mut self) {
         let now = self.now();
-        for (deadline, rule, request) in std::mem::take(&mut self.timetable.bells.trials.waiting) {
+        for (deadline, rule, reply) in std::mem::take(&mut self.timetable.bells.trials.waiting) {
             let is_overdue = now >= deadline;
             let result = if is_overdue || self.site.is_settled(now) {
                 self.start_trial(&rule, is_overdue).transpose()
@@ -53,13 +51,13 @@ impl Driver<'_> {
                 None
             };
             match result {
-                Some(result) => request.answer(result.unwrap_or_else(Answer::Refused)),
+                Some(result) => reply.send(result),
                 None => self
                     .timetable
                     .bells
                     .trials
                     .waiting
-                    .push((deadline, rule, request)),
+                    .push((deadline, rule, reply)),
             }
         }
     }
@@ -69,7 +67,7 @@ impl Driver<'_> {
         &mut self,
         rule: &Rule,
         is_overdue: bool,
-    ) -> Result<Option<Answer>, RequestError> {
+    ) -> Result<Option<Trial>, RequestError> {
         let Action::Announce(name) = &rule.action else {
             return Err(RequestError::Invalid("this rule rings no bell".into()));
         };
@@ -87,9 +85,7 @@ impl Driver<'_> {
         let rooms = sanitized(&audience.reached(&[]));
         let warnings = sanitized(&audience.warnings(&[]));
         self.announce_packets(audience, packets.to_vec())?;
-        Ok(Some(content(json!({
-            "done": true, "applied": true, "stored": false, "rooms": rooms, "warnings": warnings,
-        }))))
+        Ok(Some(Trial::Bell { rooms, warnings }))
     }
 
     fn audience_of(&self, rule: &Rule) -> Result<Audience, RequestError> {

@@ -9,15 +9,15 @@ use std::time::Duration;
 
 use crossbeam_channel::{after, bounded, select};
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::control::timetable::request::OwnLog;
 use crate::key::passphrase::Passphrase;
 use crate::node::http_client::{Client, Home, Job};
 use lanradio_core::site::{Member, View};
 use lanradio_sys::{random, thread};
 use lanradio_timetable::Timetable;
-use lanradio_timetable::bells::{self, Entry, Line, Outcome, Room, RoomLog};
+use lanradio_timetable::bells::{self, Line, Outcome, Room, RoomLog};
 use lanradio_wire::at_port;
 
 /// How long one room has to answer.
@@ -28,13 +28,6 @@ const TIMEOUT: Duration = Duration::from_millis(1_200);
 const MAX_PARALLEL: usize = 16;
 /// The maximum size of an entry in JSON.
 const ENTRY_BYTES: usize = 4 << 10;
-
-/// A node's answer to `GET /api/v1/schedule/log/own`.
-#[derive(Serialize, Deserialize)]
-pub(super) struct OwnLog {
-    /// Newest first.
-    pub(super) entries: Vec<Entry>,
-}
 
 /// A snapshot of all that is needed to gather the log.
 pub(super) struct Gathering {

@@ -3,15 +3,13 @@
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, TryRecvError};
-use serde_json::json;
 
 use super::super::super::Driver;
 use super::encoding::encode;
-use crate::control::answers::content;
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Reply};
 use crate::control::news::ms_of;
-use crate::control::request::{Answer, Request};
-use crate::sources::upload::spool::Spool;
+use crate::control::timetable::request::{AddSound, AddedSound};
 use lanradio_timetable::sounds::{Recording, entry_for};
 use lanradio_timetable::{Edit, Sound};
 use lanradio_wire::time::Instant;
@@ -25,7 +23,7 @@ const OTHERS_WITHIN: Duration = Duration::from_secs(2);
 pub(in super::super) struct Upload {
     name: String,
     replaces: bool,
-    request: Request,
+    reply: Reply<AddedSound>,
     stage: Stage,
 }
 
@@ -47,54 +45,8 @@ impl Upload {
 }
 
 impl Driver<'_> {
-    /// Answers a `MayAddSound` request, which checks whether an upload would be accepted.
-    pub(in super::super) fn may_add_sound(&mut self, request: Request) {
-        request.answer(match self.check_upload() {
-            Ok(()) => content(json!({})),
-            Err(error) => Answer::Refused(error),
-        });
-    }
-
-    /// Starts to encode the upload of an `AddSound` request. The request is answered now on failure, and otherwise later.
-    pub(in super::super) fn add_sound(
-        &mut self,
-        file: Spool,
-        name: String,
-        replaces: bool,
-        request: Request,
-    ) {
-        let levels = self.config.remotes.levels;
-        let waker = self.session.waiter.waker();
-        let encoding = self.check_upload().and_then(|()| {
-            encode(file, name.clone(), levels, waker)
-                .map_err(|error| RequestError::System(error.to_string()))
-        });
-        match encoding {
-            Ok(encoding) => self.timetable.sounds.uploads.push(Upload {
-                name,
-                replaces,
-                request,
-                stage: Stage::Encoding(encoding),
-            }),
-            Err(error) => request.answer(Answer::Refused(error)),
-        }
-    }
-
-    pub(super) fn run_uploads(&mut self) {
-        for mut upload in std::mem::take(&mut self.timetable.sounds.uploads) {
-            match self.advance_upload(&mut upload) {
-                Ok(None) => self.timetable.sounds.uploads.push(upload),
-                Ok(Some(answer)) => upload.request.answer(answer),
-                Err(error) => upload.request.answer(Answer::Refused(error)),
-            }
-        }
-    }
-
-    fn check_upload(&self) -> Result<(), RequestError> {
-        if self.config.site.is_host() {
-            let why = "this port belongs to a station that keeps no sounds; use the computer's web page, usually on port 7777";
-            return Err(RequestError::Invalid(why.into()));
-        }
+    /// Checks whether an upload would be accepted.
+    pub(in super::super) fn may_add_sound(&self) -> Result<(), RequestError> {
         if self.timetable.sounds.uploads.len() < MAX_UPLOADS {
             Ok(())
         } else {
@@ -102,8 +54,42 @@ impl Driver<'_> {
         }
     }
 
+    /// Starts to encode an upload. Its client gets a response now on failure, and otherwise later.
+    pub(in super::super) fn add_sound(&mut self, Call { request, reply }: Call<AddSound>) {
+        let AddSound {
+            file,
+            name,
+            replaces,
+        } = request;
+        let levels = self.config.remotes.levels;
+        let waker = self.session.waiter.waker();
+        let encoding = self.may_add_sound().and_then(|()| {
+            encode(*file, name.clone(), levels, waker)
+                .map_err(|error| RequestError::System(error.to_string()))
+        });
+        match encoding {
+            Ok(encoding) => self.timetable.sounds.uploads.push(Upload {
+                name,
+                replaces,
+                reply,
+                stage: Stage::Encoding(encoding),
+            }),
+            Err(error) => reply.refuse(error),
+        }
+    }
+
+    pub(super) fn run_uploads(&mut self) {
+        for mut upload in std::mem::take(&mut self.timetable.sounds.uploads) {
+            match self.advance_upload(&mut upload) {
+                Ok(None) => self.timetable.sounds.uploads.push(upload),
+                Ok(Some(sound)) => upload.reply.send(Ok(sound)),
+                Err(error) => upload.reply.refuse(error),
+            }
+        }
+    }
+
     /// Advances an upload through its stages. Returns the answer once it is due.
-    fn advance_upload(&mut self, upload: &mut Upload) -> Result<Option<Answer>, RequestError> {
+    fn advance_upload(&mut self, upload: &mut Upload) -> Result<Option<AddedSound>, RequestError> {
         let now = self.now();
         if let Stage::Encoding(encoding) = &upload.stage {
             let recording = match encoding.try_recv() {
@@ -124,10 +110,10 @@ impl Driver<'_> {
         }
         Ok(match &upload.stage {
             Stage::Listed(sound, until) if now >= *until || self.are_sounds_safe() => {
-                let duration_ms = ms_of(sound.frames.into());
-                Some(content(
-                    json!({ "name": sound.name, "duration_ms": duration_ms }),
-                ))
+                Some(AddedSound {
+                    name: sound.name.clone(),
+                    duration_ms: ms_of(sound.frames.into()),
+                })
             }
             _ => None,
         })

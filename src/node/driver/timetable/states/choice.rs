@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::control::error::RequestError;
+use crate::api::error::RequestError;
 use crate::library::request::Choice;
 use crate::library::service::SiteLibrary;
 use lanradio_catalog::{Catalog, fold};

@@ -1,0 +1,9 @@
+//! What every request to a node has in common: its response type, the permission that it needs, and its errors.
+//!
+//! The requests themselves are defined by their features, and `control::calls` lists them all. This module imports no other part of the
+//! program.
+
+pub mod access;
+pub mod code;
+pub mod error;
+pub mod request;

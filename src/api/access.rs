@@ -1,0 +1,50 @@
+//! Clients, their roles, and the permissions that requests need.
+
+use std::net::SocketAddr;
+
+use serde::Serialize;
+
+/// The client that makes a request.
+#[derive(Clone, Copy, Debug)]
+pub struct Caller {
+    /// The client's address.
+    pub addr: SocketAddr,
+    /// The client has authenticated, so its address does not matter.
+    pub has_key: bool,
+}
+
+/// What a client may do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    /// Everything.
+    Staff,
+    /// Search, wish for songs and upload them.
+    Guest,
+    /// Only read.
+    Viewer,
+}
+
+/// The permission that a request needs. The station's own computers, and clients that have authenticated, have all of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Permission {
+    /// Every role has it.
+    Read,
+    /// Guests and staff have it.
+    AddSongs,
+    /// Staff have it.
+    Control,
+    /// Staff have it if their computer has lately asked who is on air, as `lanradio stop` does.
+    Stop,
+    /// Only the station's nodes have it.
+    Propose,
+}
+
+/// How far a request reaches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    /// The node answers it alone, and trusts only the computers of its own station.
+    Station,
+    /// It may wait for other nodes. Without a passphrase, every computer that runs a node of the site may make it.
+    Site,
+}

@@ -1,0 +1,257 @@
+//! The reasons why a node refuses a request.
+//!
+//! HTTP derives its status from the [`ErrorCode`], and MPD its ACK code from the [`ErrorClass`].
+
+use super::code::ErrorCode;
+use lanradio_core::site;
+use lanradio_core::station::queue::ProposalError;
+use lanradio_timetable as timetable;
+use lanradio_wire::command::Refusal;
+use lanradio_wire::{PlanDigest, TrackId};
+
+/// Why a request was refused. The message includes the remedy.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages describe the variants")]
+pub enum RequestError {
+    #[error("{0}")]
+    Forbidden(&'static str),
+    #[error("this node is not receiving a station")]
+    NoStation,
+    #[error("nothing is on air; start some music with lanradio send")]
+    NothingOnAir,
+    #[error("this node is not the leader; send the request to the leader (see lanradio status)")]
+    NotLeader,
+    #[error("this node keeps no copy of the queue; ask another node (see GET /status)")]
+    NoQueueCopy,
+    #[error("the queue is full ({0} songs); remove some songs first")]
+    QueueFull(usize),
+    #[error("no listener with that name is missing; see lanradio status")]
+    NotMissing,
+    #[error("this node does not have plan {:06x}", .0.0)]
+    NoSuchPlan(PlanDigest),
+    #[error("track {0} is not in the queue")]
+    NoSuchTrack(TrackId),
+    #[error("this node has only the first {held} frames of track {track}; try again later")]
+    Incomplete { track: TrackId, held: u64 },
+    #[error("this node has no artwork for song {0}")]
+    NoArtwork(TrackId),
+    #[error("the station has no computer with that name; GET /status lists the names")]
+    NoSuchRoom,
+    #[error("no room is listening; run lanradio listen in a room first")]
+    NoRooms,
+    #[error("no announcement is playing or waiting")]
+    NoAnnouncement,
+    #[error("this announcement is not playing or waiting")]
+    NoSuchAnnouncement,
+    #[error(
+        "the leader runs an older lanradio that cannot cancel announcements; update that computer"
+    )]
+    CannotCancel,
+    #[error(transparent)]
+    Proposal(#[from] ProposalError),
+    #[error(transparent)]
+    Command(#[from] Refusal),
+    #[error(transparent)]
+    Site(#[from] site::Refusal),
+    #[error(transparent)]
+    Timetable(#[from] timetable::Refusal),
+    #[error("this node only carries a station; ask a computer that runs lanradio listen or send")]
+    NoTimetable,
+    #[error("this room is off; tune it to a station first, or use another computer")]
+    RoomIsOff,
+    #[error("this computer holds no library; ask one that runs lanradio listen or send")]
+    NoLibrary,
+    #[error("{0} is not in the library; try lanradio search")]
+    NotInLibrary(String),
+    #[error("there is no playlist named {0:?}; lanradio playlist lists them")]
+    NoSuchPlaylist(String),
+    #[error("there is no radio named {0:?}; lanradio radio lists them")]
+    NoSuchRadio(String),
+    #[error(
+        "this music is unavailable, because its computer or disk is away; switch that on, or choose something else"
+    )]
+    Unavailable,
+    #[error(
+        "this computer already carries {0} stations; stop one with lanradio stop --station NAME, or use another computer"
+    )]
+    TooManyStations(usize),
+    #[error("there is nothing to undo")]
+    NothingToUndo,
+    #[error("you already have the most wishes that can wait ({0}); try again after one has played")]
+    TooManyWishes(u16),
+    /// The request can never succeed.
+    #[error("{0}")]
+    Invalid(String),
+    /// An error that is worded where it arises: in one route, or on another node.
+    #[error("{why}")]
+    Other { code: ErrorCode, why: String },
+    #[error("too many pending requests; try again")]
+    TooManyRequests,
+    #[error("too many commands at once; try again")]
+    TooManyCommands,
+    #[error("the node did not respond in time; try again")]
+    Timeout,
+    /// The operating system refused a resource.
+    #[error("{0}")]
+    System(String),
+    #[error("internal error: {0}")]
+    Internal(&'static str),
+}
+
+/// The kinds of error that clients tell apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ErrorClass {
+    /// The request can never succeed.
+    Invalid,
+    /// This client lacks permission.
+    Forbidden,
+    /// The request names something that does not exist.
+    NotFound,
+    /// The station's current state does not allow it.
+    Conflict,
+    /// A retry may succeed.
+    Unavailable,
+    /// A bug.
+    Internal,
+}
+
+impl RequestError {
+    /// An error with this code and sentence.
+    pub fn new(code: ErrorCode, why: impl Into<String>) -> RequestError {
+        let why = why.into();
+        RequestError::Other { code, why }
+    }
+
+    /// The refusal of a request that this node has passed on. Older releases send no `code`.
+    pub fn forwarded(status: u16, code: Option<ErrorCode>, why: String) -> RequestError {
+        // The client has not sent the request that the other node saw, so statuses about its form or its password would mislead.
+        let general = match status {
+            400 | 404 | 429 => ErrorCode::of_status(status),
+            401 | 403 => ErrorCode::Forbidden,
+            500.. => ErrorCode::Unavailable,
+            _ => ErrorCode::Conflict,
+        };
+        let specific = code.filter(|code| code.http_status() == general.http_status());
+        RequestError::new(specific.unwrap_or(general), why)
+    }
+
+    /// The error's stable code.
+    pub fn code(&self) -> ErrorCode {
+        match self {
+            Self::Forbidden(_) => ErrorCode::Forbidden,
+            Self::NoStation => ErrorCode::NoStation,
+            Self::NothingOnAir => ErrorCode::NothingOnAir,
+            Self::NotLeader => ErrorCode::NotLeader,
+            Self::NoQueueCopy => ErrorCode::NoQueueCopy,
+            Self::QueueFull(_) => ErrorCode::QueueFull,
+            Self::NotMissing => ErrorCode::NotMissing,
+            Self::NoSuchPlan(_) => ErrorCode::NoSuchPlan,
+            Self::NoSuchTrack(_) => ErrorCode::NoSuchTrack,
+            Self::Incomplete { .. } => ErrorCode::IncompleteTrack,
+            Self::NoArtwork(_) => ErrorCode::NoArtwork,
+            Self::NoSuchRoom => ErrorCode::NoSuchRoom,
+            Self::NoRooms => ErrorCode::NoRooms,
+            Self::NoAnnouncement | Self::NoSuchAnnouncement => ErrorCode::NoAnnouncement,
+            Self::CannotCancel => ErrorCode::OutdatedNode,
+            Self::Proposal(error) => code_of_proposal(*error),
+            Self::Command(refusal) => code_of_command(*refusal),
+            Self::Site(refusal) => code_of_site_edit(refusal),
+            Self::Timetable(timetable::Refusal::Invalid(_)) => ErrorCode::InvalidRequest,
+            Self::Timetable(timetable::Refusal::NotFound(_)) => ErrorCode::NotFound,
+            Self::Timetable(timetable::Refusal::Full(_)) => ErrorCode::LimitReached,
+            Self::NoTimetable => ErrorCode::NoTimetable,
+            Self::RoomIsOff => ErrorCode::RoomIsOff,
+            Self::NoLibrary => ErrorCode::NoLibrary,
+            Self::NotInLibrary(_) => ErrorCode::NotInLibrary,
+            Self::NoSuchPlaylist(_) => ErrorCode::NoSuchPlaylist,
+            Self::NoSuchRadio(_) => ErrorCode::NoSuchRadio,
+            Self::Unavailable => ErrorCode::MusicUnavailable,
+            Self::TooManyStations(_) => ErrorCode::LimitReached,
+            Self::NothingToUndo => ErrorCode::NothingToUndo,
+            Self::TooManyWishes(_) => ErrorCode::TooManyWishes,
+            Self::Invalid(_) => ErrorCode::InvalidRequest,
+            Self::Other { code, .. } => *code,
+            Self::TooManyRequests | Self::TooManyCommands => ErrorCode::Busy,
+            Self::Timeout => ErrorCode::Timeout,
+            Self::System(_) => ErrorCode::Unavailable,
+            Self::Internal(_) => ErrorCode::Internal,
+        }
+    }
+
+    /// The kind of error.
+    pub fn class(&self) -> ErrorClass {
+        match self.code().http_status() {
+            401 | 403 => ErrorClass::Forbidden,
+            404 => ErrorClass::NotFound,
+            409 | 429 => ErrorClass::Conflict,
+            500 => ErrorClass::Internal,
+            501.. => ErrorClass::Unavailable,
+            _ => ErrorClass::Invalid,
+        }
+    }
+}
+
+fn code_of_proposal(error: ProposalError) -> ErrorCode {
+    match error {
+        ProposalError::Malformed(_) => ErrorCode::InvalidRequest,
+        ProposalError::NotLeading => ErrorCode::NotLeader,
+        ProposalError::Stranger | ProposalError::Busy => ErrorCode::Conflict,
+        ProposalError::Full => ErrorCode::QueueFull,
+    }
+}
+
+fn code_of_command(refusal: Refusal) -> ErrorCode {
+    match refusal {
+        Refusal::NothingPlays => ErrorCode::NothingPlaying,
+        Refusal::NoSuchSong => ErrorCode::SongNotQueued,
+        Refusal::NotHeld => ErrorCode::MusicUnavailable,
+        Refusal::NoRoom => ErrorCode::NotARoom,
+        Refusal::NoAnswer => ErrorCode::Timeout,
+        Refusal::NotReady => ErrorCode::NotEncodedYet,
+        Refusal::Live => ErrorCode::LiveOnAir,
+        Refusal::TooManyVoices => ErrorCode::LimitReached,
+    }
+}
+
+fn code_of_site_edit(refusal: &site::Refusal) -> ErrorCode {
+    use site::Refusal;
+    match refusal {
+        Refusal::NoSuchRoom { .. } => ErrorCode::NoSuchRoom,
+        Refusal::Ambiguous { .. } => ErrorCode::AmbiguousRoom,
+        Refusal::NoRooms => ErrorCode::NoRooms,
+        Refusal::Fixed { .. } | Refusal::Tied(_) => ErrorCode::FixedSetting,
+        Refusal::Released(_) => ErrorCode::OutdatedNode,
+        Refusal::Online(_) => ErrorCode::RoomIsOnline,
+        Refusal::NoSuchStation(_) => ErrorCode::NoSuchStation,
+        Refusal::StationInUse(_) => ErrorCode::StationInUse,
+        Refusal::NoSuchPlaylist(_) => ErrorCode::NoSuchPlaylist,
+        Refusal::NoSuchRadio(_) => ErrorCode::NoSuchRadio,
+        Refusal::NoSuchPosition { .. } => ErrorCode::NoSuchPosition,
+        Refusal::PlaylistExists(_) => ErrorCode::PlaylistExists,
+        Refusal::PlaylistTooLong(_)
+        | Refusal::TooManyPlaylists { .. }
+        | Refusal::TooManyRadios(_)
+        | Refusal::Full => ErrorCode::LimitReached,
+        Refusal::Invalid(_) => ErrorCode::InvalidRequest,
+        Refusal::Busy => ErrorCode::Busy,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn forwarded_error_keeps_its_code_unless_that_would_mislead() {
+        for (status, code, expected) in [
+            (409, Some(ErrorCode::LiveOnAir), ErrorCode::LiveOnAir),
+            (409, None, ErrorCode::Conflict),
+            (429, None, ErrorCode::TooManyWishes),
+            (401, Some(ErrorCode::PasswordRequired), ErrorCode::Forbidden),
+            (500, Some(ErrorCode::Internal), ErrorCode::Unavailable),
+        ] {
+            let error = RequestError::forwarded(status, code, String::new());
+            assert_eq!(error.code(), expected);
+        }
+    }
+}

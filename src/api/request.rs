@@ -1,0 +1,136 @@
+//! Typed requests, and the way back for their responses.
+//!
+//! A request is made on a server's thread and answered on the node's, often much later. So it travels with a [`Reply`], which accepts only
+//! the response type that the request names.
+
+use std::fmt;
+
+use serde::Serialize;
+use tokio::sync::oneshot;
+
+use super::access::{Permission, Scope};
+use super::error::RequestError;
+use lanradio_core::site::Confirmation;
+
+/// A request to a node.
+pub trait Request: fmt::Debug + Send + 'static {
+    /// What the node responds if it succeeds.
+    type Response: Send + 'static;
+    /// What the client must be allowed to do. There is no default, so that no request is open to guests by accident.
+    const PERMISSION: Permission;
+    /// How far the request reaches.
+    const SCOPE: Scope = Scope::Station;
+}
+
+/// A request that waits for its response.
+pub struct Call<R: Request> {
+    /// The request itself.
+    pub request: R,
+    /// Where the response goes.
+    pub reply: Reply<R::Response>,
+}
+
+impl<R: Request> Call<R> {
+    /// Responds at once, with the result of `handle`.
+    pub fn respond(self, handle: impl FnOnce(R) -> Result<R::Response, RequestError>) {
+        self.reply.send(handle(self.request));
+    }
+}
+
+/// The way back to a client. Dropping it makes the client's request time out at once.
+pub struct Reply<T>(Box<dyn FnOnce(Result<T, RequestError>) + Send>);
+
+/// The client's end of a [`Reply`].
+pub type PendingResponse<T> = oneshot::Receiver<Result<T, RequestError>>;
+
+impl<T: Send + 'static> Reply<T> {
+    /// Creates a reply, and the receiver of its response.
+    pub fn channel() -> (Reply<T>, PendingResponse<T>) {
+        let (sender, receiver) = oneshot::channel();
+        // Sending fails only if the client has gone.
+        let send = move |result| drop(sender.send(result));
+        (Reply(Box::new(send)), receiver)
+    }
+
+    /// Sends the response or the error.
+    pub fn send(self, result: Result<T, RequestError>) {
+        (self.0)(result);
+    }
+
+    /// Sends an error.
+    pub fn refuse(self, error: RequestError) {
+        self.send(Err(error));
+    }
+
+    /// A reply for another request that is made in place of this one. `convert` turns that request's response into this one's.
+    pub fn map<U>(self, convert: impl FnOnce(U) -> T + Send + 'static) -> Reply<U> {
+        Reply(Box::new(move |result: Result<U, RequestError>| {
+            self.send(result.map(convert))
+        }))
+    }
+
+    /// Fixes the result now, and leaves it to the caller when to send it.
+    pub fn prepare(self, result: Result<T, RequestError>) -> PreparedResponse {
+        PreparedResponse(Box::new(move || self.send(result)))
+    }
+}
+
+/// A response of any type that is ready to be sent.
+pub struct PreparedResponse(Box<dyn FnOnce() + Send>);
+
+impl PreparedResponse {
+    /// Sends it to its client.
+    pub fn send(self) {
+        (self.0)();
+    }
+}
+
+/// The response to a command that has been carried out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Done {
+    /// Always true.
+    done: bool,
+    /// For an edit of the site: whether every room that it concerns has applied it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    applied: Option<bool>,
+    /// For an edit of the site: whether a resident's disk has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stored: Option<bool>,
+}
+
+impl Done {
+    /// The response to a command that is not an edit of the site.
+    pub const PLAIN: Done = Done {
+        done: true,
+        applied: None,
+        stored: None,
+    };
+}
+
+impl From<Confirmation> for Done {
+    fn from(confirmation: Confirmation) -> Done {
+        Done {
+            done: true,
+            applied: Some(confirmation.is_applied),
+            stored: Some(confirmation.is_stored),
+        }
+    }
+}
+
+impl<R: Request> fmt::Debug for Call<R> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.request.fmt(out)
+    }
+}
+
+impl<T> fmt::Debug for Reply<T> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str("Reply")
+    }
+}
+
+impl fmt::Debug for PreparedResponse {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str("PreparedResponse")
+    }
+}
