@@ -60,7 +60,7 @@ impl Supplier {
     /// the leader is a released node, which knows only one id per song.
     pub fn begin(&mut self, plan: &Plan, id: EntryId, keeps_id: bool) -> Option<TrackId> {
         let mut entry = Entry::clone(self.song(plan, id).filter(|entry| entry.owner == self.me)?);
-        let is_first = entry.encoding == id.into() && self.used.insert(id);
+        let is_first = entry.encoding == id.into() && self.encodings.mark_used(id);
         if !is_first && !keeps_id && !plan.is_released() {
             entry.encoding = TrackId(self.random_id().0);
         }
@@ -68,15 +68,15 @@ impl Supplier {
         entry.is_missing = false;
         entry.loss = None;
         let encoding = entry.encoding;
-        self.encodings.insert(id, entry.into());
-        self.resets.remove(&id);
-        self.settled = None;
+        self.encodings.insert(entry.into());
+        self.station.resets.remove(&id);
+        self.station.settled = None;
         Some(encoding)
     }
 
     /// Records the progress of an encoding.
     pub fn handle_encoder(&mut self, plan: &Plan, encoding: TrackId, event: EncoderEvent) {
-        self.settled = None;
+        self.station.settled = None;
         match event {
             EncoderEvent::Titled(title, artist) => self.change(encoding, |label, _| {
                 label.title = title.into();
@@ -108,10 +108,12 @@ impl Supplier {
                 self.change(encoding, |_, packets| packets.finished = Some(finished))
             }
             EncoderEvent::Dropped => {
-                self.loans.retain(|_, loan| loan.encoding != encoding);
+                self.station
+                    .loans
+                    .retain(|_, loan| loan.encoding != encoding);
                 let adopted = || {
                     plan.queue().by_encoding(encoding).filter(|entry| {
-                        entry.owner == self.me && !self.encodings.contains_key(&entry.id)
+                        entry.owner == self.me && !self.encodings.contains(entry.id)
                     })
                 };
                 if let Some(id) = self
@@ -119,8 +121,8 @@ impl Supplier {
                     .or_else(adopted)
                     .map(|entry| entry.id)
                 {
-                    self.encodings.remove(&id);
-                    self.resets.insert(id, false);
+                    self.encodings.remove(id);
+                    self.station.resets.insert(id, false);
                 }
             }
         }
@@ -128,19 +130,17 @@ impl Supplier {
 
     /// This node's version of the song with this encoding.
     pub fn encoded(&self, encoding: TrackId) -> Option<&SharedEntry> {
-        let same = self.encodings.get(&EntryId(encoding.0)).into_iter();
-        same.chain(self.encodings.values())
-            .find(|entry| entry.encoding == encoding)
+        self.encodings.by_encoding(encoding)
     }
 
     /// This node's versions of the songs that it has encoded.
     pub fn encodings(&self) -> impl Iterator<Item = &SharedEntry> {
-        self.encodings.values()
+        self.encodings.iter()
     }
 
     /// Stops encoding further songs. The remaining ones become unavailable when this node has left.
     pub fn stop_encoding(&mut self) {
-        self.has_stopped = true;
+        self.encodings.stop();
     }
 
     /// The next song of the queue, or of the `fallback`, to encode. `None` while an earlier one is still growing, because the next is
@@ -160,10 +160,10 @@ impl Supplier {
         let mut passed = 0;
         for (entry, ready) in self
             .coming(view, fallback)
-            .take_while(|_| !self.has_stopped)
+            .take_while(|_| !self.encodings.has_stopped())
         {
             match self.progress(entry) {
-                Progress::Unencoded if self.is_left_to_adopter(entry) => {
+                Progress::Unencoded if self.encodings.is_left_to_adopter(entry) => {
                     passed += 1;
                     if passed == MAX_PASSED_PICKS {
                         break;
@@ -242,8 +242,9 @@ impl Supplier {
         };
         let own = self.own_ahead(plan, position).chain(self.own_additions());
         let mut open = own.filter(|entry| is_open(entry)).take(MAX_PASSED_PICKS);
-        !self.has_stopped
-            && (!self.undecided.is_empty() || open.any(|entry| !self.is_left_to_adopter(entry)))
+        !self.encodings.has_stopped()
+            && (!self.undecided.is_empty()
+                || open.any(|entry| !self.encodings.is_left_to_adopter(entry)))
     }
 
     /// The first song of the loop and its encoding, if `last` is the loop's final song and this node has encoded the first.
@@ -251,7 +252,7 @@ impl Supplier {
         let [first, end] = plan.queue().lap_ends()?;
         let first = self
             .encodings
-            .get(&first.id)
+            .get(first.id)
             .filter(|_| self.encoded(last).is_some_and(|last| last.id == end.id))?;
         Some((first.id, first.encoding))
     }
@@ -307,23 +308,21 @@ impl Supplier {
         if let Some(packets) = &mut entry.packets {
             change(&mut entry.label, packets);
             entry.label = entry.label.clipped();
-            self.encodings.insert(entry.id, entry.into());
+            self.encodings.insert(entry.into());
         }
-    }
-
-    /// Whether this node, which is leaving, leaves a song for its adopter to encode.
-    fn is_left_to_adopter(&self, entry: &Entry) -> bool {
-        self.leaves_picks && entry.is_pick() && !self.encodings.contains_key(&entry.id)
     }
 
     /// The encoding state of an entry. This node's own records take precedence, because the leader's queue lags behind them.
     fn progress(&self, entry: &Entry) -> Progress {
-        match (self.encodings.get(&entry.id), self.resets.get(&entry.id)) {
+        match (
+            self.encodings.get(entry.id),
+            self.station.resets.get(&entry.id),
+        ) {
             (Some(own), _) => own
                 .frames()
                 .map_or(Progress::Growing(own.encoding), Progress::Ready),
             (None, Some(true)) => Progress::Skipped,
-            _ if self.removals.contains(&entry.id) => Progress::Skipped,
+            _ if self.station.removals.contains(&entry.id) => Progress::Skipped,
             (None, None) if entry.is_missing => Progress::Skipped,
             (None, None) if entry.packets.is_some() && !entry.is_encoded_by(self.me) => {
                 Progress::Ready(entry.frames().unwrap_or(0))

@@ -29,8 +29,8 @@ impl Supplier {
         let queue = plan.queue();
         let known = Entry::clone(self.song(plan, id)?);
         let is_own = known.owner == self.me;
-        if self.encodings.contains_key(&id)
-            || self.loans.contains_key(&id)
+        if self.encodings.contains(id)
+            || self.station.loans.contains_key(&id)
             || !is_own && plan.is_released()
         {
             return None;
@@ -56,31 +56,31 @@ impl Supplier {
         if is_own {
             self.keep_own(entry);
         } else {
-            self.loans.insert(id, entry);
-            self.has_lent = true;
+            self.station.loans.insert(id, entry);
+            self.station.has_lent = true;
         }
-        self.settled = None;
+        self.station.settled = None;
         Some(encoding)
     }
 
     /// This node's versions of the songs that it lends.
     pub fn loans(&self) -> impl Iterator<Item = &SharedEntry> {
-        self.loans.values()
+        self.station.loans.values()
     }
 
     /// Whether this node has a finished or growing encoding of a song, or lends it.
     pub fn has_packets_of(&self, id: EntryId) -> bool {
-        self.encodings.contains_key(&id) || self.loans.contains_key(&id)
+        self.encodings.contains(id) || self.station.loans.contains_key(&id)
     }
 
     /// Whether it has lent songs in this station, and so has to keep the queue informed.
     pub fn has_lent(&self) -> bool {
-        self.has_lent
+        self.station.has_lent
     }
 
     /// Ends the loans that are not needed any more. A song that this node has adopted meanwhile becomes its own encoding.
     pub(super) fn review_loans(&mut self, Situation { plan, peers, .. }: Situation<'_>) {
-        for (id, loan) in std::mem::take(&mut self.loans) {
+        for (id, loan) in std::mem::take(&mut self.station.loans) {
             let known = plan.queue().get(id);
             let Some(known) =
                 known.filter(|known| known.source == loan.source && !plan.is_released())
@@ -88,12 +88,12 @@ impl Supplier {
                 continue;
             };
             let entry = with_packets(known, loan.encoding, loan.packets.clone(), loan.label.cover);
-            if known.owner == self.me && !self.encodings.contains_key(&id) {
+            if known.owner == self.me && !self.encodings.contains(id) {
                 self.keep_own(entry);
             } else if known.owner != self.me
                 && (known.is_encoded_by(self.me) || !peers.is_present(known.supplier()))
             {
-                self.loans.insert(id, entry);
+                self.station.loans.insert(id, entry);
             }
         }
     }
@@ -111,16 +111,16 @@ impl Supplier {
         };
         let over = queue
             .encoded()
-            .take_while(|_| self.has_lent && !plan.is_released())
+            .take_while(|_| self.station.has_lent && !plan.is_released())
             .filter(is_over);
         let over = over.map(|entry| with_packets(entry, entry.encoding, None, None));
         self.loans().filter(is_news).cloned().chain(over)
     }
 
     pub(super) fn keep_own(&mut self, entry: SharedEntry) {
-        self.used.insert(entry.id);
-        self.resets.remove(&entry.id);
-        self.encodings.insert(entry.id, entry);
+        self.encodings.mark_used(entry.id);
+        self.station.resets.remove(&entry.id);
+        self.encodings.insert(entry);
     }
 }
 

@@ -10,15 +10,15 @@ use crate::station::queue::{Entry, EntryId, MAX_PROPOSED, Place, SharedEntry};
 impl Supplier {
     /// Offers to take over a pick whose owner is gone. The offer is made once. Unless the pick `keeps_packets`, it is encoded afresh.
     pub fn adopt(&mut self, id: EntryId, keeps_packets: bool) {
-        self.orphans.push_back((id, keeps_packets));
-        self.used.insert(id);
-        self.is_active = true;
-        self.settled = None;
+        self.station.orphans.push_back((id, keeps_packets));
+        self.encodings.mark_used(id);
+        self.station.is_active = true;
+        self.station.settled = None;
     }
 
     /// Whether another pick can be adopted or marked as missing without piling up here.
     pub fn has_room_for_updates(&self) -> bool {
-        self.orphans.len() + self.resets.len() < MAX_PROPOSED
+        self.station.orphans.len() + self.station.resets.len() < MAX_PROPOSED
     }
 
     /// Adds an entry that was removed, for any owner. If it has packets, this node must own it and hold them.
@@ -27,14 +27,14 @@ impl Supplier {
         if entry.packets.is_some() {
             self.keep_own(entry.clone());
         }
-        self.is_active |= entry.owner == self.me;
-        self.additions.push_back((entry, place));
-        self.settled = None;
+        self.station.is_active |= entry.owner == self.me;
+        self.station.additions.push_back((entry, place));
+        self.station.settled = None;
     }
 
     /// Stops encoding further picks, because this node is leaving and another will adopt them.
     pub fn leave_picks(&mut self) {
-        self.leaves_picks = true;
+        self.encodings.leave_picks();
     }
 
     /// Takes up to `room` of the picks to adopt, and returns them with this node as their owner.
@@ -45,7 +45,10 @@ impl Supplier {
     ) -> Vec<SharedEntry> {
         let me = self.me;
         let queue = situation.plan.queue();
-        let orphans = self.orphans.drain(..room.min(self.orphans.len()));
+        let orphans = self
+            .station
+            .orphans
+            .drain(..room.min(self.station.orphans.len()));
         let adopt = |(id, keeps_packets)| {
             let entry = queue.get(id).filter(|entry| entry.owner != me)?;
             let own = Entry {

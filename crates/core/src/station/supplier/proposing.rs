@@ -34,22 +34,12 @@ pub struct Situation<'a> {
 /// The proposals that are under way.
 #[derive(Debug, Default)]
 pub(super) struct Proposing {
-    number: u64,
     /// When to repeat the last proposal, unless the queue has its receipt by then.
     repeat_at: Option<Instant>,
     /// Songs that a released leader has appended, and that belong elsewhere.
     misplaced: VecDeque<(EntryId, Place)>,
     /// The last misplaced song that was moved, and the song that it was put before.
     moved: Option<(EntryId, Option<EntryId>)>,
-}
-
-impl Proposing {
-    pub(super) fn enter_station(&mut self) {
-        *self = Proposing {
-            number: self.number,
-            ..Proposing::default()
-        };
-    }
 }
 
 impl Supplier {
@@ -65,10 +55,11 @@ impl Supplier {
         let queue = plan.queue();
         let now = peers.now;
         // A new leader repeats its unconfirmed proposal at once. Without it the queue may look finished, and the station would end.
-        if leads && self.proposing.repeat_at.is_some() {
-            self.settled = None;
+        if leads && self.station.proposing.repeat_at.is_some() {
+            self.station.settled = None;
         }
         if self
+            .station
             .settled
             .is_some_and(|(stamp, until)| stamp == queue.stamp() && now < until)
         {
@@ -80,22 +71,29 @@ impl Supplier {
         self.decide(situation);
         let is_done = leads
             || queue
-                .receipt(RequestId::Proposal(self.me, self.proposing.number))
+                .receipt(RequestId::Proposal(self.me, self.proposal_number))
                 .is_some();
-        self.proposing.repeat_at.take_if(|at| is_done || now >= *at);
-        self.settled = Some((
+        self.station
+            .proposing
+            .repeat_at
+            .take_if(|at| is_done || now >= *at);
+        self.station.settled = Some((
             queue.stamp(),
-            self.proposing.repeat_at.unwrap_or(now + PROPOSAL_TIMEOUT),
+            self.station
+                .proposing
+                .repeat_at
+                .unwrap_or(now + PROPOSAL_TIMEOUT),
         ));
-        if self.proposing.repeat_at.is_some() {
+        if self.station.proposing.repeat_at.is_some() {
             return None;
         }
         let mut ops = self.updates(situation);
         let room = (MAX_PROPOSED - ops.len()).min(plan.room());
         let added = self.push_additions(&mut ops, room, plan);
-        let is_adding = self.is_listing
+        let is_adding = self.list.is_growing()
             || !self.undecided.is_empty()
             || self
+                .station
                 .additions
                 .iter()
                 .skip(added)
@@ -108,9 +106,9 @@ impl Supplier {
         {
             return None;
         }
-        self.proposing.number += 1;
-        self.proposing.repeat_at = (!leads).then_some(now + PROPOSAL_TIMEOUT);
-        let number = (!leads).then_some(self.proposing.number);
+        self.proposal_number += 1;
+        self.station.proposing.repeat_at = (!leads).then_some(now + PROPOSAL_TIMEOUT);
+        let number = (!leads).then_some(self.proposal_number);
         Some(Proposal {
             node: self.me,
             number,
@@ -123,20 +121,20 @@ impl Supplier {
 
     /// When an unconfirmed proposal is repeated.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        self.proposing.repeat_at
+        self.station.proposing.repeat_at
     }
 
     /// Whether [`Supplier::poll_move`] has a song to move.
     pub fn has_misplaced(&self) -> bool {
-        !self.proposing.misplaced.is_empty()
+        !self.station.proposing.misplaced.is_empty()
     }
 
     /// The next command that moves a misplaced song, which is needed because a released leader can only append. `current` is the song on
     /// air.
     pub fn poll_move(&mut self, queue: &Queue, current: Option<EntryId>) -> Option<Change> {
-        let (song, place) = self.proposing.misplaced.pop_front()?;
+        let (song, place) = self.station.proposing.misplaced.pop_front()?;
         let after = |id: EntryId| queue.after(id).map(|next| next.id);
-        let before = match (place, self.proposing.moved) {
+        let before = match (place, self.station.proposing.moved) {
             (Place::After(id), Some((last, before))) if id == last => before,
             (Place::After(id), _) => after(id),
             (Place::Next, _) => current.and_then(after),
@@ -145,7 +143,7 @@ impl Supplier {
         };
         // If the song is already in its place, it is the last one. Move it to the end, so that the songs that follow stay behind it.
         let before = before.filter(|before| *before != song);
-        self.proposing.moved = Some((song, before));
+        self.station.proposing.moved = Some((song, before));
         Some(Change::Move {
             song: song.into(),
             before: before.map(Into::into),
@@ -158,17 +156,23 @@ impl Supplier {
         let is_foreign = |entry: &Entry| plan.is_released() && entry.owner != self.me;
         if plan.is_released() {
             // A released leader would play these again.
-            self.additions.retain(|(_, place)| *place != Place::Played);
+            self.station
+                .additions
+                .retain(|(_, place)| *place != Place::Played);
         }
         while let Some((entry, place)) = self
+            .station
             .additions
             .front()
             .filter(|(entry, _)| queue.knows(entry.id) || is_foreign(entry))
         {
             if plan.is_released() && *place != Place::End && !is_foreign(entry) {
-                self.proposing.misplaced.push_back((entry.id, *place));
+                self.station
+                    .proposing
+                    .misplaced
+                    .push_back((entry.id, *place));
             }
-            self.additions.pop_front();
+            self.station.additions.pop_front();
         }
         let is_removed = |id: &EntryId| {
             if plan.is_released() {
@@ -177,12 +181,10 @@ impl Supplier {
                 queue.has_dropped(*id)
             }
         };
-        while self.removals.first().is_some_and(is_removed) {
-            self.removals.pop_first();
+        while self.station.removals.first().is_some_and(is_removed) {
+            self.station.removals.pop_first();
         }
-        if self.used.len() > 2 * queue.len() {
-            self.used.retain(|id| !queue.has_dropped(*id));
-        }
+        self.encodings.prune_used(queue);
         let was_adopted = |id| {
             queue
                 .get(id)
@@ -190,11 +192,11 @@ impl Supplier {
         };
         let ids: Vec<EntryId> = self
             .encodings
-            .keys()
-            .copied()
+            .iter()
+            .map(|entry| entry.id)
             .filter(|id| !self.supplies(plan, *id) || was_adopted(*id))
             .collect();
-        for id in &ids {
+        for id in ids {
             self.encodings.remove(id);
         }
         if plan.is_released() && !self.has_loop {
@@ -206,7 +208,7 @@ impl Supplier {
             let own = over
                 .filter_map(|span| queue.get(span.entry()?))
                 .filter(|entry| entry.owner == self.me);
-            self.played.extend(
+            self.station.played.extend(
                 own.filter(|entry| queue.repeats(entry))
                     .map(|entry| entry.id),
             );
@@ -239,6 +241,7 @@ impl Supplier {
             })
         };
         let removals = self
+            .station
             .removals
             .iter()
             .take(MAX_PROPOSED)
@@ -247,12 +250,12 @@ impl Supplier {
         // The queue may have gone back to a state from before an encoding was dropped.
         let stale = queue.encoded().filter(|entry| {
             entry.is_encoded_by(me)
-                && !self.encodings.contains_key(&entry.id)
-                && !self.resets.contains_key(&entry.id)
+                && !self.encodings.contains(entry.id)
+                && !self.station.resets.contains_key(&entry.id)
         });
         let own = self
             .encodings
-            .values()
+            .iter()
             .cloned()
             .chain(stale.map(|entry| without_packets(entry, false)));
         ops.extend(
@@ -263,7 +266,7 @@ impl Supplier {
         let loans = self.loan_updates(plan).take(MAX_PROPOSED - ops.len());
         ops.extend(loans.map(Op::Update));
         let mut done = Vec::new();
-        for (id, is_missing) in &self.resets {
+        for (id, is_missing) in &self.station.resets {
             match queue
                 .get(*id)
                 .map(|entry| without_packets(entry, *is_missing))
@@ -275,7 +278,7 @@ impl Supplier {
             }
         }
         for id in &done {
-            self.resets.remove(id);
+            self.station.resets.remove(id);
         }
         let adoptions = self.adoptions(situation, MAX_PROPOSED - ops.len());
         ops.extend(adoptions.into_iter().map(Op::Update));
@@ -288,12 +291,13 @@ impl Supplier {
     fn push_additions(&self, ops: &mut Vec<Op>, room: usize, plan: &Plan) -> usize {
         let mut last: Option<(EntryId, Place)> = None;
         for (entry, place) in self
+            .station
             .additions
             .iter()
             .take(room)
             .filter(|(entry, _)| entry.owner == self.me || !plan.is_released())
         {
-            let entry = match self.encodings.get(&entry.id) {
+            let entry = match self.encodings.get(entry.id) {
                 Some(own) => Entry {
                     list: entry.list,
                     ..Entry::clone(own)
@@ -317,7 +321,7 @@ impl Supplier {
                 _ => ops.push(Op::Add(vec![entry], *place)),
             }
         }
-        room.min(self.additions.len())
+        room.min(self.station.additions.len())
     }
 }
 

@@ -37,10 +37,10 @@ impl Supplier {
             .filter(|entry| entry.owner == self.me && !entry.is_pick());
         for entry in own {
             if let Some(other) = new.get(entry.id).filter(|other| other.owner != self.me) {
-                self.resuming.claim(other.owner, entry.clone());
+                self.station.resuming.claim(other.owner, entry.clone());
             }
         }
-        self.settled = None;
+        self.station.settled = None;
     }
 
     /// Proposes the edits of a stored queue.
@@ -54,7 +54,7 @@ impl Supplier {
             .iter()
             .filter(|(entry, place)| *place != Place::Played && entry.turn != Turn::Fallback);
         let successors = coming.map(|(entry, _)| entry.id).take(WATCHED_SONGS);
-        self.deferred = Some(Deferred {
+        self.station.deferred = Some(Deferred {
             removals,
             successors: successors.collect(),
         });
@@ -66,9 +66,10 @@ impl Supplier {
     pub fn rescue_removals(&mut self, removed: impl IntoIterator<Item = EntryId>, plan: &Plan) {
         let is_missing = |id: &EntryId| !plan.is_released() && !plan.queue().has_dropped(*id);
         let missing = removed.into_iter().filter(is_missing);
-        self.removals
+        self.station
+            .removals
             .extend(missing.take_while(|id| !id.is_sweep_mark()));
-        self.settled = None;
+        self.station.settled = None;
     }
 
     /// Drops the looped picks from this node's previous station, so that they do not replace the music in the one that it joins.
@@ -89,7 +90,7 @@ impl Supplier {
             deferred.successors.iter().any(can_play)
                 || deferred.successors.iter().all(|id| queue.has_dropped(*id))
         };
-        if let Some(deferred) = self.deferred.take_if(is_due) {
+        if let Some(deferred) = self.station.deferred.take_if(is_due) {
             self.rescue_removals(deferred.removals, plan);
         }
     }
@@ -111,8 +112,8 @@ impl Supplier {
                 // Placing songs would take one command each under a released leader, so they are appended.
                 (entry, Place::End)
             };
-            self.additions.push_front(addition);
+            self.station.additions.push_front(addition);
         }
-        self.settled = None;
+        self.station.settled = None;
     }
 }

@@ -31,8 +31,8 @@ pub(super) struct Resuming {
     /// This node's songs that are in the queue under another owner, by that owner. It takes them over when the owner is gone.
     claims: BTreeMap<NodeId, VecDeque<SharedEntry>>,
     has_resumed: bool,
-    /// Set if this node's songs are to replace those of senders that are gone. The inner value is when it first asked a released leader to.
-    replaces: Option<Option<Instant>>,
+    /// When this node first asked a released leader to replace the songs of senders that are gone.
+    replace_asked_at: Option<Instant>,
 }
 
 /// The unfinished lists of other nodes.
@@ -52,15 +52,8 @@ impl Resuming {
             earlier: None,
             claims: BTreeMap::new(),
             has_resumed: false,
-            replaces: None,
+            replace_asked_at: None,
         }
-    }
-
-    pub(super) fn enter_station(&mut self, now: Instant) {
-        *self = Resuming {
-            replaces: self.replaces.map(|_| None),
-            ..Resuming::new(now)
-        };
     }
 
     pub(super) fn claim(&mut self, owner: NodeId, song: SharedEntry) {
@@ -128,7 +121,8 @@ impl EarlierLists {
 impl Supplier {
     /// Makes this node's songs replace those of senders that are gone, instead of continuing their lists.
     pub fn replace_lists(&mut self) {
-        self.resuming.replaces = Some(None);
+        self.list.set_replaces_others(true);
+        self.station.resuming.replace_asked_at = None;
     }
 
     /// Sorts the new songs into those that are in the queue already and those that have to be added. They keep their order.
@@ -141,25 +135,25 @@ impl Supplier {
                 return;
             };
             let Some((list, id)) = earlier else {
-                if song.list.is_some_and(|list| list != self.list) {
+                if song.list.is_some_and(|list| list != self.list.id()) {
                     song = Entry {
-                        list: Some(self.list),
+                        list: Some(self.list.id()),
                         ..Entry::clone(&song)
                     }
                     .into();
                 }
-                self.additions.push_back((song, place));
+                self.station.additions.push_back((song, place));
                 continue;
             };
-            self.list = list;
-            self.encodings.remove(&song.id);
-            if !std::mem::replace(&mut self.resuming.has_resumed, true) {
+            self.list.resume(list);
+            self.encodings.remove(song.id);
+            if !std::mem::replace(&mut self.station.resuming.has_resumed, true) {
                 self.notices.push_back(Notice::Resumed);
             }
             if let Some(entry) = situation.plan.queue().get(id) {
-                self.used.insert(id);
+                self.encodings.mark_used(id);
                 self.notices.push_back(Notice::Renamed(song.id, id));
-                self.resuming.claim(
+                self.station.resuming.claim(
                     entry.owner,
                     Entry {
                         id,
@@ -170,7 +164,10 @@ impl Supplier {
                 );
             }
         }
-        self.resuming.earlier.take_if(|_| !self.is_listing);
+        self.station
+            .resuming
+            .earlier
+            .take_if(|_| !self.list.is_growing());
     }
 
     /// The list and entry that a song had in a previous run, or `Some(None)` if it had none. Returns `None` if it is too early to tell.
@@ -180,11 +177,12 @@ impl Supplier {
         situation: Situation<'_>,
     ) -> Option<Option<(ListId, EntryId)>> {
         let Situation { plan, position, .. } = situation;
-        let may_resume = self.resuming.replaces.is_none() && !song.is_pick();
+        let may_resume = !self.list.replaces_others() && !song.is_pick();
         let Some(source) = song.source.filter(|_| may_resume) else {
             return Some(None);
         };
         let lists = self
+            .station
             .resuming
             .earlier
             .take()
@@ -200,11 +198,11 @@ impl Supplier {
             lists
                 .owners
                 .get(list)
-                .and_then(|owner| self.resuming.is_gone(*owner, situation))
+                .and_then(|owner| self.station.resuming.is_gone(*owner, situation))
         };
         let best = same.min_by_key(|(list, id, _)| {
             (
-                *list != self.list,
+                *list != self.list.id(),
                 is_gone(list) == Some(false),
                 plan.queue().get(*id).is_none(),
             )
@@ -214,7 +212,7 @@ impl Supplier {
             Some((list, id, _)) if song.turn != Turn::Once => Some(Some((*list, *id))),
             Some((list, id, _)) => is_gone(list).map(|is_gone| is_gone.then_some((*list, *id))),
         };
-        self.resuming.earlier = Some(lists);
+        self.station.resuming.earlier = Some(lists);
         found
     }
 
@@ -222,12 +220,17 @@ impl Supplier {
     pub(super) fn adoptions(&mut self, situation: Situation<'_>, room: usize) -> Vec<SharedEntry> {
         let plan = situation.plan;
         let mut adoptions = Vec::new();
-        let owners: Vec<NodeId> = self.resuming.claims.keys().copied().collect();
+        let owners: Vec<NodeId> = self.station.resuming.claims.keys().copied().collect();
         for owner in owners {
-            if self.resuming.is_gone(owner, situation) != Some(true) {
+            if self.station.resuming.is_gone(owner, situation) != Some(true) {
                 continue;
             }
-            let mut songs = self.resuming.claims.remove(&owner).unwrap_or_default();
+            let mut songs = self
+                .station
+                .resuming
+                .claims
+                .remove(&owner)
+                .unwrap_or_default();
             let mut kept = Vec::new();
             while adoptions.len() < room
                 && let Some(song) = songs.pop_front()
@@ -242,7 +245,9 @@ impl Supplier {
                 });
                 match entry {
                     Some(entry) if entry.owner == self.me => {}
-                    Some(entry) if entry.owner != owner => self.resuming.claim(entry.owner, song),
+                    Some(entry) if entry.owner != owner => {
+                        self.station.resuming.claim(entry.owner, song)
+                    }
                     Some(entry) if !plan.is_released() => {
                         adoptions.push(adopted(entry, &song, is_usable));
                         kept.push(song);
@@ -253,7 +258,7 @@ impl Supplier {
                     // A released leader cannot change an entry's owner. It drops the old entry once the new one can play.
                     _ => {
                         let entry = self.renew(&song);
-                        self.additions.push_back((entry, Place::End));
+                        self.station.additions.push_back((entry, Place::End));
                     }
                 }
             }
@@ -261,7 +266,7 @@ impl Supplier {
                 songs.push_front(song);
             }
             if !songs.is_empty() {
-                self.resuming.claims.insert(owner, songs);
+                self.station.resuming.claims.insert(owner, songs);
             }
         }
         adoptions
@@ -290,24 +295,27 @@ impl Supplier {
             ..
         }: Situation<'_>,
     ) -> bool {
-        let Some(asked_since) = &mut self.resuming.replaces else {
+        if !self.list.replaces_others() {
             return false;
-        };
+        }
         let now = peers.now;
-        let knows_others = now >= self.resuming.knows_others_at;
+        let knows_others = now >= self.station.resuming.knows_others_at;
         let owners = plan.owners(position);
         if owners.iter().all(|owner| peers.is_present(*owner)) {
             // There is nothing to replace. Drop the request, so that it does not affect senders that leave later.
-            self.resuming.replaces.take_if(|_| knows_others);
+            if knows_others {
+                self.list.set_replaces_others(false);
+            }
             return false;
         }
         if !owners.contains(&self.me) || leads && !knows_others {
             return false;
         }
+        let asked_at = &mut self.station.resuming.replace_asked_at;
         let has_failed =
-            plan.is_released() && now.since(*asked_since.get_or_insert(now)) >= REPLACE_TIMEOUT;
+            plan.is_released() && now.since(*asked_at.get_or_insert(now)) >= REPLACE_TIMEOUT;
         if has_failed {
-            self.resuming.replaces = None;
+            self.list.set_replaces_others(false);
             self.notices.push_back(Notice::NotReplaced);
         }
         !has_failed
