@@ -1,6 +1,5 @@
 //! Discovery of stations, by people, phones and standard players.
 
-pub(crate) mod bucket;
 pub mod describe;
 pub mod mdns;
 pub(crate) mod peers;

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use super::bucket::Bucket;
+use lanradio_core::token_bucket::TokenBucket;
 use lanradio_wire::StationId;
 use lanradio_wire::control::Hello;
 use lanradio_wire::search::{Here, MAX_REFERRED, SearchMessage, is_remote_host};
@@ -129,13 +129,13 @@ struct Leader {
     is_news: bool,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Limits {
-    answers: Bucket,
-    broadcast_answers: Bucket,
-    broadcasts: Bucket,
-    peers: Bucket,
-    remembered: Bucket,
+    answers: TokenBucket,
+    broadcast_answers: TokenBucket,
+    broadcasts: TokenBucket,
+    peers: TokenBucket,
+    remembered: TokenBucket,
 }
 
 impl Search {
@@ -152,7 +152,13 @@ impl Search {
             asked_at: None,
             new_leader_repeats: None,
             ticks: 0,
-            limits: Limits::default(),
+            limits: Limits {
+                answers: TokenBucket::per_second(ANSWERS_PER_SECOND),
+                broadcast_answers: TokenBucket::per_second(BROADCASTS_PER_SECOND),
+                broadcasts: TokenBucket::per_second(BROADCASTS_PER_SECOND),
+                peers: TokenBucket::per_second(PEER_ROUNDS_PER_SECOND),
+                remembered: TokenBucket::per_second(REMEMBERED_ROUNDS_PER_SECOND),
+            },
             transmits: VecDeque::new(),
             announcements: VecDeque::new(),
         }
@@ -317,10 +323,10 @@ impl Search {
     fn query(&mut self, broadcasts: bool, asks_remembered: bool, now: Instant) {
         self.followed.clear();
         let limits = &mut self.limits;
-        let broadcasts = broadcasts && limits.broadcasts.spend(BROADCASTS_PER_SECOND, now);
+        let broadcasts = broadcasts && limits.broadcasts.try_spend(now);
         let hosts = self.hosts.outsiders(
-            limits.peers.spend(PEER_ROUNDS_PER_SECOND, now),
-            asks_remembered && limits.remembered.spend(REMEMBERED_ROUNDS_PER_SECOND, now),
+            limits.peers.try_spend(now),
+            asks_remembered && limits.remembered.try_spend(now),
         );
         if broadcasts {
             self.send_query(Destination::Broadcast, false);
@@ -349,9 +355,9 @@ impl Search {
             return;
         }
         let limits = &mut self.limits;
-        if !limits.answers.spend(ANSWERS_PER_SECOND, now) {
+        if !limits.answers.try_spend(now) {
             // One broadcast answers a crowd that starts at once.
-            if leads && limits.broadcast_answers.spend(BROADCASTS_PER_SECOND, now) {
+            if leads && limits.broadcast_answers.try_spend(now) {
                 self.announcements.push_back(Destination::Broadcast);
             }
             return;

@@ -17,7 +17,6 @@ use std::time::Duration;
 
 use super::target::Target;
 use crate::console::Console;
-use crate::discovery::bucket::Bucket;
 use crate::discovery::peers;
 use crate::discovery::search::Search;
 use crate::error::AppError;
@@ -26,6 +25,7 @@ use crate::node::http_client::{Client, FetchError, Home, Job};
 use lanradio_core::engine::gate::Gate;
 use lanradio_core::station::directory::Directory;
 use lanradio_core::station::multicast_health::Link;
+use lanradio_core::token_bucket::TokenBucket;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::interface;
 use lanradio_sys::interface::selection::Selection;
@@ -124,9 +124,9 @@ pub struct Session {
     /// change of the interfaces, or a message of the directory.
     pub(crate) has_news: bool,
     /// Limits the rate of replies to pings.
-    pongs: Bucket,
+    pongs: TokenBucket,
     /// Limits the rate of greetings from the node's own socket.
-    greetings: Bucket,
+    greetings: TokenBucket,
 }
 
 /// A change of the interface on which the groups are joined, or of the source address.
@@ -276,8 +276,8 @@ impl Session {
             is_queried: false,
             hears_itself: false,
             has_news: false,
-            pongs: Bucket::default(),
-            greetings: Bucket::default(),
+            pongs: TokenBucket::per_second(datagrams::MAX_PONGS_PER_SECOND),
+            greetings: TokenBucket::per_second(datagrams::MAX_OWN_GREETINGS_PER_SECOND),
         };
         session.start_search(peers, console)?;
         session.look_up(console);

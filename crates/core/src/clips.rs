@@ -8,13 +8,14 @@ mod audience;
 mod cancellation;
 mod inbox;
 mod output;
-mod pace;
 mod recipient;
 #[cfg(test)]
 mod tests;
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
+use crate::token_bucket::TokenBucket;
 use announcer::Announcer;
 pub use audience::{Address, Audience, Verdict};
 use cancellation::Cancellation;
@@ -24,7 +25,6 @@ use lanradio_wire::site::clip::{MAX_CANCELLED, Message, Offer, Status};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId};
 pub use output::{Output, Peer, Receipt, RoomEvent};
-use pace::Pace;
 
 /// The limit on a node's answers. Sixteen open clips need 160 a second, and a transfer at full speed about as many.
 const ANSWERS_PER_SECOND: u32 = 1_000;
@@ -43,7 +43,7 @@ pub struct Clips {
     /// The numbers of the requests that this node has carried out, and what each one stopped.
     cancelled: VecDeque<(u64, Vec<TrackId>)>,
     has_speaker: bool,
-    answers: Pace,
+    answers: TokenBucket,
     outputs: VecDeque<Output>,
 }
 
@@ -57,7 +57,8 @@ impl Clips {
             cancellations: Vec::new(),
             cancelled: VecDeque::new(),
             has_speaker: false,
-            answers: Pace::new(ANSWERS_PER_SECOND, ANSWER_BURST),
+            answers: TokenBucket::new(Duration::from_secs(1) / ANSWERS_PER_SECOND, ANSWER_BURST)
+                .initially_empty(),
             outputs: VecDeque::new(),
         }
     }

@@ -5,6 +5,7 @@
 //! * [`engine`]: one computer, which joins the two
 //! * [`site`]: the rooms and stations of a building
 //! * [`resume`]: continuing a station after a power cut
+//! * [`token_bucket`]: the rate limit that these and the other crates share
 //!
 //! Time, bytes and random seeds are arguments, so the simulator in `tests/sim` runs the real code in virtual time.
 
@@ -14,3 +15,4 @@ pub mod playout;
 pub mod resume;
 pub mod site;
 pub mod station;
+pub mod token_bucket;

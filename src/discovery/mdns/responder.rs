@@ -12,8 +12,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use super::probing::{Prober, Step};
-use crate::discovery::bucket::Bucket;
 use lanradio_core::station::random::Random;
+use lanradio_core::token_bucket::TokenBucket;
 use lanradio_wire::mdns::{Message, Offer, PORT, Query, Records, Response, Service, UniqueName};
 use lanradio_wire::time::Instant;
 
@@ -48,7 +48,7 @@ pub(super) struct Responder {
     prober: Prober,
     pending: Option<Pending>,
     responded_at: Option<Instant>,
-    plain_limit: Bucket,
+    plain_limit: TokenBucket,
     echoes: VecDeque<Vec<u8>>,
     random: Random,
     outputs: VecDeque<Output>,
@@ -80,7 +80,7 @@ impl Responder {
             prober: Prober::new(random.bits()),
             pending: None,
             responded_at: None,
-            plain_limit: Bucket::default(),
+            plain_limit: TokenBucket::per_second(PLAIN_PER_SECOND),
             echoes: VecDeque::new(),
             random,
             outputs: VecDeque::new(),
@@ -106,7 +106,7 @@ impl Responder {
             (Some(Message::Response(response)), PORT) => self.handle_response(&response, now),
             (Some(Message::Query(query)), _) => {
                 if let Some(response) = query.plain_response(&self.established)
-                    && self.plain_limit.spend(PLAIN_PER_SECOND, now)
+                    && self.plain_limit.try_spend(now)
                 {
                     self.outputs.push_back(Output::Unicast(from, response));
                 }

@@ -19,10 +19,10 @@ use lanradio_wire::search::SearchMessage;
 use lanradio_wire::{Channel, seal};
 
 /// The most pings that are answered per second, which is enough for several `doctor` commands at once.
-const MAX_PONGS_PER_SECOND: u32 = 64;
+pub(super) const MAX_PONGS_PER_SECOND: u32 = 64;
 /// The most greetings per second from the node's own socket, where a stateful firewall admits the reply. Its buffer holds three seconds'
 /// worth. Further greetings use a temporary socket.
-const MAX_OWN_GREETINGS_PER_SECOND: u32 = 32;
+pub(super) const MAX_OWN_GREETINGS_PER_SECOND: u32 = 32;
 
 impl Session {
     /// Passes each datagram that other nodes have sent since the last wait to `take`. For a rejected one, it passes the reason.
@@ -142,7 +142,7 @@ impl Session {
 
     /// Answers the ping of a `doctor` command. The reply gives this node's API port (0 if unreachable), and whether it `listens`.
     pub fn answer_ping(&mut self, from: SocketAddr, ping: Ping, http_port: u16, listens: bool) {
-        if !self.pongs.spend(MAX_PONGS_PER_SECOND, self.clock.now()) {
+        if !self.pongs.try_spend(self.clock.now()) {
             return;
         }
         let pong = Message::Pong(Pong {
@@ -202,7 +202,7 @@ impl Session {
         let now = self.clock.now();
         if let Some((to, greeting)) = gate.poll_greeting(now) {
             // If this fails, the gate greets again.
-            let _ = if self.greetings.spend(MAX_OWN_GREETINGS_PER_SECOND, now) {
+            let _ = if self.greetings.try_spend(now) {
                 self.sockets.send_to(to, &greeting)
             } else {
                 self.sockets.send_aside(to, &greeting)

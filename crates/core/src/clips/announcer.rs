@@ -6,8 +6,8 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::output::{Output, Peer};
-use super::pace::Pace;
 use super::recipient::Recipient;
+use crate::token_bucket::TokenBucket;
 use lanradio_wire::site::clip::{MAX_FRAMES, Message, Offer, Outcome, Plan, Sound, Status, WINDOW};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, NodeId, TrackId};
@@ -26,7 +26,7 @@ const MAX_LEAD: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub(super) struct Announcer {
     clips: Vec<Clip>,
-    pace: Pace,
+    pace: TokenBucket,
 }
 
 #[derive(Debug)]
@@ -46,7 +46,8 @@ impl Announcer {
     pub(super) fn new() -> Announcer {
         Announcer {
             clips: Vec::new(),
-            pace: Pace::new(DATAGRAMS_PER_SECOND, BURST),
+            pace: TokenBucket::new(Duration::from_secs(1) / DATAGRAMS_PER_SECOND, BURST)
+                .initially_empty(),
         }
     }
 
@@ -118,7 +119,7 @@ impl Announcer {
 
     pub(super) fn handle_timeout(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
         self.clips.retain_mut(|clip| clip.advance(now, outputs));
-        while self.pace.free_at() <= now
+        while self.pace.is_ready(now)
             && let Some((clip, n)) = self.next_transfer()
         {
             let clip = &mut self.clips[clip];
@@ -144,7 +145,7 @@ impl Announcer {
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         let recipients = self.clips.iter().flat_map(|clip| &clip.recipients);
         let open = recipients.filter(|recipient| recipient.outcome().is_none());
-        let data = self.next_transfer().map(|_| self.pace.free_at());
+        let data = self.next_transfer().map(|_| self.pace.ready_at());
         open.map(|recipient| recipient.next_round).chain(data).min()
     }
 

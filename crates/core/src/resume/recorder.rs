@@ -10,6 +10,7 @@ use super::journal::{Position, Record};
 use crate::station::Node;
 use crate::station::plan::Plan;
 use crate::station::queue::{EntryId, Op, RequestId, Snapshot, Stamp};
+use crate::token_bucket::TokenBucket;
 use lanradio_wire::FRAME;
 use lanradio_wire::site::resume::Side;
 use lanradio_wire::time::Instant;
@@ -30,7 +31,7 @@ const MAX_RETRY_DELAY: Duration = Duration::from_secs(1_200);
 /// A leader of the earlier release sends no operations, so every change requires a snapshot. This limits their average write rate.
 const RELEASED_BYTES_PER_SECOND: u64 = 40;
 /// How far snapshots may run ahead of that rate.
-const RELEASED_BURST: Duration = Duration::from_secs(6 * 3_600);
+const RELEASED_BURST_SECONDS: u32 = 6 * 3_600;
 
 /// What to write.
 #[derive(Debug)]
@@ -56,8 +57,8 @@ pub(super) struct Recorder {
     /// Nothing is written before this time.
     next_write_at: Instant,
     retry_after: Duration,
-    /// When the snapshots written so far would be due at `RELEASED_BYTES_PER_SECOND`.
-    paid_at: Instant,
+    /// Limits the rate of snapshots under a released leader, with one token for each `RELEASED_BYTES_PER_SECOND` bytes.
+    snapshots: TokenBucket,
 }
 
 impl Recorder {
@@ -73,7 +74,7 @@ impl Recorder {
             written_at: now,
             next_write_at: now,
             retry_after: RETRY_AFTER,
-            paid_at: now,
+            snapshots: TokenBucket::with_capacity(Duration::from_secs(1), RELEASED_BURST_SECONDS),
         }
     }
 
@@ -111,7 +112,7 @@ impl Recorder {
         if now < self.next_write_at {
             return None;
         }
-        let may_replace = !plan.is_released() || self.paid_at < now + RELEASED_BURST;
+        let may_replace = !plan.is_released() || self.snapshots.is_ready(now);
         let write = match &self.file {
             Some((_, written)) if self.ops.is_some() || !may_replace => {
                 let song = |position: &Position| position.cues.first().map(|(id, _)| *id);
@@ -128,8 +129,9 @@ impl Recorder {
             _ => {
                 if plan.is_released() {
                     let bytes = 4_096 + 128 * plan.queue().len() as u64;
-                    self.paid_at = self.paid_at.max(now)
-                        + Duration::from_secs(bytes / RELEASED_BYTES_PER_SECOND);
+                    let tokens =
+                        u32::try_from(bytes / RELEASED_BYTES_PER_SECOND).unwrap_or(u32::MAX);
+                    self.snapshots.spend(tokens, now);
                 }
                 self.file = Some((self.seen, self.position.clone()));
                 self.ops = Some(Vec::new());

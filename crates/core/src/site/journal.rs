@@ -10,6 +10,7 @@ use serde::Deserialize;
 
 use super::document::Document;
 use super::framing::{frame, records};
+use crate::token_bucket::TokenBucket;
 use lanradio_wire::appended;
 use lanradio_wire::site::{Field, Identity, Key, Storage};
 use lanradio_wire::time::Instant;
@@ -86,7 +87,7 @@ impl Contents {
 }
 
 /// Decides what to write, and when.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Journal {
     state: State,
     unwritten: BTreeSet<Key>,
@@ -95,21 +96,34 @@ pub(super) struct Journal {
     written_identity: Option<Identity>,
     /// The length of the file; `None` if it has to be rewritten.
     bytes: Option<usize>,
-    /// When the blocks written so far would be due at the sustained rate.
-    paid_until: Instant,
-    /// The running write's contribution to `paid_until`, which is refunded if it fails.
-    last_cost: Duration,
+    /// Limits the rate of writes, with one token for each block.
+    wear: TokenBucket,
+    /// The blocks of the running write, which are refunded if it fails.
+    last_blocks: u32,
 }
 
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 enum State {
-    #[default]
     Reading,
     Idle,
     Writing,
     /// Nothing is written before this time, because a write has failed or the rate limit is reached. `None` while a hung or retried
     /// operation is still running.
     Stalled(Option<Instant>),
+}
+
+impl Default for Journal {
+    fn default() -> Journal {
+        Journal {
+            state: State::Reading,
+            unwritten: BTreeSet::new(),
+            identity: None,
+            written_identity: None,
+            bytes: None,
+            wear: TokenBucket::new(PER_BLOCK, BURST_BLOCKS),
+            last_blocks: 0,
+        }
+    }
 }
 
 impl Journal {
@@ -148,7 +162,7 @@ impl Journal {
     pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
         self.state = State::Idle;
         if !has_succeeded {
-            self.paid_until = self.paid_until - self.last_cost;
+            self.wear.refund(self.last_blocks);
             self.state = State::Stalled(Some(now + RETRY_AFTER));
             self.bytes = None;
         }
@@ -169,15 +183,14 @@ impl Journal {
         if !is_due {
             return None;
         }
-        if self.paid_until > now + PER_BLOCK * BURST_BLOCKS {
-            self.state = State::Stalled(Some(self.paid_until - PER_BLOCK * BURST_BLOCKS));
+        if !self.wear.is_ready(now) {
+            self.state = State::Stalled(Some(self.wear.ready_at()));
             return None;
         }
         let write = self.next_write(document);
         let (Write::Append(bytes) | Write::Replace(bytes)) = &write;
-        let blocks = u32::try_from(bytes.len().div_ceil(BLOCK_BYTES)).unwrap_or(u32::MAX);
-        self.last_cost = PER_BLOCK * blocks;
-        self.paid_until = self.paid_until.max(now) + self.last_cost;
+        self.last_blocks = u32::try_from(bytes.len().div_ceil(BLOCK_BYTES)).unwrap_or(u32::MAX);
+        self.wear.spend(self.last_blocks, now);
         self.state = match self.state {
             State::Idle => State::Writing,
             _ => State::Stalled(None),

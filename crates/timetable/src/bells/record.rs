@@ -10,6 +10,7 @@ use jiff::Timestamp;
 use super::entries::{Change, Entries, MAX_ENTRIES};
 use super::entry::Outcome;
 use super::file::{Contents, encode};
+use lanradio_core::token_bucket::TokenBucket;
 use lanradio_wire::time::Instant;
 
 /// The file is rewritten once this much has been appended.
@@ -33,7 +34,7 @@ pub enum Disk {
 }
 
 /// The entries, and the state of writing them to the disk.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Record {
     entries: Entries,
     state: State,
@@ -50,16 +51,15 @@ pub(super) struct Record {
     is_urgent: bool,
     /// The bytes that have been appended; `None` if the file has to be rewritten.
     appended: Option<usize>,
-    /// The rate limiter's state: when the writes so far would have ended at the sustained rate.
-    paced_until: Instant,
+    /// Limits the rate of writes.
+    writes: TokenBucket,
     /// After a failure: the time of the next attempt, and the wait before it.
     retry: Option<(Instant, Duration)>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     /// The node is not resident.
-    #[default]
     NoDisk,
     Closed,
     Wanted,
@@ -82,12 +82,21 @@ pub(super) struct Past {
 impl Record {
     pub(super) fn new(is_resident: bool) -> Record {
         Record {
+            entries: Entries::default(),
             state: if is_resident {
                 State::Closed
             } else {
                 State::NoDisk
             },
-            ..Record::default()
+            past: None,
+            unwritten: Vec::new(),
+            version: 0,
+            stored: 0,
+            failed: 0,
+            is_urgent: false,
+            appended: None,
+            writes: TokenBucket::new(WRITE_INTERVAL, BURST_WRITES),
+            retry: None,
         }
     }
 
@@ -187,7 +196,7 @@ impl Record {
         let at = match self.retry {
             _ if self.is_urgent => Instant::default(),
             Some((at, _)) => at,
-            None => self.paced_until - WRITE_INTERVAL * BURST_WRITES,
+            None => self.writes.ready_at(),
         };
         (self.state == State::Idle && self.version > self.stored).then_some(at)
     }
@@ -199,8 +208,9 @@ impl Record {
             return Some(Disk::Read);
         }
         let time = time.filter(|_| self.poll_timeout().is_some_and(|at| at <= now))?;
-        let limit = now + WRITE_INTERVAL * (BURST_WRITES + 1);
-        self.paced_until = limit.min(self.paced_until.max(now) + WRITE_INTERVAL);
+        self.writes.spend(1, now);
+        // Urgent writes bypass the limit, and must not hold back the others for long.
+        self.writes.limit_debt(now);
         self.state = State::Writing(self.version);
         self.is_urgent = false;
         let changes = std::mem::take(&mut self.unwritten);
