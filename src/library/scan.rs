@@ -17,6 +17,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 
 use lanradio_catalog::{Volume, VolumeBuilder};
+use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::system::trim_heap;
 use lanradio_sys::thread;
@@ -151,20 +152,19 @@ impl<R: FnMut(Scan)> Follower<R> {
         let root = self.root.clone();
         let clock = Clock::new();
         let mut pass = Pass::new(&root, Arc::clone(&self.scan.volume), &self.memory);
-        let mut reported_at = clock.now();
-        let mut interval = FIRST_REPORT;
+        let mut intervals = DoublingDelay::new(FIRST_REPORT, MAX_REPORT_INTERVAL);
+        let mut report_at = clock.now() + intervals.advance();
         while pass.step() {
             match self.rescans.try_recv() {
                 Ok(()) => self.is_forced = true,
                 Err(TryRecvError::Empty) => {}
                 Err(TryRecvError::Disconnected) => return None,
             }
-            if clock.now() >= reported_at + interval
+            if clock.now() >= report_at
                 && let Some(volume) = pass.progress()
             {
                 self.publish(Some(volume), true, true);
-                reported_at = clock.now();
-                interval = MAX_REPORT_INTERVAL.min(2 * interval);
+                report_at = clock.now() + intervals.advance();
             }
         }
         self.scan.is_full = pass.is_full;

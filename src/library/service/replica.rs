@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use super::manifest::{Listing, MAX_VOLUMES, Manifest, State};
 use lanradio_catalog::VolumeId;
+use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
 
@@ -93,7 +94,7 @@ struct Peer {
     beacon: Beacon,
     /// The manifest that was fetched last, and its digest.
     manifest: (Arc<Manifest>, u64),
-    failures: u32,
+    retry_delay: DoublingDelay,
     paused_until: Option<Instant>,
 }
 
@@ -148,7 +149,7 @@ impl<V: Clone> Replica<V> {
                 changed => Peer {
                     beacon,
                     manifest: changed.map(|peer| peer.manifest).unwrap_or_default(),
-                    failures: 0,
+                    retry_delay: DoublingDelay::new(RETRY_AFTER, MAX_RETRY_AFTER),
                     paused_until: None,
                 },
             };
@@ -188,11 +189,9 @@ impl<V: Clone> Replica<V> {
             None => false,
         };
         if is_as_listed {
-            peer.failures = 0;
+            peer.retry_delay.reset();
         } else if peer.beacon == fetch.from {
-            let pause = RETRY_AFTER * (1 << peer.failures.min(16));
-            peer.paused_until = Some(now + pause.min(MAX_RETRY_AFTER));
-            peer.failures = peer.failures.saturating_add(1);
+            peer.paused_until = Some(now + peer.retry_delay.advance());
         }
         self.peers.insert(fetch.from.process, peer);
     }

@@ -13,6 +13,7 @@
 
 use std::time::Duration;
 
+use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_wire::time::Instant;
 
 /// The initial interval between attempts to open a missing device.
@@ -104,8 +105,8 @@ pub struct DeviceSupervisor {
     state: State,
     wanted_until: Instant,
     reported: ReportedState,
-    /// How often the device has been lost since it was last steady.
-    losses: u32,
+    /// Grows with each loss of the device since it was last steady.
+    loss_delay: DoublingDelay,
     action: Option<Action>,
 }
 
@@ -116,7 +117,7 @@ impl DeviceSupervisor {
             state: State::Released,
             wanted_until: Instant::default(),
             reported: ReportedState::Current,
-            losses: 0,
+            loss_delay: DoublingDelay::new(2 * RETRY, MAX_RETRY),
             action: Some(Action::Check),
         }
     }
@@ -209,7 +210,7 @@ impl DeviceSupervisor {
             self.lose(now, was_steady);
         } else if has_progressed && age >= STEADY_AFTER && !*is_steady {
             *is_steady = true;
-            self.losses = 0;
+            self.loss_delay.reset();
             if std::mem::replace(&mut self.reported, ReportedState::Current) == ReportedState::Lost
             {
                 self.action = Some(Action::Returned);
@@ -286,8 +287,7 @@ impl DeviceSupervisor {
         let mut wait = Duration::ZERO;
         if !was_steady {
             self.reported = ReportedState::Lost;
-            self.losses = (self.losses + 1).min(4);
-            wait = (RETRY * 2u32.pow(self.losses)).min(MAX_RETRY);
+            wait = self.loss_delay.advance();
         }
         self.state = State::Missing {
             since: now,

@@ -11,6 +11,7 @@ use crate::node::member::{Member, is_available};
 use crate::sources::item::Item;
 use crate::sources::radio::Reach;
 use lanradio_catalog::Catalog;
+use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_core::site::Saved;
 use lanradio_core::station::queue::{Entry, EntryId, SharedEntry, SourceId};
 use lanradio_wire::time::Instant;
@@ -28,7 +29,6 @@ const REPEAT_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_sec
 const REPETITIONS: u8 = 3;
 
 /// The state of the review.
-#[derive(Default)]
 pub(super) struct Review {
     /// The state that triggered the latest review.
     cause: Cause,
@@ -41,7 +41,7 @@ pub(super) struct Review {
     /// When the next review begins.
     due_at: Option<Instant>,
     repetitions: u8,
-    pause: Duration,
+    pause: DoublingDelay,
     pass: Option<Pass>,
 }
 
@@ -58,6 +58,21 @@ struct Pass {
     after: Option<EntryId>,
     cursor: Option<EntryId>,
     has_wrapped: bool,
+}
+
+impl Default for Review {
+    fn default() -> Review {
+        Review {
+            cause: Cause::default(),
+            radios: BTreeMap::new(),
+            adopted_radios: Vec::new(),
+            has_marked: false,
+            due_at: None,
+            repetitions: 0,
+            pause: DoublingDelay::new(REPEAT_PAUSES[0], REPEAT_PAUSES[1]),
+            pass: None,
+        }
+    }
 }
 
 impl Review {
@@ -100,8 +115,7 @@ impl Review {
         }
         if self.repetitions > 0 && self.pass.is_none() && self.due_at.is_none() {
             self.repetitions -= 1;
-            self.pause = (self.pause * 2).clamp(REPEAT_PAUSES[0], REPEAT_PAUSES[1]);
-            self.due_at = Some(now + self.pause);
+            self.due_at = Some(now + self.pause.advance());
         }
     }
 
@@ -135,7 +149,7 @@ impl Review {
         self.due_at = (is_concerned && cause.term.is_some())
             .then(|| self.due_at.map_or(due_at, |at| at.min(due_at)));
         self.cause = cause;
-        self.pause = Duration::ZERO;
+        self.pause.reset();
     }
 
     /// Starts a pass, after first checking the songs that are on air or next.

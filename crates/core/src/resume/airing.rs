@@ -6,6 +6,7 @@ use super::contest::Contest;
 use super::endings::{self, Running};
 use super::history::{Broadcast, Ending, History};
 use super::usage::Usage;
+use crate::doubling_delay::DoublingDelay;
 use crate::station::Node;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::site::resume::{Command, Lineage, Side, Version};
@@ -58,7 +59,7 @@ pub(super) struct Airing {
     /// Until this time, a follower leaves it to the leader to assign a lineage.
     names_at: Instant,
     repeats_at: Instant,
-    repeat_after: Duration,
+    repeat_delay: DoublingDelay,
     /// When this node first saw the site report the queue as ended.
     ended_since: Option<Instant>,
 }
@@ -77,7 +78,7 @@ impl Airing {
             has_played: false,
             names_at,
             repeats_at: Instant::default(),
-            repeat_after: REPEAT_AFTER,
+            repeat_delay: DoublingDelay::new(REPEAT_AFTER, MAX_REPEAT_DELAY),
             ended_since: None,
         }
     }
@@ -132,8 +133,7 @@ impl Airing {
         if recorded == self.broadcast || !(leads || may_name && is_turn) || now < self.repeats_at {
             return None;
         }
-        self.repeats_at = now + self.repeat_after;
-        self.repeat_after = (2 * self.repeat_after).min(MAX_REPEAT_DELAY);
+        self.repeats_at = now + self.repeat_delay.advance();
         self.broadcast
     }
 

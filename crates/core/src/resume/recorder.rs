@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::history::Broadcast;
 use super::journal::{Position, Record};
+use crate::doubling_delay::DoublingDelay;
 use crate::station::Node;
 use crate::station::plan::Plan;
 use crate::station::queue::{EntryId, Op, RequestId, Snapshot, Stamp};
@@ -56,7 +57,7 @@ pub(super) struct Recorder {
     written_at: Instant,
     /// Nothing is written before this time.
     next_write_at: Instant,
-    retry_after: Duration,
+    retry_delay: DoublingDelay,
     /// Limits the rate of snapshots under a released leader, with one token for each `RELEASED_BYTES_PER_SECOND` bytes.
     snapshots: TokenBucket,
 }
@@ -73,7 +74,7 @@ impl Recorder {
             noted_at: now,
             written_at: now,
             next_write_at: now,
-            retry_after: RETRY_AFTER,
+            retry_delay: DoublingDelay::new(RETRY_AFTER, MAX_RETRY_DELAY),
             snapshots: TokenBucket::with_capacity(Duration::from_secs(1), RELEASED_BURST_SECONDS),
         }
     }
@@ -177,13 +178,12 @@ impl Recorder {
     /// Handles the end of a write. After a failure the file may end in half a record, so the next write replaces it.
     pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
         if has_succeeded {
-            self.retry_after = RETRY_AFTER;
+            self.retry_delay.reset();
             return;
         }
         self.file = None;
         self.ops = None;
-        self.next_write_at = now + self.retry_after;
-        self.retry_after = (2 * self.retry_after).min(MAX_RETRY_DELAY);
+        self.next_write_at = now + self.retry_delay.advance();
     }
 
     /// When a pending edit can be written. Positions need no wake-up of their own.

@@ -10,6 +10,7 @@ use jiff::Timestamp;
 use super::entries::{Change, Entries, MAX_ENTRIES};
 use super::entry::Outcome;
 use super::file::{Contents, encode};
+use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_core::token_bucket::TokenBucket;
 use lanradio_wire::time::Instant;
 
@@ -53,8 +54,9 @@ pub(super) struct Record {
     appended: Option<usize>,
     /// Limits the rate of writes.
     writes: TokenBucket,
-    /// After a failure: the time of the next attempt, and the wait before it.
-    retry: Option<(Instant, Duration)>,
+    /// After a failure: the time of the next attempt.
+    retry_at: Option<Instant>,
+    retry_delay: DoublingDelay,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,7 +98,8 @@ impl Record {
             is_urgent: false,
             appended: None,
             writes: TokenBucket::new(WRITE_INTERVAL, BURST_WRITES),
-            retry: None,
+            retry_at: None,
+            retry_delay: DoublingDelay::new(FIRST_RETRY, WRITE_INTERVAL),
         }
     }
 
@@ -180,22 +183,20 @@ impl Record {
         self.state = State::Idle;
         if is_stored {
             self.stored = version;
-            self.retry = None;
+            self.retry_at = None;
+            self.retry_delay.reset();
         } else {
-            let wait = self
-                .retry
-                .map_or(FIRST_RETRY, |(_, wait)| WRITE_INTERVAL.min(2 * wait));
             self.failed = version;
             self.appended = None;
-            self.retry = Some((now + wait, wait));
+            self.retry_at = Some(now + self.retry_delay.advance());
         }
     }
 
     /// When the next write is due.
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
-        let at = match self.retry {
+        let at = match self.retry_at {
             _ if self.is_urgent => Instant::default(),
-            Some((at, _)) => at,
+            Some(at) => at,
             None => self.writes.ready_at(),
         };
         (self.state == State::Idle && self.version > self.stored).then_some(at)

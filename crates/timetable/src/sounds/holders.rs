@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::table::SoundId;
+use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
 
@@ -47,7 +48,7 @@ struct Holder {
     /// The sounds that it has denied having, with its present digest.
     lacks: BTreeSet<SoundId>,
     /// The pause after its last request; zero if that succeeded.
-    pause: Duration,
+    pause: DoublingDelay,
     ask_from: Instant,
 }
 
@@ -64,7 +65,7 @@ impl Holders {
             let mut holder = before.remove(&peer.process).unwrap_or(Holder {
                 peer,
                 lacks: BTreeSet::new(),
-                pause: Duration::ZERO,
+                pause: DoublingDelay::new(FIRST_PAUSE, LONGEST_PAUSE),
                 ask_from: Instant::default(),
             });
             if std::mem::replace(&mut holder.peer, peer).digest != peer.digest {
@@ -93,7 +94,7 @@ impl Holders {
         let best = self.nodes.values().filter(may_have).min_by_key(|holder| {
             (
                 holder.ask_from.max(now),
-                holder.pause,
+                holder.pause.last(),
                 holder.peer.digest != digests.all,
                 (holder.peer.process.0 ^ self.seed).wrapping_mul(0x9e37_79b9_7f4a_7c15),
             )
@@ -103,7 +104,7 @@ impl Holders {
 
     pub(super) fn handle_success(&mut self, asked: Peer) {
         if let Some(holder) = self.nodes.get_mut(&asked.process) {
-            holder.pause = Duration::ZERO;
+            holder.pause.reset();
         }
     }
 
@@ -117,8 +118,7 @@ impl Holders {
 
     pub(super) fn handle_failure(&mut self, asked: Peer, now: Instant) {
         if let Some(holder) = self.nodes.get_mut(&asked.process) {
-            holder.pause = (holder.pause * 2).clamp(FIRST_PAUSE, LONGEST_PAUSE);
-            holder.ask_from = now + holder.pause;
+            holder.ask_from = now + holder.pause.advance();
         }
     }
 }

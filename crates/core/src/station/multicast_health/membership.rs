@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use super::Output;
+use crate::doubling_delay::DoublingDelay;
 use crate::station::random::Random;
 use lanradio_wire::time::Instant;
 
@@ -25,8 +26,9 @@ const MAX_RENEW_DELAY: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(super) struct Membership {
     random: Random,
-    /// While the group is silent: the time of the next rejoin, and the interval that leads up to it.
-    rejoin: Option<(Instant, Duration)>,
+    /// While the group is silent: the time of the next rejoin.
+    rejoin_at: Option<Instant>,
+    rejoin_delay: DoublingDelay,
     /// Replaces [`RENEW_MS`] in tests.
     renew_every: Option<Duration>,
     renew_at: Instant,
@@ -38,7 +40,8 @@ impl Membership {
     pub(super) fn new(seed: u64, now: Instant) -> Membership {
         let mut membership = Membership {
             random: Random::new(seed),
-            rejoin: None,
+            rejoin_at: None,
+            rejoin_delay: DoublingDelay::new(REJOIN_AFTER, MAX_REJOIN_INTERVAL),
             renew_every: None,
             renew_at: now,
             check_at: now,
@@ -67,10 +70,14 @@ impl Membership {
         now: Instant,
         outputs: &mut VecDeque<Output>,
     ) {
-        self.rejoin = is_silent.then(|| self.rejoin.unwrap_or((now + REJOIN_AFTER, REJOIN_AFTER)));
-        if let Some((_, pause)) = self.rejoin.filter(|(at, _)| now >= *at) {
-            let pause = (pause * 2).min(MAX_REJOIN_INTERVAL);
-            self.rejoin = Some((now + pause, pause));
+        if !is_silent {
+            self.rejoin_at = None;
+            self.rejoin_delay.reset();
+        } else if self.rejoin_at.is_none() {
+            self.rejoin_at = Some(now + self.rejoin_delay.advance());
+        }
+        if self.rejoin_at.is_some_and(|at| now >= at) {
+            self.rejoin_at = Some(now + self.rejoin_delay.advance());
             outputs.push_back(Output::Rejoin);
             self.handle_joined(now);
         }
@@ -87,7 +94,7 @@ impl Membership {
     }
 
     pub(super) fn poll_timeout(&self) -> Instant {
-        self.rejoin
-            .map_or(self.check_at, |(at, _)| at.min(self.check_at))
+        self.rejoin_at
+            .map_or(self.check_at, |at| at.min(self.check_at))
     }
 }
