@@ -33,6 +33,7 @@ pub mod output;
 #[doc(hidden)]
 pub mod sources;
 
+mod atomic_file;
 #[doc(hidden)]
 pub mod console;
 mod debug;

@@ -5,7 +5,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Read};
 use std::net::IpAddr;
 use std::path::Path;
@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
+use crate::atomic_file;
 use lanradio_sys::system::files::state_folder;
 use lanradio_sys::thread;
 use lanradio_wire::search::is_remote_host;
@@ -125,16 +126,13 @@ fn read(path: &Path) -> Option<Seen> {
 /// Replaces the file atomically.
 fn write(path: &Path, seen: &Seen) -> io::Result<()> {
     let text = serde_json::to_string(seen)? + "\n";
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder)?;
-    }
-    let new = path.with_extension(format!("{}.new", std::process::id()));
-    let written = fs::write(&new, text).and_then(|()| fs::rename(&new, path));
-    written.inspect_err(|_| drop(fs::remove_file(&new)))
+    atomic_file::replace(path, text.as_bytes())
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn hosts(numbers: impl IntoIterator<Item = u8>) -> BTreeSet<IpAddr> {
@@ -162,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn damaged_file_counts_as_empty_and_a_failed_write_leaves_nothing() {
+    fn damaged_file_counts_as_empty() {
         let folder = std::env::temp_dir().join(format!("lr-peers-{}", std::process::id()));
         let path = folder.join("below/peers.json");
         let seen = merged(&Seen::new(), &hosts(1..=3), 100);
@@ -173,8 +171,6 @@ mod tests {
             fs::write(&path, text).unwrap();
             assert!(read(&path).unwrap_or_default().is_empty(), "{text}");
         }
-        assert!(write(&folder.join("below"), &seen).is_err());
-        assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
         fs::remove_dir_all(folder).unwrap();
     }
 }

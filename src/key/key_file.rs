@@ -3,12 +3,13 @@
 //! The passphrase is generated or typed, and is stored in a file that only its owner can read.
 
 use std::fs::{self, File};
-use std::io::{self, BufRead, Read, Write};
+use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
 
+use crate::atomic_file;
 use lanradio_media::text::as_text;
 use lanradio_sys::random::{self, RandomError};
-use lanradio_sys::system::files::{private, settings_folders};
+use lanradio_sys::system::files::settings_folders;
 use lanradio_sys::terminal;
 use lanradio_sys::thread::ThreadError;
 
@@ -121,19 +122,7 @@ pub(crate) fn read_short(path: &Path) -> io::Result<Vec<u8>> {
 /// Writes any secret as [`write()`] does.
 pub(crate) fn write_private(path: &Path, bytes: &[u8]) -> Result<(), KeyError> {
     let path = &fs::canonicalize(path).unwrap_or_else(|_| path.into());
-    let new = path.with_extension(format!("{}.new", std::process::id()));
-    let replace = || {
-        path.parent().map(fs::create_dir_all).transpose()?;
-        let mut file = private().open(&new)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        fs::rename(&new, path)
-    };
-    replace().map_err(|error| {
-        // The temporary file may never have been created.
-        let _ = fs::remove_file(&new);
-        KeyError::Write(path.into(), error)
-    })
+    atomic_file::replace_private(path, bytes).map_err(|error| KeyError::Write(path.into(), error))
 }
 
 /// Generates a random passphrase.

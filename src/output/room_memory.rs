@@ -9,6 +9,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded};
 use serde::{Deserialize, Serialize};
 
+use crate::atomic_file;
 use lanradio_sys::system::files::state_folder;
 use lanradio_sys::thread;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
@@ -46,7 +47,9 @@ impl RoomMemory {
             };
             let _ = read(&path).map(|volume| stored_sender.send(volume)); // The receiver may be gone.
             drop(stored_sender);
-            for volume in volumes {
+            for volume in &volumes {
+                // Each write waits for the disk, so skip the volumes that are outdated by now.
+                let volume = volumes.try_iter().last().unwrap_or(volume);
                 if let Err(error) = write(&path, volume) {
                     tracing::debug!(%error, "not remembered");
                 }
@@ -92,11 +95,7 @@ fn write(path: &Path, volume: Volume) -> std::io::Result<()> {
         muted: volume.is_muted,
     };
     let text = serde_json::to_string(&stored)? + "\n";
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder)?;
-    }
-    let new = path.with_extension(format!("{}.new", std::process::id()));
-    fs::write(&new, text).and_then(|()| fs::rename(&new, path))
+    atomic_file::replace(path, text.as_bytes())
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
+use crate::atomic_file;
 use lanradio_sys::system::files::{Lock, never_waiting, sync_folder};
 
 /// The longest first line.
@@ -122,21 +123,10 @@ impl Folder {
         refuse_newer(&path, format)?;
         let unfinished = self.path(&format!("{name}.{UNFINISHED}"))?;
         let parent = path.parent().unwrap_or(&path);
-        let write = || {
-            fs::create_dir_all(parent)?;
-            let mut file = File::create(&unfinished)?;
-            file.write_all(header(format).as_bytes())?;
-            file.write_all(contents)?;
-            file.sync_all()?;
-            drop(file);
-            fs::rename(&unfinished, &path)?;
-            sync_folder(parent)
-        };
-        write().map_err(|source| {
-            // The file may not have been created.
-            let _ = fs::remove_file(&unfinished);
-            failure("write", &path, source)
-        })
+        let header = header(format);
+        atomic_file::replace_through(&unfinished, &path, &[header.as_bytes(), contents])
+            .and_then(|()| sync_folder(parent))
+            .map_err(|source| failure("write", &path, source))
     }
 
     /// Appends to a file that this process has read or written. A power cut may leave any part of `contents`, which the file's format

@@ -5,10 +5,11 @@
 //! written, the rate is measured again.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use crate::atomic_file;
 use crate::output::device::clock::{Learned, MAX_SKEW_PPM};
 use lanradio_sys::system::files::state_folder;
 
@@ -59,16 +60,10 @@ impl DeviceMemory {
     /// Stores the estimate, unless a better one is stored already. The file is replaced atomically.
     ///
     /// # Errors
-    /// If the folder or the file cannot be written. The message includes its path.
+    /// If the folder or the file cannot be written. The message includes the file's path.
     pub fn keep(&self, device: &str, rate_hz: u32, learned: Learned) -> Result<(), String> {
-        let (Some(folder), Some(path)) = (&self.folder, self.path(device, rate_hz)) else {
+        let Some(path) = self.path(device, rate_hz) else {
             return Ok(());
-        };
-        let failed = |path: &Path, error: std::io::Error| {
-            format!(
-                "saving the sound device's clock rate in {}: {error}",
-                path.display()
-            )
         };
         // Another listener, or an earlier run, may have measured for longer.
         let better = self.recall(device, rate_hz).map(|other| other.sigma_ppm);
@@ -77,7 +72,6 @@ impl DeviceMemory {
         {
             return Ok(());
         }
-        fs::create_dir_all(folder).map_err(|error| failed(folder, error))?;
         let stored = Remembered {
             device: device.to_owned(),
             rate_hz,
@@ -86,12 +80,11 @@ impl DeviceMemory {
         };
         let mut text = serde_json::to_vec(&stored).map_err(|error| error.to_string())?;
         text.push(b'\n');
-        // Several listeners may share a device, so each writes its own temporary file first.
-        let new = path.with_extension(format!("{}.new", std::process::id()));
-        let written = fs::write(&new, text).and_then(|()| fs::rename(&new, &path));
-        written.map_err(|error| {
-            let _ = fs::remove_file(&new);
-            failed(&path, error)
+        atomic_file::replace(&path, &text).map_err(|error| {
+            format!(
+                "saving the sound device's clock rate in {}: {error}",
+                path.display()
+            )
         })
     }
 
