@@ -279,7 +279,7 @@ impl Attendance {
     fn add_missing(&mut self, absence: &Absence, now: Instant) -> bool {
         let known = self.missing.get(&absence.node);
         let is_news = known.is_none_or(|(known, _)| known.is_silent != absence.is_silent);
-        if is_news && self.missing.len() < MAX_MISSING {
+        if is_news && (known.is_some() || self.missing.len() < MAX_MISSING) {
             self.missing.insert(absence.node, (absence.clone(), now));
             self.calls_since_change = Some(0);
         }
@@ -409,6 +409,26 @@ mod tests {
         assert_eq!(
             leader.calls(9, &[(2, "bar", false)]),
             "bar joined, bar back after 10"
+        );
+    }
+
+    #[test]
+    fn full_list_still_updates_a_listed_node() {
+        let mut attendance = Attendance::default();
+        let now = Instant::default();
+        let absence = |node, is_silent| Absence {
+            node: NodeId(node),
+            name: "bar".into(),
+            is_silent,
+            for_s: 0,
+        };
+        for node in 0..MAX_MISSING as u64 {
+            attendance.add_missing(&absence(node, true), now);
+        }
+        attendance.add_missing(&absence(0, false), now);
+        assert_eq!(
+            attendance.missing(now).filter(|one| !one.is_silent).count(),
+            1
         );
     }
 

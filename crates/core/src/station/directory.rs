@@ -42,13 +42,14 @@ impl Directory {
         if let Some((before, _)) = self.listed.remove(&key).filter(|_| listing.name.is_empty()) {
             listing.name = before.name;
         }
+        if listing.is_over {
+            return;
+        }
         if self.listed.len() >= MAX_STATIONS {
             let oldest = self.listed.values().map(|(_, at)| *at).min();
             self.listed.retain(|_, (_, at)| Some(*at) != oldest);
         }
-        if !listing.is_over {
-            self.listed.insert(key, (listing, now));
-        }
+        self.listed.insert(key, (listing, now));
     }
 
     /// Forgets the stations whose listings have expired.
@@ -148,6 +149,21 @@ mod tests {
         let now = Instant::from_micros(second * 1_000_000);
         directory.handle_listing(listing, now);
         directory.handle_timeout(now);
+    }
+
+    #[test]
+    fn end_of_an_unknown_station_evicts_nothing_from_a_full_directory() {
+        let mut directory = Directory::new(home());
+        for station in 1..=MAX_STATIONS as u32 {
+            list(&mut directory, "bar", home(), station, 0);
+        }
+        let ended = Listing {
+            station: StationId(0),
+            is_over: true,
+            ..directory.on_air().next().unwrap().clone()
+        };
+        directory.handle_listing(ended, Instant::from_micros(0));
+        assert_eq!(directory.on_air().count(), MAX_STATIONS);
     }
 
     #[test]
