@@ -47,7 +47,7 @@ codes! {
     413 => [TooLarge],
     415 => [UnsupportedMediaType],
     421 => [UnknownHost],
-    422 => [Unplayable],
+    422 => [UploadRefused],
     429 => [TooManyWishes],
     431 => [HeadersTooLarge],
     500 => [Internal],

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, header};
+use axum::middleware::map_response;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post, put};
 use hyper::service::Service;
@@ -30,7 +31,7 @@ pub(super) async fn route(client: Client, mut request: Request<Body>) -> Respons
         Ok(()) => {
             request.extensions_mut().insert(client);
             let Ok(response) = TowerToHyperService::new(ROUTER.clone()).call(request).await;
-            errors_as_json(response).await
+            response
         }
         Err(error) => error.into_response(),
     };
@@ -100,6 +101,7 @@ fn router() -> Router {
         .merge(page::routes())
         .fallback(no_such_path)
         .method_not_allowed_fallback(wrong_method)
+        .layer(map_response(errors_as_json))
 }
 
 /// Released command-line clients look for the first three words of this message.

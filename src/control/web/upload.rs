@@ -94,7 +94,7 @@ pub(super) async fn announce(
     };
     match progress {
         Ok(mut progress) => match progress.recv().await {
-            Some(Progress::Failed { error }) => refused(ErrorCode::Unplayable, &error),
+            Some(Progress::Failed { error }) => refused(ErrorCode::UploadRefused, &error),
             Some(accepted) => json(&accepted),
             None => refused(
                 ErrorCode::Unavailable,
@@ -295,7 +295,7 @@ async fn off_thread<T: Send + 'static>(
 /// Streams the upload's progress as one JSON object per line. An upload that fails at once gets an error status instead.
 async fn stream_progress(mut progress: Receiver<Progress>) -> Response {
     let first = match progress.recv().await {
-        Some(Progress::Failed { error }) => return refused(ErrorCode::Unplayable, &error),
+        Some(Progress::Failed { error }) => return refused(ErrorCode::UploadRefused, &error),
         None => return refused(ErrorCode::Unavailable, "the song was not added; try again"),
         first => first,
     };
