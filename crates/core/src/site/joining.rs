@@ -36,7 +36,14 @@ impl Site {
         if let Some(journal) = &mut self.journal {
             journal.set_identity(identity);
         }
-        if self.presence.identity.replace(identity) != Some(identity) {
+        let before = self.presence.identity.replace(identity);
+        // All nodes count a new resident at the same moment. If that were news, their beacons would come in bursts from then on.
+        let residents = identity.residents;
+        if before.map(|before| Identity {
+            residents,
+            ..before
+        }) != Some(identity)
+        {
             self.beacons.handle_news();
         }
     }

@@ -52,6 +52,27 @@ fn idle_site_sends_under_2_kb_a_second_and_needs_no_timer_of_its_own() {
 }
 
 #[test]
+fn new_residents_do_not_make_all_nodes_send_their_beacons_together() {
+    const NODES: usize = 30;
+    let mut world = World::new(1);
+    for number in 0..NODES {
+        let host = world.add(&format!("classroom {number}"), true);
+        world.start(host);
+        world.run(1_100 * MS);
+    }
+    world.run(10 * SECOND);
+    let bytes_in_each_second = (0..30).map(|_| {
+        world.network.sent_bytes = 0;
+        world.run(SECOND);
+        world.network.sent_bytes
+    });
+    let bytes: Vec<_> = bytes_in_each_second.collect();
+    let mean = bytes.iter().sum::<usize>() / bytes.len();
+    println!("bytes in each second: {bytes:?}");
+    assert!(bytes.iter().all(|bytes| *bytes < 4 * mean), "{bytes:?}");
+}
+
+#[test]
 fn idle_traffic_without_broadcast_grows_with_the_number_of_nodes() {
     for nodes in [10, size(20, 100)] {
         assert!(idle_traffic(nodes, Reach::Unicast) < 500 * nodes);
