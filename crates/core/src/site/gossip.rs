@@ -122,6 +122,7 @@ impl Site {
         let is_newcomer = is_to_group && beacon.wants_reply;
         if beacon.digest == self.document.digest() {
             self.exchange.cancel(from);
+            self.neighbours.handle_agreement(process);
         } else if !is_newcomer {
             let others = if is_to_group {
                 self.neighbours.iter().count() as u64 - 1
@@ -141,7 +142,10 @@ impl Site {
         if !sender.is_some_and(|sender| membership::accepts(own, &sender.presence)) {
             fields.retain(|(key, _)| !membership::is_private(key));
         }
-        if self.exchange.is_in_round(from, self.now) {
+        // A beacon that overtakes an edit opens a round too. That is no merge, because its sender knew all of this node's fields.
+        let knew_all =
+            sender.is_some_and(|sender| sender.agreed_digest == Some(self.document.digest()));
+        if self.exchange.is_in_round(from, self.now) && !knew_all {
             let is_settled = self.is_settled(self.now);
             for (key, field) in &fields {
                 let known = self.document.field(key);

@@ -34,6 +34,8 @@ pub struct Neighbour {
     /// The presence in its last beacon.
     pub presence: Presence,
     pub(super) digest: u64,
+    /// The latest of its digests that was this node's digest too.
+    pub(super) agreed_digest: Option<u64>,
     pub(super) storage: Storage,
     /// Its age in that beacon, used to detect reordered beacons.
     age_ms: u64,
@@ -96,6 +98,7 @@ impl Neighbours {
             addr,
             presence: beacon.presence.clone(),
             digest: beacon.digest,
+            agreed_digest: known.and_then(|known| known.agreed_digest),
             storage: beacon.storage,
             age_ms: beacon.age_ms,
             interval,
@@ -118,6 +121,13 @@ impl Neighbours {
         }
         self.nodes.insert(process, neighbour);
         Some(heard)
+    }
+
+    /// Records that the last beacon of `process` has shown the same document as this node's.
+    pub(super) fn handle_agreement(&mut self, process: NodeId) {
+        if let Some(node) = self.nodes.get_mut(&process) {
+            node.agreed_digest = Some(node.digest);
+        }
     }
 
     /// Records the listeners of the earlier release in the station of `process`.

@@ -90,6 +90,20 @@ fn edit_beats_one_that_its_author_knew_whatever_the_clocks_show() {
 }
 
 #[test]
+fn edit_is_no_merge_although_its_authors_beacon_overtakes_it() {
+    let mut world = building();
+    world.network.max_delay_us = 20 * MS;
+    for us in 1..=30 {
+        world.edit(us as usize % 3, delay(us));
+        world.run(5 * SECOND);
+    }
+    assert_eq!(world.settings(1).speaker.delay_us, 30);
+    for host in 0..3 {
+        assert_eq!(reported(&world, host), []);
+    }
+}
+
+#[test]
 fn time_that_was_once_wrong_does_not_decide_later_conflicts() {
     for (busy, quiet) in [(0, 2), (2, 0)] {
         let mut world = building();
