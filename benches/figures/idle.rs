@@ -12,8 +12,6 @@ use crate::snapcast::Usage;
 /// By then the node has stopped its first search for stations.
 const SETTLING: Duration = Duration::from_secs(15);
 const SPAN: Duration = Duration::from_secs(30);
-/// A measurement plus 20 %.
-const MAX_CPU_PERCENT: f64 = 0.064;
 
 pub(crate) fn scene() -> Vec<Figure> {
     let (lan, server) = (Lan::new(2), Server::start());
@@ -37,7 +35,7 @@ pub(crate) fn scene() -> Vec<Figure> {
             "CPU of a lone listener with nothing on air",
             "%",
             usage.cpu,
-            MAX_CPU_PERCENT,
+            0.05,
             "`listen` with a sound device, over 30 s from 15 s after its start. It writes an event file.",
         ),
         figure(
