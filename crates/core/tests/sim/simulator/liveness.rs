@@ -13,6 +13,8 @@ use crate::simulator::world::World;
 
 /// How long a confirmation counts in a contest, and how long the verdict can then take to arrive.
 const CONTEST_US: u64 = 100_000;
+/// How long a standby that has not fetched the queue waits before it stands for election.
+const NO_QUEUE_US: u64 = 3_000_000;
 
 impl World {
     /// L4: nobody is elected although a voter heard the leader, and said so in time.
@@ -140,6 +142,7 @@ impl World {
             return;
         }
         let mut leaders: BTreeMap<(StationId, u8), (usize, bool, bool)> = BTreeMap::new();
+        let mut with_queue = BTreeSet::new();
         let mut awake: BTreeMap<u8, usize> = BTreeMap::new();
         for (host, part) in self.hosts.iter().zip(&self.parts) {
             let counts = host.is_awake(now) && !host.watch.is_done;
@@ -163,8 +166,10 @@ impl World {
             } else if host.engine.node.followed_term().is_some()
                 && host.engine.node.config().standby
             {
-                // A standby without the queue waits longer, which `survivors.rs` tests.
-                entry.1 |= *host.engine.node.plan().origin() != Origin::Empty;
+                entry.1 = true;
+                if *host.engine.node.plan().origin() != Origin::Empty {
+                    with_queue.insert(key);
+                }
                 entry.2 |= backs_off;
                 entry.0 += usize::from(host.watch.is_solo);
             }
@@ -207,7 +212,9 @@ impl World {
                 }
                 (_, true) => 8_000_000,
             };
+            let waits_for_queue = entry.0 == 0 && !with_queue.contains(&key);
             let bound = bound
+                + if waits_for_queue { NO_QUEUE_US } else { 0 }
                 + if backs_off && count == 0 {
                     6_000_000
                 } else {
