@@ -20,7 +20,7 @@ licences() { # licences TRIPLE: ours, and those of all that is linked in; each t
     crates=$(cargo tree --locked --edges normal,no-proc-macro --target "$1" --prefix none --no-dedupe --format '{p}  {l}  {r}' | grep -v '^lanradio[ -]' | sort -u)
     printf 'lanradio is under the MIT licence or Apache-2.0, at your choice. It contains:\n\n%s\n\n' "$crates"
     {
-        sha256sum LICENSE-* src/control/web/page/*.LICENSE
+        sha256sum LICENSE-* src/server/web/page/*.LICENSE
         while read -r name number _; do
             find "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"$name-${number#v}" -maxdepth 2 -type f \
                 \( -iname 'licen[cs]e*' -o -iname 'copying*' -o -iname 'notice*' \) -exec sha256sum {} +

@@ -8,22 +8,23 @@ pub use lanradio_wire as wire;
 pub use lanradio_wire::time;
 
 #[doc(hidden)]
-pub use lanradio_core::{engine, playout, station};
+pub use lanradio_core::{engine, playout};
 
 /// The commands and their configuration.
 pub mod app {
     #[doc(inline)]
     pub use crate::{
+        api::remotes,
         console,
-        control::{leader as control, page_address, queue, remotes, rooms},
         discovery::{describe, stations},
         doctor,
         doctor::devices,
         error,
         key::command as key,
-        node::{listen, send, session, target},
-        outlets::{bridge, relay},
+        network::{session, target},
         output::writer as output,
+        runtime::commands::{bridge, listen, relay, send},
+        station::commands::{leader as control, page_address, queue, rooms},
     };
 }
 
@@ -32,12 +33,12 @@ pub mod app {
 pub mod io {
     pub use lanradio_sys::{clock, interface, random, signals, sockets, thread};
 
-    pub use crate::control::{mpd as mpd_server, web as http_server};
     pub use crate::event_loop;
     pub use crate::key::{key_file, passphrase};
     pub use crate::outlets::icecast;
     pub use crate::output::device::sound;
     pub use crate::output::{pcm_stdout, wav};
+    pub use crate::server::{mpd as mpd_server, web as http_server};
     pub use crate::sources::files::music_files;
     pub use crate::sources::live::capture;
 }

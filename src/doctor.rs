@@ -25,8 +25,8 @@ use std::time::Duration;
 
 use crate::console::Console;
 use crate::error::AppError;
-use crate::node::session::{CommonConfig, Session};
-use crate::node::target::Target;
+use crate::network::session::{CommonConfig, Session};
+use crate::network::target::Target;
 use crate::output::writer::OutputConfig;
 pub use finding::Findings;
 use lanradio_sys::sockets::Join;

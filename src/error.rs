@@ -2,14 +2,14 @@
 
 use thiserror::Error;
 
-use crate::control::mpd::MpdError;
-use crate::control::web::HttpError;
 use crate::event_loop::EventLoopError;
+use crate::events::EventsError;
 use crate::key::key_file::KeyError;
-use crate::monitor::events::EventsError;
 use crate::output::device::sound::SoundError;
 use crate::output::pcm_stdout::PcmError;
 use crate::output::wav::WavError;
+use crate::server::mpd::MpdError;
+use crate::server::web::HttpError;
 use crate::sources::files::music_files::MusicError;
 use lanradio_media::opus::OpusError;
 use lanradio_sys::interface::InterfaceError;

@@ -15,28 +15,15 @@ mod compat;
 pub use compat::*;
 
 #[doc(hidden)]
+pub mod announce;
+#[doc(hidden)]
 pub mod api;
 #[doc(hidden)]
 pub mod cli;
 #[doc(hidden)]
-pub mod control;
+pub mod console;
 #[doc(hidden)]
 pub mod discovery;
-#[doc(hidden)]
-pub mod monitor;
-#[doc(hidden)]
-pub mod node;
-#[doc(hidden)]
-pub mod outlets;
-#[doc(hidden)]
-pub mod output;
-#[doc(hidden)]
-pub mod sources;
-
-mod atomic_file;
-#[doc(hidden)]
-pub mod console;
-mod debug;
 #[doc(hidden)]
 pub mod doctor;
 #[doc(hidden)]
@@ -44,11 +31,36 @@ pub mod error;
 #[doc(hidden)]
 pub mod event_loop;
 #[doc(hidden)]
+pub mod events;
+#[doc(hidden)]
 pub mod key;
 #[doc(hidden)]
 pub mod library;
+#[doc(hidden)]
+pub mod monitor;
+#[doc(hidden)]
+pub mod network;
+#[doc(hidden)]
+pub mod outlets;
+#[doc(hidden)]
+pub mod output;
+#[doc(hidden)]
+pub mod runtime;
+#[doc(hidden)]
+pub mod server;
+#[doc(hidden)]
+pub mod site;
+#[doc(hidden)]
+pub mod sources;
+#[doc(hidden)]
+pub mod station;
+#[doc(hidden)]
+pub mod timetable;
+
+mod atomic_file;
+mod client;
+mod debug;
 mod notice;
 mod resident;
 mod storage;
-mod timetable;
 mod version;

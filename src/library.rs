@@ -2,7 +2,9 @@
 //!
 //! The index itself is `lanradio_catalog`. `docs/library.md` describes the feature, and `docs/library-protocol.md` its replication.
 
+pub(crate) mod commands;
 pub mod offer;
 pub mod request;
+pub(crate) mod routes;
 pub mod scan;
 pub mod service;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::console::title_of;
-use crate::monitor::events::{StatsState, stats_json, term_json};
+use crate::events::{StatsState, stats_json, term_json};
 use crate::monitor::health_details::clock;
 use crate::monitor::status::{Missing, Unavailable};
 use crate::output::device::speaker::DeviceNews;

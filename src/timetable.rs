@@ -1,8 +1,15 @@
-//! The timetable's files and sounds. `lanradio_timetable` has its rules, and `node::driver::timetable` runs them.
+//! The timetable's files and sounds. `lanradio_timetable` has its rules, and `runtime::driver::timetable` runs them.
 
+pub(crate) mod arguments;
 pub(crate) mod bell_file;
 pub(crate) mod clock_words;
+pub(crate) mod commands;
+pub mod report;
+pub mod request;
+pub(crate) mod routes;
+pub mod situation;
 pub(crate) mod sounds;
+pub(crate) mod warnings;
 
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 

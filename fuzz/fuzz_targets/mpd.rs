@@ -4,7 +4,7 @@
 #![no_main]
 
 // The parser belongs to the program's crate, which would take minutes to build with coverage.
-#[path = "../../src/control/mpd"]
+#[path = "../../src/server/mpd"]
 #[allow(dead_code, unused_imports, reason = "the rest is used by the server")]
 mod mpd {
     pub mod protocol;

@@ -20,8 +20,8 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, Parser, Subcommand};
 
 use super::values;
-use crate::control::queue::Wish;
 use crate::output::writer::OutputConfig;
+use crate::station::commands::queue::Wish;
 pub use common::{Color, CommonArgs};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;

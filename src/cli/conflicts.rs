@@ -12,9 +12,9 @@ use super::args::{AddArgs, Cli, Command, CommonArgs, ListenArgs, SendArgs};
 use super::settings::{Settings, Source};
 use super::timetable::{alarm_task, schedule_task};
 use super::values::Buffer;
-use crate::discovery::peers::MAX_PEERS;
-use crate::outlets::relay::Mount;
+use crate::network::peers::MAX_PEERS;
 use crate::output::writer::OutputConfig;
+use crate::runtime::commands::relay::Mount;
 use lanradio_core::playout::player::LEAST_WAIT;
 use lanradio_sys::terminal::{self, sanitize};
 

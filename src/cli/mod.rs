@@ -10,6 +10,7 @@ mod live_line;
 mod mirror;
 mod music;
 mod qr;
+pub mod qr_code;
 mod saved;
 mod screen;
 mod settings;

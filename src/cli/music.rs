@@ -9,8 +9,8 @@ use crate::library::offer::Offer;
 use crate::sources::encoder::is_stdin;
 use crate::sources::files::{mirror, music_files};
 use crate::sources::item::Item;
-use crate::sources::music_source::MAX_FALLBACK;
 use crate::sources::radio::address_of;
+use crate::station::music_source::MAX_FALLBACK;
 use lanradio_core::station::random::Random;
 use lanradio_sys::random;
 

@@ -7,11 +7,11 @@ use serde_json::{Value, json};
 use super::args::{PlaylistArgs, PlaylistCommand, RadioArgs, RadioCommand, SavedArgs};
 use super::settings::Source;
 use crate::console::Console;
-use crate::control::enqueue;
-use crate::control::site::saved;
 use crate::error::AppError;
-use crate::node::session::Session;
+use crate::network::session::Session;
+use crate::site::commands::saved;
 use crate::sources::radio::Reach;
+use crate::station::commands::enqueue;
 
 /// What a command line asks for.
 #[derive(Debug, PartialEq)]

@@ -7,9 +7,9 @@ use jiff::civil::DateTime;
 
 use super::args::{AlarmArgs, ScheduleArgs, ScheduleCommand};
 use super::settings::Source;
-use crate::control::timetable::arguments::Arguments;
-use crate::control::timetable::commands::{Part, Task};
-use crate::control::timetable::days::Day;
+use crate::timetable::arguments::Arguments;
+use crate::timetable::commands::days::Day;
+use crate::timetable::commands::{Part, Task};
 use lanradio_timetable::Days;
 use lanradio_timetable::spreadsheet::Defaults;
 

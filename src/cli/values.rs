@@ -8,10 +8,10 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::control::queue::SeekTo;
-use crate::control::remotes::ServerAt;
+use crate::api::remotes::ServerAt;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::writer::OutputConfig;
+use crate::station::commands::queue::SeekTo;
 use lanradio_sys::system::files;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, VolumeChange};

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use crate::console::{Console, title_of};
 use crate::error::AppError;
-use crate::node::session::{CommonConfig, Session};
-use crate::node::target::Target;
+use crate::network::session::{CommonConfig, Session};
+use crate::network::target::Target;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::control::{Heartbeat, Hello, Message, State};

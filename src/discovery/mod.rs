@@ -2,7 +2,4 @@
 
 pub mod describe;
 pub mod mdns;
-pub(crate) mod peers;
-pub(crate) mod remembered;
-pub(crate) mod search;
 pub mod stations;

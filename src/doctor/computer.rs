@@ -2,7 +2,7 @@
 
 use super::finding::Findings;
 use crate::error::AppError;
-use crate::node::session::{CommonConfig, Session};
+use crate::network::session::{CommonConfig, Session};
 use crate::sources::upload::spool::Spool;
 use lanradio_core::station::multicast_health::Link;
 use lanradio_sys::clock::{Clock, HARDWARE_CLOCK_TOLERANCE_S, Trust};

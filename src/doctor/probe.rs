@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::rooms::Rooms;
 use super::stream::Stream;
 use crate::error::AppError;
-use crate::node::session::Session;
+use crate::network::session::Session;
 use lanradio_core::engine::Datagram;
 use lanradio_core::station::roster::MAX_NODES;
 use lanradio_sys::querier::QueryWatch;

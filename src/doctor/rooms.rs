@@ -8,8 +8,8 @@ use serde::Deserialize;
 use super::finding::Findings;
 use crate::console::Console;
 use crate::discovery::describe;
-use crate::node::http_client::Job;
-use crate::node::session::Session;
+use crate::network::http_client::Job;
+use crate::network::session::Session;
 use lanradio_wire::at_port;
 use lanradio_wire::link::Link;
 

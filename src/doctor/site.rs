@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::finding::Findings;
-use crate::control::site::commands;
-use crate::node::session::Session;
+use crate::network::session::Session;
+use crate::site::commands;
 use lanradio_wire::directory::is_same_name;
 
 /// Reports the nodes whose passphrase differs from this computer's. Returns whether any of them belongs to this station.

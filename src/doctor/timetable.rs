@@ -4,8 +4,8 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::finding::Findings;
-use crate::control::site::client;
-use crate::node::session::Session;
+use crate::client::site as client;
+use crate::network::session::Session;
 use crate::timetable::clock_words::{difference, origin};
 use lanradio_timetable::clock::WRONG_FROM_S;
 use lanradio_wire::site::time::Source;

@@ -4,11 +4,17 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::api::access::{Permission, Scope};
+use crate::api::calls::calls;
 use crate::api::error::RequestError;
 use crate::api::request::Request;
 use lanradio_catalog::{AlbumId, Catalog, Song, SongId, fold};
 use lanradio_core::site::Saved;
 use lanradio_core::station::queue::EntryId;
+
+calls! {
+    /// A request to add songs from the library to this node's station.
+    PickCall { Enqueue, Undo }
+}
 
 /// What is to be played.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

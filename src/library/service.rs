@@ -30,7 +30,7 @@ use tokio::sync::{Semaphore, oneshot, watch};
 
 use super::scan::{Root, Scan};
 use crate::key::passphrase::Passphrase;
-use crate::node::http_client::Home;
+use crate::network::http_client::Home;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
 use crate::storage::{SharedFolder, StorageError};

@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use crate::control::listing::unavailable;
 use crate::monitor::status::Delivery;
+use crate::station::listing::unavailable;
 use lanradio_core::engine::Engine;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::bells::{Outcome, Reason};

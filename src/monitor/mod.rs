@@ -1,7 +1,5 @@
 //! Monitoring: the `status` table, events and Prometheus metrics.
 
-pub mod event_log;
-pub mod events;
 pub mod health_details;
 pub mod listener_health;
 pub(crate) mod metrics;

@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 use super::on_air::OggStream;
-use crate::control::handle::NodeHandle;
+use crate::api::handle::NodeHandle;
 use lanradio_sys::system::sockets::give_up_after;
 
 /// How long a server may take to respond, or to accept an Ogg page.

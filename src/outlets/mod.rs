@@ -1,6 +1,4 @@
 //! Outlets that carry a station beyond the local network: the HTTP stream, Icecast, and the bridge to a second subnet.
 
-pub mod bridge;
 pub mod icecast;
 pub mod on_air;
-pub mod relay;

@@ -7,8 +7,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::control::handle::NodeHandle;
-use crate::control::request::{GetOnAir, OnAir};
+use crate::api::handle::NodeHandle;
+use crate::station::request::{GetOnAir, OnAir};
 use lanradio_media::ogg_export::OggChain;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random;

@@ -45,7 +45,7 @@ const PURE: &[&str] = &[
     "crates/core",
     "crates/catalog",
     "crates/timetable",
-    "src/control/mpd/protocol",
+    "src/server/mpd/protocol",
     "src/library/service/manifest",
     "src/library/service/replica",
     "src/discovery/mdns/probing",

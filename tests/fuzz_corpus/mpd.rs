@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use lanradio::control::mpd::protocol::{Command as MpdCommand, Conversation, Turn};
+use lanradio::server::mpd::protocol::{Command as MpdCommand, Conversation, Turn};
 
 use crate::corpus::read;
 

@@ -4,7 +4,7 @@ use clap::{Args, ValueEnum};
 
 use super::common::CommonArgs;
 use crate::cli::values;
-use crate::control::queue::SeekTo;
+use crate::station::commands::queue::SeekTo;
 
 /// `lanradio play`.
 #[derive(Debug, Args)]

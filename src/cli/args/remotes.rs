@@ -2,8 +2,8 @@
 
 use clap::Args;
 
+use crate::api::remotes::ServerAt;
 use crate::cli::values;
-use crate::control::remotes::ServerAt;
 
 /// By what people control the music, besides these commands.
 #[derive(Debug, Args)]

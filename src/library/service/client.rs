@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::Shared;
 use super::manifest::{Listing, MAX_MANIFEST_BYTES, Manifest};
 use super::replica::{Fetch, Fetched, Version};
-use crate::node::http_client::{Client, FetchError, Job};
+use crate::network::http_client::{Client, FetchError, Job};
 use lanradio_catalog::{MAX_VOLUME_BYTES, Volume};
 use lanradio_sys::random;
 

@@ -2,9 +2,8 @@
 
 pub mod capture;
 pub mod format_guard;
-pub(crate) mod live_source;
 pub mod sample_format;
-mod sessions;
+pub(crate) mod sessions;
 
 use std::time::Duration;
 

@@ -21,7 +21,7 @@ const MAX_WAIT: Duration = Duration::from_secs(3);
 
 /// What the station is sending, from the point of view of this input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Air {
+pub(crate) enum Air {
     /// This input, music or nothing.
     Free,
     /// The cushion of frames that follows the end of this input. Music is already scheduled after it.
@@ -31,7 +31,7 @@ pub(super) enum Air {
 }
 
 /// Routes the samples of a live input to the mixer, or discards them.
-pub(super) struct Sessions {
+pub(crate) struct Sessions {
     pacing: Pacing,
     /// `None` if silence is sent like any other sound.
     idle: Option<Duration>,
@@ -62,7 +62,7 @@ enum State {
 
 impl Sessions {
     /// Sessions end after `idle` without sound, or only with their writer if that is `None`.
-    pub(super) fn new(pacing: Pacing, idle: Option<Duration>) -> Sessions {
+    pub(crate) fn new(pacing: Pacing, idle: Option<Duration>) -> Sessions {
         Sessions {
             pacing,
             idle,
@@ -75,14 +75,14 @@ impl Sessions {
     }
 
     /// Lets a pipe drop the beginning of its sessions, to reach the shortest delay.
-    pub(super) fn prefer_low_delay(&mut self) {
+    pub(crate) fn prefer_low_delay(&mut self) {
         if self.pacing == Pacing::Pipe {
             self.pacing = Pacing::LowDelayPipe;
         }
     }
 
     /// Whether more input should be read. Otherwise the writer has to wait.
-    pub(super) fn has_room(&self, playing: &Option<LiveBuffer>, now: Instant) -> bool {
+    pub(crate) fn has_room(&self, playing: &Option<LiveBuffer>, now: Instant) -> bool {
         match self.state {
             State::Open { .. } => self
                 .next
@@ -94,7 +94,7 @@ impl Sessions {
     }
 
     /// Handles a new writer, whose samples are at `rate` Hz.
-    pub(super) fn handle_opened(&mut self, rate: u32) {
+    pub(crate) fn handle_opened(&mut self, rate: u32) {
         self.rate = rate;
     }
 
@@ -102,7 +102,7 @@ impl Sessions {
     ///
     /// # Errors
     /// If the writer's rate is not supported.
-    pub(super) fn handle_samples(
+    pub(crate) fn handle_samples(
         &mut self,
         (samples, arrived): (&[f32], Instant),
         playing: &mut Option<LiveBuffer>,
@@ -149,7 +149,7 @@ impl Sessions {
     }
 
     /// Handles the end of the writer. Samples that a pipe has already delivered are still played.
-    pub(super) fn handle_closed(&mut self, playing: &mut Option<LiveBuffer>) {
+    pub(crate) fn handle_closed(&mut self, playing: &mut Option<LiveBuffer>) {
         match (self.pacing, self.open_buffer(playing)) {
             (Pacing::Device, Some(buffer)) => buffer.clear(),
             (_, Some(buffer)) => buffer.pace.handle_end(),
@@ -160,7 +160,7 @@ impl Sessions {
     }
 
     /// Ends the session that is on air. A session that waits behind it is still played.
-    pub(super) fn handle_skip(&mut self, playing: &mut Option<LiveBuffer>, now: Instant) {
+    pub(crate) fn handle_skip(&mut self, playing: &mut Option<LiveBuffer>, now: Instant) {
         let skips_newest = self.next.is_none() || held(playing).is_zero();
         if let Some(buffer) = playing {
             buffer.clear();
@@ -177,7 +177,7 @@ impl Sessions {
     }
 
     /// Ends an idle session, and gives the mixer the next one when it is free. Returns true if a session has just become idle.
-    pub(super) fn handle_timeout(
+    pub(crate) fn handle_timeout(
         &mut self,
         playing: &mut Option<LiveBuffer>,
         air: Air,
@@ -212,12 +212,12 @@ impl Sessions {
     }
 
     /// Whether the input needs to be on air.
-    pub(super) fn wants_air(&self, playing: &Option<LiveBuffer>) -> bool {
+    pub(crate) fn wants_air(&self, playing: &Option<LiveBuffer>) -> bool {
         matches!(self.state, State::Open { .. }) || self.next.is_some() || !held(playing).is_zero()
     }
 
     /// Whether enough is known about the newest session to put it on air.
-    pub(super) fn is_ready(&self, playing: &Option<LiveBuffer>, now: Instant) -> bool {
+    pub(crate) fn is_ready(&self, playing: &Option<LiveBuffer>, now: Instant) -> bool {
         self.next
             .as_ref()
             .or(playing.as_ref())

@@ -4,15 +4,16 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use lanradio::api::access::Role;
+use lanradio::api::handle::NodeHandle;
 use lanradio::api::request::Done;
-use lanradio::control::calls::{AnyCall, SiteCall, StationCall};
-use lanradio::control::handle::NodeHandle;
-use lanradio::control::news::{News, Queue};
-use lanradio::control::site::request::Me;
-use lanradio::control::songs::{Song, SongState};
-use lanradio::control::web::{HttpServer, Limits};
 use lanradio::event_loop::EventLoop;
 use lanradio::monitor::status::Reason;
+use lanradio::server::news::{News, Queue};
+use lanradio::server::web::{HttpServer, Limits};
+use lanradio::site::request::Me;
+use lanradio::site::request::SiteCall;
+use lanradio::station::request::StationCall;
+use lanradio::station::songs::{Song, SongState};
 use lanradio::wire::TrackId;
 use lanradio::wire::command::Change;
 use lanradio_sys::wait::Waiter;
@@ -63,15 +64,20 @@ fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
     let (changes, changed) = std::sync::mpsc::channel();
     let node = move || {
         for envelope in requests {
-            match envelope.call {
-                AnyCall::Site(SiteCall::GetRole(call)) => call.reply.send(Ok(Me {
-                    role: Role::Staff,
-                    wish_limit: 1,
-                })),
-                AnyCall::Station(StationCall::GetQueue(call)) => {
-                    call.reply.send(Ok(Queue::clone(&queue)))
+            let call = match envelope.call.into_of() {
+                Ok(SiteCall::GetRole(call)) => {
+                    call.reply.send(Ok(Me {
+                        role: Role::Staff,
+                        wish_limit: 1,
+                    }));
+                    continue;
                 }
-                AnyCall::Station(StationCall::ChangeQueue(call)) => {
+                Ok(other) => panic!("{other:?}"),
+                Err(call) => call,
+            };
+            match call.into_of() {
+                Ok(StationCall::GetQueue(call)) => call.reply.send(Ok(Queue::clone(&queue))),
+                Ok(StationCall::ChangeQueue(call)) => {
                     changes.send(call.request.change).unwrap();
                     call.reply.send(Ok(Done::PLAIN));
                 }

@@ -1,6 +1,6 @@
 //! Resident nodes: power cuts, reboots, songs on disk, and disks that fail.
 //!
-//! `kill -9` stands in for a power cut. Torn writes, and cuts at instants that real time cannot hit, are tested in `src/node/tests`.
+//! `kill -9` stands in for a power cut. Torn writes, and cuts at instants that real time cannot hit, are tested in `src/runtime/tests`.
 
 mod building;
 pub(crate) mod disks;

@@ -1,0 +1,5 @@
+//! What the HTTP routes of all features share: their client, request bodies and responses.
+
+pub(crate) mod body;
+pub(crate) mod client;
+pub(crate) mod response;

@@ -1,0 +1,77 @@
+//! The client of a route, and its requests to the node.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use serde::Serialize;
+
+use crate::api::access::{Role, Scope};
+use crate::api::calls::AnyCall;
+use crate::api::error::RequestError;
+use crate::api::handle::NodeHandle;
+use crate::api::http::response::{HttpResult, json};
+use crate::api::request::{Call, Request};
+use crate::server::web::Shared;
+use crate::site::request::GetRole;
+
+/// The state of one connection that its routes need. They get it as an extractor.
+#[derive(Clone)]
+pub(crate) struct Client {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) from: SocketAddr,
+    pub(crate) has_key: bool,
+}
+
+impl Client {
+    /// The node, with this client's rights.
+    pub(crate) fn node(&self) -> NodeHandle {
+        self.shared.node.for_client(self.has_key)
+    }
+
+    /// Sends a request to the node, and waits for its response.
+    pub(crate) async fn call<R: Request>(&self, request: R) -> HttpResult<R::Response>
+    where
+        AnyCall: From<Call<R>>,
+    {
+        let timeout = match R::SCOPE {
+            Scope::Station => self.shared.limits.answer,
+            Scope::Site => self.shared.limits.command,
+        };
+        self.node().call(request, self.from, timeout).await
+    }
+
+    /// Sends a request to the node, and renders its response as JSON.
+    pub(crate) async fn call_for_json<R: Request<Response: Serialize>>(
+        &self,
+        request: R,
+    ) -> HttpResult
+    where
+        AnyCall: From<Call<R>>,
+    {
+        Ok(json(&self.call(request).await?))
+    }
+
+    /// Whether the client may do everything.
+    pub(crate) async fn is_staff(&self) -> HttpResult<bool> {
+        Ok(self.call(GetRole).await?.role == Role::Staff)
+    }
+
+    /// Refuses a client that is not staff, with the sentence `why`.
+    pub(crate) async fn require_staff(&self, why: &'static str) -> HttpResult<()> {
+        self.is_staff()
+            .await?
+            .then_some(())
+            .ok_or(RequestError::Forbidden(why))
+    }
+}
+
+impl FromRequestParts<()> for Client {
+    type Rejection = RequestError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<Client> {
+        let client = parts.extensions.get().cloned();
+        client.ok_or(RequestError::Internal("the request has no client"))
+    }
+}

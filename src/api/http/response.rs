@@ -1,0 +1,74 @@
+//! The forms of an HTTP response: content, JSON and errors.
+
+use std::convert::Infallible;
+
+use axum::body::Body;
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use futures_util::{StreamExt, stream};
+use serde::Serialize;
+use tokio::task::yield_now;
+
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::api::json_list::JsonList;
+
+pub(crate) const BLOCKS: &str = "application/octet-stream";
+pub(crate) const JSON: &str = "application/json";
+/// JSON documents up to this size are sent in one piece.
+const UNSTREAMED_BYTES: usize = 1 << 20;
+
+/// The result of a route, or of one of its steps.
+pub(crate) type HttpResult<T = Response> = Result<T, RequestError>;
+
+#[derive(Serialize)]
+struct ErrorBody<'a> {
+    error: &'a str,
+    code: ErrorCode,
+}
+
+impl IntoResponse for RequestError {
+    fn into_response(self) -> Response {
+        refused(self.code(), &self.to_string())
+    }
+}
+
+/// An error response.
+pub(crate) fn refused(code: ErrorCode, why: &str) -> Response {
+    let status =
+        StatusCode::from_u16(code.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    (status, content(JSON, error_json(code, why))).into_response()
+}
+
+/// The body of an error response.
+pub(crate) fn error_json(code: ErrorCode, why: &str) -> String {
+    serde_json::to_string(&ErrorBody { error: why, code }).unwrap_or_default()
+}
+
+pub(crate) fn content(kind: &'static str, body: impl Into<Body>) -> Response {
+    let mut response = Response::new(body.into());
+    let kind = HeaderValue::from_static(kind);
+    response.headers_mut().insert(header::CONTENT_TYPE, kind);
+    response
+}
+
+pub(crate) fn json(document: &impl Serialize) -> Response {
+    content(JSON, serde_json::to_vec(document).unwrap_or_default())
+}
+
+/// Sends a short document with its length, and streams a long one. Yields to other clients between the pieces.
+pub(crate) async fn long_json(mut list: JsonList) -> Response {
+    let mut start = Vec::new();
+    while start.len() < UNSTREAMED_BYTES {
+        let Some(piece) = list.next() else {
+            return content(JSON, start);
+        };
+        start.extend(piece);
+        yield_now().await;
+    }
+    let pieces = stream::iter([start].into_iter().chain(list)).then(|piece| async {
+        yield_now().await;
+        Ok::<_, Infallible>(piece)
+    });
+    content(JSON, Body::from_stream(pieces))
+}

@@ -1,0 +1,3 @@
+//! How a command reaches a node.
+
+pub(crate) mod site;

@@ -1,0 +1,359 @@
+//! The routes that browse the library. They read its latest catalog, and never ask the node's thread.
+
+pub(crate) mod nodes;
+
+use std::time::Duration;
+
+use axum::Router;
+use axum::body::{Body, Bytes};
+use axum::extract::{FromRequestParts, Path, Query};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, header};
+use axum::response::Response;
+use axum::routing::{get, post};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::api::http::body;
+use crate::api::http::client::Client;
+use crate::api::http::response::{HttpResult, content, json, refused};
+use crate::library::service::manifest::State as VolumeState;
+use crate::library::service::{Input, SiteLibrary};
+use crate::server::news::ms_of;
+use lanradio_catalog::{Album, Artist, Catalog, Folder, Song, SongId};
+
+/// The length of a page without `limit`.
+const DEFAULT_LIMIT: usize = 100;
+/// The longest page.
+const MAX_LIMIT: usize = 1_000;
+/// The most albums, and the most artists, on the first page of a search.
+const SEARCH_GROUPS: usize = 12;
+/// The timeout for reading a cover for a client, or a file for another node.
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
+
+const NO_SONG: &str =
+    "the library has no song with this id; GET /api/v1/library/search finds songs";
+
+/// The part of a list that a client wants.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+pub(crate) struct Paging {
+    pub(crate) offset: Option<usize>,
+    pub(crate) limit: Option<usize>,
+}
+
+/// Extracts the library, and refuses the request if this process holds none.
+struct LocalLibrary(SiteLibrary);
+
+/// The routes for people and for other nodes.
+pub(crate) fn routes() -> Router {
+    Router::new()
+        .route("/api/v1/library", get(summary))
+        .route("/api/v1/library/search", get(search))
+        .route("/api/v1/library/songs", get(songs))
+        .route("/api/v1/library/songs/{id}", get(song))
+        .route("/api/v1/library/songs/{id}/cover", get(cover))
+        .route("/api/v1/library/albums", get(albums))
+        .route("/api/v1/library/albums/{id}", get(album))
+        .route("/api/v1/library/artists", get(artists))
+        .route("/api/v1/library/folders", get(folders))
+        .route("/api/v1/library/rescan", post(rescan))
+        .merge(nodes::routes())
+}
+
+/// A song, as every route shows it.
+pub(crate) fn song_json(song: Song<'_>) -> Value {
+    json!({
+        "id": song.id(),
+        "title": song.title(),
+        "artist": song.artist(),
+        "album": song.album(),
+        "album_artist": song.album_artist(),
+        "genre": song.genre(),
+        "date": song.date(),
+        "album_id": song.album_id(),
+        "disc": song.disc(),
+        "track": song.track(),
+        "duration_ms": (song.frames() > 0).then(|| ms_of(song.frames())),
+        "path": song.path(),
+        "cover": song.has_cover().then(|| cover_path(song.id())),
+        "available": song.is_available(),
+    })
+}
+
+impl Paging {
+    pub(crate) fn offset(self) -> usize {
+        self.offset.unwrap_or(0)
+    }
+
+    pub(crate) fn limit(self) -> usize {
+        self.limit.unwrap_or(DEFAULT_LIMIT).min(MAX_LIMIT)
+    }
+
+    /// An object with this page of `items` as its field `name`, and with `offset` and `total`.
+    pub(crate) fn page<T>(
+        self,
+        name: &str,
+        items: impl ExactSizeIterator<Item = T>,
+        to_json: impl FnMut(T) -> Value,
+    ) -> Value {
+        let total = items.len();
+        let page: Value = items
+            .skip(self.offset())
+            .take(self.limit())
+            .map(to_json)
+            .collect();
+        json!({ name: page, "offset": self.offset(), "total": total })
+    }
+}
+
+impl FromRequestParts<()> for LocalLibrary {
+    type Rejection = RequestError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<LocalLibrary> {
+        let client = Client::from_request_parts(parts, &()).await?;
+        let library = &client.shared.node.library;
+        if library.exists() {
+            Ok(LocalLibrary(library.clone()))
+        } else {
+            Err(RequestError::NoLibrary)
+        }
+    }
+}
+
+#[derive(Deserialize)]
+struct Filter {
+    #[serde(default)]
+    q: String,
+    #[serde(default)]
+    path: String,
+    artist: Option<String>,
+}
+
+#[derive(Default, Deserialize)]
+struct Rescan {
+    #[serde(default)]
+    forget: bool,
+}
+
+async fn summary(LocalLibrary(library): LocalLibrary) -> Response {
+    let snapshot = library.snapshot();
+    let mut volumes: Vec<_> = snapshot.volumes.values().collect();
+    volumes.sort_by_key(|(listing, _)| (&listing.computer, &listing.folder));
+    let sources = volumes.into_iter().map(|(listing, volume)| {
+        json!({
+            "computer": listing.computer,
+            "folder": listing.folder,
+            "songs": volume.len(),
+            "available": listing.is_offered(),
+            "scanning": listing.state == VolumeState::Scanning,
+        })
+    });
+    json(&json!({
+        "songs": snapshot.catalog.len(),
+        "albums": snapshot.catalog.albums().len(),
+        "artists": snapshot.catalog.artists().len(),
+        "unavailable": snapshot.unavailable,
+        "scanning": snapshot.is_scanning,
+        "sources": sources.collect::<Value>(),
+    }))
+}
+
+async fn search(
+    LocalLibrary(library): LocalLibrary,
+    Query(paging): Query<Paging>,
+    filter: Query<Filter>,
+) -> Response {
+    let catalog = library.catalog();
+    let matches = catalog.search(&filter.q);
+    let mut page = paging.page("songs", matches.songs.into_iter(), song_json);
+    let groups = if paging.offset() == 0 {
+        SEARCH_GROUPS
+    } else {
+        0
+    };
+    page["albums"] = matches
+        .albums
+        .into_iter()
+        .take(groups)
+        .map(album_json)
+        .collect();
+    page["artists"] = matches
+        .artists
+        .into_iter()
+        .take(groups)
+        .map(artist_json)
+        .collect();
+    json(&page)
+}
+
+async fn songs(
+    LocalLibrary(library): LocalLibrary,
+    Query(paging): Query<Paging>,
+    filter: Query<Filter>,
+) -> Response {
+    let catalog = library.catalog();
+    match chosen_artist(&catalog, &filter) {
+        Some(artist) => {
+            let songs = artist.map_or_else(|| catalog.songs(), |artist| artist.songs());
+            json(&paging.page("songs", songs, song_json))
+        }
+        None => no_artist(),
+    }
+}
+
+async fn song(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Response {
+    let catalog = library.catalog();
+    let song = id.parse().ok().and_then(|id| catalog.song(id));
+    song.map_or_else(
+        || refused(ErrorCode::NotInLibrary, NO_SONG),
+        |song| json(&song_json(song)),
+    )
+}
+
+/// A file may get other artwork and keep its id, so browsers cache the picture only for an hour.
+async fn cover(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Response {
+    let Ok(id) = id.parse() else {
+        return refused(ErrorCode::NotInLibrary, NO_SONG);
+    };
+    match tokio::time::timeout(READ_TIMEOUT, library.cover(id)).await {
+        Ok(Some(picture)) => {
+            let mut response = content(picture.media_type(), Bytes::from_owner(picture));
+            let cache_control = HeaderValue::from_static("max-age=3600");
+            response
+                .headers_mut()
+                .insert(header::CACHE_CONTROL, cache_control);
+            response
+        }
+        Ok(None) => refused(
+            ErrorCode::NoArtwork,
+            "this song has no artwork, or its computer or disk is away",
+        ),
+        Err(_) => refused(
+            ErrorCode::Timeout,
+            "the song's disk did not respond in time; try again",
+        ),
+    }
+}
+
+async fn albums(
+    LocalLibrary(library): LocalLibrary,
+    Query(paging): Query<Paging>,
+    filter: Query<Filter>,
+) -> Response {
+    let catalog = library.catalog();
+    match chosen_artist(&catalog, &filter) {
+        Some(artist) => {
+            let albums = artist.map_or_else(|| catalog.albums(), |artist| artist.albums());
+            json(&paging.page("albums", albums, album_json))
+        }
+        None => no_artist(),
+    }
+}
+
+async fn album(
+    LocalLibrary(library): LocalLibrary,
+    Path(id): Path<String>,
+    Query(paging): Query<Paging>,
+) -> Response {
+    let catalog = library.catalog();
+    let Some(album) = id.parse().ok().and_then(|id| catalog.album(id)) else {
+        let why = "the library has no album with this id; GET /api/v1/library/albums lists them";
+        return refused(ErrorCode::NotInLibrary, why);
+    };
+    let mut page = paging.page("songs", album.songs(), song_json);
+    page["album"] = album_json(album);
+    json(&page)
+}
+
+async fn artists(LocalLibrary(library): LocalLibrary, Query(paging): Query<Paging>) -> Response {
+    json(&paging.page("artists", library.catalog().artists(), artist_json))
+}
+
+/// The subfolders and the songs are one list, which is paged as a whole.
+async fn folders(
+    LocalLibrary(library): LocalLibrary,
+    Query(paging): Query<Paging>,
+    filter: Query<Filter>,
+) -> Response {
+    let catalog = library.catalog();
+    let Some(folder) = catalog.folder(&filter.path) else {
+        let why = "the library has no such folder; GET /api/v1/library/folders lists the top level";
+        return refused(ErrorCode::NotInLibrary, why);
+    };
+    let folders = folder.folders().len();
+    let songs = folder.songs().len();
+    let shown = folders.saturating_sub(paging.offset()).min(paging.limit());
+    let rest = folder.songs().skip(paging.offset().saturating_sub(folders));
+    let mut page = paging.page("folders", folder.folders(), folder_json);
+    page["songs"] = rest.take(paging.limit() - shown).map(song_json).collect();
+    page["total"] = (folders + songs).into();
+    json(&page)
+}
+
+async fn rescan(LocalLibrary(library): LocalLibrary, client: Client, body: Body) -> HttpResult {
+    let limits = client.shared.limits;
+    let bytes = tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await;
+    let arguments = match bytes {
+        Ok(Ok(bytes)) if bytes.trim_ascii().is_empty() => Some(Rescan::default()),
+        Ok(Ok(bytes)) => serde_json::from_slice(&bytes).ok(),
+        _ => None,
+    };
+    let Some(Rescan { forget }) = arguments else {
+        return Err(RequestError::Invalid(
+            r#"send no body, or {"forget": true}"#.into(),
+        ));
+    };
+    client
+        .require_staff(
+            "only staff can rescan the library; do this on a computer that sends or listens",
+        )
+        .await?;
+    Ok(start_rescan(&library, forget, true))
+}
+
+fn start_rescan(library: &SiteLibrary, forgets: bool, spreads: bool) -> Response {
+    if library.send(Input::Rescan { forgets, spreads }) {
+        json(&json!({ "done": true }))
+    } else {
+        refused(ErrorCode::Busy, "the library is busy; try again")
+    }
+}
+
+/// The artist that the client has asked for: `Some(None)` if it has named none, and `None` if there is no such artist.
+fn chosen_artist<'a>(catalog: &'a Catalog, filter: &Filter) -> Option<Option<Artist<'a>>> {
+    filter
+        .artist
+        .as_ref()
+        .map_or(Some(None), |name| catalog.artist(name).map(Some))
+}
+
+fn no_artist() -> Response {
+    let why = "the library has no such artist; GET /api/v1/library/artists lists them";
+    refused(ErrorCode::NotInLibrary, why)
+}
+
+fn cover_path(song: SongId) -> String {
+    format!("/api/v1/library/songs/{song}/cover")
+}
+
+fn album_json(album: Album<'_>) -> Value {
+    json!({
+        "id": album.id(),
+        "title": album.title(),
+        "artist": album.artist(),
+        "date": album.date(),
+        "cover": album.cover().map(cover_path),
+        "available": album.is_available(),
+        "songs": album.songs().len(),
+    })
+}
+
+fn artist_json(artist: Artist<'_>) -> Value {
+    json!({ "name": artist.name(), "albums": artist.albums().len(), "songs": artist.songs().len() })
+}
+
+fn folder_json(folder: Folder<'_>) -> Value {
+    json!({ "name": folder.name(), "path": folder.path(), "songs": folder.all_songs().len() })
+}

@@ -1,0 +1,124 @@
+//! The library's routes for other nodes, under `/library/`.
+//!
+//! With a passphrase, only signed requests get this far. Without one, the client's address must be that of a node of the site.
+
+use std::io;
+
+use axum::Router;
+use axum::extract::{FromRequestParts, Path, Query};
+use axum::http::request::Parts;
+use axum::response::Response;
+use axum::routing::{get, post};
+
+use super::{LocalLibrary, READ_TIMEOUT, start_rescan};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::api::http::client::Client;
+use crate::api::http::response::{BLOCKS, HttpResult, JSON, content, refused};
+use crate::library::service::SiteLibrary;
+use crate::library::service::serving::{self, Piece};
+use lanradio_catalog::{SongId, VolumeId};
+
+/// Extracts the library, and refuses the request unless the client is a node of the site.
+struct ForMember(SiteLibrary);
+
+pub(crate) fn routes() -> Router {
+    Router::new()
+        .route("/library/manifest", get(manifest))
+        .route("/library/volumes/{id}", get(volume))
+        .route("/library/songs/{id}", get(describe))
+        .route("/library/songs/{id}/file", get(file))
+        .route("/library/songs/{id}/survey", get(survey))
+        .route("/library/songs/{id}/cover", get(cover))
+        .route("/library/songs/{id}/copy", get(copy))
+        .route(
+            "/library/rescan",
+            post(async |ForMember(library)| start_rescan(&library, false, false)),
+        )
+        .route(
+            "/library/forget",
+            post(async |ForMember(library)| start_rescan(&library, true, false)),
+        )
+}
+
+impl FromRequestParts<()> for ForMember {
+    type Rejection = RequestError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<ForMember> {
+        let client = Client::from_request_parts(parts, &()).await?;
+        let LocalLibrary(library) = LocalLibrary::from_request_parts(parts, &()).await?;
+        let why = "only the site's computers can use this path; see GET /api/v1/library";
+        if client.has_key || library.is_member(client.from.ip()) {
+            Ok(ForMember(library))
+        } else {
+            Err(RequestError::Forbidden(why))
+        }
+    }
+}
+
+/// Open to all clients, because a new node may ask before its beacon has arrived. Manifests and volumes reveal no more than the public
+/// routes do.
+async fn manifest(LocalLibrary(library): LocalLibrary) -> Response {
+    content(JSON, library.snapshot().manifest.0.clone())
+}
+
+async fn volume(LocalLibrary(library): LocalLibrary, Path(id): Path<VolumeId>) -> Response {
+    serve(library, BLOCKS, move |library| {
+        let bytes = library
+            .snapshot()
+            .volumes
+            .get(&id)
+            .map(|(_, one)| one.to_bytes());
+        bytes.ok_or_else(|| io::Error::other("this computer does not hold the volume"))
+    })
+    .await
+}
+
+async fn describe(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    let read = move |library: &_| Ok(serde_json::to_vec(&serving::describe(library, id)?)?);
+    serve(library, JSON, read).await
+}
+
+async fn file(
+    ForMember(library): ForMember,
+    Path(id): Path<SongId>,
+    Query(piece): Query<Piece>,
+) -> Response {
+    serve(library, BLOCKS, move |library| {
+        serving::read(library, id, piece)
+    })
+    .await
+}
+
+async fn survey(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    let read = move |library: &_| Ok(serde_json::to_vec(&serving::survey(library, id)?)?);
+    serve(library, JSON, read).await
+}
+
+async fn cover(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    let read = move |library: &_| Ok(serving::cover(library, id)?.as_ref().to_vec());
+    serve(library, BLOCKS, read).await
+}
+
+async fn copy(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    serve(library, "audio/ogg", move |library| {
+        serving::copy(library, id)
+    })
+    .await
+}
+
+/// Responds with what `read` returns on a thread that may block.
+async fn serve(
+    library: SiteLibrary,
+    kind: &'static str,
+    read: impl FnOnce(&SiteLibrary) -> io::Result<Vec<u8>> + Send + 'static,
+) -> Response {
+    match tokio::time::timeout(READ_TIMEOUT, library.serve(read)).await {
+        Ok(Some(Ok(bytes))) => content(kind, bytes),
+        Ok(Some(Err(error))) => refused(ErrorCode::NotFound, &error.to_string()),
+        Ok(None) | Err(_) => refused(
+            ErrorCode::Timeout,
+            "the disk did not respond in time; try again",
+        ),
+    }
+}

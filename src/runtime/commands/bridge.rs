@@ -1,0 +1,180 @@
+//! The `lanradio bridge` command, which forwards a station between two networks.
+//!
+//! The station may be on either network. Each side is a node with its own thread and, with a passphrase, its own gate.
+
+use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
+
+use crate::console::{Console, Status};
+use crate::error::AppError;
+use crate::network::peers;
+use crate::network::session::{CommonConfig, Session};
+use crate::network::target::Target;
+use crate::notice::Notice;
+use crate::runtime::driver::{Driver, NodeConfig};
+use crate::sources::encoder::Encoding;
+use crate::station::participant::{BridgeSide, Role, Sources};
+use lanradio_core::station::outlet::Crossing;
+use lanradio_sys::wait::Waker;
+use lanradio_sys::{interface, system, thread};
+
+/// The capacity of the channel to the other side: ten seconds. Further messages are dropped, as a network would drop them.
+const CHANNEL_MESSAGES: usize = 600;
+
+/// A message from one side of the bridge to the other.
+enum BridgeMessage {
+    /// The sending side has its network, and this waker wakes it.
+    Ready(Waker),
+    Crossing(Crossing),
+    Notice(Notice),
+    Failed(AppError),
+}
+
+/// Runs until Ctrl-C, between the interface of `config` and the `other` one. On a computer with two networks, neither has to be named.
+///
+/// # Errors
+/// If it is unclear which two interfaces are meant, or one of them cannot be used.
+pub fn run(
+    config: &CommonConfig,
+    other: Option<&str>,
+    target: &Target,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let [first, second] = networks(config, other)?.map(Some);
+    let first = CommonConfig {
+        interface: first,
+        http: None,
+        ..config.clone()
+    };
+    let second = CommonConfig {
+        interface: second,
+        events: None,
+        ..first.clone()
+    };
+    let (to_first, at_first) = bounded(CHANNEL_MESSAGES);
+    let (to_second, at_second) = bounded(CHANNEL_MESSAGES);
+    let second_target = target.clone();
+    thread::spawn("bridge", move || {
+        if let Err(error) = run_side(
+            &second,
+            &second_target,
+            &[],
+            &to_first,
+            &at_second,
+            &mut Forwarder(&to_first),
+        ) {
+            // This fails only if the first side has already ended.
+            let _ = to_first.send(BridgeMessage::Failed(error));
+        }
+    })?;
+    // Only the first side asks the peers. Otherwise both sides could join the same station.
+    system::awake(|| {
+        run_side(
+            &first,
+            target,
+            peers::configured(),
+            &to_second,
+            &at_first,
+            console,
+        )
+    })
+}
+
+fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], AppError> {
+    let group = config.group.ip();
+    // An interface that does not exist yet keeps the name as given, and the bridge waits for it.
+    let name = |wanted: &str| {
+        interface::choose(group, Some(wanted))
+            .map_or(wanted.to_owned(), |choice| choice.interface.name)
+    };
+    let mut names: Vec<String> = config
+        .interface
+        .as_deref()
+        .into_iter()
+        .chain(other)
+        .map(name)
+        .collect();
+    if names.is_empty() {
+        names.extend(
+            interface::list()?
+                .into_iter()
+                .filter(|candidate| candidate.why_skipped(group).is_none())
+                .map(|candidate| candidate.name),
+        );
+    }
+    names.dedup();
+    names.try_into().map_err(|_| AppError::Refused("a bridge needs exactly two networks; name them, as in --interface eth0 --to wlan0 (lanradio devices lists the interfaces)".into()))
+}
+
+fn run_side(
+    config: &CommonConfig,
+    target: &Target,
+    peers: &[String],
+    to_other: &Sender<BridgeMessage>,
+    messages: &Receiver<BridgeMessage>,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let Some(session) = Session::await_network(config, target, peers, None, console)? else {
+        return Ok(());
+    };
+    let clock = session.clock;
+    let waker = session.waiter.waker();
+    let node = NodeConfig::for_forwarding(false);
+    let role = Role::Bridge(Box::new(BridgeSide::new(clock.now())));
+    let mut driver = Driver::start(
+        session,
+        node,
+        role,
+        Sources::for_uploads(Encoding::default()),
+        console,
+    )?;
+    // This fails only if the other side has already ended.
+    let _ = to_other.send(BridgeMessage::Ready(waker));
+    let mut other: Option<Waker> = None;
+    while !driver.participant.is_done() {
+        driver.sleep();
+        loop {
+            match messages.try_recv() {
+                Ok(BridgeMessage::Ready(waker)) => other = Some(waker),
+                Ok(BridgeMessage::Crossing(crossing)) => {
+                    driver.participant.handle_crossing(crossing, clock.now())
+                }
+                Ok(BridgeMessage::Notice(notice)) => driver.report(&notice),
+                Ok(BridgeMessage::Failed(error)) => return Err(error),
+                Err(TryRecvError::Empty) => break,
+                Err(TryRecvError::Disconnected) => return Ok(()),
+            }
+        }
+        driver.turn();
+        for crossing in driver.crossings.drain(..) {
+            if let Some(other) = &other {
+                // A full channel drops the message.
+                let _ = to_other.try_send(BridgeMessage::Crossing(crossing));
+                other.wake();
+            }
+        }
+    }
+    driver.finish()
+}
+
+/// The second side's console, which forwards its lines to the first side. Lines are dropped if the channel is full.
+struct Forwarder<'a>(&'a Sender<BridgeMessage>);
+
+impl Console for Forwarder<'_> {
+    fn note(&mut self, text: &str) {
+        let _ = self
+            .0
+            .try_send(BridgeMessage::Notice(Notice::Note(text.into())));
+    }
+
+    fn detail(&mut self, _: &str) {}
+
+    fn warn(&mut self, text: &str) {
+        let _ = self
+            .0
+            .try_send(BridgeMessage::Notice(Notice::Warning(text.into())));
+    }
+
+    fn status(&mut self, _: &Status<'_>) {}
+
+    fn finish(&mut self) {}
+}

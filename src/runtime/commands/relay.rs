@@ -1,0 +1,82 @@
+//! The `lanradio relay` command: a standby without audio output that streams the station to an Icecast server.
+
+use std::io::Read;
+use std::path::Path;
+
+use crate::console::Console;
+use crate::error::AppError;
+use crate::network::peers;
+use crate::network::session::{CommonConfig, Session};
+use crate::network::target::Target;
+pub use crate::outlets::icecast::Mount;
+use crate::runtime::driver::{Driver, NodeConfig};
+use crate::sources::encoder::Encoding;
+use crate::station::participant::{Role, Sources};
+use lanradio_sys::{system, terminal};
+
+/// The environment variable that holds the password, unless the address or a file supplies it.
+const PASSWORD_VARIABLE: &str = "LANRADIO_ICECAST_PASSWORD";
+
+/// Runs until Ctrl-C, which also ends the relay on the standbys. If this process ends in any other way, a standby takes over.
+///
+/// # Errors
+/// If the node cannot start, there is no password, or the server rejects the password.
+pub fn run(
+    config: &CommonConfig,
+    target: &Target,
+    mut mount: Mount,
+    password_file: Option<&Path>,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    if mount.password.is_none() {
+        mount.password = Some(password(&mount, password_file).map_err(AppError::Refused)?);
+    }
+    let Some(mut session) =
+        Session::await_network(config, target, peers::configured(), None, console)?
+    else {
+        return Ok(());
+    };
+    if target.passphrase.is_none() {
+        session.warn(console, "the Icecast password is shared with standbys, and without a passphrase any computer on this network can become a standby; set a passphrase with lanradio key");
+    }
+    let node = NodeConfig::for_forwarding(true);
+    let role = Role::Listen {
+        once: false,
+        timeout: None,
+    };
+    let mut driver = Driver::start(
+        session,
+        node,
+        role,
+        Sources::for_uploads(Encoding::default()),
+        console,
+    )?;
+    driver.begin_relay(&mount)?;
+    system::awake(|| driver.run())
+}
+
+fn password(mount: &Mount, file: Option<&Path>) -> Result<String, String> {
+    if let Some(file) = file {
+        let text =
+            std::fs::File::open(file).and_then(|file| std::io::read_to_string(file.take(4_096)));
+        let text = text.map_err(|error| {
+            format!("cannot read the password from {}: {error}", file.display())
+        })?;
+        return Ok(text
+            .trim_start_matches('\u{FEFF}')
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .to_owned());
+    }
+    match std::env::var(PASSWORD_VARIABLE) {
+        Ok(password) if !password.is_empty() => Ok(password),
+        _ if terminal::stdin_is_terminal() => {
+            rpassword::prompt_password(format!("Password for {mount}: "))
+                .map_err(|error| error.to_string())
+        }
+        _ => Err(format!(
+            "{mount} needs a password; use --password-file or set {PASSWORD_VARIABLE}"
+        )),
+    }
+}

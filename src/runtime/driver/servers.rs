@@ -1,0 +1,229 @@
+//! This node's TCP servers: the node API for other computers, and the web page and MPD for people.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+use crossbeam_channel::Receiver;
+
+use super::Driver;
+use crate::api::calls::Envelope;
+use crate::api::handle::NodeHandle;
+use crate::api::page_url;
+use crate::api::remotes::{Control, Remotes, ServerAt};
+use crate::error::AppError;
+use crate::event_loop::EventLoop;
+use crate::library::service::SiteLibrary;
+use crate::network::session::Session;
+use crate::notice::Notice;
+use crate::server::mpd::MpdServer;
+use crate::server::web::{HttpError, HttpServer, Limits};
+use lanradio_sys::sockets::ports;
+use lanradio_wire::at_port;
+
+/// The servers, and the thread that they share.
+pub(super) struct Servers {
+    /// The servers' handle to the node's thread.
+    pub(super) handle: NodeHandle,
+    pub(super) requests: Receiver<Envelope>,
+    pub(super) event_loop: EventLoop,
+    pub(super) api: HttpServer,
+    /// Serves the same routes as `api`, on a well-known port.
+    page: Option<HttpServer>,
+    pub(super) mpd: Option<MpdServer>,
+    wants_page: bool,
+    /// The API's refusals at its earlier addresses, by reason.
+    earlier_refusals: BTreeMap<&'static str, u64>,
+}
+
+impl Servers {
+    pub(super) fn start(
+        session: &Session,
+        remotes: &Remotes,
+        library: SiteLibrary,
+    ) -> Result<Servers, AppError> {
+        let (mut handle, requests) = NodeHandle::new(session.waiter.waker());
+        handle.library = library;
+        let admits_guests = remotes.control != Control::Key;
+        let handle = handle
+            .with_names(&remotes.names)
+            .with_passphrase(session.target.passphrase.clone(), admits_guests);
+        let event_loop = EventLoop::start()?;
+        let is_loopback_only = session.is_loopback_only;
+        let limits = Limits::default;
+        let api = open_api(&event_loop, session, handle.clone())?;
+        let page = match remotes.page {
+            ServerAt::OwnPort if session.config.http.is_none() => {
+                Some(HttpServer::start_on_default_port(
+                    &event_loop,
+                    is_loopback_only,
+                    handle.clone(),
+                    limits(),
+                )?)
+            }
+            ServerAt::Address(addr) => Some(HttpServer::start(
+                &event_loop,
+                addr,
+                handle.clone(),
+                limits(),
+            )?),
+            ServerAt::Off | ServerAt::OwnPort => None,
+        };
+        let mpd = match remotes.mpd {
+            ServerAt::OwnPort => Some(MpdServer::start_on_default_port(
+                &event_loop,
+                is_loopback_only,
+                handle.clone(),
+            )?),
+            ServerAt::Address(addr) => Some(MpdServer::start(&event_loop, addr, handle.clone())?),
+            ServerAt::Off => None,
+        };
+        Ok(Servers {
+            handle,
+            requests,
+            event_loop,
+            api,
+            page,
+            mpd,
+            wants_page: remotes.page != ServerAt::Off,
+            earlier_refusals: BTreeMap::new(),
+        })
+    }
+
+    /// Moves the API to the address that this node's packets come from, because that is where others look for it.
+    pub(super) fn move_api(&mut self, session: &Session) -> Result<(), HttpError> {
+        let own = session.sockets.local_addr();
+        // This compares the scope, too: a link-local IPv6 address differs on an interface that was recreated.
+        if session.config.http.is_none() && at_port(self.api.local_addr(), own.port()) != own {
+            let api = open_api(&self.event_loop, session, self.handle.clone())?;
+            for (reason, count) in std::mem::replace(&mut self.api, api).refusals() {
+                *self.earlier_refusals.entry(reason).or_default() += count;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn release_ports(&mut self) {
+        self.page = None;
+        self.mpd = None;
+    }
+
+    /// Whether there is a web page or an MPD port to advertise.
+    pub(super) fn has_remote_controls(&self) -> bool {
+        self.wants_page || self.mpd.is_some()
+    }
+
+    /// The API's port for nodes that know this one as `own`; 0 if they cannot reach it.
+    pub(super) fn api_port(&self, own: IpAddr) -> u16 {
+        port_for_others(self.api.local_addr(), own)
+    }
+
+    /// The server that serves the web page.
+    pub(super) fn page(&self) -> &HttpServer {
+        self.page.as_ref().unwrap_or(&self.api)
+    }
+
+    /// The page's address, on a computer whose own address is `own`.
+    pub(super) fn page_at(&self, own: SocketAddr) -> SocketAddr {
+        seen_from_outside(self.page().local_addr(), own)
+    }
+
+    /// How many requests were refused since the start, by reason.
+    pub(super) fn refusals(&self) -> BTreeMap<&'static str, u64> {
+        let mut all = self.earlier_refusals.clone();
+        for (reason, count) in std::iter::once(&self.api)
+            .chain(&self.page)
+            .flat_map(HttpServer::refusals)
+        {
+            if count > 0 {
+                *all.entry(reason).or_default() += count;
+            }
+        }
+        all.retain(|_, count| *count > 0);
+        all
+    }
+}
+
+impl Driver<'_> {
+    /// Warns of addresses that other computers may not reach, and prints the addresses of the web page and MPD.
+    pub(super) fn report_servers(&mut self) {
+        let own = self.session.sockets.local_addr();
+        let api = self.servers.api.local_addr();
+        self.check_port("UDP", own.port());
+        if self.session.config.http.is_none() {
+            self.check_port("TCP", api.port());
+        }
+        let node = self.participant.member.engine.node.config();
+        if self.servers.api.is_early {
+            self.report(&Notice::Warning(format!(
+                "this computer does not have the address {api} yet; other computers can reach it there as soon as it \
+                 does (see --http)"
+            )));
+        } else if node.http_port == 0 && node.standby {
+            let any = match own.ip() {
+                IpAddr::V4(_) => IpAddr::from(Ipv4Addr::UNSPECIFIED),
+                IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+            };
+            let remedy = SocketAddr::new(any, api.port());
+            self.report(&Notice::Warning(format!(
+                "other computers cannot reach this one at {api}, so they cannot take over from it, add music or stop it. \
+                 Use --http {remedy} to allow that"
+            )));
+        }
+        if let Some(page) =
+            page_url::page(self.servers.page_at(own)).filter(|_| self.servers.wants_page)
+        {
+            self.console.note(&format!(
+                "to control the music: {}",
+                page.trim_end_matches('/')
+            ));
+        }
+        if let Some(mpd) = &self.servers.mpd {
+            let at = seen_from_outside(mpd.local_addr(), own);
+            self.console.note(&format!(
+                "for MPD clients: host {}, port {}",
+                at.ip(),
+                at.port()
+            ));
+        }
+    }
+
+    /// Warns if `port` is outside the range that people open in a firewall.
+    fn check_port(&mut self, protocol: &str, port: u16) {
+        let media = self.session.group.port();
+        if !ports::of_nodes(media).any(|usual| usual == port) {
+            let last = ports::last(media);
+            self.report(&Notice::Warning(format!(
+                "none of the {protocol} ports {media} to {last} is free on this computer: using port {port}, which a \
+                 firewall may block (a --group with a different port uses a different range)"
+            )));
+        }
+    }
+}
+
+/// The port of a server that listens at `at`, for nodes that know this one as `own`; 0 if they cannot reach it.
+pub(super) fn port_for_others(at: SocketAddr, own: IpAddr) -> u16 {
+    let is_reachable = at.ip().is_unspecified() || at.ip() == own;
+    if is_reachable { at.port() } else { 0 }
+}
+
+/// Opens the node API where the user wants it, or else at this node's own address, on one of the nodes' ports.
+fn open_api(
+    event_loop: &EventLoop,
+    session: &Session,
+    node: NodeHandle,
+) -> Result<HttpServer, HttpError> {
+    let own = session.sockets.local_addr();
+    let limits = Limits::default();
+    match session.config.http {
+        Some(addr) => HttpServer::start(event_loop, addr, node, limits),
+        None => HttpServer::start_as_node(event_loop, own, session.group.port(), node, limits),
+    }
+}
+
+fn seen_from_outside(at: SocketAddr, own: SocketAddr) -> SocketAddr {
+    if at.ip().is_unspecified() {
+        at_port(own, at.port())
+    } else {
+        at
+    }
+}

@@ -1,0 +1,128 @@
+//! Files that go away, are damaged, or are very many or very long.
+
+use super::{Flags, World, flags, looped};
+use crate::station::participant::Place;
+use lanradio_wire::command::Change;
+
+/// A world with `count` songs of this length, and their names.
+fn folder(count: usize, seconds: u64) -> (World, Vec<String>) {
+    let (world, names) = (
+        World::new(),
+        (0..count).map(|n| format!("s{n}")).collect::<Vec<_>>(),
+    );
+    names.iter().for_each(|name| world.disk.put(name, seconds));
+    (world, names)
+}
+
+#[test]
+fn songs_of_a_folder_that_is_away_are_unavailable_until_it_returns() {
+    for flags in [flags(), looped()] {
+        let (mut world, names) = folder(200, 60);
+        let room = world.listen("room", &super::flags());
+        let sender = world.send("kitchen", &names, &flags);
+        world.wait_event(sender, "safe");
+        world.disk.set_away(true);
+        world.wait_event(sender, "warning");
+        world.run(8.0);
+        assert_eq!(world.titles(room).len(), 200);
+        assert!(
+            world[room].events("unavailable").pop().unwrap()["file_missing"].as_u64() > Some(190)
+        );
+        world.disk.set_away(false);
+        world.run(4.0);
+        assert_eq!(world[room].events("unavailable").pop().unwrap()["songs"], 0);
+        assert!(
+            matches!(world[sender].warnings()[..], [text] if text.contains("no such file")),
+            "{:?}",
+            world[sender].warnings()
+        );
+        world.run(5.0 * 60.0);
+        assert_eq!(world[room].songs(), names[..6]);
+    }
+}
+
+#[test]
+fn loop_skips_its_missing_end_without_a_pause() {
+    let (mut world, names) = folder(4, 2);
+    let room = world.listen("room", &flags());
+    world.send("kitchen", &names, &looped());
+    world.disk.delete("s2");
+    world.disk.delete("s3");
+    world.run(8.0);
+    assert_eq!(world[room].songs(), ["s0", "s1", "s0", "s1"]);
+}
+
+#[test]
+fn playlist_with_nothing_encoded_waits_briefly_for_its_folder() {
+    let (mut world, names) = folder(3, 2);
+    let room = world.listen("room", &flags());
+    let sender = world.send("kitchen", &names, &flags());
+    world.disk.set_away(true);
+    world.run(5.0);
+    world.disk.set_away(false);
+    world.wait_success(sender);
+    assert_eq!(world[room].songs(), names);
+}
+
+#[test]
+fn file_that_never_returns_is_named_and_fails_the_command() {
+    let (mut world, names) = folder(3, 2);
+    let room = world.listen("room", &flags());
+    let sender = world.send("kitchen", &names, &flags());
+    world.disk.delete("s1");
+    assert_eq!(world.wait_failure(sender), "1 file was skipped, see above");
+    assert!(matches!(world[sender].warnings()[..], [text] if text.starts_with("s1: no such file")));
+    assert_eq!(world[room].songs(), ["s0", "s2"]);
+}
+
+#[test]
+fn files_that_open_but_give_no_packet_are_skipped_once() {
+    let (mut world, names) = folder(5, 0);
+    world.disk.put("s2", 1);
+    let room = world.listen("room", &flags());
+    let sender = world.send("kitchen", &names, &flags());
+    assert_eq!(
+        world.wait_failure(sender),
+        "4 files were skipped, see above"
+    );
+    assert_eq!(world[sender].warnings().len(), 4);
+    assert_eq!(world[room].songs(), ["s2"]);
+}
+
+#[test]
+fn clear_ends_a_large_folder_and_the_next_song_plays() {
+    let (mut world, names) = folder(4_100, 8);
+    world.disk.put("wish", 3);
+    let room = world.listen("room", &flags());
+    let sender = world.send("kitchen", &names, &flags());
+    world.run(4.0);
+    assert_eq!(world[room].member().engine.node.plan().queue().len(), 4_100);
+    world.change(sender, Change::Clear);
+    world.wait_success(sender);
+    let adder = world.add(&["wish"], Place::End);
+    world.wait_success(adder);
+    world.run(5.0);
+    assert_eq!(world[room].songs(), ["s0", "wish"]);
+}
+
+#[test]
+fn looped_song_that_exceeds_the_cache_is_encoded_again_for_the_next_lap() {
+    let (mut world, names) = folder(1, 25 * 60);
+    let sender = world.send(
+        "kitchen",
+        &names,
+        &Flags {
+            cache_bytes: 600_000,
+            ..looped()
+        },
+    );
+    world.run(25.0 * 60.0 - 10.0);
+    let room = world.listen("room", &super::no_standby());
+    world.run(20.0);
+    assert!(
+        matches!(world[room].runs()[..], [("s0", first, count), ("s0", ..50, _)] if first + count == 75_000),
+        "{:?}",
+        world[room].runs()
+    );
+    assert!(world[sender].exit.is_none());
+}

@@ -1,0 +1,119 @@
+//! Undoing `clear` and `remove`.
+
+use super::super::{Id, World, flags, looped};
+use super::{everything, offer_many, on_air, rooms};
+use crate::api::error::RequestError;
+use crate::library::request::{Undo, When};
+use crate::station::participant::Place;
+use lanradio_wire::command::Change;
+
+fn remove(world: &mut World, node: Id, titles: &[&str]) {
+    for title in titles {
+        let song = world.song(node, title);
+        world.change(node, Change::Remove(song));
+    }
+    world.run(1.0);
+}
+
+#[test]
+fn a_cleared_loop_loops_again_from_its_senders_files() {
+    let (mut world, hall, bar, _) = on_air(10, &looped());
+    world.offer(hall, &["x"]);
+    world.run(7.0);
+    world.change(hall, Change::Clear);
+    world.run(3.0);
+    assert_eq!(world.titles(bar), ["b*"]);
+    assert_eq!(world.queue(bar)["can_undo"], true);
+    assert_eq!(world.undo(bar).unwrap().ids.len(), 2);
+    assert_eq!(world.titles(bar), ["a", "b*", "c"]);
+    world.run(52.0);
+    assert_eq!(world[hall].songs(), ["a", "b", "c", "a", "b", "c", "a"]);
+    assert_eq!(world.queue(hall)["can_undo"], false);
+    assert_eq!(world.undo(hall), Err(RequestError::NothingToUndo));
+}
+
+#[test]
+fn removals_in_quick_succession_return_together_and_earlier_ones_after_them() {
+    let (mut world, hall, bar, sender) = on_air(60, &flags());
+    world.pick(bar, &["x", "y", "z"], When::End);
+    remove(&mut world, sender, &["y"]);
+    remove(&mut world, sender, &["x", "c", "z"]);
+    assert_eq!(world.undo(hall).unwrap().ids.len(), 3);
+    world.run(1.0);
+    assert_eq!(world.titles(hall), ["a*", "b", "c", "x", "z"]);
+    world.undo(sender).unwrap();
+    assert_eq!(world.titles(sender), ["a*", "b", "c", "x", "y", "z"]);
+    world.run(360.0);
+    assert_eq!(world[hall].songs(), ["a", "b", "c", "x", "y", "z"]);
+}
+
+#[test]
+fn two_people_who_undo_at_once_restore_once() {
+    for at_one_node in [false, true] {
+        let (mut world, hall, bar, _) = on_air(60, &flags());
+        remove(&mut world, hall, &["b"]);
+        remove(&mut world, hall, &["c"]);
+        let answers = [(hall, 1), (if at_one_node { hall } else { bar }, 2)]
+            .map(|(node, number)| world.submit(node, Undo { number }));
+        let [first, second] = answers.map(|answer| world.wait_response(answer));
+        assert_eq!(first, second);
+        let repeated = world.submit(hall, Undo { number: 1 });
+        assert_eq!(world.wait_response(repeated), first);
+        world.run(1.0);
+        assert_eq!(world.titles(bar), ["a*", "c"]);
+    }
+}
+
+#[test]
+fn a_song_whose_owner_has_left_returns_from_its_packets() {
+    let (mut world, hall, bar, _) = on_air(60, &flags());
+    world.disk.put("added", 10);
+    world.add(&["added"], Place::Next);
+    world.disk.delete("added");
+    remove(&mut world, hall, &["added"]);
+    world.run(10.0);
+    world.undo(bar).unwrap();
+    world.run(60.0);
+    assert_eq!(world[hall].runs()[1], ("added", 0, 500));
+}
+
+#[test]
+fn undo_founds_a_station_if_the_last_one_has_ended() {
+    let (mut world, hall, bar, sender) = on_air(10, &flags());
+    world.change(hall, Change::Clear);
+    world.wait_success(sender);
+    world.run(5.0);
+    world.undo(bar).unwrap();
+    world.run(25.0);
+    assert_eq!(
+        world[hall].runs(),
+        ["a", "b", "c"].map(|song| (song, 0, 500))
+    );
+    assert_eq!(world.undo(hall), Err(RequestError::NothingToUndo));
+}
+
+#[test]
+fn a_long_queue_returns_in_its_order() {
+    let (mut world, hall, bar) = rooms(60);
+    offer_many(&mut world, hall, 1_700);
+    world.enqueue(bar, everything(1)).unwrap();
+    world.run(5.0);
+    let before = world.titles(hall);
+    world.change(bar, Change::Clear);
+    world.run(1.0);
+    assert_eq!(world.undo(hall).unwrap().ids.len(), 1_699);
+    world.run(3.0);
+    assert!(world.titles(hall) == before);
+}
+
+#[test]
+fn a_song_that_its_owner_withdraws_is_nothing_to_undo() {
+    let (mut world, hall, bar) = rooms(60);
+    let ids = world.pick(bar, &["a", "b"], When::End).ids;
+    world.run(2.0);
+    world[bar].member().engine.node.withdraw_song(ids[1]);
+    world.run(2.0);
+    world.change(hall, Change::Pause);
+    assert_eq!(world.titles(hall), ["a*"]);
+    assert_eq!(world.undo(hall), Err(RequestError::NothingToUndo));
+}

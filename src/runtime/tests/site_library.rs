@@ -1,0 +1,146 @@
+//! The site's library in a [`World`], and the requests that play from it. Every node sees a change at once.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::{Id, World};
+use crate::api::error::RequestError;
+use crate::api::request::{Call, PendingResponse, Reply, Request};
+use crate::library::request::PickCall;
+use crate::library::request::{Choice, Enqueue, Enqueued, Undo, When};
+use crate::sources::radio::Reach;
+use crate::sources::song_list::{Found, Songs};
+use crate::sources::workers::Workers;
+use crate::station::music_source::Terms;
+use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeBuilder, VolumeId};
+use lanradio_core::site::Saved;
+use lanradio_core::station::queue::SourceId;
+
+/// The folder that a node offers.
+pub(super) const FOLDER: &str = "/music";
+pub(super) const WISH_LIMIT: u16 = 2;
+
+/// What the nodes offer, and what the site has saved.
+#[derive(Default)]
+pub(super) struct Offers {
+    /// Each with its node, and whether it is available.
+    volumes: Vec<(Id, Arc<Volume>, bool)>,
+    pub(super) saved: Saved,
+}
+
+impl World {
+    /// Makes these files of the disk the content of a node's folder. They are one album, in this order.
+    pub(super) fn offer(&mut self, node: Id, files: &[impl AsRef<str>]) {
+        let mut volume = VolumeBuilder::new(VolumeId(self.random.bits()));
+        for (file, track) in files.iter().map(AsRef::as_ref).zip(1..) {
+            let (source, frames) = self.scan(file);
+            (self.disk).put_at(&Path::new("library").join(file), file, Some(frames / 50));
+            let record = Record {
+                id: SongId(source.location()),
+                source: source.0,
+                path: file.into(),
+                title: file.into(),
+                album: "Album".into(),
+                track: u16::try_from(track).ok(),
+                frames,
+                ..Record::default()
+            };
+            volume.push(&record).unwrap();
+        }
+        self.offers.volumes.retain(|(other, ..)| *other != node);
+        self.offers
+            .volumes
+            .push((node, volume.build().into(), true));
+        self.share_library();
+    }
+
+    /// Lists the songs of a node as available or not.
+    pub(super) fn set_available(&mut self, node: Id, is_available: bool) {
+        for (other, _, state) in &mut self.offers.volumes {
+            *state = if *other == node { is_available } else { *state };
+        }
+        self.share_library();
+    }
+
+    pub(super) fn share_library(&mut self) {
+        let volumes = self.offers.volumes.clone();
+        let all = volumes
+            .iter()
+            .map(|(_, volume, state)| (volume.clone(), *state));
+        let catalog = Arc::new(Catalog::new(all.collect(), &BTreeSet::new()));
+        for id in self.running() {
+            let own = volumes.iter().filter(|(node, ..)| *node == id);
+            let own = own.map(|(_, volume, state)| (PathBuf::from(FOLDER), volume.clone(), *state));
+            (self[id].member().site_library).set_for_test(catalog.clone(), own.collect());
+        }
+    }
+
+    /// A request for these songs, under a fresh number.
+    pub(super) fn choose(&mut self, files: &[&str], when: When) -> Enqueue {
+        let choice = Choice::Songs(
+            files
+                .iter()
+                .map(|file| SongId(self.scan(file).0.location()))
+                .collect(),
+        );
+        Enqueue {
+            when,
+            ..Enqueue::new(self.random.bits(), choice)
+        }
+    }
+
+    /// Adds these songs, and runs until the request is answered.
+    #[track_caller]
+    pub(super) fn pick(&mut self, node: Id, files: &[&str], when: When) -> Enqueued {
+        let enqueue = self.choose(files, when);
+        self.enqueue(node, enqueue).unwrap()
+    }
+
+    #[track_caller]
+    pub(super) fn enqueue(&mut self, node: Id, enqueue: Enqueue) -> Result<Enqueued, RequestError> {
+        let answer = self.submit(node, enqueue);
+        self.wait_response(answer)
+    }
+
+    #[track_caller]
+    pub(super) fn undo(&mut self, node: Id) -> Result<Enqueued, RequestError> {
+        let number = self.random.bits();
+        let answer = self.submit(node, Undo { number });
+        self.wait_response(answer)
+    }
+
+    /// Makes a request without running the world.
+    pub(super) fn submit<R: Request>(
+        &mut self,
+        node: Id,
+        request: R,
+    ) -> PendingResponse<R::Response>
+    where
+        PickCall: From<Call<R>>,
+    {
+        let (reply, answer) = Reply::channel();
+        let (saved, now) = (self.offers.saved.clone(), self.now);
+        let terms = Terms {
+            saved: &saved,
+            wish_limit: WISH_LIMIT,
+            reach: Reach::from_network(false, false),
+        };
+        let participant = self[node].participant.as_mut().unwrap();
+        participant.handle_pick_request(Call { request, reply }.into(), &terms, now);
+        self.wake(node);
+        answer
+    }
+
+    /// The source and the length that a sender would find.
+    fn scan(&self, file: &str) -> (SourceId, u64) {
+        let songs = Songs {
+            files: vec![PathBuf::from(file).into()],
+            ..Songs::default()
+        };
+        match self.disk.scan(songs).unwrap().recv().unwrap() {
+            Found::Song(song) => (song.source.unwrap(), song.label.expected_frames),
+            other => panic!("{other:?}"),
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Tests of the stored playlists and the list of radios.
+
+use super::super::database::tests::database;
+use super::super::protocol::Command;
+use super::super::view::tests::view;
+use super::*;
+use lanradio_core::site::{Playlist, Radio};
+
+/// A playlist with a song that has left the library, and a radio with a password.
+pub(in crate::server::mpd) fn saved() -> Saved {
+    Saved {
+        playlists: vec![Playlist {
+            name: "Mix".into(),
+            songs: vec![3, 99, 1, 3],
+            revision: 1,
+        }],
+        radios: vec![Radio {
+            name: "FIP".into(),
+            address: "http://me:secret@radio.test/fip".into(),
+        }],
+    }
+}
+
+fn text(response: Response<'_>) -> String {
+    String::from_utf8(response.flatten().collect()).unwrap()
+}
+
+#[test]
+fn a_song_that_has_left_the_library_keeps_its_position() {
+    let listed = text(contents(&database(""), &saved(), "Mix", None, false).unwrap());
+    assert_eq!(
+        listed,
+        "file: Ann/Blue/b.flac\nfile: 0000000000000063.missing\nfile: top.flac\nfile: Ann/Blue/b.flac\n"
+    );
+}
+
+#[test]
+fn only_staff_see_the_radios() {
+    let (database, saved) = (database(""), saved());
+    let radios = |is_staff| {
+        contents(&database, &saved, RADIOS, Some(Vec::new()), is_staff)
+            .map(text)
+            .map_err(|ack| ack.code)
+    };
+    assert_eq!(
+        radios(true).unwrap(),
+        "file: http://me:secret@radio.test/fip#FIP\nName: FIP\n"
+    );
+    assert_eq!(radios(false), Err(AckCode::NotThere));
+    for is_staff in [true, false] {
+        let listed = text(names(&saved, &Stamps::default(), is_staff));
+        assert!(
+            listed.starts_with("playlist: Mix\nLast-Modified: "),
+            "{listed}"
+        );
+        assert_eq!(listed.contains(RADIOS), is_staff);
+    }
+}
+
+#[test]
+fn commands_become_edits_of_the_site() {
+    let save = |name: &str, songs: &[u64]| Ok(SavedEdit::SavePlaylist(name.into(), songs.to_vec()));
+    for (line, expected) in [
+        ("save New", save("New", &[3])),
+        ("playlistclear Mix", save("Mix", &[])),
+        ("playlistdelete Mix 1", save("Mix", &[3, 1, 3])),
+        ("playlistdelete Mix 2:", save("Mix", &[3, 99])),
+        (
+            "playlistmove Mix 0 3",
+            Ok(SavedEdit::MoveInPlaylist("Mix".into(), 0, 3)),
+        ),
+        (
+            "rename Mix New",
+            Ok(SavedEdit::RenamePlaylist("Mix".into(), "New".into())),
+        ),
+        ("rm Mix", Ok(SavedEdit::DeletePlaylist("Mix".into()))),
+        (
+            "playlistdelete \"[Radio Streams]\" 0",
+            Ok(SavedEdit::DeleteRadio("FIP".into())),
+        ),
+        ("save Mix", Err(AckCode::Exists)),
+        ("rename Mix \"[Radio Streams]\"", Err(AckCode::Exists)),
+        ("rm New", Err(AckCode::NotThere)),
+        ("playlistclear New", Err(AckCode::NotThere)),
+        ("playlistdelete Mix 4", Err(AckCode::Argument)),
+        ("playlistmove Mix 0 4", Err(AckCode::Argument)),
+    ] {
+        let Ok(Command::Stored(command)) = Command::read(line).1 else {
+            panic!("{line}")
+        };
+        let edits = edits(&view("aZ"), &saved(), &command).map_err(|ack| ack.code);
+        assert_eq!(edits, expected.map(|edit| vec![edit]), "{line}");
+    }
+    let added =
+        |at| addition(&saved(), "Mix", &[SongId(5)], Some(Place::At(at))).map_err(|ack| ack.code);
+    assert_eq!(added(1), save("Mix", &[3, 5, 99, 1, 3]));
+    assert_eq!(added(5), Err(AckCode::Argument));
+}
+
+#[test]
+fn a_radio_is_named_by_its_fragment_or_else_by_its_host() {
+    assert_eq!(
+        radio_of("http://a.test/#StreamName=Jazz FM"),
+        ("http://a.test/", "Jazz FM")
+    );
+    assert_eq!(
+        radio_of("http://me:secret@a.test?key=1"),
+        ("http://me:secret@a.test?key=1", "a.test")
+    );
+}

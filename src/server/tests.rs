@@ -1,0 +1,35 @@
+//! What the servers' tests share.
+
+use crate::announce::request::ClipCall;
+use crate::api::calls::AnyCall;
+use crate::api::error::RequestError;
+use crate::site::request::SiteCall;
+use crate::station::request::StationCall;
+
+/// A call as a mock node sees it.
+#[derive(Debug)]
+pub(super) enum MockCall {
+    Station(StationCall),
+    Site(SiteCall),
+    Clip(ClipCall),
+    Other(AnyCall),
+}
+
+impl MockCall {
+    pub(super) fn of(call: AnyCall) -> MockCall {
+        call.into_of()
+            .map(MockCall::Station)
+            .or_else(|call| call.into_of().map(MockCall::Site))
+            .or_else(|call| call.into_of().map(MockCall::Clip))
+            .unwrap_or_else(MockCall::Other)
+    }
+
+    pub(super) fn refuse(self, error: RequestError) {
+        match self {
+            MockCall::Station(call) => call.refuse(error),
+            MockCall::Site(call) => call.refuse(error),
+            MockCall::Clip(call) => call.refuse(error),
+            MockCall::Other(call) => call.refuse(error),
+        }
+    }
+}

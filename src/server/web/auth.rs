@@ -1,0 +1,201 @@
+//! Authentication for stations with a passphrase.
+//!
+//! Nodes and the web page sign their requests; scripts send a password. The check uses only the request head, before the request takes
+//! a connection slot or reaches the node.
+
+use std::cell::RefCell;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use axum::body::{Body, to_bytes};
+use axum::http::{HeaderValue, Method, Request, header};
+use axum::response::Response;
+
+use super::limiter::is_for_nodes;
+use super::{Limits, content, refused};
+use crate::api::code::ErrorCode;
+use crate::api::handle::NodeHandle;
+use crate::api::http::body;
+use crate::api::json_list::MAX_LIST_BYTES;
+pub(super) use crate::network::http_client::NONCE;
+use crate::timetable::request::MAX_SOUND_FILE_BYTES;
+use lanradio_sys::clock::Clock;
+use lanradio_sys::random::{self, RandomError};
+use lanradio_wire::keys::Password;
+use lanradio_wire::signature::{ANSWER_TAG, Signed, Signer, Verifier};
+
+/// The paths that need no authentication, because they reveal nothing about the station.
+const PUBLIC_PATHS: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
+
+/// The paths to which the command line sends files, which it signs as a whole.
+const FILE_PATHS: [&str; 3] = [
+    "/api/v1/schedule/sounds",
+    "/api/v1/schedule/import",
+    "/api/v1/schedule/holidays",
+];
+/// The timeout for receiving such a file.
+const FILE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The access that a request is granted.
+#[derive(Clone, Copy)]
+pub(super) enum Access {
+    /// The request is refused.
+    Refused,
+    /// The request is for a public path. It does not reach the node, and its connection stays pending.
+    Public,
+    /// The request has no key, and does not need one.
+    Guest,
+    /// The request has the password.
+    Password,
+    /// The request has a valid signature.
+    Signed(Signed),
+}
+
+impl Access {
+    pub(super) fn has_key(self) -> bool {
+        matches!(self, Access::Password | Access::Signed(_))
+    }
+}
+
+/// Authenticates the requests of one server.
+pub(super) struct Authenticator {
+    node: NodeHandle,
+    verifier: RefCell<Verifier>,
+    clock: Clock,
+}
+
+impl Authenticator {
+    pub(super) fn new(node: NodeHandle) -> Result<Authenticator, RandomError> {
+        let verifier = Verifier::new(random::secret()?).into();
+        Ok(Authenticator {
+            node,
+            verifier,
+            clock: Clock::new(),
+        })
+    }
+
+    /// Decides the access for a request that has arrived at the local address `at`.
+    pub(super) fn check<B>(&self, request: &Request<B>, at: SocketAddr) -> Access {
+        let Some(keys) = self.node.keys() else {
+            return Access::Guest;
+        };
+        let path = request.uri().path();
+        let method = request.method();
+        let reads = [Method::GET, Method::HEAD].contains(method);
+        if reads && (PUBLIC_PATHS.contains(&path) || path.starts_with("/page/")) {
+            return Access::Public;
+        }
+        let target = request
+            .uri()
+            .path_and_query()
+            .map_or(path, |target| target.as_str());
+        let signed =
+            self.verifier
+                .borrow_mut()
+                .verify(&keys, at, method.as_str(), target, self.clock.now());
+        let has =
+            |password| bearer(request).is_some_and(|given| keys.has_password(password, given));
+        match signed {
+            Some(signed) if signed.by == Signer::Node => Access::Signed(signed),
+            _ if is_for_nodes(path) && !(reads && path == "/programme") => Access::Refused,
+            Some(signed) => Access::Signed(signed),
+            None if has(Password::Api) || reads && path == "/metrics" && has(Password::Metrics) => {
+                Access::Password
+            }
+            // Anybody may listen, as on the multicast group, because an old internet radio cannot send a key.
+            None if reads && path == crate::station::routes::listening::STREAM => Access::Guest,
+            None if self.node.is_locked()
+                || ["/stop", "/programme", "/dismiss"].contains(&path) =>
+            {
+                Access::Refused
+            }
+            None => Access::Guest,
+        }
+    }
+
+    /// Responds to a request, and calls `route` if `access` allows it.
+    pub(super) async fn answer(
+        &self,
+        access: Access,
+        request: Request<Body>,
+        limits: Limits,
+        route: impl AsyncFnOnce(Request<Body>) -> Response,
+    ) -> Response {
+        match access {
+            Access::Refused => unauthorized(),
+            _ if request.uri().path() == NONCE && request.method() == Method::GET => content(
+                "text/plain",
+                format!("{:x}", self.verifier.borrow().nonce(self.clock.now())),
+            ),
+            Access::Signed(signed) => match with_signed_body(request, signed, limits).await {
+                Some(request) if signed.by == Signer::Node => {
+                    tagged(route(request).await, signed).await
+                }
+                Some(request) => route(request).await,
+                None => refused(
+                    ErrorCode::InvalidRequest,
+                    "the request body does not match its signature",
+                ),
+            },
+            Access::Public | Access::Guest | Access::Password => route(request).await,
+        }
+    }
+}
+
+fn bearer<B>(request: &Request<B>) -> Option<&str> {
+    let (scheme, password) = request
+        .headers()
+        .get(header::AUTHORIZATION)?
+        .to_str()
+        .ok()?
+        .split_once(' ')?;
+    scheme
+        .eq_ignore_ascii_case("bearer")
+        .then_some(password.trim())
+}
+
+fn unauthorized() -> Response {
+    let why = "this station has a passphrase: run lanradio key api, and send the password it prints as Authorization: Bearer PASSWORD";
+    let mut response = refused(ErrorCode::PasswordRequired, why);
+    response
+        .headers_mut()
+        .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+    response
+}
+
+/// Reads the body if the signature covers one. Returns `None` if it cannot be read, or does not match.
+async fn with_signed_body(
+    request: Request<Body>,
+    signed: Signed,
+    limits: Limits,
+) -> Option<Request<Body>> {
+    let Some(hash) = signed.body else {
+        return Some(request);
+    };
+    let (head, body) = request.into_parts();
+    let (timeout, limit_bytes) = if FILE_PATHS.contains(&head.uri.path()) {
+        (FILE_TIMEOUT, MAX_SOUND_FILE_BYTES)
+    } else {
+        (limits.idle, limits.body_bytes)
+    };
+    let bytes = tokio::time::timeout(timeout, body::read(body, limit_bytes))
+        .await
+        .ok()?
+        .ok()?;
+    (blake3::hash(&bytes) == hash).then(|| Request::from_parts(head, bytes.into()))
+}
+
+/// Authenticates a response to another node with a tag. Errors get none, because forging one achieves no more than dropping the response.
+async fn tagged(response: Response, signed: Signed) -> Response {
+    if !response.status().is_success() {
+        return response;
+    }
+    let (mut head, body) = response.into_parts();
+    let Ok(bytes) = to_bytes(body, MAX_LIST_BYTES).await else {
+        return refused(ErrorCode::Internal, "the response is too long to sign");
+    };
+    if let Ok(tag) = HeaderValue::from_str(&signed.answer_tag(&bytes).to_hex()) {
+        head.headers.insert(ANSWER_TAG, tag);
+    }
+    Response::from_parts(head, bytes.into())
+}

@@ -1,0 +1,130 @@
+//! Server-sent events (`EventSource` in browsers) that notify web pages of changes.
+
+use std::convert::Infallible;
+use std::iter::once;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::Query;
+use axum::http::{HeaderValue, header};
+use axum::response::Response;
+
+use super::{Client, content};
+use crate::server::news::{News, Watcher};
+use crate::station::songs::Selection;
+use lanradio_sys::clock::Clock;
+
+/// The first line of each stream, which sets the browser's reconnection delay in milliseconds.
+const RETRY: &str = "retry: 1000\n\n";
+/// The keep-alive message, so that neither end takes an idle stream for dead. It is an event because browsers do not pass comments on to
+/// pages.
+const ALIVE: &str = "event: alive\ndata: {}\n\n";
+/// The interval between keep-alive messages.
+const ALIVE_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The events that a client gets only if it asks for them.
+#[derive(serde::Deserialize)]
+pub(super) struct Topics {
+    site: Option<String>,
+}
+
+/// `GET /api/v1/events`.
+pub(super) async fn events(
+    client: Client,
+    Query(selection): Query<Selection>,
+    Query(topics): Query<Topics>,
+) -> Response {
+    let reader = Reader {
+        watcher: client.shared.node.news.watch(),
+        client,
+        selection,
+        wants_site: topics.site.is_some(),
+        known: None,
+        clock: Clock::new(),
+        unsent: Box::new(once(RETRY.into())),
+    };
+    let pieces = futures_util::stream::unfold(reader, |mut reader| async {
+        let piece = reader.next_piece().await?;
+        reader.client.shared.pace.acquire(piece.len()).await;
+        Some((Ok::<_, Infallible>(piece), reader))
+    });
+    let mut response = content("text/event-stream", Body::from_stream(pieces));
+    let no_store = HeaderValue::from_static("no-store");
+    response
+        .headers_mut()
+        .insert(header::CACHE_CONTROL, no_store);
+    response
+}
+
+type Pieces = Box<dyn Iterator<Item = Vec<u8>> + Send + Sync>;
+
+/// One client of the stream. A slow one skips the changes that happen while it reads an event.
+struct Reader {
+    client: Client,
+    watcher: Watcher,
+    selection: Selection,
+    wants_site: bool,
+    known: Option<News>,
+    clock: Clock,
+    unsent: Pieces,
+}
+
+impl Reader {
+    /// The next bytes to send; none when the node is gone.
+    async fn next_piece(&mut self) -> Option<Vec<u8>> {
+        loop {
+            // Yield to other clients between the pieces.
+            tokio::task::yield_now().await;
+            match self.unsent.next() {
+                Some(piece) if piece.is_empty() => continue,
+                Some(piece) => return Some(piece),
+                None => {}
+            }
+            let Ok(news) = tokio::time::timeout(ALIVE_INTERVAL, self.watcher.next()).await else {
+                return Some(ALIVE.into());
+            };
+            self.unsent = self.events(news?);
+        }
+    }
+
+    /// The events for what has changed since the last call.
+    fn events(&mut self, news: News) -> Pieces {
+        let known = self.known.replace(news.clone());
+        let known = known.as_ref();
+        let has_queue = known.is_some_and(|known| Arc::ptr_eq(&known.queue, &news.queue));
+        let has_rooms = known.is_some_and(|known| Arc::ptr_eq(&known.rooms, &news.rooms));
+        let queue = (!has_queue).then(|| {
+            event(
+                "queue",
+                news.queue.to_json(&self.selection, self.clock.now()),
+            )
+        });
+        let rooms = (!has_rooms).then(|| {
+            event(
+                "rooms",
+                once(serde_json::to_vec(&*news.rooms).unwrap_or_default()),
+            )
+        });
+        let has_site = known.is_some_and(|known| Arc::ptr_eq(&known.site, &news.site));
+        let site = (self.wants_site && !has_site).then(|| {
+            event(
+                "site",
+                once(serde_json::to_vec(&*news.site).unwrap_or_default()),
+            )
+        });
+        Box::new(
+            queue
+                .into_iter()
+                .flatten()
+                .chain(rooms.into_iter().flatten())
+                .chain(site.into_iter().flatten()),
+        )
+    }
+}
+
+fn event(name: &'static str, data: impl Iterator<Item = Vec<u8>>) -> impl Iterator<Item = Vec<u8>> {
+    once(format!("event: {name}\ndata: ").into())
+        .chain(data)
+        .chain(once("\n\n".into()))
+}

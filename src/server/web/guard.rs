@@ -1,0 +1,193 @@
+//! Protection against requests from other web sites (DNS rebinding and CSRF).
+//!
+//! Any browser on the network could carry a foreign site's requests. The `Host` header exposes a site that points its own name at this
+//! computer, so only names that no outsider can register are accepted. The `Origin` header names the page that requests a change, and
+//! only a page served from here may make one.
+
+use std::net::IpAddr;
+
+use axum::extract::Request;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
+use axum::response::Response;
+
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+
+/// The header with which a client shows that the request does not come from a plain HTML form.
+const NOT_A_FORM_HEADER: &str = "x-lanradio";
+/// Domains that are reserved for local networks, so nobody can register a name in them on the internet.
+const LOCAL_DOMAINS: [&str; 4] = [".local", ".lan", ".internal", ".home.arpa"];
+
+/// Adds the headers that restrict what a browser does with a response.
+pub(crate) fn with_security_headers(mut response: Response) -> Response {
+    // The web page and the stream have policies of their own.
+    for (name, value) in [
+        (
+            header::CONTENT_SECURITY_POLICY,
+            "default-src 'none'; frame-ancestors 'none'",
+        ),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::REFERRER_POLICY, "no-referrer"),
+    ] {
+        response
+            .headers_mut()
+            .entry(name)
+            .or_insert(HeaderValue::from_static(value));
+    }
+    response
+}
+
+/// Refuses a request that a foreign web site may have sent.
+pub(crate) fn check(request: &Request, names: &[String]) -> Result<(), RequestError> {
+    let headers = request.headers();
+    let named = request.uri().authority().map(|name| name.as_str());
+    let mut hosts = all(headers, &header::HOST).chain(named);
+    if let Some(foreign) = hosts.find(|host| !is_own(host, names)) {
+        let name = name_of(foreign);
+        let why = format!(
+            "{name} is not a known name of this computer: use its IP address, or start lanradio with --http-name {name}"
+        );
+        return Err(RequestError::new(ErrorCode::UnknownHost, why));
+    }
+    let changes = ![Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method());
+    if changes && !is_from_here(headers) {
+        return Err(RequestError::Forbidden(
+            "other web sites cannot make changes; use this computer's own web page, or a client such as curl",
+        ));
+    }
+    Ok(())
+}
+
+/// Refuses an upload that a plain HTML form could have sent.
+pub(crate) fn check_upload(headers: &HeaderMap) -> Result<(), RequestError> {
+    if is_form(headers) && !headers.contains_key(NOT_A_FORM_HEADER) {
+        let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
+        return Err(RequestError::new(ErrorCode::UnsupportedMediaType, why));
+    }
+    Ok(())
+}
+
+/// All values of a header. A value that is not text becomes a placeholder that matches no host or origin.
+fn all<'a>(headers: &'a HeaderMap, name: &HeaderName) -> impl Iterator<Item = &'a str> {
+    let values = headers.get_all(name).into_iter();
+    values.map(|value| value.to_str().unwrap_or("no.text"))
+}
+
+/// The name in `name:port`.
+fn name_of(host: &str) -> &str {
+    let ip = host.strip_prefix('[').and_then(|rest| rest.split_once(']'));
+    match ip {
+        Some((ip, _)) => ip.split('%').next().unwrap_or_default(),
+        None => host.split(':').next().unwrap_or_default(),
+    }
+}
+
+/// Whether `host` can only mean this computer or another one on this network: an IP address, a local name, or one of `names`.
+fn is_own(host: &str, names: &[String]) -> bool {
+    let name = name_of(host).trim_end_matches('.').to_lowercase();
+    let is_local = !name.contains('.') || LOCAL_DOMAINS.iter().any(|domain| name.ends_with(domain));
+    is_local || name.parse::<IpAddr>().is_ok() || names.contains(&name)
+}
+
+/// Whether the request has no `Origin`, or comes from a page of the same host. `Origin: null` hides the page, and counts as foreign.
+fn is_from_here(headers: &HeaderMap) -> bool {
+    let is_host = |origin: &str| {
+        let mut schemes = ["http://", "https://"].iter();
+        let address = schemes.find_map(|scheme| origin.strip_prefix(scheme));
+        address.is_some_and(|address| {
+            all(headers, &header::HOST).any(|host| host.eq_ignore_ascii_case(address))
+        })
+    };
+    all(headers, &header::ORIGIN).all(is_host)
+}
+
+/// Whether the body has a type that a plain HTML form can send. Old browsers submit forms to any host without an `Origin` header.
+pub(crate) fn is_form(headers: &HeaderMap) -> bool {
+    const FORMS: [&str; 3] = [
+        "application/x-www-form-urlencoded",
+        "multipart/form-data",
+        "text/plain",
+    ];
+    let essence = |kind: &str| {
+        kind.split(';')
+            .next()
+            .unwrap_or_default()
+            .trim()
+            .to_lowercase()
+    };
+    all(headers, &header::CONTENT_TYPE).any(|kind| FORMS.contains(&essence(kind).as_str()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_that_anybody_can_give_are_not_known() {
+        let names = ["radio.example.org".to_owned()];
+        for own in [
+            "192.168.1.7:7777",
+            "127.0.0.1",
+            "[fe80::1]:7777",
+            "[fe80::1%25eth0]",
+            "localhost:7777",
+            "kitchen",
+            "Kitchen.local:7777",
+            "kitchen.local.",
+            "kitchen.lan:7777",
+            "Radio.Example.org:80",
+            "",
+        ] {
+            assert!(is_own(own, &names), "{own}");
+        }
+        for foreign in [
+            "example.org",
+            "evil.example.org:7777",
+            "192.168.1.7.example.org",
+            "127.0.0.1.nip.io:7777",
+            "local.example",
+            "notlocal.org",
+            "lan.example.org",
+        ] {
+            assert!(!is_own(foreign, &names), "{foreign}");
+        }
+    }
+
+    #[test]
+    fn only_the_page_at_the_same_address_changes_something() {
+        let headers = |host: &str, origin: Option<&str>| {
+            let mut headers = HeaderMap::new();
+            headers.insert(header::HOST, host.parse().unwrap());
+            if let Some(origin) = origin {
+                headers.insert(header::ORIGIN, origin.parse().unwrap());
+            }
+            headers
+        };
+        let host = "kitchen.local:7777";
+        for (origin, is_fine) in [
+            (None, true),
+            (Some("http://kitchen.local:7777"), true),
+            (Some("https://Kitchen.local:7777"), true),
+            (Some("http://kitchen.local"), false),
+            (Some("http://kitchen.local:7778"), false),
+            (Some("http://example.org"), false),
+            (Some("null"), false),
+            (Some("file://"), false),
+        ] {
+            let is_from_here = is_from_here(&headers(host, origin));
+            assert_eq!(is_from_here, is_fine, "{origin:?}");
+        }
+    }
+
+    #[test]
+    fn what_a_plain_form_can_send_is_known_by_its_type() {
+        let of = |kind: &str| {
+            let mut headers = HeaderMap::new();
+            headers.insert(header::CONTENT_TYPE, kind.parse().unwrap());
+            is_form(&headers)
+        };
+        assert!(of("text/plain; charset=utf-8") && of("Multipart/Form-Data;boundary=x"));
+        assert!(of("application/x-www-form-urlencoded"));
+        assert!(!of("application/json") && !of("audio/mpeg") && !is_form(&HeaderMap::new()));
+    }
+}

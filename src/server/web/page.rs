@@ -1,0 +1,314 @@
+//! The web page, where people browse the library and control the stations and rooms.
+//!
+//! The page is a set of ES modules that use only the HTTP API. It loads them at once, so it keeps working when its node is gone; only
+//! those of the Timetable tab wait until they are needed.
+//!
+//! Their folder is named after their digest, so browsers can cache them and never mix two releases. The content security policy allows no
+//! inline code, so HTML in a title cannot run even if a module fails to treat it as text.
+
+pub(super) mod visitors;
+
+use std::net::SocketAddr;
+use std::sync::LazyLock;
+
+use axum::Router;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Path, Query};
+use axum::http::{HeaderMap, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use miniz_oxide::deflate::compress_to_vec_zlib;
+use serde::Deserialize;
+
+use super::{Client, content, refused};
+use crate::api::code::ErrorCode;
+use crate::cli::qr_code;
+
+/// `connect-src http:` lets the page reach another node when its own is gone.
+const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; \
+                      connect-src 'self' http:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
+const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
+/// zlib's default. The files are small, and a browser asks for each only once.
+const COMPRESSION_LEVEL: u8 = 6;
+
+macro_rules! files {
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("page/", $name)))),*] };
+}
+
+/// The name and the source of each file that the page loads.
+const FILES: &[(&str, &str)] = files![
+    "blake3.js",
+    "htm.min.js",
+    "main.js",
+    "model/announcements.js",
+    "model/browser.js",
+    "model/clocks.js",
+    "model/commands.js",
+    "model/covers.js",
+    "model/events.js",
+    "model/hand-over.js",
+    "model/library.js",
+    "model/listening.js",
+    "model/node.js",
+    "model/player.js",
+    "model/queue.js",
+    "model/rooms.js",
+    "model/route.js",
+    "model/session.js",
+    "model/signing.js",
+    "model/stations.js",
+    "model/store.js",
+    "model/text.js",
+    "model/timetable/dates.js",
+    "model/timetable/schedule.js",
+    "model/timetable/when.js",
+    "model/uploads.js",
+    "preact-hooks.min.js",
+    "preact.min.js",
+    "style.css",
+    "vendor.js",
+    "views/alarm.js",
+    "views/announce.js",
+    "views/app.js",
+    "views/browse.js",
+    "views/icons.js",
+    "views/items.js",
+    "views/library.js",
+    "views/loading.js",
+    "views/parts.js",
+    "views/play-menu.js",
+    "views/player.js",
+    "views/playing.js",
+    "views/queue.js",
+    "views/reorder.js",
+    "views/rooms.js",
+    "views/saved.js",
+    "views/sheet.js",
+    "views/timetable.js",
+    "views/timetable/agenda.js",
+    "views/timetable/days.js",
+    "views/timetable/fields.js",
+    "views/timetable/log.js",
+    "views/timetable/rule-form.js",
+    "views/timetable/rules.js",
+    "views/timetable/setup.js",
+    "views/timetable/tab.js",
+    "views/volume.js",
+];
+
+/// The path below which `FILES` are served.
+static FOLDER: LazyLock<String> = LazyLock::new(|| {
+    let mut digest = blake3::Hasher::new();
+    for (name, source) in FILES {
+        digest.update(served(name, source).as_bytes());
+    }
+    format!("/page/{}", &digest.finalize().to_hex()[..12])
+});
+
+/// The routes of the page's modules and style.
+pub(super) fn routes() -> Router {
+    Router::new().route("/page/{digest}/{*name}", get(file))
+}
+
+/// `GET /`.
+pub(super) async fn page(client: Client) -> Response {
+    let headers = [
+        (header::CONTENT_SECURITY_POLICY, POLICY),
+        (header::CACHE_CONTROL, "no-store"),
+    ];
+    let html = html(client.shared.node.keys().is_some());
+    (headers, content("text/html; charset=utf-8", html)).into_response()
+}
+
+fn html(has_passphrase: bool) -> String {
+    let modules = FILES
+        .iter()
+        .filter(|(name, _)| name.ends_with(".js") && !is_loaded_later(name));
+    let preloads: Vec<String> = modules
+        .map(|(name, _)| format!(r#"<link rel="modulepreload" href="{}/{name}">"#, *FOLDER))
+        .collect();
+    include_str!("page/page.html")
+        .replace("{{preloads}}", &preloads.join("\n"))
+        .replace("{{folder}}", &FOLDER)
+        .replace("{{key}}", if has_passphrase { "set" } else { "none" })
+}
+
+/// Whether the page imports this module only when it needs the Timetable tab.
+fn is_loaded_later(name: &str) -> bool {
+    name.contains("/timetable/")
+}
+
+/// `GET /page/{digest}/{name}`.
+async fn file(Path((digest, name)): Path<(String, String)>, headers: HeaderMap) -> Response {
+    let is_current = FOLDER.strip_prefix("/page/") == Some(&digest);
+    let Some((_, source)) = FILES.iter().find(|(known, _)| is_current && *known == name) else {
+        return refused(
+            ErrorCode::NotFound,
+            "this release has no such file; reload the web page",
+        );
+    };
+    let kind = if name.ends_with(".css") {
+        "text/css; charset=utf-8"
+    } else {
+        JAVASCRIPT
+    };
+    let caching = [
+        (header::CACHE_CONTROL, "max-age=31536000, immutable"),
+        (header::VARY, "accept-encoding"),
+    ];
+    let text = served(&name, source);
+    if !accepts_deflate(&headers) {
+        return (caching, content(kind, text)).into_response();
+    }
+    let compressed = compress_to_vec_zlib(text.as_bytes(), COMPRESSION_LEVEL);
+    let encoding = [(header::CONTENT_ENCODING, "deflate")];
+    (caching, encoding, content(kind, compressed)).into_response()
+}
+
+/// Whether the client accepts `deflate` without a weight, as browsers do. A weight may be meant as a refusal, so it gets plain text.
+fn accepts_deflate(headers: &HeaderMap) -> bool {
+    let accepted = headers
+        .get(header::ACCEPT_ENCODING)
+        .and_then(|value| value.to_str().ok());
+    accepted.is_some_and(|list| list.split(',').any(|coding| coding.trim() == "deflate"))
+}
+
+/// A file as the browser gets it. Vendored files are kept unchanged in the repository, and are adapted to the other modules here.
+fn served(name: &str, source: &str) -> String {
+    match name {
+        "blake3.js" => without_comments(source) + "export { blake3 };\n",
+        "preact-hooks.min.js" => source.replace(r#"from"preact""#, r#"from"./preact.min.js""#),
+        _ if name.ends_with(".min.js") => source.into(),
+        _ => without_comments(source),
+    }
+}
+
+/// Empties the lines that hold only a comment, and drops the indentation. Together they are a quarter of the page. Line numbers stay.
+fn without_comments(source: &str) -> String {
+    let is_comment = |line: &str| {
+        line == "*"
+            || ["//", "* ", "*/"].iter().any(|mark| line.starts_with(mark))
+            || line.starts_with("/*") && line.find("*/").is_none_or(|end| end + 2 == line.len())
+    };
+    let lines = source.lines().map(str::trim_start);
+    lines
+        .flat_map(|line| [if is_comment(line) { "" } else { line }, "\n"])
+        .collect()
+}
+
+/// `GET /opus-decoder.js`: libopus as WebAssembly, which the page loads when the user starts to listen. Its licence is beside the file.
+pub(super) async fn decoder() -> Response {
+    content(JAVASCRIPT, include_str!("page/opus-decoder.min.js"))
+}
+
+#[derive(Deserialize)]
+pub(super) struct QrQuery {
+    address: SocketAddr,
+}
+
+/// `GET /qr.svg?address=192.0.2.7:7777`: the address of a web page as a QR code.
+pub(super) async fn qr_code(query: Result<Query<QrQuery>, QueryRejection>) -> Response {
+    let svg = query
+        .ok()
+        .and_then(|Query(query)| qr_code::svg(&format!("http://{}", query.address)));
+    match svg {
+        Some(svg) => content("image/svg+xml", svg),
+        None => refused(
+            ErrorCode::InvalidRequest,
+            "address must be an IP address and a port, as in ?address=192.0.2.7:7777",
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    /// The first load may take 150 kB. The rest is for the HTTP headers and the first events.
+    const MAX_SENT_BYTES: usize = 90_000;
+
+    /// The status and the body that a client gets which accepts these encodings.
+    fn fetch(digest: &str, name: &str, encodings: &str) -> (u16, Vec<u8>) {
+        let headers = HeaderMap::from_iter([(header::ACCEPT_ENCODING, encodings.parse().unwrap())]);
+        let response = file(Path((digest.into(), name.into())), headers)
+            .now_or_never()
+            .unwrap();
+        let status = response.status().as_u16();
+        let body = axum::body::to_bytes(response.into_body(), usize::MAX).now_or_never();
+        (status, body.unwrap().unwrap().into())
+    }
+
+    fn digest() -> &'static str {
+        FOLDER.strip_prefix("/page/").unwrap()
+    }
+
+    #[test]
+    fn the_page_is_small() {
+        let mut sent_bytes = html(false).len();
+        for (name, _) in FILES {
+            let (_, compressed) = fetch(digest(), name, "gzip, deflate");
+            let inflated = miniz_oxide::inflate::decompress_to_vec_zlib(&compressed).unwrap();
+            assert_eq!(
+                fetch(digest(), name, "gzip, deflate;q=0"),
+                (200, inflated),
+                "{name}"
+            );
+            if !is_loaded_later(name) {
+                sent_bytes += compressed.len();
+            }
+        }
+        assert!(sent_bytes < MAX_SENT_BYTES, "{sent_bytes} bytes");
+    }
+
+    #[test]
+    fn the_page_loads_nothing_from_elsewhere_and_only_the_timetable_later() {
+        let files = FILES.iter().map(|(name, source)| served(name, source));
+        let all = html(false) + &files.collect::<String>();
+        for elsewhere in ["src=\"http", "href=\"http", "@import", "url("] {
+            assert!(!all.contains(elsewhere), "{elsewhere}");
+        }
+        assert_eq!(all.matches("import(").count(), 1);
+        assert!(!html(false).contains("/timetable/"));
+        assert!(!html(false).contains("{{"), "a placeholder is left");
+    }
+
+    #[test]
+    fn no_module_inserts_html() {
+        for (name, source) in FILES.iter().filter(|(name, _)| *name != "preact.min.js") {
+            assert!(!source.to_lowercase().contains("innerhtml"), "{name}");
+        }
+    }
+
+    #[test]
+    fn every_imported_module_is_served() {
+        for (name, source) in FILES {
+            for rest in served(name, source).split(" from '").skip(1) {
+                let (relative, _) = rest.split_once('\'').unwrap();
+                let mut parts: Vec<&str> = name.split('/').collect();
+                parts.truncate(parts.len() - 1 - relative.matches("../").count());
+                parts.push(relative.trim_start_matches(['.', '/']));
+                let path = parts.join("/");
+                let is_served = FILES.iter().any(|(known, _)| *known == path);
+                assert!(is_served, "{name} imports {path}");
+                let is_early = is_loaded_later(&path) && !is_loaded_later(name);
+                assert!(!is_early, "{name} brings {path} into the first load");
+            }
+        }
+    }
+
+    #[test]
+    fn files_of_another_release_are_not_found() {
+        assert_eq!(fetch(digest(), "model/node.js", "").0, 200);
+        assert_eq!(fetch(digest(), "../page.rs", "").0, 404);
+        assert_eq!(fetch("0123456789ab", "model/node.js", "").0, 404);
+    }
+
+    #[test]
+    fn only_whole_lines_of_comment_are_dropped() {
+        let source = "// a\n/**\n * b\n *\n */\n  /** c */\n  /** d */ (e) // f\n*, g {}\n";
+        let expected = "\n\n\n\n\n\n/** d */ (e) // f\n*, g {}\n";
+        assert_eq!(without_comments(source), expected);
+    }
+}

@@ -1,0 +1,182 @@
+//! Tests of the HTTP server against a mock node, with well-behaved and misbehaving clients.
+
+mod api;
+mod connections;
+mod refusals;
+mod signatures;
+mod transfers;
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+
+use super::*;
+use crate::announce::request::ClipCall;
+use crate::api::error::RequestError;
+use crate::api::json_list::JsonList;
+use crate::api::request::{Call, Done};
+use crate::key::passphrase::Passphrase;
+use crate::monitor::status::Role;
+use crate::network::http_client::{self, FetchError, Home, Job, fetch};
+use crate::server::news::{News, Queue, Room, Rooms};
+use crate::server::tests::MockCall;
+use crate::sources::upload::uploads::{Place, Progress};
+use crate::station::request::StationCall;
+use crate::station::request::*;
+use crate::station::songs::Songs;
+use crate::station::songs::tests::{song, states};
+use lanradio_core::station::node::ProposalFormat;
+use lanradio_core::station::queue::{self, EntryId};
+use lanradio_core::station::replication::PlanRequest;
+use lanradio_sys::clock::Clock;
+use lanradio_sys::thread;
+use lanradio_sys::wait::Waiter;
+use lanradio_wire::NodeId;
+use lanradio_wire::PlanDigest;
+use lanradio_wire::TrackId;
+use lanradio_wire::block::Block;
+use lanradio_wire::command::{Change, Refusal};
+use lanradio_wire::keys::{Key, Keyring};
+use lanradio_wire::room::VolumeChange;
+use lanradio_wire::signature::sign;
+
+/// Longer than anything takes, on any machine.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// So short that a test can wait until they are over, and long enough for a busy machine to answer in time.
+const SHORT: Limits = Limits {
+    connections: 6,
+    nodes: 6,
+    pages: 6,
+    people: 6,
+    streams: 6,
+    head_bytes: 8 << 10,
+    body_bytes: 1_000,
+    file_bytes: 1_000_000,
+    uploads: 2,
+    head: Duration::from_millis(1_500),
+    idle: Duration::from_millis(1_500),
+    answer: Duration::from_millis(1_500),
+    command: Duration::from_millis(1_500),
+};
+
+/// The document with which [`accept`] responds to `GET /status` and `GET /programme`.
+const FINE: &[u8] = br#"{"fine":true,"songs":[]}"#;
+
+/// Starts a server whose requests go to `handle`, on a thread of its own, until the server is gone.
+fn serve(limits: Limits, handle: impl FnMut(MockCall) + Send + 'static) -> HttpServer {
+    serve_behind(None, limits, handle)
+}
+
+fn serve_behind(
+    passphrase: Option<Passphrase>,
+    limits: Limits,
+    mut handle: impl FnMut(MockCall) + Send + 'static,
+) -> HttpServer {
+    let waiter = Waiter::new().unwrap();
+    let any = SocketAddr::from(([127, 0, 0, 1], 0));
+    let (node, requests) = NodeHandle::new(waiter.waker());
+    let node = node.with_passphrase(passphrase, false);
+    let server = HttpServer::start(&EventLoop::start().unwrap(), any, node, limits).unwrap();
+    thread::spawn("answers", move || {
+        requests
+            .iter()
+            .for_each(|envelope| handle(MockCall::of(envelope.call)));
+        drop(waiter);
+    })
+    .unwrap();
+    server
+}
+
+fn ask(server: &HttpServer, path: &str, body: Option<&[u8]>) -> Result<Vec<u8>, FetchError> {
+    let job = Job {
+        key: 1,
+        addr: server.local_addr(),
+        path: path.into(),
+        body: body.map(<[u8]>::to_vec),
+        limit_bytes: 5_000,
+        timeout: PATIENCE,
+    };
+    fetch(&job, u32::MAX)
+}
+
+/// A node that grants every request, with the least possible content.
+fn accept(call: MockCall) {
+    let fine = || {
+        JsonList::new(
+            &serde_json::json!({ "fine": true }),
+            "songs",
+            std::iter::empty::<Option<()>>(),
+        )
+    };
+    let MockCall::Station(call) = call else {
+        let MockCall::Clip(ClipCall::CancelClips(call)) = call else {
+            panic!("{call:?}")
+        };
+        return call.reply.send(Ok(0));
+    };
+    match call {
+        StationCall::GetStatus(Call { reply, .. })
+        | StationCall::GetProgramme(Call { reply, .. }) => reply.send(Ok(fine())),
+        StationCall::Propose(Call { reply, .. })
+        | StationCall::MayUpload(Call { reply, .. })
+        | StationCall::MayAnnounce(Call { reply, .. })
+        | StationCall::AddUpload(Call { reply, .. })
+        | StationCall::Stop(Call { reply, .. }) => reply.send(Ok(())),
+        StationCall::ChangeQueue(call) => call.reply.send(Ok(Done::PLAIN)),
+        StationCall::GetAnnouncements(call) => call.reply.send(Ok(Vec::new())),
+        StationCall::GetPlan(call) => call.reply.send(Ok(Vec::new())),
+        StationCall::GetOnAir(call) => call.reply.send(Ok(None)),
+        StationCall::GetFrames(call) => call.reply.send(Ok(FrameRun {
+            bytes: Vec::new(),
+            next: 0,
+            is_last: true,
+        })),
+        other => panic!("{other:?}"),
+    }
+}
+
+/// A node that holds on to its requests, and never responds.
+fn never_respond() -> impl FnMut(MockCall) + Send {
+    let mut waiting = Vec::new();
+    move |call| waiting.push(call)
+}
+
+fn status_of(result: Result<Vec<u8>, FetchError>) -> u16 {
+    match result {
+        Ok(_) => 200,
+        Err(FetchError::Refused { status, .. }) => status,
+        Err(error) => panic!("{error}"),
+    }
+}
+
+/// Bytes that a connection answers with, until it is closed.
+fn read_all(mut stream: &TcpStream) -> Vec<u8> {
+    let mut said = Vec::new();
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    let _reset = stream.read_to_end(&mut said);
+    said
+}
+
+/// The status of an answer, and what it says is wrong: every refusal is JSON, of the length that it names.
+fn refusal_of(said: &[u8]) -> (u16, String) {
+    let said = std::str::from_utf8(said).unwrap();
+    let (head, body) = said.split_once("\r\n\r\n").expect("a head and a body");
+    let head = head.to_lowercase();
+    assert!(head.contains("content-type: application/json"), "{head}");
+    let length = format!("content-length: {}", body.len());
+    assert!(head.contains(&length), "{head}\n{body}");
+    let told: serde_json::Value = serde_json::from_str(body).unwrap();
+    let code: ErrorCode = serde_json::from_value(told["code"].clone()).unwrap();
+    assert_eq!(code.http_status().to_string(), head[9..12]);
+    let why = told["error"].as_str().unwrap();
+    (head[9..12].parse().unwrap(), why.to_owned())
+}
+
+/// Sends the head of a request, and some of its body.
+fn begin(server: &HttpServer, request: &str, body: &[u8]) -> TcpStream {
+    let mut stream = TcpStream::connect(server.local_addr()).unwrap();
+    let head = request.replace('\n', "\r\n");
+    write!(stream, "{head}\r\nhost: x\r\n\r\n").unwrap();
+    let _refused_early = stream.write_all(body);
+    stream
+}

@@ -1,0 +1,110 @@
+//! Formatting of a site's rooms as a table.
+
+use crate::console::title_of;
+use crate::monitor::table::columns;
+use crate::site::report::{Report, Room, Speaker};
+use lanradio_sys::terminal::sanitize;
+
+/// What stands for the unnamed station in the table and on the command line.
+pub(super) const UNNAMED: &str = "-";
+/// The number of digits of an id that are shown. Commands accept this prefix in place of the whole id.
+const ID_DIGITS: usize = 8;
+
+/// One line for each speaker, and then one for each station.
+pub(super) fn table(report: &Report) -> String {
+    if report.rooms.is_empty() {
+        return "no rooms; run lanradio listen on a computer with speakers\n".into();
+    }
+    let mut rows = vec![
+        [
+            "room", "station", "volume", "channel", "delay", "id", "version", "state",
+        ]
+        .map(String::from),
+    ];
+    for room in &report.rooms {
+        rows.extend(room.speakers.iter().map(|speaker| row(room, speaker)));
+    }
+    let name = report
+        .name
+        .iter()
+        .map(|name| format!("{}\n\n", sanitize(name)));
+    name.collect::<String>() + &columns(&rows) + &stations(report)
+}
+
+fn row(room: &Room, speaker: &Speaker) -> [String; 8] {
+    let volume = match (speaker.muted, speaker.volume_percent) {
+        (true, _) => "muted".into(),
+        (false, Some(percent)) => format!("{percent} %"),
+        (false, None) => "?".into(),
+    };
+    let state = match (speaker.address, speaker.outdated) {
+        (_, true) => "older release".into(),
+        (Some(address), _) => format!("online at {address}"),
+        (None, _) => "offline".into(),
+    };
+    let station = if room.off {
+        "off"
+    } else {
+        room.station.as_deref().unwrap_or(UNNAMED)
+    };
+    [
+        sanitize(&room.name),
+        sanitize(station),
+        volume,
+        speaker.channel.as_str().into(),
+        format!("{} ms", speaker.delay_ms),
+        sanitize(&speaker.id).chars().take(ID_DIGITS).collect(),
+        sanitize(speaker.version.as_deref().unwrap_or("?")),
+        state,
+    ]
+}
+
+/// The table of stations. It is left out if the unnamed station is the only one, because `status` shows that in more detail.
+fn stations(report: &Report) -> String {
+    if report.stations.len() < 2 {
+        return String::new();
+    }
+    let mut rows = vec![["station", "playing"].map(String::from)];
+    rows.extend(report.stations.iter().map(|station| {
+        let playing = match (station.on_air, station.paused) {
+            (false, _) => "(not on air)".into(),
+            (true, true) => "(paused)".into(),
+            (true, false) => title_of(&station.title, &station.artist),
+        };
+        [
+            sanitize(station.name.as_deref().unwrap_or(UNNAMED)),
+            sanitize(&playing),
+        ]
+    }));
+    format!("\n{}", columns(&rows))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn pairs_offline_rooms_and_stations_are_listed() {
+        let speaker = |id, channel| json!({ "id": id, "address": "10.0.0.2", "volume_percent": 80, "channel": channel, "version": "0.1.3" });
+        let report = json!({
+            "rooms": [
+                { "name": "Café\u{1b}[31m", "station": "jazz", "speakers": [speaker("0123456789", "left"), speaker("abcdef0123", "right")] },
+                { "name": "hall", "off": true, "speakers": [{ "id": "ffff0000", "muted": true, "delay_ms": -20.5 }] },
+            ],
+            "stations": [{}, { "name": "jazz", "on_air": true, "title": "So What" }],
+        });
+        let expected = "\
+room  station  volume  channel  delay     id        version  state
+Café  jazz     80 %    left     0 ms      01234567  0.1.3    online at 10.0.0.2
+Café  jazz     80 %    right    0 ms      abcdef01  0.1.3    online at 10.0.0.2
+hall  off      muted   stereo   -20.5 ms  ffff0000  ?        offline
+
+station  playing
+-        (not on air)
+jazz     So What
+";
+        assert_eq!(table(&serde_json::from_value(report).unwrap()), expected);
+    }
+}

@@ -1,0 +1,326 @@
+//! The document of `GET /api/v1/site` and `lanradio rooms --json`. `docs/api.md` describes its fields.
+
+use std::net::{IpAddr, SocketAddr};
+
+use serde::{Deserialize, Serialize};
+
+use crate::timetable::report::Summary;
+use crate::version::EARLY_RELEASES;
+use lanradio_core::site::{self, Kind, Member, Site, View};
+use lanradio_core::station::directory::Directory;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::at_port;
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::site::{Channel, Playback};
+
+/// The site as one node sees it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    /// The site's name.
+    pub name: Option<String>,
+    /// The limit for rooms that have none of their own.
+    pub max_volume_percent: Option<u16>,
+    /// Whether the site has a passphrase.
+    pub key: bool,
+    /// How many resident nodes are running.
+    pub residents: usize,
+    /// The rooms, sorted by name.
+    pub rooms: Vec<Room>,
+    /// The stations, sorted by name. The unnamed one is first.
+    pub stations: Vec<Station>,
+    /// The site's music.
+    pub library: Library,
+    /// The saved playlists, sorted by name.
+    pub playlists: Vec<Playlist>,
+    /// The saved radios, sorted by name.
+    pub radios: Vec<Radio>,
+    /// Whether clients that are not staff are limited to searching and wishing.
+    pub guests: bool,
+    /// How many wishes of one guest can wait in a queue.
+    pub wish_limit: u16,
+    /// The state of the timetable and the alarm.
+    pub timetable: Summary,
+}
+
+/// The state of the library.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Library {
+    /// The number of songs.
+    pub songs: usize,
+    /// Whether any computer is scanning its folders.
+    pub scanning: bool,
+    /// Changes whenever the songs do.
+    pub revision: u64,
+}
+
+/// A saved playlist.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Playlist {
+    /// The playlist's name.
+    pub name: String,
+    /// The number of songs.
+    pub songs: usize,
+    /// Changes whenever the songs do.
+    pub revision: u64,
+}
+
+/// A saved radio. Its address is left out, because it may contain a password.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Radio {
+    /// The radio's name.
+    pub name: String,
+}
+
+/// A room. Its settings are those of its first speaker that is online.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Room {
+    /// The id of its first speaker.
+    pub id: String,
+    /// The room's name.
+    pub name: String,
+    /// Whether at least one of its speakers is running.
+    pub online: bool,
+    /// Its station; `None` if that is the unnamed one, or the room is off.
+    pub station: Option<String>,
+    /// Whether it is tuned to no station.
+    pub off: bool,
+    /// Whether `lanradio tune` can move it.
+    pub movable: bool,
+    /// Its volume; `None` for a room that runs the first release.
+    pub volume_percent: Option<u16>,
+    /// Whether it is muted.
+    pub muted: bool,
+    /// Its speakers, sorted by id.
+    pub speakers: Vec<Speaker>,
+}
+
+/// One output of one computer.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Speaker {
+    /// The speaker's id.
+    pub id: String,
+    /// Whether it is running.
+    pub online: bool,
+    /// Whether it is resident, and so stays listed while it is offline.
+    pub resident: bool,
+    /// Whether it runs an earlier release, which does not support sites.
+    pub outdated: bool,
+    /// Its version of lanradio; `None` while it is offline.
+    pub version: Option<String>,
+    /// The address of its computer; `None` if it is offline or outdated.
+    pub address: Option<IpAddr>,
+    /// Its volume; `None` if it runs the first release.
+    pub volume_percent: Option<u16>,
+    /// Whether it is muted.
+    pub muted: bool,
+    /// The limit for its volume.
+    pub max_volume_percent: u16,
+    /// How much later it plays than the others.
+    pub delay_ms: f64,
+    /// The part of the stereo signal that it plays.
+    pub channel: Channel,
+    /// The names of the settings that are fixed by its command-line flags.
+    pub fixed: Vec<String>,
+}
+
+/// A station, on air or not.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Station {
+    /// The station's name; `None` for the unnamed one.
+    pub name: Option<String>,
+    /// Whether it has a leader.
+    pub on_air: bool,
+    /// Whether it is paused.
+    pub paused: bool,
+    /// The title of the current song; may be empty.
+    pub title: String,
+    /// The artist of the current song; may be empty.
+    pub artist: String,
+    /// The web page of one of its nodes.
+    pub page: Option<String>,
+    /// Whether the node that made this report is tuned to it.
+    pub is_here: bool,
+}
+
+impl Report {
+    /// The report of a node whose web page is at `page`, and that is tuned to `own_station`.
+    pub(crate) fn new(
+        view: &View,
+        directory: &Directory,
+        (page, own_station): (SocketAddr, Option<&str>),
+        key: bool,
+    ) -> Report {
+        // A station of released nodes is known only from its listing.
+        let listed = directory
+            .names()
+            .into_iter()
+            .filter(|name| view.station(name).is_none());
+        let listed: Vec<_> = listed
+            .map(|name| site::Station {
+                name: name.into(),
+                playback: Playback::Waiting,
+                node: None,
+            })
+            .collect();
+        let stations = view.stations.iter().chain(&listed).map(|station| Station {
+            is_here: own_station.is_some_and(|own| is_same_name(own, &station.name)),
+            ..Station::new(station, directory, page)
+        });
+        Report {
+            name: view.name.as_deref().map(sanitize),
+            max_volume_percent: view.max_volume,
+            key,
+            residents: view.residents,
+            rooms: view
+                .rooms
+                .iter()
+                .map(|room| Room::new(room, page.ip()))
+                .collect(),
+            stations: stations.collect(),
+            ..Report::default()
+        }
+    }
+
+    /// Adds the library, the playlists, the radios and the settings for guests.
+    #[must_use]
+    pub(crate) fn with_music(self, site: &Site, library: Library) -> Report {
+        let saved = site.saved();
+        let guests = site.guests();
+        let playlists = saved.playlists.iter().map(|playlist| Playlist {
+            name: playlist.name.clone(),
+            songs: playlist.songs.len(),
+            revision: playlist.revision,
+        });
+        let radios = saved.radios.iter().map(|radio| Radio {
+            name: radio.name.clone(),
+        });
+        Report {
+            library,
+            playlists: playlists.collect(),
+            radios: radios.collect(),
+            guests: guests.is_on,
+            wish_limit: guests.wish_limit,
+            ..self
+        }
+    }
+
+    /// Whether this station is on air with only nodes of earlier releases, so that no node of the site knows its rooms.
+    pub(crate) fn has_only_released_nodes(&self, station: Option<&str>) -> bool {
+        let is_wanted = |known: &&Station| {
+            let name = known.name.as_deref().unwrap_or_default();
+            is_same_name(name, station.unwrap_or_default())
+        };
+        let mut listed = self.stations.iter().filter(is_wanted);
+        listed.any(|known| known.on_air && known.page.is_none())
+            && !self
+                .rooms
+                .iter()
+                .any(|room| room.online && room.is_on(station))
+    }
+}
+
+impl Room {
+    /// Whether it is tuned to this station; `None` is the unnamed one.
+    pub(crate) fn is_on(&self, station: Option<&str>) -> bool {
+        !self.off
+            && is_same_name(
+                self.station.as_deref().unwrap_or_default(),
+                station.unwrap_or_default(),
+            )
+    }
+
+    fn new(room: &site::Room, own: IpAddr) -> Room {
+        let main = room.main();
+        Room {
+            id: room.id().to_string(),
+            name: sanitize(room.name()),
+            online: main.is_online(),
+            station: main.station.as_deref().and_then(named),
+            off: main.station.is_none(),
+            movable: room
+                .members
+                .iter()
+                .all(|member| !member.speaker.fixed.station),
+            volume_percent: percent(main),
+            muted: main.speaker.volume.is_muted,
+            speakers: room
+                .members
+                .iter()
+                .map(|member| Speaker::new(member, own))
+                .collect(),
+        }
+    }
+}
+
+impl Speaker {
+    fn new(member: &Member, own: IpAddr) -> Speaker {
+        let speaker = member.speaker;
+        let fixed = member.speaker.fixed;
+        let fixed = [
+            ("name", fixed.name),
+            ("station", fixed.station),
+            ("delay", fixed.delay),
+            ("channel", fixed.channel),
+        ];
+        Speaker {
+            id: speaker.id.to_string(),
+            online: member.is_online(),
+            resident: member.kind == Kind::Resident,
+            outdated: member.is_released(),
+            version: member
+                .is_online()
+                .then(|| sanitize(member.version.as_deref().unwrap_or(EARLY_RELEASES))),
+            address: member
+                .node
+                .map(|node| node.addr.map_or(own, |addr| addr.ip())),
+            volume_percent: percent(member),
+            muted: speaker.volume.is_muted,
+            max_volume_percent: speaker.max_volume,
+            delay_ms: speaker.delay_us as f64 / 1e3,
+            channel: speaker.channel,
+            fixed: fixed
+                .into_iter()
+                .filter(|(_, is_fixed)| *is_fixed)
+                .map(|(name, _)| name.into())
+                .collect(),
+        }
+    }
+}
+
+impl Station {
+    fn new(station: &site::Station, directory: &Directory, own_page: SocketAddr) -> Station {
+        let listing = directory.listing_of(&station.name);
+        let page = station.node.map(|node| {
+            node.addr
+                .map_or(own_page, |addr| at_port(addr, node.http_port))
+        });
+        Station {
+            name: named(&station.name),
+            on_air: listing.is_some() || station.playback != Playback::Waiting,
+            paused: station.playback == Playback::Paused,
+            title: listing
+                .map(|listing| sanitize(&listing.title))
+                .unwrap_or_default(),
+            artist: listing
+                .map(|listing| sanitize(&listing.artist))
+                .unwrap_or_default(),
+            page: page.and_then(crate::api::page_url::page),
+            is_here: false,
+        }
+    }
+}
+
+fn named(station: &str) -> Option<String> {
+    (!station.is_empty()).then(|| sanitize(station))
+}
+
+fn percent(member: &Member) -> Option<u16> {
+    (member.kind != Kind::Released { has_volume: false }).then_some(member.speaker.volume.percent)
+}

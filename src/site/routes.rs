@@ -1,0 +1,246 @@
+//! The routes of the site, and those that reach another station through this node.
+
+pub(crate) mod saved;
+
+use axum::body::Body;
+use axum::extract::{Path, RawQuery};
+use axum::http::HeaderMap;
+use serde::Deserialize;
+
+use crate::api::error::RequestError;
+use crate::api::http::body::{arguments, json_body};
+use crate::api::http::client::Client;
+use crate::api::http::response::{HttpResult, JSON, content};
+use crate::site::backup;
+use crate::site::request::{EditSite, ExportSite, ForwardCommand, ForwardQuery, GetRole, GetSite};
+use crate::station::routes::commands::{self, MAX_BYTES};
+use lanradio_core::site::Edit;
+use lanradio_wire::site::Channel;
+
+/// What stands for the unnamed station, which a path cannot name otherwise.
+const UNNAMED: &str = "-";
+/// The largest backup, with full playlists and a full timetable.
+const MAX_BACKUP_BYTES: usize = 4 << 20;
+const COMMANDS: &str = "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, guests, wish-limit, import";
+
+/// The arguments of all commands.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Arguments {
+    id: Option<String>,
+    room: Option<String>,
+    /// The station's name; empty for the unnamed one.
+    station: Option<String>,
+    off: bool,
+    all: bool,
+    name: Option<String>,
+    percent: Option<u16>,
+    by: Option<i16>,
+    muted: Option<bool>,
+    delay_ms: Option<f64>,
+    channel: Option<Channel>,
+    on: Option<bool>,
+    limit: Option<u16>,
+}
+
+/// `GET /api/v1/me`.
+pub(crate) async fn me(client: Client) -> HttpResult {
+    client.call_for_json(GetRole).await
+}
+
+/// `GET /api/v1/site`.
+pub(crate) async fn show(client: Client) -> HttpResult {
+    client.call_for_json(GetSite).await
+}
+
+/// `GET /api/v1/site/export`.
+pub(crate) async fn export(client: Client) -> HttpResult {
+    let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
+    client.require_staff(why).await?;
+    Ok(content(JSON, client.call(ExportSite).await?))
+}
+
+/// `POST /api/v1/site/import`.
+pub(crate) async fn import(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let bytes = json_body(&client, &headers, body, MAX_BACKUP_BYTES).await?;
+    let values = backup::parse(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))?;
+    let number = commands::number(None)?;
+    client
+        .call_for_json(EditSite {
+            number,
+            edit: Edit::Import(values),
+        })
+        .await
+}
+
+/// `POST /api/v1/site/{command}`.
+pub(crate) async fn command(
+    client: Client,
+    Path(name): Path<String>,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
+    let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
+    let number = commands::number(given.id.as_deref())?;
+    let edit = edit(&name, given).map_err(RequestError::Invalid)?;
+    client.call_for_json(EditSite { number, edit }).await
+}
+
+/// `GET /api/v1/stations/{station}/queue`.
+pub(crate) async fn queue(
+    client: Client,
+    Path(station): Path<String>,
+    RawQuery(query): RawQuery,
+) -> HttpResult {
+    let request = ForwardQuery {
+        station: station_name(station),
+        path: format!("/api/v1/queue?{}", query.unwrap_or_default()),
+    };
+    Ok(content(JSON, client.call(request).await?))
+}
+
+/// `POST /api/v1/stations/{station}/{command}`.
+pub(crate) async fn station_command(
+    client: Client,
+    Path((station, name)): Path<(String, String)>,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
+    // The other node trusts this one as a member, so only these commands may be forwarded.
+    if !commands::COMMANDS.split(", ").any(|known| known == name) {
+        return Err(RequestError::Invalid(format!(
+            "unknown command; the commands are {}",
+            commands::COMMANDS
+        )));
+    }
+    forward_command(&client, station, &name, &headers, body).await
+}
+
+/// Passes a command to a node of the station that the path names.
+pub(crate) async fn forward_command(
+    client: &Client,
+    station: String,
+    command: &str,
+    headers: &HeaderMap,
+    body: Body,
+) -> HttpResult {
+    let request = ForwardCommand {
+        station: station_name(station),
+        path: format!("/api/v1/{command}"),
+        body: json_body(client, headers, body, MAX_BYTES).await?,
+    };
+    Ok(content(JSON, client.call(request).await?))
+}
+
+/// Translates a station's name in a request, in which `-` means the unnamed one.
+pub(crate) fn station_name(word: String) -> String {
+    if word == UNNAMED { String::new() } else { word }
+}
+
+fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
+    given.station = given.station.map(station_name);
+    let needs = |what: &str| format!("{command} needs {what}");
+    let room = || {
+        given
+            .room
+            .clone()
+            .ok_or_else(|| needs("a room: a name or an id from GET /api/v1/site"))
+    };
+    Ok(match command {
+        "tune" if given.station.is_some() == given.off => {
+            return Err(needs("either station (\"\" for the unnamed one) or off"));
+        }
+        "tune" => Edit::Tune(room()?, given.station),
+        "volume" => {
+            let change = commands::volume(given.percent, given.by, given.muted)?;
+            match (given.room, given.station, given.all) {
+                (Some(room), None, false) => Edit::Volume(room, change),
+                (None, station @ Some(_), false) | (None, station @ None, true) => {
+                    Edit::Volumes(station, change)
+                }
+                _ => return Err(needs("one of room, station and all")),
+            }
+        }
+        "rename" => Edit::Rename(room()?, given.name),
+        "delay" => {
+            let delay_ms = given.delay_ms.ok_or_else(|| needs("delay_ms"))?;
+            Edit::Delay(room()?, (delay_ms * 1e3).round() as i64)
+        }
+        "channel" => Edit::Channel(
+            room()?,
+            given
+                .channel
+                .ok_or_else(|| needs("a channel: stereo, mono, left or right"))?,
+        ),
+        "remove" => Edit::Remove(room()?),
+        "remove-station" => Edit::RemoveStation(given.station.ok_or_else(|| needs("a station"))?),
+        "name" => Edit::SiteName(given.name),
+        "max-volume" => Edit::MaxVolume(given.percent),
+        "guests" => Edit::Guests(given.on.ok_or_else(|| needs("on: true or false"))?),
+        "wish-limit" => Edit::WishLimit(given.limit.ok_or_else(|| needs("a limit"))?),
+        _ => return Err(format!("unknown command; the commands are {COMMANDS}")),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use lanradio_wire::room::VolumeChange::{By, To};
+
+    use super::*;
+
+    #[test]
+    fn commands_need_their_arguments() {
+        let bar = || "bar".to_owned();
+        let table = [
+            (
+                "tune",
+                r#"{"room":"bar","station":""}"#,
+                Ok(Edit::Tune(bar(), Some(String::new()))),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","off":true}"#,
+                Ok(Edit::Tune(bar(), None)),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","station":"-"}"#,
+                Ok(Edit::Tune(bar(), Some(String::new()))),
+            ),
+            ("tune", r#"{"room":"bar"}"#, Err("either station")),
+            ("tune", r#"{"station":"jazz"}"#, Err("needs a room")),
+            (
+                "volume",
+                r#"{"room":"bar","by":-5}"#,
+                Ok(Edit::Volume(bar(), By(-5))),
+            ),
+            (
+                "volume",
+                r#"{"all":true,"percent":5}"#,
+                Ok(Edit::Volumes(None, To(5))),
+            ),
+            ("volume", r#"{"percent":5}"#, Err("one of room")),
+            (
+                "delay",
+                r#"{"room":"bar","delay_ms":-20.5}"#,
+                Ok(Edit::Delay(bar(), -20_500)),
+            ),
+            (
+                "channel",
+                r#"{"room":"bar","channel":"left"}"#,
+                Ok(Edit::Channel(bar(), Channel::Left)),
+            ),
+            ("guests", r#"{"on":true}"#, Ok(Edit::Guests(true))),
+            ("guests", "{}", Err("needs on")),
+            ("wish-limit", r#"{"limit":5}"#, Ok(Edit::WishLimit(5))),
+            ("paint", "{}", Err("commands are tune")),
+        ];
+        for (command, body, expected) in table {
+            let edit = edit(command, serde_json::from_str(body).unwrap());
+            match expected {
+                Ok(expected) => assert_eq!(edit, Ok(expected)),
+                Err(why) => assert!(edit.unwrap_err().contains(why), "{command} {body}"),
+            }
+        }
+    }
+}

@@ -1,0 +1,347 @@
+//! The `queue` command, and the commands that change the queue (`next`, `pause`, `remove` and others).
+//!
+//! Every command goes to the leader. If the leader dies before it responds, the command is sent to its successor under the same id, so it
+//! runs only once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::leader::{QUEUE, Unanswered, ask_leader, parse, verbatim};
+use crate::console::{Console, title_of};
+use crate::error::AppError;
+use crate::monitor::health_details::of_length;
+use crate::network::session::{CommonConfig, Session};
+use crate::network::target::Target;
+use crate::server::news::Queue;
+use crate::station::songs::SongState;
+use lanradio_sys::random;
+use lanradio_sys::sockets::Join;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::TrackId;
+use lanradio_wire::command::Repeat;
+
+/// How long a command is retried while the leader does not answer.
+const RETRY_PERIOD: Duration = Duration::from_secs(6);
+/// The number of songs that one request fetches to translate numbers into ids.
+const WINDOW: usize = 200;
+
+/// A change to the queue that the user has asked for. Songs are numbered from 1, as `lanradio queue` shows them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Wish {
+    /// `next`, `previous`, `pause`, `resume`, `toggle`, `clear` or `shuffle`.
+    Plain(&'static str),
+    /// Play this song.
+    Play(usize),
+    /// Seek in the current song.
+    Seek(SeekTo),
+    /// Remove these songs.
+    Remove(Vec<usize>),
+    /// Move the song with the first number to the position of the second.
+    Move(usize, usize),
+    /// Set the repeat mode: `off`, `all` or `one`.
+    Repeat(&'static str),
+}
+
+/// The target of a seek.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SeekTo {
+    /// A position from the song's beginning, in milliseconds.
+    At(u64),
+    /// An offset from the current position, in milliseconds. A negative one seeks backwards.
+    By(i64),
+}
+
+/// Returns the output of `queue`: a list, or the leader's own JSON.
+///
+/// # Errors
+/// If no station is heard, or its leader does not answer.
+pub fn show(
+    config: &CommonConfig,
+    target: &Target,
+    as_json: bool,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let Some(body) = ask(&mut session, QUEUE, None, console)? else {
+        return Ok(String::new());
+    };
+    if as_json {
+        Ok(verbatim(&body))
+    } else {
+        Ok(listing(&parse(&body)?))
+    }
+}
+
+/// Changes the station's queue.
+///
+/// # Errors
+/// If no station is heard, its leader refuses or does not answer, or no song has that number.
+pub fn change(
+    config: &CommonConfig,
+    target: &Target,
+    wish: &Wish,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let mut songs = Numbers::default();
+    for number in wish.numbers() {
+        if songs.lacks(number) {
+            let path = format!("{QUEUE}?offset={}&limit={WINDOW}", number.saturating_sub(1));
+            let Some(queue) = get(&mut session, &path, console)? else {
+                return Ok(());
+            };
+            songs.learn(&queue);
+        }
+    }
+    for (name, arguments) in commands(wish, &songs)? {
+        let path = format!("/api/v1/{name}");
+        if ask(&mut session, &path, Some(arguments), console)?.is_none() {
+            return Ok(());
+        }
+    }
+    Ok(())
+}
+
+/// Fetches a document from the leader; none if Ctrl-C came first.
+pub(crate) fn get<T: DeserializeOwned>(
+    session: &mut Session,
+    path: &str,
+    console: &mut dyn Console,
+) -> Result<Option<T>, AppError> {
+    ask(session, path, None, console)?
+        .map(|body| parse(&body))
+        .transpose()
+}
+
+/// Sends a GET request, or a command with these arguments, and retries while the leader is silent. None if Ctrl-C came first.
+pub(crate) fn ask(
+    session: &mut Session,
+    path: &str,
+    mut arguments: Option<Value>,
+    console: &mut dyn Console,
+) -> Result<Option<Vec<u8>>, Unanswered> {
+    if let Some(arguments) = &mut arguments {
+        let id = random::node_id().map_err(|error| Unanswered::For(error.into()))?;
+        arguments["id"] = json!(format!("{id:016x}"));
+    }
+    let body = arguments.map(|arguments| arguments.to_string().into_bytes());
+    let until = session.clock.now() + RETRY_PERIOD;
+    loop {
+        match ask_leader(session, path, body.clone(), console) {
+            // The leader may have just died, so look for its successor.
+            Err(Unanswered::Silent(_)) if session.clock.now() < until => {}
+            answer => return answer,
+        }
+    }
+}
+
+impl Wish {
+    /// The numbers of the songs whose ids the command needs, in ascending order.
+    fn numbers(&self) -> BTreeSet<usize> {
+        match self {
+            Wish::Play(number) => [*number].into(),
+            Wish::Remove(numbers) => numbers.iter().copied().collect(),
+            Wish::Move(from, to) => [*from, *to, to.saturating_add(1)].into(),
+            Wish::Plain(_) | Wish::Seek(_) | Wish::Repeat(_) => [].into(),
+        }
+    }
+}
+
+/// The ids of songs by their numbers, for the parts of the queue that were fetched.
+#[derive(Default)]
+struct Numbers {
+    ids: BTreeMap<usize, TrackId>,
+    total: Option<usize>,
+}
+
+impl Numbers {
+    fn lacks(&self, number: usize) -> bool {
+        !self.ids.contains_key(&number) && self.total.is_none_or(|total| number <= total)
+    }
+
+    fn learn(&mut self, queue: &Queue) {
+        let (offset, total) = queue.extent.map_or((0, queue.songs.len()), |extent| {
+            (extent.offset, extent.total)
+        });
+        let songs = queue.songs.iter().zip(1..);
+        self.ids
+            .extend(songs.map(|(song, number)| (offset.saturating_add(number), song.id)));
+        self.total = Some(total);
+    }
+}
+
+/// The names and arguments of the API commands that carry out `wish`.
+fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, Value)>, AppError> {
+    let song = |number: usize| {
+        songs
+            .ids
+            .get(&number)
+            .map(TrackId::to_string)
+            .ok_or_else(|| {
+                let count = songs.total.unwrap_or_default();
+                let text = format!(
+                    "there is no song {number}: the queue has {count} (see lanradio queue)"
+                );
+                AppError::Refused(text)
+            })
+    };
+    Ok(match wish {
+        Wish::Plain(name) => vec![(*name, json!({}))],
+        Wish::Play(number) => vec![("play", json!({ "song": song(*number)? }))],
+        Wish::Seek(SeekTo::At(ms)) => vec![("seek", json!({ "to_ms": ms }))],
+        Wish::Seek(SeekTo::By(ms)) => vec![("seek", json!({ "by_ms": ms }))],
+        Wish::Remove(_) => {
+            // Remove the last song first, so that no song starts to play only to be removed a moment later.
+            let songs = wish.numbers().into_iter().rev().map(song);
+            let songs = songs.collect::<Result<Vec<_>, _>>()?.into_iter();
+            songs
+                .map(|song| ("remove", json!({ "song": song })))
+                .collect()
+        }
+        Wish::Move(from, to) => {
+            song(*to)?;
+            // Taking the song out of its position moves the later ones up by one.
+            let before = if to > from { to + 1 } else { *to };
+            let before = song(before).ok();
+            vec![("move", json!({ "song": song(*from)?, "before": before }))]
+        }
+        Wish::Repeat(mode) => vec![("repeat", json!({ "mode": mode }))],
+    })
+}
+
+/// Formats the queue as a numbered list, with an arrow before the current song.
+fn listing(queue: &Queue) -> String {
+    let songs = &queue.songs;
+    let time = |ms: Option<u64>| ms.map(Duration::from_millis).map(of_length);
+    let mut out = String::new();
+    let width = songs.len().to_string().len();
+    for (song, number) in songs.iter().zip(1..) {
+        let plays = song.state == SongState::Playing;
+        let (mark, why) = match song.unavailable {
+            _ if plays => ("▶", String::new()),
+            Some(reason) => ("!", format!("  (unavailable: {})", reason.in_words())),
+            None => (" ", String::new()),
+        };
+        let title = title_of(&sanitize(&song.title), &sanitize(&song.artist));
+        let position = time(queue.position_ms).filter(|_| plays);
+        let times = Vec::from_iter(position.into_iter().chain(time(song.duration_ms))).join(" / ");
+        out += &format!("{mark} {number:>width$}  {title}  {times}{why}\n");
+    }
+    out.extend(queue.unavailable.in_words().map(|words| words + "\n"));
+    if songs.is_empty() {
+        out += "the queue is empty\n";
+    }
+    let mut notes = Vec::new();
+    if queue.paused {
+        notes.push("paused (resume with lanradio play)");
+    }
+    match queue.repeat {
+        Repeat::Off => {}
+        Repeat::All => notes.push("repeat: all"),
+        Repeat::One => notes.push("repeat: one"),
+    }
+    if !notes.is_empty() {
+        out += &format!("{}\n", notes.join(" · "));
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn id(number: usize) -> String {
+        format!("{number:032x}")
+    }
+
+    /// A queue as a released leader lists it.
+    fn released(songs: &[Value]) -> Queue {
+        let queue =
+            json!({ "songs": songs, "position_ms": 5_000, "paused": true, "repeat": "all" });
+        serde_json::from_value(queue).unwrap()
+    }
+
+    fn song(number: usize, title: &str, state: &str) -> Value {
+        json!({ "id": id(number), "title": title, "artist": "", "duration_ms": 61_000, "state": state })
+    }
+
+    fn songs(count: usize) -> Numbers {
+        let songs: Vec<_> = (1..=count).map(|n| song(n, "", "waiting")).collect();
+        let mut numbers = Numbers::default();
+        numbers.learn(&released(&songs));
+        numbers
+    }
+
+    #[test]
+    fn numbers_in_a_window_count_from_its_offset() {
+        let window = json!({ "songs": [song(7, "", "waiting")], "offset": 99_998, "total": 100_000, "waiting": 9 });
+        let mut numbers = Numbers::default();
+        numbers.learn(&serde_json::from_value(window).unwrap());
+        assert_eq!(
+            [1, 99_999, 100_000, 100_001].map(|n| numbers.lacks(n)),
+            [true, false, true, false]
+        );
+        let play = commands(&Wish::Play(99_999), &numbers).unwrap();
+        assert_eq!(play, [("play", json!({ "song": id(7) }))]);
+    }
+
+    #[test]
+    fn unavailable_songs_are_marked_and_counted() {
+        let mut lost = song(1, "lost", "waiting");
+        lost["unavailable"] = json!("no_copy");
+        let queue = json!({ "songs": [lost], "unavailable": { "songs": 1, "no_copy": 1 } });
+        let expected = "! 1  lost  1:01  (unavailable: no copy)\n1 song is unavailable: 1 that no computer has a copy of (add the music again)\n";
+        assert_eq!(listing(&serde_json::from_value(queue).unwrap()), expected);
+    }
+
+    #[test]
+    fn songs_are_named_by_their_ids() {
+        let arguments = |wish: &Wish| commands(wish, &songs(4)).map(|commands| json!(commands));
+        let table = [
+            (Wish::Play(2), json!([["play", { "song": id(2) }]])),
+            (
+                Wish::Remove(vec![1, 4, 1]),
+                json!([["remove", { "song": id(4) }], ["remove", { "song": id(1) }]]),
+            ),
+            (
+                Wish::Move(1, 3),
+                json!([["move", { "song": id(1), "before": id(4) }]]),
+            ),
+            (
+                Wish::Move(1, 4),
+                json!([["move", { "song": id(1), "before": null }]]),
+            ),
+            (
+                Wish::Move(4, 2),
+                json!([["move", { "song": id(4), "before": id(2) }]]),
+            ),
+        ];
+        for (wish, expected) in table {
+            assert_eq!(arguments(&wish).unwrap(), expected, "{wish:?}");
+        }
+        for wish in [
+            Wish::Play(0),
+            Wish::Play(5),
+            Wish::Remove(vec![1, 9]),
+            Wish::Move(1, 5),
+        ] {
+            let error = arguments(&wish).unwrap_err().to_string();
+            assert!(error.contains("the queue has 4"), "{error}");
+        }
+    }
+
+    #[test]
+    fn people_see_what_plays_and_what_comes() {
+        let queue = released(&[
+            song(1, "first", "played"),
+            song(2, "second", "playing"),
+            song(3, "third", "waiting"),
+        ]);
+        let expected = "  1  first  1:01\n▶ 2  second  0:05 / 1:01\n  3  third  1:01\npaused (resume with lanradio play) · repeat: all\n";
+        assert_eq!(listing(&queue), expected);
+        assert_eq!(listing(&Queue::default()), "the queue is empty\n");
+    }
+}

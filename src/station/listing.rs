@@ -1,0 +1,202 @@
+//! Snapshots of a node's queue for the API.
+//!
+//! A snapshot copies one pointer for each entry. Titles are copied and JSON is written later, on the server's thread.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde::Serialize;
+use serde_json::json;
+
+use super::artwork::Artwork;
+use super::songs::{Song, SongState, Songs};
+use super::view::NodeView;
+use crate::api::json_list::JsonList;
+use crate::monitor::status::{Reason, SongSummary, Unavailable};
+use crate::server::news::{Queue, ms_of};
+use lanradio_catalog::Catalog;
+use lanradio_core::station::Node;
+use lanradio_core::station::plan::OnAir;
+use lanradio_core::station::queue::{self, Entry, EntryId, SharedEntry, Turn};
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::TrackId;
+
+/// `GET /api/v1/queue`. It is empty while nothing is on air.
+pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
+    let node = &view.engine.node;
+    let can_undo = node.history().can_undo();
+    if node.followed_term().is_none() {
+        return Queue {
+            can_undo,
+            at: view.now,
+            ..Queue::default()
+        };
+    }
+    let plan = node.plan();
+    Queue {
+        songs: songs(node, view.artwork.clone(), view.site_library.catalog()),
+        position_ms: node.current_song().map(|(_, frames)| ms_of(frames)),
+        paused: plan.queue().is_paused() && !plan.timeline.is_live(),
+        repeat: plan.queue().repeat(),
+        announcements: announcements(node).count(),
+        unavailable: unavailable(node),
+        can_undo,
+        extent: None,
+        at: view.now,
+    }
+}
+
+/// The announcements that are playing or waiting, in order.
+pub(crate) fn announcements(node: &Node) -> impl Iterator<Item = TrackId> {
+    let voices = node
+        .plan()
+        .timeline
+        .overlay()
+        .voices_from(node.play_position());
+    voices.map(|voice| voice.id)
+}
+
+/// The number of upcoming songs that cannot play.
+pub(crate) fn unavailable(node: &Node) -> Unavailable {
+    let counts = node.plan().queue().count_unavailable();
+    Unavailable {
+        songs: counts.total(),
+        sender_gone: counts.sender_gone,
+        file_missing: counts.file_missing,
+        no_copy: counts.no_copy,
+    }
+}
+
+/// An entry's tags and length.
+pub(crate) fn summary(entry: &Entry, artwork: &Artwork) -> SongSummary {
+    let (album, cover) = artwork.labels(&entry.label);
+    SongSummary {
+        title: sanitize(&entry.label.title),
+        artist: sanitize(&entry.label.artist),
+        album,
+        cover,
+        duration_ms: entry.expected_frames().map(ms_of),
+    }
+}
+
+/// `GET /programme`: the scheduled songs, followed by those that wait and can play.
+pub(crate) fn programme(node: &Node) -> JsonList {
+    #[derive(Serialize)]
+    struct Track {
+        track: String,
+        title: String,
+        artist: String,
+        first_frame: Option<u64>,
+        frames: Option<u64>,
+    }
+    let plan = node.plan();
+    let scheduled = plan.songs_from(node.play_position()).map(|song| Track {
+        track: song.what.id().to_string(),
+        title: song.title.into(),
+        artist: song.artist.into(),
+        first_frame: Some(song.first.0),
+        frames: song.frames,
+    });
+    let waiting = Vec::from_iter(available(node).cloned())
+        .into_iter()
+        .map(|entry| Track {
+            track: entry.id.to_string(),
+            title: entry.label.title.to_string(),
+            artist: entry.label.artist.to_string(),
+            first_frame: None,
+            frames: entry.frames(),
+        });
+    let head = json!({ "version": plan.edition(), "looped": plan.queue().is_looped() });
+    let tracks = Vec::from_iter(scheduled).into_iter().chain(waiting);
+    JsonList::new(&head, "tracks", tracks.map(Some))
+}
+
+/// The entries from the cursor to the end of the list that can play.
+pub(crate) fn available(node: &Node) -> impl Iterator<Item = &SharedEntry> {
+    let queue = node.plan().queue();
+    queue
+        .waiting()
+        .filter(|entry| queue.unavailable(entry).is_none())
+}
+
+/// The entries in their order. Live sound and fallback music are listed only while they play.
+fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
+    let plan = node.plan();
+    let position = node.play_position();
+    let queue = plan.queue();
+    let on_air = node.current_song().map(|(what, _)| what);
+    let current = on_air.and_then(OnAir::song);
+    // After a skip, the timeline still has the end of the previous song.
+    let scheduled = plan
+        .songs_from(position)
+        .skip_while(|song| on_air.is_some_and(|what| what != song.what));
+    let scheduled: BTreeSet<EntryId> = scheduled.filter_map(|song| song.what.song()).collect();
+    let fallback = current
+        .and_then(|id| queue.get(id))
+        .filter(|entry| entry.turn == Turn::Fallback);
+    let first_waiting = queue.waiting().next().map(|entry| entry.id);
+    let mut entries = Vec::with_capacity(queue.len());
+    let mut states = Vec::with_capacity(queue.len());
+    let mut is_ahead = false;
+    for entry in queue.entries().chain(fallback) {
+        is_ahead |= Some(entry.id) == first_waiting;
+        states.push(match entry.id {
+            id if Some(id) == current => SongState::Playing,
+            id if is_ahead && !queue.is_spent(id) || scheduled.contains(&id) => SongState::Waiting,
+            _ => SongState::Played,
+        });
+        entries.push((entry.clone(), queue.unavailable(entry).map(reason)));
+    }
+    if let Some(live) = plan
+        .songs_from(position)
+        .find(|song| song.what == OnAir::Live && on_air == Some(OnAir::Live))
+    {
+        let id = EntryId(OnAir::Live.id().0);
+        let label = queue::Label::new(live.title, live.artist);
+        let at = states
+            .iter()
+            .take_while(|state| **state == SongState::Played)
+            .count();
+        entries.insert(
+            at,
+            (
+                Entry::new(id, node.config().node, Turn::Once, &label).into(),
+                None,
+            ),
+        );
+        states.insert(at, SongState::Playing);
+    }
+    Songs::new(states, move |at, state| {
+        let (entry, unavailable) = &entries[at];
+        let SongSummary {
+            title,
+            artist,
+            album,
+            cover,
+            duration_ms,
+        } = summary(entry, &artwork);
+        Song {
+            id: entry.id.into(),
+            title,
+            artist,
+            album,
+            cover,
+            duration_ms,
+            state,
+            unavailable: *unavailable,
+            wish: entry.id.wisher().is_some(),
+            library_id: entry
+                .source
+                .and_then(|source| Some(catalog.by_location(source.location())?.id())),
+            source: entry.source,
+        }
+    })
+}
+
+fn reason(why: queue::Unavailable) -> Reason {
+    match why {
+        queue::Unavailable::SenderGone => Reason::SenderGone,
+        queue::Unavailable::FileMissing => Reason::FileMissing,
+        queue::Unavailable::NoCopy => Reason::NoCopy,
+    }
+}

@@ -1,0 +1,26 @@
+//! Artwork of a song: `GET /api/v1/songs/{id}/cover`.
+
+use axum::body::Bytes;
+use axum::extract::Path;
+use axum::http::header;
+use axum::response::IntoResponse;
+
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::api::http::client::Client;
+use crate::api::http::response::{HttpResult, content};
+use crate::station::request::GetCover;
+use crate::station::songs::track_id;
+
+/// A song's picture never changes, so browsers may cache it.
+pub(crate) async fn cover(client: Client, Path(song): Path<String>) -> HttpResult {
+    let why = "a song id has 32 hexadecimal digits; GET /api/v1/queue lists the ids";
+    let song = track_id(&song).ok_or_else(|| RequestError::new(ErrorCode::NoArtwork, why))?;
+    let picture = client.call(GetCover(song)).await?;
+    let caching = [(header::CACHE_CONTROL, "max-age=86400, immutable")];
+    Ok((
+        caching,
+        content(picture.media_type(), Bytes::from_owner(picture)),
+    )
+        .into_response())
+}

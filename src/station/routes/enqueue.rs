@@ -1,0 +1,164 @@
+//! The routes that play from the library, and undo removals.
+
+use axum::body::Body;
+use axum::extract::Path;
+use axum::http::HeaderMap;
+use serde::Deserialize;
+
+use super::commands::{MAX_BYTES, number};
+use crate::api::error::RequestError;
+use crate::api::http::body::arguments;
+use crate::api::http::client::Client;
+use crate::api::http::response::{HttpResult, json};
+use crate::library::request::{Added, Choice, Enqueue, EnqueueAt, Undo, When};
+use crate::site::routes::{forward_command, station_name};
+use crate::station::songs::track_id;
+use lanradio_catalog::{AlbumId, SongId};
+use lanradio_core::station::queue::EntryId;
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Arguments {
+    id: Option<String>,
+    songs: Option<Vec<SongId>>,
+    album: Option<AlbumId>,
+    artist: Option<String>,
+    folder: Option<String>,
+    find: Option<String>,
+    playlist: Option<String>,
+    radio: Option<String>,
+    address: Option<String>,
+    when: Option<When>,
+    before: Option<String>,
+    shuffle: bool,
+    repeat: bool,
+    /// Set by a node that passes on a guest's wish. A guest's own value is replaced.
+    guest: Option<u32>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct UndoArguments {
+    id: Option<String>,
+}
+
+/// `POST /api/v1/enqueue`.
+pub(crate) async fn here(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let given = arguments(&client, &headers, body, client.shared.limits.body_bytes).await?;
+    Ok(json(&Added::from(client.call(to_request(given)?).await?)))
+}
+
+/// `POST /api/v1/stations/{station}/enqueue`.
+pub(crate) async fn at_station(
+    client: Client,
+    Path(station): Path<String>,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
+    let given = arguments(&client, &headers, body, client.shared.limits.body_bytes).await?;
+    let request = EnqueueAt {
+        station: station_name(station),
+        enqueue: to_request(given)?,
+    };
+    client.call_for_json(request).await
+}
+
+/// `POST /api/v1/undo`.
+pub(crate) async fn undo(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let UndoArguments { id } = arguments(&client, &headers, body, MAX_BYTES).await?;
+    let number = number(id.as_deref())?;
+    Ok(json(&Added::from(client.call(Undo { number }).await?)))
+}
+
+/// `POST /api/v1/stations/{station}/undo`.
+pub(crate) async fn undo_at_station(
+    client: Client,
+    Path(station): Path<String>,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
+    forward_command(&client, station, "undo", &headers, body).await
+}
+
+fn to_request(given: Arguments) -> HttpResult<Enqueue> {
+    let invalid = |why: &str| Err(RequestError::Invalid(why.into()));
+    let choices = [
+        given.songs.map(Choice::Songs),
+        given.album.map(Choice::Album),
+        given.artist.map(Choice::Artist),
+        given.folder.map(Choice::Folder),
+        given.find.map(Choice::Find),
+        given.playlist.map(Choice::Playlist),
+        given.radio.map(Choice::Radio),
+        given.address.map(Choice::Address),
+    ];
+    let mut choices = choices.into_iter().flatten();
+    let (Some(choice), None) = (choices.next(), choices.next()) else {
+        return invalid(
+            "give exactly one of songs, album, artist, folder, find, playlist, radio and address",
+        );
+    };
+    let when = match (given.when, given.before.as_deref().map(track_id)) {
+        (when, None) => when.unwrap_or_default(),
+        (None, Some(Some(song))) => When::Before(EntryId(song.0)),
+        (None, Some(None)) => return invalid("before must be a song id from GET /api/v1/queue"),
+        (Some(_), Some(_)) => return invalid("give either when or before, not both"),
+    };
+    Ok(Enqueue {
+        when,
+        shuffle: given.shuffle,
+        repeat: given.repeat,
+        guest: given.guest,
+        ..Enqueue::new(number(given.id.as_deref())?, choice)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(body: &[u8]) -> Result<Enqueue, String> {
+        let given = serde_json::from_slice(body).map_err(|error| error.to_string())?;
+        to_request(given).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn forwarded_request_arrives_unchanged() {
+        let choices = [
+            Choice::Songs(vec![SongId(u64::MAX)]),
+            Choice::Album(AlbumId(7)),
+            Choice::Find("édith".into()),
+            Choice::Folder(String::new()),
+        ];
+        for choice in choices {
+            for when in [
+                When::Now,
+                When::Next,
+                When::End,
+                When::Wish,
+                When::Before(EntryId([9; 16])),
+            ] {
+                let enqueue = Enqueue {
+                    when,
+                    shuffle: true,
+                    guest: Some(3),
+                    ..Enqueue::new(u64::MAX, choice.clone())
+                };
+                assert_eq!(parse(enqueue.to_json().to_string().as_bytes()), Ok(enqueue));
+            }
+        }
+    }
+
+    #[test]
+    fn unclear_requests_are_refused() {
+        for (body, why) in [
+            ("{}", "exactly one"),
+            (r#"{"find":"a","artist":"b"}"#, "exactly one"),
+            (r#"{"find":"a","when":"soon"}"#, "unknown variant"),
+            (r#"{"find":"a","before":"x"}"#, "a song id"),
+            (r#"{"find":"a","when":"now","before":"x"}"#, "not both"),
+        ] {
+            assert!(parse(body.as_bytes()).unwrap_err().contains(why), "{body}");
+        }
+    }
+}

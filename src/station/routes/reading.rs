@@ -1,0 +1,129 @@
+//! The routes that read this node's station, and those by which its nodes share the queue.
+
+use std::sync::atomic::Ordering;
+
+use axum::body::Body;
+use axum::extract::{Path, Query};
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::api::http::body::{self, Unread};
+use crate::api::http::client::Client;
+use crate::api::http::response::{BLOCKS, HttpResult, content, json, long_json};
+use crate::monitor::metrics;
+use crate::station::request::{
+    Dismiss, GetMetrics, GetPlan, GetProgramme, GetQueue, GetRooms, GetStatus, Propose, Stop,
+};
+use crate::station::songs::Selection;
+use lanradio_core::station::node::ProposalFormat;
+use lanradio_core::station::replication::PlanRequest;
+use lanradio_wire::PlanDigest;
+
+#[derive(Deserialize)]
+pub(crate) struct StatusQuery {
+    limit: Option<usize>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct DismissQuery {
+    name: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct PlanQuery {
+    queue: Option<String>,
+}
+
+/// `GET /status`.
+pub(crate) async fn status(
+    client: Client,
+    Query(StatusQuery { limit }): Query<StatusQuery>,
+) -> HttpResult {
+    Ok(long_json(client.call(GetStatus { limit }).await?).await)
+}
+
+/// `GET /programme`.
+pub(crate) async fn programme(client: Client) -> HttpResult {
+    Ok(long_json(client.call(GetProgramme).await?).await)
+}
+
+/// `GET /api/v1/queue`.
+pub(crate) async fn queue(client: Client, Query(selection): Query<Selection>) -> HttpResult {
+    let queue = client.call(GetQueue).await?;
+    Ok(long_json(queue.to_json(&selection, queue.at)).await)
+}
+
+/// `GET /api/v1/rooms`.
+pub(crate) async fn rooms(client: Client) -> HttpResult {
+    client.call_for_json(GetRooms).await
+}
+
+/// `GET /metrics`.
+pub(crate) async fn metrics(client: Client) -> HttpResult {
+    Ok(content(metrics::KIND, client.call(GetMetrics).await?))
+}
+
+/// `POST /stop`.
+pub(crate) async fn stop(client: Client) -> HttpResult {
+    client.call(Stop).await?;
+    Ok(json(&json!({ "stopped": true })))
+}
+
+/// `POST /dismiss`.
+pub(crate) async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
+    let names = client.call(Dismiss(query.name)).await?;
+    Ok(json(&json!({ "dismissed": names })))
+}
+
+/// `GET /plan/{digest}`.
+pub(crate) async fn plan(
+    client: Client,
+    Path(digest): Path<String>,
+    Query(query): Query<PlanQuery>,
+) -> HttpResult {
+    let Ok(digest @ ..0x100_0000) = u32::from_str_radix(&digest, 16) else {
+        return Err(RequestError::new(
+            ErrorCode::NoSuchPlan,
+            "a plan digest has six hexadecimal digits",
+        ));
+    };
+    let request = PlanRequest::parse(PlanDigest(digest), query.queue.as_deref());
+    let request = request.ok_or_else(|| {
+        RequestError::Invalid("queue must be 0, AUTHOR.NUMBER or AUTHOR.NUMBER.FIRST".into())
+    })?;
+    Ok(content(BLOCKS, client.call(GetPlan(request)).await?))
+}
+
+/// `POST /queue` and `POST /programme`.
+pub(crate) async fn propose(client: Client, format: ProposalFormat, body: Body) -> HttpResult {
+    let limits = client.shared.limits;
+    let error = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await {
+        Ok(Ok(bytes)) => {
+            client.call(Propose { format, bytes }).await?;
+            return Ok(json(&json!({ "accepted": true })));
+        }
+        Ok(Err(Unread::TooLong)) => {
+            let most = limits.body_bytes;
+            RequestError::new(
+                ErrorCode::TooLarge,
+                format!("the request body exceeds {most} bytes; send less per request"),
+            )
+        }
+        Ok(Err(Unread::Broken)) => RequestError::Invalid(
+            "the request body does not match its headers; send it with a correct content-length"
+                .into(),
+        ),
+        Err(_) => RequestError::new(
+            ErrorCode::RequestTimeout,
+            "timed out waiting for the request body; send all of it at once",
+        ),
+    };
+    client
+        .shared
+        .refusals
+        .bodies
+        .fetch_add(1, Ordering::Relaxed);
+    Err(error)
+}

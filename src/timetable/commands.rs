@@ -1,0 +1,397 @@
+//! The commands `schedule` and `alarm`.
+
+pub(crate) mod client;
+pub(crate) mod days;
+pub(crate) mod tables;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+
+use super::arguments::{Arguments, zone};
+use super::commands::client::{Client, name_of, read, refusal};
+use super::report::{Done, Report};
+use crate::console::Console;
+use crate::error::AppError;
+use crate::network::session::Session;
+use crate::station::commands::leader::{parse, verbatim};
+use days::Day;
+use lanradio_media::text::as_text;
+use lanradio_sys::clock::zone_name;
+use lanradio_timetable::spreadsheet::{self, Defaults};
+use lanradio_wire::directory::is_same_name;
+use tables::count;
+
+/// What a command line asks for.
+#[derive(Debug, PartialEq)]
+pub(crate) enum Task {
+    /// Prints a part of the timetable, or with `true` all of it as JSON.
+    Show(Part, bool),
+    /// Prints the log, with `true` as JSON.
+    Log(bool),
+    /// Adds a rule. Its `announce` may be a file.
+    Add(Box<Arguments>),
+    /// `remove`, `enable` or `disable`, and the ids of the rules.
+    Rules(&'static str, Vec<String>),
+    /// Carries out the rule with this id now.
+    Try(String),
+    /// Sets the site's time zone.
+    Zone(String),
+    /// Sets the site's time to a local time, or else to the time of this computer.
+    SetTime(Option<DateTime>),
+    AssignDays {
+        day_type: String,
+        days: Vec<String>,
+        label: Option<String>,
+    },
+    UnassignDays(Vec<String>),
+    /// Imports an ICS file, with the day type for its events.
+    Holidays(PathBuf, Option<String>),
+    /// Silences the bells of a day, or with `false` restores them.
+    Silence(Day, bool),
+    /// Imports a spreadsheet. The default sound may be a file.
+    Import {
+        file: PathBuf,
+        defaults: Defaults,
+        replaces: bool,
+    },
+    Export(Option<PathBuf>),
+    /// Stores a file as a sound, optionally replacing the sound with this name.
+    StoreSound(PathBuf, Option<String>),
+    RemoveSound(String),
+    /// Starts the alarm with a sound or a file, at this volume.
+    Alarm(String, Option<u16>),
+    ClearAlarm,
+}
+
+/// The parts of the timetable that can be shown.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Part {
+    All,
+    Zone,
+    Time,
+    Days,
+    Sounds,
+    Alarm,
+}
+
+/// Carries out a task, and returns what it prints.
+///
+/// # Errors
+/// If no node answers, a file cannot be used, or the request is refused.
+pub(crate) fn run(
+    task: Task,
+    session: &mut Session,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    let client = &mut Client::new(session, console);
+    let empty = Arguments::default();
+    match task {
+        Task::Show(part, as_json) => return show(client, part, as_json),
+        Task::Log(as_json) => return log(client, as_json),
+        Task::Export(file) => return export(client, file.as_deref()),
+        Task::Add(arguments) => add(client, *arguments)?,
+        Task::Rules(command, rules) => client.edit(command, Arguments { rules, ..empty })?,
+        Task::Try(id) => {
+            let rule = Some(id.clone());
+            let done = client.post("schedule/try", Arguments { rule, ..empty })?;
+            client.note(&match done.rooms.join(", ") {
+                rooms if rooms.is_empty() => format!("carried out rule {id}"),
+                rooms => format!("sent the bell of rule {id} to {rooms}"),
+            });
+            client.warn_of(&done.warnings);
+        }
+        Task::Zone(name) => {
+            let zone = Some(name);
+            client.edit("zone", Arguments { zone, ..empty })?;
+            return show(client, Part::Time, false);
+        }
+        Task::SetTime(time) => return set_time(client, time),
+        Task::AssignDays {
+            day_type,
+            days,
+            label,
+        } => days::assign(client, day_type, days, label)?,
+        Task::UnassignDays(all) => days::unassign(client, all)?,
+        Task::Holidays(file, day_type) => days::holidays(client, &file, day_type.as_deref())?,
+        Task::Silence(day, is_on) => days::silence(client, day, is_on)?,
+        Task::Import {
+            file,
+            defaults,
+            replaces,
+        } => import(client, &file, defaults, replaces)?,
+        Task::StoreSound(file, replaced) => store_sound(client, &file, replaced)?,
+        Task::RemoveSound(name) => {
+            let name = Some(name);
+            client.edit("remove-sound", Arguments { name, ..empty })?;
+        }
+        Task::Alarm(sound, volume) => alarm(client, &sound, volume)?,
+        Task::ClearAlarm => {
+            let done = client.post("alarm/clear", empty);
+            let done = done.map_err(|error| refusal(format!("cannot end the alarm: {error}")))?;
+            client.note("the alarm is off");
+            client.warn_of_edit(&done);
+        }
+    }
+    Ok(String::new())
+}
+
+fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, AppError> {
+    let body = client.get("schedule")?;
+    let report: Report = parse(&body)?;
+    if as_json {
+        return Ok(verbatim(&body));
+    }
+    if matches!(part, Part::All | Part::Time | Part::Sounds) {
+        client.warn_of(&report.warnings);
+    }
+    if part == Part::Alarm || part == Part::All && report.alarm.is_some() {
+        client.warn_of(&report.alarm_warnings);
+    }
+    Ok(match part {
+        Part::All => tables::timetable(&report),
+        Part::Zone => tables::zone(&report),
+        Part::Time => tables::time(&report),
+        Part::Days => tables::special_days(&report),
+        Part::Sounds => tables::sounds(&report),
+        Part::Alarm => tables::alarm(report.alarm.as_ref()),
+    })
+}
+
+fn log(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+    let body = client.get("schedule/log")?;
+    let log: tables::Log = parse(&body)?;
+    if as_json {
+        return Ok(verbatim(&body));
+    }
+    client.warn_of(&log.warnings);
+    Ok(tables::log(&log))
+}
+
+fn add(client: &mut Client<'_>, mut arguments: Arguments) -> Result<(), AppError> {
+    let before = client.report()?;
+    let mut stored = Vec::new();
+    if let Some(word) = &arguments.announce {
+        arguments.announce = Some(sound_name(client, &before, word, &mut stored)?);
+    }
+    arguments.zone = zone_name();
+    let done = client.post("schedule/add", arguments);
+    let done = done.inspect_err(|_| client.discard_sounds(stored))?;
+    let ids = done.rules.join(" and ");
+    let what = match (done.added, done.rules.len()) {
+        (0, _) => format!("the timetable already has this, as {ids}"),
+        (_, 1) => format!("added rule {ids}"),
+        _ => format!("added rules {ids}"),
+    };
+    report_added(client, &what, &before, &done);
+    Ok(())
+}
+
+fn import(
+    client: &mut Client<'_>,
+    file: &Path,
+    mut defaults: Defaults,
+    replaces: bool,
+) -> Result<(), AppError> {
+    let bytes = read(file, spreadsheet::MAX_BYTES)?;
+    let before = client.report()?;
+    let mut stored = Vec::new();
+    let send = || {
+        if let Some(word) = &defaults.sound {
+            defaults.sound = Some(sound_name(client, &before, word, &mut stored)?);
+        }
+        for (name, path) in missing_sounds(&bytes, file, &defaults, &before)? {
+            stored.push(client.store_sound(&path, &name, false)?);
+        }
+        let zone = zone_name();
+        let query = [
+            ("days", defaults.days.as_deref()),
+            ("announce", defaults.sound.as_deref()),
+            ("zone", zone.as_deref()),
+            ("replace", replaces.then_some("1")),
+        ];
+        let query = query
+            .into_iter()
+            .filter_map(|(key, value)| Some((key, value?)));
+        let rooms = defaults.rooms.iter().map(|room| ("room", room.as_str()));
+        client.send_file::<Done>("import", &Vec::from_iter(query.chain(rooms)), bytes)
+    };
+    let done = send().map_err(|error| {
+        client.discard_sounds(stored);
+        refusal(format!("cannot import {}: {error}", file.display()))
+    })?;
+    let parts = [
+        (done.rules.len().saturating_sub(done.added), "already there"),
+        (done.removed, "removed"),
+        (
+            done.others,
+            "not in the file, and kept (--replace removes them)",
+        ),
+    ];
+    let parts = parts.iter().filter(|(rules, _)| *rules > 0);
+    let parts = parts.map(|(rules, fate)| format!("; {rules} {fate}"));
+    let what = format!(
+        "added {}{}",
+        count(done.added, "rule"),
+        String::from_iter(parts)
+    );
+    report_added(client, &what, &before, &done);
+    Ok(())
+}
+
+/// The sounds that a spreadsheet names and the site lacks, with their files beside it.
+fn missing_sounds(
+    bytes: &[u8],
+    file: &Path,
+    defaults: &Defaults,
+    site: &Report,
+) -> Result<BTreeMap<String, PathBuf>, AppError> {
+    let sheet = spreadsheet::read(bytes, as_text, defaults).map_err(refusal)?;
+    let mut missing = BTreeMap::new();
+    for (line, rule) in &sheet.rules {
+        let is_known = |name: &&str| {
+            let mut taken = missing.keys().chain(&defaults.sound);
+            has_sound(site, name) || taken.any(|other| is_same_name(other, name))
+        };
+        let Some(name) = rule.sound().filter(|name| !is_known(name)) else {
+            continue;
+        };
+        // A spreadsheet from elsewhere must not make this computer share files from other folders.
+        let path = file.with_file_name(name);
+        if name_of(Path::new(name)) != name || !path.is_file() {
+            return Err(refusal(format!(
+                "line {line}: the site has no sound named {name}; put a file with that name beside the spreadsheet, or see lanradio schedule sound"
+            )));
+        }
+        missing.insert(name.into(), path);
+    }
+    Ok(missing)
+}
+
+/// Reports what was added, when it is next due, and in which zone.
+fn report_added(client: &mut Client<'_>, what: &str, before: &Report, done: &Done) {
+    let next = done.next.as_ref().map(tables::due);
+    client.note(&format!("{what}{}", next.unwrap_or_default()));
+    let Some(name) = &done.zone else {
+        return client.warn_of_edit(done);
+    };
+    let now = client.now();
+    let offset = |name: &str| zone(name).ok().map(|zone| zone.to_offset(now));
+    match zone_name() {
+        Some(own) if offset(&own) != offset(name) => client.warn_of(&[format!(
+            "the timetable's times are in the zone {name}, but this computer is in {own}; lanradio schedule zone changes the site's zone"
+        )]),
+        _ if before.zone.is_none() => client.note(&format!(
+            "the site's time zone is now {name}; lanradio schedule zone changes it"
+        )),
+        _ => {}
+    }
+    client.warn_of_edit(done);
+}
+
+fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<String, AppError> {
+    let bytes = client.get("schedule/export")?;
+    let Some(file) = file.filter(|file| file.as_os_str() != "-") else {
+        return Ok(String::from_utf8_lossy(&bytes).into_owned());
+    };
+    std::fs::write(file, bytes).map_err(|error| {
+        let file = file.display();
+        refusal(format!("cannot write {file}: {error}; choose another file"))
+    })?;
+    Ok(String::new())
+}
+
+fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, AppError> {
+    // This also waits for a node that has just started, which would make the time late.
+    let site_zone = client.report()?.zone.and_then(|name| zone(&name).ok());
+    let time = match local {
+        Some(local) => site_zone
+            .unwrap_or_else(TimeZone::system)
+            .to_timestamp(local)
+            .map_err(|_| refusal("that time is out of range; give the current date and time"))?,
+        None => client.now(),
+    };
+    let arguments = Arguments {
+        unix_ms: Some(time.as_millisecond()),
+        ..Arguments::default()
+    };
+    client.post("schedule/time", arguments)?;
+    show(client, Part::Time, false)
+}
+
+fn store_sound(
+    client: &mut Client<'_>,
+    file: &Path,
+    replaced: Option<String>,
+) -> Result<(), AppError> {
+    if let Some(name) = &replaced
+        && !has_sound(&client.report()?, name)
+    {
+        return Err(refusal(format!(
+            "the site has no sound named {name}; lanradio schedule sound lists the sounds"
+        )));
+    }
+    let replaces = replaced.is_some();
+    let name = client.store_sound(file, &replaced.unwrap_or_else(|| name_of(file)), replaces)?;
+    client.note(&format!("stored the sound {name}"));
+    Ok(())
+}
+
+fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(), AppError> {
+    let sound = match Path::new(word) {
+        file if file.is_file() => {
+            client
+                .store_sound(file, &name_of(file), false)
+                .map_err(|error| {
+                    refusal(format!(
+                        "the alarm is NOT on (lanradio alarm siren needs no file): {error}"
+                    ))
+                })?
+        }
+        _ => word.into(),
+    };
+    let arguments = Arguments {
+        sound: Some(sound),
+        volume,
+        ..Arguments::default()
+    };
+    let done = client.post("alarm", arguments);
+    let done = done.map_err(|error| refusal(format!("cannot start the alarm: {error}")))?;
+    client.note("the alarm is on; end it with lanradio alarm --clear");
+    client.warn_of_edit(&done);
+    Ok(())
+}
+
+/// The name of the sound that `word` means. A file is stored first, and is added to `stored` if the site did not have it.
+fn sound_name(
+    client: &mut Client<'_>,
+    site: &Report,
+    word: &str,
+    stored: &mut Vec<String>,
+) -> Result<String, AppError> {
+    let file = Path::new(word);
+    if !file.is_file() {
+        return has_sound(site, word).then(|| word.into()).ok_or_else(|| {
+            refusal(format!(
+                "{word} is neither a file nor a sound of the site; lanradio schedule sound lists the sounds"
+            ))
+        });
+    }
+    let wanted = name_of(file);
+    let name = client.store_sound(file, &name_of(file), false)?;
+    if !has_sound(site, &name) {
+        stored.push(name.clone());
+    }
+    if !is_same_name(&wanted, &name) {
+        client.note(&format!("the site stores {wanted} as {name}"));
+    }
+    Ok(name)
+}
+
+fn has_sound(site: &Report, name: &str) -> bool {
+    site.sounds
+        .iter()
+        .any(|sound| is_same_name(&sound.name, name))
+}

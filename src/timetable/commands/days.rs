@@ -1,0 +1,122 @@
+//! The commands for special days: `schedule day`, `schedule holidays` and `schedule no-bells`.
+
+use std::path::Path;
+use std::str::FromStr;
+
+use jiff::civil::Date;
+
+use super::client::{Client, read, refusal};
+use super::tables::{self, count};
+use crate::error::AppError;
+use crate::timetable::arguments::{Arguments, Words};
+use crate::timetable::report::Done;
+use lanradio_timetable::{Refusal, ics, parse_date};
+
+/// A day, by the site's clock.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Day {
+    Today,
+    Tomorrow,
+    On(Date),
+}
+
+impl FromStr for Day {
+    type Err = Refusal;
+
+    fn from_str(word: &str) -> Result<Day, Refusal> {
+        match word.to_lowercase().as_str() {
+            "today" => Ok(Day::Today),
+            "tomorrow" => Ok(Day::Tomorrow),
+            _ => parse_date(word).map(Day::On),
+        }
+    }
+}
+
+/// Gives days a type. Each of `days` is a [`Day`], a range of dates, or weekdays.
+pub(super) fn assign(
+    client: &mut Client<'_>,
+    day_type: String,
+    days: Vec<String>,
+    label: Option<String>,
+) -> Result<(), AppError> {
+    let days = with_dates(client, days)?;
+    let note = format!("assigned the day type {day_type} to {}", days.join(", "));
+    let arguments = Arguments {
+        r#type: Some(day_type),
+        days: Some(Words::Many(days)),
+        label,
+        ..Arguments::default()
+    };
+    client.edit("day", arguments)?;
+    client.note(&note);
+    Ok(())
+}
+
+/// Undoes [`assign`].
+pub(super) fn unassign(client: &mut Client<'_>, all: Vec<String>) -> Result<(), AppError> {
+    for days in with_dates(client, all)? {
+        let note = format!("removed the day type of {days}");
+        let arguments = Arguments {
+            days: Some(Words::One(days)),
+            ..Arguments::default()
+        };
+        client.edit("remove-day", arguments)?;
+        client.note(&note);
+    }
+    Ok(())
+}
+
+/// Imports the all-day events of an ICS file.
+pub(super) fn holidays(
+    client: &mut Client<'_>,
+    file: &Path,
+    day_type: Option<&str>,
+) -> Result<(), AppError> {
+    let query = Vec::from_iter(day_type.map(|name| ("type", name)));
+    let done = client.send_file::<Done>("holidays", &query, read(file, ics::MAX_BYTES)?);
+    let done =
+        done.map_err(|error| refusal(format!("cannot import {}: {error}", file.display())))?;
+    let days = count(done.added, "special day");
+    client.note(&format!("added {days}; lanradio schedule day lists them"));
+    client.warn_of_edit(&done);
+    Ok(())
+}
+
+/// Silences the bells of a day, or restores them if `is_on` is false.
+pub(super) fn silence(client: &mut Client<'_>, day: Day, is_on: bool) -> Result<(), AppError> {
+    let date = date_of(client, day)?;
+    let arguments = Arguments {
+        date: Some(date),
+        on: Some(is_on),
+        ..Arguments::default()
+    };
+    client.edit("silence", arguments)?;
+    let date = tables::date(date);
+    let note = if is_on {
+        format!("no bells ring on {date}; --undo restores them")
+    } else {
+        format!("the bells ring as usual on {date}")
+    };
+    client.note(&note);
+    Ok(())
+}
+
+/// Replaces "today" and "tomorrow" with their dates.
+fn with_dates(client: &mut Client<'_>, words: Vec<String>) -> Result<Vec<String>, AppError> {
+    let with_date = |word: String| match word.parse() {
+        Ok(day) => date_of(client, day).map(|date| date.to_string()),
+        Err(_) => Ok(word),
+    };
+    words.into_iter().map(with_date).collect()
+}
+
+fn date_of(client: &mut Client<'_>, day: Day) -> Result<Date, AppError> {
+    let date = match day {
+        Day::Today => client.report()?.today,
+        Day::Tomorrow => client.report()?.today.and_then(|date| date.tomorrow().ok()),
+        Day::On(date) => Some(date),
+    };
+    date.ok_or_else(|| {
+        refusal("no clock can be trusted, so the site does not know today's date; give a date, or see lanradio schedule time")
+    })
+}

@@ -1,0 +1,272 @@
+//! Formatting of the timetable and its log as text.
+
+use std::collections::BTreeMap;
+
+use jiff::civil::{Date, DateTime};
+use serde::Deserialize;
+
+use crate::monitor::table::columns;
+use crate::timetable::clock_words::origin;
+use crate::timetable::report::{Alarm, Day, Edge, Event, Report, Rule, Summary};
+use crate::timetable::warnings::NO_CLOCK;
+use lanradio_sys::terminal::sanitize;
+
+/// The most events of today that are listed.
+const MAX_EVENTS: usize = 60;
+
+/// The document of `GET /api/v1/schedule/log`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Log {
+    bells: Vec<Bell>,
+    pub(super) warnings: Vec<String>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Bell {
+    at: String,
+    sound: String,
+    label: Option<String>,
+    rooms: Vec<Outcome>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Outcome {
+    name: String,
+    outcome: String,
+    reason: Option<String>,
+}
+
+/// The lines about the timetable in the output of `status`; empty while all is well.
+pub(crate) fn status(summary: &Summary) -> String {
+    let alarm = summary.alarm.as_ref().map(|on| alarm(Some(on)));
+    let clock = (summary.rules > 0 && !summary.clock.trusted).then(|| format!("{NO_CLOCK}\n"));
+    match String::from_iter(alarm.into_iter().chain(clock)) {
+        lines if lines.is_empty() => lines,
+        lines => lines + "\n",
+    }
+}
+
+/// The time, the rules, today's events and the next one.
+pub(super) fn timetable(report: &Report) -> String {
+    let alarm = report.alarm.as_ref().map(|on| alarm(Some(on)));
+    let mut text = alarm.unwrap_or_default() + &time(report) + "\n";
+    if report.rules.is_empty() {
+        return text
+            + "no rules; add one with lanradio schedule add 'mon-fri 08:00' --announce bell\n";
+    }
+    let rows = report.rules.iter().map(|rule| {
+        let state = if rule.enabled { "" } else { " (disabled)" };
+        let what = action(rule, Edge::Start) + state;
+        [
+            rule.id.clone(),
+            rule.when.clone(),
+            what,
+            place(rule),
+            rule.label.clone(),
+        ]
+    });
+    text += &table(["id", "when", "what", "where", "label"], rows);
+    let rules: BTreeMap<_, _> = report.rules.iter().map(|rule| (&*rule.id, rule)).collect();
+    if let Some(day) = report.days.first() {
+        text += &format!("\n{}", today(day, &rules));
+    }
+    if let Some(next) = &report.next
+        && let Some(rule) = rules.get(&*next.rule)
+    {
+        let at = moment(&next.at);
+        let what = action(rule, next.edge);
+        text += &format!(
+            "\n{}",
+            line(&format!("next: {at}, {what} in {}", place(rule)))
+        );
+    }
+    text
+}
+
+pub(super) fn time(report: &Report) -> String {
+    let source = origin(report.clock.trust.source);
+    let now = local(&report.clock.now).map(|now| now.strftime("%a %F %T").to_string());
+    let zone = report.zone.as_ref().map(|zone| format!(" in {zone}"));
+    let now = now.unwrap_or_default();
+    let zone = zone.unwrap_or_default();
+    line(&format!("{now}{zone}, from {source}"))
+}
+
+pub(super) fn zone(report: &Report) -> String {
+    let none = "no time zone yet; the first rule sets it, or lanradio schedule zone Europe/Berlin";
+    line(report.zone.as_deref().unwrap_or(none))
+}
+
+pub(super) fn special_days(report: &Report) -> String {
+    let special = report
+        .special_days
+        .iter()
+        .map(|day| [day.days.clone(), day.r#type.clone(), day.label.clone()]);
+    let silent = report
+        .silent_days
+        .iter()
+        .map(|date| [date.to_string(), "no bells".into(), String::new()]);
+    if report.special_days.is_empty() && report.silent_days.is_empty() {
+        line("no special days; add one with lanradio schedule day holiday 2027-05-06")
+    } else {
+        table(["days", "type", "label"], special.chain(silent))
+    }
+}
+
+pub(super) fn sounds(report: &Report) -> String {
+    let rows = report.sounds.iter().map(|sound| {
+        let length = sound
+            .duration_ms
+            .map(|ms| format!("{:.1} s", ms as f64 / 1e3));
+        [
+            sound.name.clone(),
+            length.unwrap_or_else(|| "built in".into()),
+        ]
+    });
+    table(["sound", "length"], rows)
+}
+
+pub(super) fn alarm(alarm: Option<&Alarm>) -> String {
+    line(&match alarm {
+        Some(Alarm { sound, volume }) => {
+            format!("THE ALARM IS ON: {sound} at {volume} %; end it with lanradio alarm --clear")
+        }
+        None => "the alarm is off; start it with lanradio alarm siren".into(),
+    })
+}
+
+/// One line for each bell, the newest last, and one more for each reason why rooms did not ring it.
+pub(super) fn log(log: &Log) -> String {
+    if log.bells.is_empty() {
+        return line("no bell has been due yet");
+    }
+    let rows = log.bells.iter().rev().flat_map(|bell| {
+        let mut groups: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+        for room in &bell.rooms {
+            let group = (room.outcome != "rang", &room.outcome, &room.reason);
+            groups.entry(group).or_default().push(&room.name);
+        }
+        let label = bell.label.clone().unwrap_or_default();
+        let mut head = [moment(&bell.at), bell.sound.clone(), label];
+        groups
+            .into_iter()
+            .map(move |((_, outcome, reason), rooms)| {
+                let [due, sound, label] = std::mem::take(&mut head);
+                let reason = reason.as_ref().map(|reason| format!(" ({reason})"));
+                let rooms = rooms.join(", ") + &reason.unwrap_or_default();
+                [due, sound, label, outcome.clone(), rooms]
+            })
+    });
+    table(["due", "sound", "label", "outcome", "rooms"], rows)
+}
+
+/// The end of the message about added rules, which says when they are next due.
+pub(super) fn due(next: &Event) -> String {
+    match next.edge {
+        Edge::Start => format!("; next due on {}", moment(&next.at)),
+        Edge::End => format!("; it holds now, until {}", moment(&next.at)),
+    }
+}
+
+pub(super) fn date(date: Date) -> String {
+    date.strftime("%a %F").to_string()
+}
+
+pub(super) fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+fn today(day: &Day, rules: &BTreeMap<&str, &Rule>) -> String {
+    let remarks = [
+        match day.r#type.as_str() {
+            "normal" => None,
+            "holiday" => Some("holiday".into()),
+            name => Some(format!("{name} day")),
+        },
+        (!day.label.is_empty()).then(|| day.label.clone()),
+        day.silent.then(|| "no bells".into()),
+    ];
+    let heading = match Vec::from_iter(remarks.into_iter().flatten()).join(", ") {
+        remarks if remarks.is_empty() => "today".into(),
+        remarks => format!("today ({remarks})"),
+    };
+    if day.events.is_empty() {
+        return line(&format!("{heading}: nothing is due"));
+    }
+    let rows = day.events.iter().take(MAX_EVENTS).filter_map(|event| {
+        let rule = rules.get(&*event.rule)?;
+        let at = local(&event.at)?;
+        let next_day = if at.date() == day.date {
+            ""
+        } else {
+            " tomorrow"
+        };
+        let at = format!("  {}{next_day}", time_of_day(at));
+        let cells = [action(rule, event.edge), place(rule), rule.label.clone()];
+        let [what, place, label] = cells.map(|cell| sanitize(&cell));
+        Some([at, what, place, label])
+    });
+    let more = match day.more + day.events.len().saturating_sub(MAX_EVENTS) {
+        0 => String::new(),
+        more => format!("  and {more} more\n"),
+    };
+    line(&format!("{heading}:")) + &columns(&Vec::from_iter(rows)) + &more
+}
+
+fn action(rule: &Rule, edge: Edge) -> String {
+    match (&rule.announce, &rule.play, edge) {
+        (Some(sound), ..) => format!("announce {sound}"),
+        (_, Some(music), Edge::Start) if rule.shuffle => format!("shuffle {music}"),
+        (_, Some(music), Edge::Start) => format!("play {music}"),
+        (_, Some(music), Edge::End) => format!("end of {music}"),
+        (.., Edge::Start) => format!("volume {} %", rule.volume.unwrap_or_default()),
+        (.., Edge::End) => format!("end of volume {} %", rule.volume.unwrap_or_default()),
+    }
+}
+
+fn place(rule: &Rule) -> String {
+    match rule.station.as_deref() {
+        _ if !rule.rooms.is_empty() => rule.rooms.join(", "),
+        None if rule.play.is_none() => "all rooms".into(),
+        None | Some("") => "the unnamed station".into(),
+        Some(station) => format!("station {station}"),
+    }
+}
+
+/// Parses a timestamp of the API into the site's local time.
+fn local(time: &str) -> Option<DateTime> {
+    time.trim_end_matches('Z').parse().ok()
+}
+
+fn moment(time: &str) -> String {
+    local(time).map_or_else(
+        || time.into(),
+        |at| format!("{} {}", date(at.date()), time_of_day(at)),
+    )
+}
+
+fn time_of_day(at: DateTime) -> String {
+    let format = if at.second() == 0 { "%R" } else { "%T" };
+    at.strftime(format).to_string()
+}
+
+/// Formats a table. A column that has no text gets no heading.
+fn table<const N: usize>(heading: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+    let mut rows = Vec::from_iter(rows.map(|row| row.map(|cell| sanitize(&cell))));
+    let heading = std::array::from_fn(|at| {
+        if rows.iter().all(|row| row[at].is_empty()) {
+            String::new()
+        } else {
+            heading[at].into()
+        }
+    });
+    rows.insert(0, heading);
+    columns(&rows)
+}
+
+fn line(text: &str) -> String {
+    sanitize(text) + "\n"
+}

@@ -1,0 +1,185 @@
+//! The commands of the timetable and the alarm, with their arguments as a JSON body.
+
+use axum::body::Body;
+use axum::extract::Path;
+use axum::http::HeaderMap;
+use jiff::Timestamp;
+use serde_json::json;
+
+use super::work;
+use crate::api::error::RequestError;
+use crate::api::http::body::arguments;
+use crate::api::http::client::Client;
+use crate::api::http::response::{HttpResult, json};
+use crate::api::request::Done;
+use crate::station::routes::commands::number;
+use crate::timetable::arguments::{Arguments, Words, first_zone, invalid, unadopted_zone, zone};
+use crate::timetable::request::{GetTimetable, SetTime, Trial, TryRule};
+use crate::timetable::warnings;
+use lanradio_timetable::{Alarm, DayType, Edit, Rule, RuleId, SpecialDay};
+
+/// The longest body: enough for the ids of all rules.
+const MAX_BYTES: usize = 64 << 10;
+const COMMANDS: &str = "add, change, remove, enable, disable, try, zone, day, remove-day, silence, remove-sound, time, import, holidays, sounds";
+const ALARM_SOUND: &str = "siren";
+const ALARM_VOLUME: u16 = 100;
+
+/// `POST /api/v1/schedule/{command}`.
+pub(crate) async fn command(
+    client: Client,
+    Path(name): Path<String>,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
+    let mut given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
+    if name == "silence" && given.date.is_none() {
+        given.date = work::table(&client).await?.1;
+    }
+    match name.as_str() {
+        "try" => try_rule(&client, &given).await,
+        "time" => set_time(&client, &given).await,
+        command => {
+            let edit = edit(command, &given)?;
+            let notes = review(&client, &edit, given.zone.as_deref()).await?;
+            work::edit(&client, given.id.as_deref(), edit, notes).await
+        }
+    }
+}
+
+/// `POST /api/v1/alarm`.
+pub(crate) async fn alarm(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
+    let alarm = Edit::Alarm(Some(Alarm {
+        sound: given.sound.unwrap_or_else(|| ALARM_SOUND.into()),
+        volume: given.volume.unwrap_or(ALARM_VOLUME),
+        start_us: 0,
+    }));
+    work::edit(&client, given.id.as_deref(), alarm, Vec::new()).await
+}
+
+/// `POST /api/v1/alarm/clear`.
+pub(crate) async fn clear_alarm(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
+    work::edit(&client, given.id.as_deref(), Edit::Alarm(None), Vec::new()).await
+}
+
+async fn try_rule(client: &Client, given: &Arguments) -> HttpResult {
+    let request = TryRule {
+        number: number(given.id.as_deref())?,
+        rule: rule_id("try", given)?,
+    };
+    Ok(match client.call(request).await? {
+        Trial::Bell { rooms, warnings } => json(&json!({
+            "done": true, "applied": true, "stored": false, "rooms": rooms, "warnings": warnings,
+        })),
+        Trial::Music(added) => json(&added),
+        Trial::Volume => json(&Done::PLAIN),
+    })
+}
+
+async fn set_time(client: &Client, given: &Arguments) -> HttpResult {
+    let time = given
+        .unix_ms
+        .and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    let time = needs("time", "unix_ms: milliseconds since 1970", time)?;
+    let warnings = client.call(SetTime(time)).await?;
+    Ok(json(&json!({ "done": true, "warnings": warnings })))
+}
+
+/// Checks an edit against the current timetable, and returns the warnings.
+async fn review(
+    client: &Client,
+    edit: &Edit,
+    client_zone: Option<&str>,
+) -> Result<Vec<String>, RequestError> {
+    match edit {
+        // Only an import may introduce a day type. Here, an unknown one is a typo.
+        Edit::AddRules { rules, .. } => {
+            let (table, _) = work::table(client).await?;
+            rules
+                .iter()
+                .try_for_each(|rule| table.check_day_type(rule))?;
+            Ok(Vec::from_iter(unadopted_zone(&table, client_zone)))
+        }
+        Edit::RemoveRules(ids) | Edit::EnableRules(ids, false) => {
+            let (table, now) = client.call(GetTimetable).await?;
+            let warning = now.and_then(|now| warnings::of_ended_rules(&table, now, ids));
+            Ok(Vec::from_iter(warning))
+        }
+        _ => Ok(Vec::new()),
+    }
+}
+
+fn edit(command: &str, given: &Arguments) -> Result<Edit, RequestError> {
+    let ids = || {
+        let ids = (!given.rules.is_empty()).then_some(&given.rules);
+        let ids = needs(command, "rules: a list of ids", ids)?.iter();
+        ids.map(|id| Ok(id.parse()?))
+            .collect::<Result<Vec<RuleId>, RequestError>>()
+    };
+    let days = given.days.as_ref().map_or(&[][..], Words::as_slice);
+    Ok(match command {
+        "add" => Edit::AddRules {
+            rules: given.to_rules()?,
+            replaces: false,
+            zone: Some(first_zone(given.zone.as_deref())),
+        },
+        "change" => match <[Rule; 1]>::try_from(given.to_rules()?) {
+            Ok([rule]) => Edit::ChangeRule(Rule {
+                id: rule_id(command, given)?,
+                ..rule
+            }),
+            Err(_) => {
+                return Err(invalid(
+                    "a rule has either play or volume; add a second rule",
+                ));
+            }
+        },
+        "remove" => Edit::RemoveRules(ids()?),
+        "enable" | "disable" => Edit::EnableRules(ids()?, command == "enable"),
+        "zone" => Edit::Zone(zone(needs(command, "a zone", given.zone.as_deref())?)?),
+        "day" => {
+            let day_type: DayType = needs(command, "a type", given.r#type.as_ref())?.parse()?;
+            needs(command, "days", days.first())?;
+            let assigned = days.iter().map(|days| {
+                Ok(SpecialDay {
+                    days: days.parse()?,
+                    day_type: day_type.clone(),
+                    label: given.label.as_deref().unwrap_or_default().trim().into(),
+                })
+            });
+            Edit::AssignDays(assigned.collect::<Result<_, RequestError>>()?)
+        }
+        "remove-day" => {
+            let only = days.first().filter(|_| days.len() == 1);
+            Edit::UnassignDays(needs(command, "the days of one special day", only)?.parse()?)
+        }
+        "silence" => Edit::Silence(
+            needs(
+                command,
+                "a date, because no clock can be trusted",
+                given.date,
+            )?,
+            needs(command, "on: true or false", given.on)?,
+        ),
+        "remove-sound" => Edit::RemoveSound(needs(command, "a name", given.name.clone())?),
+        _ => {
+            return Err(invalid(format!(
+                "unknown command; the commands are {COMMANDS}"
+            )));
+        }
+    })
+}
+
+fn rule_id(command: &str, given: &Arguments) -> Result<RuleId, RequestError> {
+    let id = needs(
+        command,
+        "rule: an id from GET /api/v1/schedule",
+        given.rule.as_ref(),
+    )?;
+    Ok(id.parse()?)
+}
+
+fn needs<T>(command: &str, what: &str, value: Option<T>) -> Result<T, RequestError> {
+    value.ok_or_else(|| invalid(format!("{command} needs {what}")))
+}

@@ -1,0 +1,86 @@
+//! The routes of the timetable's sounds: uploads by people, and copies for other nodes.
+
+use std::time::Duration;
+
+use axum::Router;
+use axum::body::{Body, BodyDataStream};
+use axum::extract::{Path, Query};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use axum::routing::{get, post};
+use serde::Deserialize;
+
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::api::http::client::Client;
+use crate::api::http::response::{BLOCKS, HttpResult, content, json};
+use crate::station::routes::upload::{is_on, name_of, refuse};
+use crate::timetable::request::{
+    AddSound, AddedSound, GetSound, MAX_SOUND_FILE_BYTES, MayAddSound,
+};
+
+/// The timeout for storing a sound. It allows a small computer to encode a minute of sound, and another node to copy it.
+const STORE_TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct SoundQuery {
+    name: String,
+    replace: Option<String>,
+}
+
+pub(crate) fn routes() -> Router {
+    Router::new()
+        .route("/api/v1/schedule/sounds", post(upload).put(upload))
+        .route("/api/v1/schedule/sounds/{id}", get(copy))
+}
+
+async fn upload(
+    client: Client,
+    Query(query): Query<SoundQuery>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    let mut pieces = body.into_data_stream();
+    match store(&client, &query, &headers, &mut pieces).await {
+        Ok(sound) => json(&sound),
+        Err(error) => refuse(error, &headers, pieces).await,
+    }
+}
+
+async fn store(
+    client: &Client,
+    query: &SoundQuery,
+    headers: &HeaderMap,
+    pieces: &mut BodyDataStream,
+) -> HttpResult<AddedSound> {
+    let name = name_of(&query.name);
+    if name.is_empty() {
+        return Err(RequestError::Invalid(
+            "give the sound a name, as in ?name=bell.mp3".into(),
+        ));
+    }
+    let may_add = client.call(MayAddSound);
+    let (file, _permit) = client
+        .spool(may_add, MAX_SOUND_FILE_BYTES as u64, headers, pieces)
+        .await?;
+    let request = AddSound {
+        file: Box::new(file),
+        name,
+        replaces: is_on(query.replace.as_deref()),
+    };
+    client
+        .node()
+        .call(request, client.from, STORE_TIMEOUT)
+        .await
+}
+
+async fn copy(client: Client, Path(id): Path<String>) -> HttpResult {
+    let id = id.parse().map_err(|_| {
+        RequestError::new(
+            ErrorCode::NotFound,
+            "a sound's id has 32 hexadecimal digits",
+        )
+    })?;
+    Ok(content(BLOCKS, client.call(GetSound(id)).await?))
+}
