@@ -2,5 +2,6 @@
 
 pub(crate) mod commands;
 pub(crate) mod outgoing;
+pub(crate) mod service;
 
 pub mod request;

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use crate::output::wav::MAX_FILE_BYTES;
-use lanradio_sys::random::{self, RandomError};
+use lanradio_sys::random::RandomError;
 use lanradio_wire::{FrameIndex, StationId};
 
 /// Returns a random id for a new station, and its first frame index.
@@ -15,8 +15,10 @@ use lanradio_wire::{FrameIndex, StationId};
 /// # Errors
 /// If the system has no random numbers.
 #[cfg(not(debug_assertions))]
-pub(crate) fn new_station() -> Result<(StationId, FrameIndex), RandomError> {
-    Ok((StationId(random::ssrc()?), FrameIndex(0)))
+pub(crate) fn new_station(
+    mut random: impl FnMut() -> Result<u64, RandomError>,
+) -> Result<(StationId, FrameIndex), RandomError> {
+    Ok((StationId(random()? as u32), FrameIndex(0)))
 }
 
 /// Returns a random id for a new station, and its first frame index.
@@ -27,12 +29,14 @@ pub(crate) fn new_station() -> Result<(StationId, FrameIndex), RandomError> {
 /// # Errors
 /// If the system has no random numbers.
 #[cfg(debug_assertions)]
-pub(crate) fn new_station() -> Result<(StationId, FrameIndex), RandomError> {
+pub(crate) fn new_station(
+    mut random: impl FnMut() -> Result<u64, RandomError>,
+) -> Result<(StationId, FrameIndex), RandomError> {
     let asked = std::env::var("LANRADIO_DEBUG_WRAP_IN")
         .ok()
         .and_then(|text| text.parse::<u16>().ok());
     loop {
-        let station = StationId(random::ssrc()?);
+        let station = StationId(random()? as u32);
         let Some(frames) = asked.filter(|&frames| frames > 1) else {
             return Ok((station, FrameIndex(0)));
         };

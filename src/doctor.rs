@@ -58,7 +58,7 @@ pub fn run(
             console.note(&format!("testing the network for {duration:?}"));
             let rooms = Rooms::fetch(&mut session, console);
             let probe = probe::run(&mut session, &rooms, duration)?;
-            is_playing_here = probe.has_listener_at(session.sockets.local_addr().ip());
+            is_playing_here = probe.has_listener_at(session.system.sockets.local_addr().ip());
             rooms.report(&mut findings);
             network::judge(&probe, &rooms, &session, &mut findings);
             site::judge(&mut session, &mut findings);

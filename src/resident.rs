@@ -6,7 +6,8 @@
 //! * [`queue_files`], [`song_files`]: the jobs; those of the queue come from `lanradio_core::resume`
 //! * [`disk`]: the files that the jobs work on
 
-pub(crate) mod disk;
+pub(crate) mod holdings;
 pub(crate) mod queue_files;
+pub(crate) mod service;
 pub(crate) mod song_cache;
 pub(crate) mod song_files;

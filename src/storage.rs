@@ -3,23 +3,25 @@
 //! A disk may be full, read-only or hang, and none of that may stop the music. All disk work therefore runs in jobs on the threads of
 //! [`Lane`]s, and the node's thread only polls for results. Every failure ends up in one place, [`Storage::poll_warning`].
 
+pub(crate) mod disk;
 pub(crate) mod folder;
 pub(crate) mod identity;
 pub(crate) mod site_file;
 pub(crate) mod slots;
+pub(crate) mod threads;
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
+pub(crate) use disk::Disk;
 pub(crate) use folder::{Folder, Format, StorageError};
-use lanradio_sys::thread::{self, ThreadError};
-use lanradio_sys::wait::Waker;
+use lanradio_sys::thread::ThreadError;
 use lanradio_wire::time::Instant;
+pub(crate) use threads::SharedFolder;
 
 /// Jobs that a lane holds, including those whose results have not been polled.
 const MAX_JOBS: usize = 16;
@@ -28,17 +30,28 @@ const HANGS_AFTER: Duration = Duration::from_secs(10);
 /// A kind of error is reported again only after it has not occurred for this long.
 const QUIET_FOR: Duration = Duration::from_secs(24 * 3_600);
 
-type Job<T> = Box<dyn FnOnce(&Folder) -> Result<T, StorageError> + Send>;
+/// A piece of disk work.
+pub(crate) type Job = Box<dyn FnOnce(&dyn Disk) + Send>;
 
-/// A resident node's folder, for any thread that may block. It is set once the folder has been found and locked.
-pub(crate) type SharedFolder = Arc<OnceLock<Folder>>;
+/// Provides the workers of the lanes.
+pub(crate) trait Executor {
+    /// Starts a worker.
+    fn start(&self, name: &str) -> Result<Box<dyn Worker>, ThreadError>;
+}
 
-/// A resident node's folder. Clones share it.
+/// Runs jobs in order, in the background.
+pub(crate) trait Worker {
+    /// Queues a job. Returns false if the worker has stopped.
+    fn submit(&mut self, job: Job) -> bool;
+    /// Waits up to `timeout` for the oldest job to end, and returns whether it has.
+    fn wait(&mut self, timeout: Duration) -> bool;
+}
+
+/// A resident node's disk. Clones share it.
 #[derive(Clone)]
 pub(crate) struct Storage {
-    folder: SharedFolder,
+    executor: Rc<dyn Executor>,
     warnings: Rc<RefCell<Warnings>>,
-    waker: Waker,
 }
 
 /// The pending warnings about the disk, and their rate limit.
@@ -50,48 +63,24 @@ struct Warnings {
 }
 
 impl Storage {
-    /// Starts to look for the folder with `open`, on a thread of its own. `waker` fires whenever a job ends.
-    pub(crate) fn start(
-        open: impl FnOnce() -> Folder + Send + 'static,
-        waker: Waker,
-    ) -> Result<Storage, ThreadError> {
-        let folder = Arc::new(OnceLock::new());
-        let found = Arc::clone(&folder);
-        thread::spawn("storage", move || {
-            let _ = found.set(open());
-        })?;
-        Ok(Storage {
-            folder,
+    pub(crate) fn new(executor: impl Executor + 'static) -> Storage {
+        Storage {
+            executor: Rc::new(executor),
             warnings: Rc::default(),
-            waker,
-        })
+        }
     }
 
-    /// Starts a thread that runs jobs in order. Work that must not wait for other work needs its own lane.
-    pub(crate) fn lane<T: Send + 'static>(&self, name: &str) -> Result<Lane<T>, ThreadError> {
-        let (jobs, waiting) = bounded::<Job<T>>(MAX_JOBS);
+    /// Starts a lane, which runs jobs in order. Work that must not wait for other work needs its own lane.
+    pub(crate) fn lane<T>(&self, name: &str) -> Result<Lane<T>, ThreadError> {
         let (done, results) = bounded(MAX_JOBS);
-        let folder = Arc::clone(&self.folder);
-        let waker = self.waker.clone();
-        thread::spawn(name, move || {
-            for job in waiting {
-                // This fails only if the node has exited.
-                let _ = done.send(job(folder.wait()));
-                waker.wake();
-            }
-        })?;
         Ok(Lane {
-            jobs,
+            worker: self.executor.start(name)?,
+            done,
             results,
             pending: 0,
             busy_since: Instant::default(),
             storage: self.clone(),
         })
-    }
-
-    /// The folder, for work that has a thread of its own instead of a lane.
-    pub(crate) fn folder(&self) -> SharedFolder {
-        Arc::clone(&self.folder)
     }
 
     /// Records an error that a job has worked around, such as a damaged file. Lanes record the errors that jobs return.
@@ -121,7 +110,8 @@ impl Storage {
 
 /// A queue of disk jobs whose results are of type `T`.
 pub(crate) struct Lane<T> {
-    jobs: Sender<Job<T>>,
+    worker: Box<dyn Worker>,
+    done: Sender<Result<T, StorageError>>,
     results: Receiver<Result<T, StorageError>>,
     pending: usize,
     /// When the running job began, as far as this side can tell.
@@ -129,14 +119,17 @@ pub(crate) struct Lane<T> {
     storage: Storage,
 }
 
-impl<T> Lane<T> {
+impl<T: Send + 'static> Lane<T> {
     /// Queues a job. Returns false, and drops the job, if the lane is full.
     pub(crate) fn submit(
         &mut self,
         now: Instant,
-        job: impl FnOnce(&Folder) -> Result<T, StorageError> + Send + 'static,
+        job: impl FnOnce(&dyn Disk) -> Result<T, StorageError> + Send + 'static,
     ) -> bool {
-        let is_taken = self.pending < MAX_JOBS && self.jobs.try_send(Box::new(job)).is_ok();
+        let done = self.done.clone();
+        // Sending fails only if the node has exited.
+        let job = move |disk: &dyn Disk| drop(done.send(job(disk)));
+        let is_taken = self.pending < MAX_JOBS && self.worker.submit(Box::new(job));
         if self.pending == 0 {
             self.busy_since = now;
         }
@@ -158,11 +151,8 @@ impl<T> Lane<T> {
         if self.pending == 0 {
             return None;
         }
-        let result = if timeout.is_zero() {
-            self.results.try_recv().ok()
-        } else {
-            self.results.recv_timeout(timeout).ok()
-        };
+        let has_ended = self.worker.wait(timeout);
+        let result = has_ended.then(|| self.results.try_recv().ok()).flatten();
         let Some(result) = result else {
             if self.hangs(now) {
                 self.storage.report(&StorageError::Hangs, now);
@@ -191,7 +181,7 @@ mod tests {
 
     fn storage() -> Storage {
         let waker = lanradio_sys::wait::Waiter::new().unwrap().waker();
-        Storage::start(Folder::missing, waker).unwrap()
+        Storage::new(threads::DiskThreads::start(Folder::missing, waker).unwrap())
     }
 
     #[test]

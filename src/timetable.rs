@@ -1,4 +1,4 @@
-//! The timetable's files and sounds. `lanradio_timetable` has its rules, and `runtime::driver::timetable` runs them.
+//! The timetable and the alarm: their service, requests, routes and commands. `lanradio_timetable` has the rules.
 
 pub(crate) mod arguments;
 pub(crate) mod bell_file;
@@ -7,6 +7,7 @@ pub(crate) mod commands;
 pub mod report;
 pub mod request;
 pub(crate) mod routes;
+pub(crate) mod service;
 pub mod situation;
 pub(crate) mod sounds;
 pub(crate) mod warnings;

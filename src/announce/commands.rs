@@ -61,7 +61,7 @@ fn find_rooms(
 ) -> Result<Option<Audience>, AppError> {
     let started = link.now();
     let mut next_query = link.now();
-    while !link.session.signals.stop_asked() {
+    while !link.session.system.signals.stop_asked() {
         if link.now() >= next_query {
             link.session.query_site();
             next_query = link.now() + QUERY_INTERVAL;
@@ -117,7 +117,7 @@ fn announce(
             link.session
                 .warn(console, "the announcement reached its limit of ten minutes");
         }
-        if link.session.signals.stop_asked() && !std::mem::replace(&mut is_stopping, true) {
+        if link.session.system.signals.stop_asked() && !std::mem::replace(&mut is_stopping, true) {
             outgoing.end();
             console.note("waiting for the announcement to finish");
         }
@@ -133,8 +133,8 @@ fn announce(
                 } => {
                     link.warn(outgoing.take_warnings(&receipts), console);
                     let (notice, missed) = outgoing.conclude(&receipts, is_cancelled);
-                    if let Some((name, fields)) = notice.event(link.session.clock) {
-                        link.session.events.write(name, fields);
+                    if let Some((name, fields)) = notice.event(link.session.system.clock) {
+                        link.session.system.events.write(name, fields);
                     }
                     return failure
                         .or(missed)

@@ -30,7 +30,7 @@ use crate::runtime::commands::listen::{ListenConfig, Room};
 use crate::runtime::commands::send::{Extras, Input, Options, Place, SendConfig, Speech};
 use crate::runtime::commands::{bridge, relay};
 use crate::runtime::commands::{listen, send};
-use crate::runtime::driver::SiteOptions;
+use crate::runtime::config::SiteOptions;
 use crate::site::commands as site_commands;
 use crate::sources::encoder::Encoding;
 use crate::sources::voice::Voice;

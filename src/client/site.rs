@@ -30,16 +30,19 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The HTTP addresses of some running nodes of the site, the best first.
 pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
-    let own = session.sockets.local_addr().ip();
+    let own = session.system.sockets.local_addr().ip();
     let mut found = BTreeMap::new();
     let mut has_enough = false;
     for _ in 0..MAX_QUERIES {
         // A node on this computer can answer before the call that sends the query has returned.
-        let asked_at = session.clock.now();
+        let asked_at = session.now();
         session.query_site();
-        let mut until = session.clock.now() + QUERY_INTERVAL;
-        while session.clock.now() < until && !session.signals.stop_asked() {
-            session.sockets.wait(&session.waiter, Some(until));
+        let mut until = session.now() + QUERY_INTERVAL;
+        while session.now() < until && !session.system.signals.stop_asked() {
+            session
+                .system
+                .sockets
+                .wait(&session.system.waiter, Some(until));
             session.drain(|_| {});
             while let Some(message) = session.site.poll() {
                 // Beacons that arrived before the query may come from nodes that have exited since.
@@ -66,7 +69,7 @@ pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
                 }
             }
         }
-        if has_enough || session.signals.stop_asked() {
+        if has_enough || session.system.signals.stop_asked() {
             break;
         }
     }

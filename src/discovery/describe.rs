@@ -79,17 +79,20 @@ pub(crate) fn ask(
         standing: TakeoverReadiness::default(),
         held_to: None,
     };
-    let start = session.clock.now();
+    let start = session.now();
     let end = start + timeout;
     let mut retry_at = start;
     let mut tries = 0;
     // Discard datagrams that have queued since the last query, because they may come from a leader that is gone.
-    session.sockets.wait(&session.waiter, Some(start));
+    session
+        .system
+        .sockets
+        .wait(&session.system.waiter, Some(start));
     session.drain(|_| {});
     let mut answer = None;
-    while answer.is_none() && session.clock.now() < end && !session.signals.stop_asked() {
-        if session.clock.now() >= retry_at {
-            retry_at = session.clock.now() + RETRY_INTERVAL;
+    while answer.is_none() && session.now() < end && !session.system.signals.stop_asked() {
+        if session.now() >= retry_at {
+            retry_at = session.now() + RETRY_INTERVAL;
             tries += 1;
             if tries == MULTICAST_TRIES {
                 session.send_notice(&Notice::Query); // the user may mean another station
@@ -104,8 +107,9 @@ pub(crate) fn ask(
             }
         }
         session
+            .system
             .sockets
-            .wait(&session.waiter, Some(retry_at.min(end)));
+            .wait(&session.system.waiter, Some(retry_at.min(end)));
         session.drain(|datagram| {
             if let Ok(datagram) = datagram
                 && let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes)
@@ -141,7 +145,7 @@ fn version_of(beat: &Heartbeat) -> u64 {
 }
 
 fn source_of(session: &Session) -> IpAddr {
-    session.sockets.local_addr().ip()
+    session.system.sockets.local_addr().ip()
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Discovery of stations, by people, phones and standard players.
 
+pub(crate) mod advertiser;
 pub mod describe;
 pub mod mdns;
 pub mod stations;

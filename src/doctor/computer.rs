@@ -72,7 +72,7 @@ pub(super) fn interfaces(config: &CommonConfig, findings: &mut Findings) -> Resu
 }
 
 pub(super) fn buffers(session: &Session, findings: &mut Findings) {
-    let granted = session.sockets.receive_buffer_bytes() >> 10;
+    let granted = session.system.sockets.receive_buffer_bytes() >> 10;
     let asked = RECEIVE_BUFFER_BYTES >> 10;
     if granted >= asked {
         findings.ok("buffers", format!("receive buffers are {granted} KiB"));

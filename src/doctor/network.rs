@@ -38,10 +38,10 @@ const DTIM_REMEDY: &str = "on the access point, set the DTIM interval to 1, or t
 const WEAK_LINK_REMEDY: &str = "on Wi-Fi, move closer to the access point, use 5 GHz, turn off power saving, or use Ethernet; on Ethernet, try another cable";
 
 pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &mut Findings) {
-    if session.sockets.interface().link(session.group.ip()) != Link::There {
+    if session.system.sockets.interface().link(session.group.ip()) != Link::There {
         return; // already reported, and every other check would fail because of it
     }
-    let has_multicast = !session.sockets.interface().lacks_multicast();
+    let has_multicast = !session.system.sockets.interface().lacks_multicast();
     let has_querier = has_multicast && querier(probe, session, findings);
     if has_multicast && !session.hears_itself {
         findings.problem(
@@ -55,7 +55,7 @@ pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &
         let start = format!(
             "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall, and name it with --peer HOST; {SWITCH_REMEDY}"
         );
-        let report = if session.sockets.interface().loopback {
+        let report = if session.system.sockets.interface().loopback {
             Findings::note
         } else {
             Findings::problem
@@ -107,7 +107,7 @@ pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &
 
 /// Reports whether the network has an IGMP or MLD querier, and returns true if so.
 fn querier(probe: &Probe, session: &Session, findings: &mut Findings) -> bool {
-    let interface = session.sockets.interface();
+    let interface = session.system.sockets.interface();
     let is_there =
         probe.querier == Some(true) || session.group.is_ipv4() && has_old_querier(interface);
     if is_there {
@@ -200,7 +200,7 @@ impl Other<'_> {
     fn check_tcp(&self, findings: &mut Findings) -> bool {
         let who = &self.who;
         let port = self.node.http_port;
-        if port == 0 || self.session.signals.stop_asked() {
+        if port == 0 || self.session.system.signals.stop_asked() {
             return false;
         }
         let mut tries = (0..TCP_TRIES)
@@ -277,7 +277,7 @@ impl Other<'_> {
         };
         let expected = [
             (
-                session.sockets.interface().lacks_multicast(),
+                session.system.sockets.interface().lacks_multicast(),
                 "this interface carries no multicast",
             ),
             (
@@ -357,7 +357,7 @@ impl Other<'_> {
 
     fn check_version_and_clock(&self, findings: &mut Findings) {
         let who = &self.who;
-        let here = self.session.clock;
+        let here = self.session.system.clock;
         let version = crate::version::VERSION;
         let Some((pong, at)) = &self.node.pong else {
             return;

@@ -88,11 +88,11 @@ pub(super) fn run(
     duration: Duration,
 ) -> Result<Probe, AppError> {
     let mut probe = Probe::default();
-    let mut queries = QueryWatch::open(session.group.ip(), session.sockets.interface()).ok();
+    let mut queries = QueryWatch::open(session.group.ip(), session.system.sockets.interface()).ok();
     let first_number = random::seed()? >> 1;
-    let end = session.clock.now() + duration;
+    let end = session.now() + duration;
     for at in rooms.addresses() {
-        probe.add_candidate(scoped(at, session.sockets.interface()));
+        probe.add_candidate(scoped(at, session.system.sockets.interface()));
     }
     // Even where broadcast fails, the leader's answer to a query says whether the station is meant to use multicast.
     session
@@ -101,12 +101,12 @@ pub(super) fn run(
         .remembered
         .extend(rooms.leader.map(|leader| leader.ip()));
     for round in 0.. {
-        if session.clock.now() >= end || session.signals.stop_asked() {
+        if session.now() >= end || session.system.signals.stop_asked() {
             break;
         }
         let to_all = round % GROUP_ROUNDS == 0;
         if to_all {
-            session.search.ask(session.clock.now());
+            session.search.ask(session.now());
             session.search.ask_everyone();
             session.flush_search();
         }
@@ -128,7 +128,7 @@ pub(super) fn run(
         );
         probe.querier = queries.as_mut().map(QueryWatch::has_heard);
     }
-    probe.ended = session.clock.now();
+    probe.ended = session.now();
     session.send_notice(&Notice::Query);
     probe.listen(session, FINAL_WAIT);
     Ok(probe)
@@ -150,7 +150,7 @@ impl Probe {
         if self.sent.len() >= MAX_KEPT {
             return;
         }
-        self.sent.insert(ping.number, (session.clock.now(), to));
+        self.sent.insert(ping.number, (session.now(), to));
         match to {
             Some(to) => {
                 match self.nodes.get_mut(&to) {
@@ -166,9 +166,12 @@ impl Probe {
     }
 
     fn listen(&mut self, session: &mut Session, time: Duration) {
-        let until = session.clock.now() + time;
-        while session.clock.now() < until {
-            session.sockets.wait(&session.waiter, Some(until));
+        let until = session.now() + time;
+        while session.now() < until {
+            session
+                .system
+                .sockets
+                .wait(&session.system.waiter, Some(until));
             let mut pings = Vec::new();
             session.drain(|datagram| {
                 pings.extend(

@@ -38,7 +38,7 @@ struct Room {
 impl Rooms {
     /// Requests the list from the leader.
     pub(super) fn fetch(session: &mut Session, console: &mut dyn Console) -> Rooms {
-        let is_up = session.sockets.interface().link(session.group.ip()) == Link::There;
+        let is_up = session.system.sockets.interface().link(session.group.ip()) == Link::There;
         let answer = is_up.then(|| describe::ask(session, HELLO_TIMEOUT, console));
         let Some((beat, leader)) = answer.flatten() else {
             return Rooms::default();

@@ -42,9 +42,9 @@ pub(super) fn judge(session: &mut Session, findings: &mut Findings) {
         );
     }
     let origin = origin(clock.source);
-    let own_ms = (session.clock.now_with_wall_us().1 / 1_000) as i64;
+    let own_ms = (session.system.clock.now_with_wall_us().1 / 1_000) as i64;
     let ahead_s = own_ms.saturating_sub(clock.unix_ms) / 1_000;
-    if session.clock.is_set() && ahead_s.unsigned_abs() >= WRONG_FROM_S {
+    if session.system.clock.is_set() && ahead_s.unsigned_abs() >= WRONG_FROM_S {
         let by = difference(ahead_s);
         findings.note(
             CHECK,

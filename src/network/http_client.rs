@@ -27,7 +27,7 @@ pub(crate) const NONCE: &str = "/nonce";
 const NONCE_KEPT: Duration = Duration::from_secs(15);
 
 /// The most requests that can be queued.
-const MAX_JOBS: usize = 16;
+pub(crate) const MAX_JOBS: usize = 16;
 /// The rate limiter pauses after each chunk of this size.
 const CHUNK_BYTES: u64 = 64 << 10;
 /// The size of a connection's buffers, which must hold the headers. ureq's default is 128 KiB each.
@@ -261,7 +261,7 @@ pub fn nonce(home: Home, addr: SocketAddr, timeout: Duration) -> Result<u128, Fe
 }
 
 impl Job {
-    fn failed(&self, why: String) -> FetchError {
+    pub(crate) fn failed(&self, why: String) -> FetchError {
         FetchError::Failed {
             addr: self.addr,
             path: self.path.clone(),

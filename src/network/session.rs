@@ -1,14 +1,15 @@
-//! Resources that every command needs.
+//! A command's presence on the network: its station's group, the passphrase check, the directory and the search.
 //!
-//! These are a clock, a way to be woken and stopped, the event log, and the station's sockets on the currently chosen
-//! network.
+//! A session does its I/O through a [`Platform`], which is the operating system except in tests.
 
 mod datagrams;
 mod departures;
+mod platform;
 mod searching;
 mod site;
 mod starting;
 mod strangers;
+mod system;
 mod tuning;
 
 use std::net::{IpAddr, SocketAddr};
@@ -18,7 +19,6 @@ use std::time::Duration;
 use super::target::Target;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::events::Events;
 use crate::network::http_client::{Client, FetchError, Home, Job};
 use crate::network::peers;
 use crate::network::search::Search;
@@ -26,16 +26,14 @@ use lanradio_core::engine::gate::Gate;
 use lanradio_core::station::directory::Directory;
 use lanradio_core::station::multicast_health::Link;
 use lanradio_core::token_bucket::TokenBucket;
-use lanradio_sys::clock::Clock;
-use lanradio_sys::interface;
 use lanradio_sys::interface::selection::Selection;
-use lanradio_sys::interface_watch::InterfaceWatch;
-use lanradio_sys::signals::Signals;
-use lanradio_sys::sockets::{Join, StationSockets};
-use lanradio_sys::wait::Waiter;
-use lanradio_sys::{host, random};
+use lanradio_sys::random::RandomError;
+use lanradio_sys::sockets::Join;
+use lanradio_sys::{host, interface};
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
+#[doc(hidden)]
+pub use platform::{Clocks, Platform, Route};
 use searching::Searching;
 use site::SiteInbox;
 use starting::{Network, Start};
@@ -43,9 +41,9 @@ use starting::{Network, Start};
 pub(crate) use strangers::Mismatch;
 pub(crate) use strangers::Stranger;
 use strangers::Strangers;
-
-/// The delay before another attempt if listing the interfaces fails.
-const LIST_RETRY_DELAY: Duration = Duration::from_secs(1);
+#[doc(hidden)]
+pub use system::System;
+pub use system::{Left, Moved};
 
 /// The settings that every command accepts.
 #[derive(Clone, Debug)]
@@ -66,27 +64,13 @@ pub struct CommonConfig {
     pub quorum: Option<u16>,
 }
 
-/// The resources of a running command.
+/// A running command's state on the network.
 #[doc(hidden)]
-pub struct Session {
-    /// The only clock.
-    pub clock: Clock,
+pub struct Session<P = System> {
+    /// The clocks and sockets.
+    pub system: P,
     /// When the process started.
     pub started: Instant,
-    /// Sleeps until a packet, a deadline or a signal.
-    pub waiter: Waiter,
-    /// Ctrl-C and the other signals.
-    pub signals: Signals,
-    /// The event file.
-    pub events: Events,
-    /// The station's sockets.
-    pub sockets: StationSockets,
-    /// Reports when the interfaces may have changed.
-    watch: InterfaceWatch,
-    /// Chooses the interface.
-    selection: Selection,
-    /// The state of that interface at the last check.
-    link: Link,
     /// The interface was down at the start, and the user was warned.
     pub began_down: bool,
     /// This node's id.
@@ -127,28 +111,6 @@ pub struct Session {
     pongs: TokenBucket,
     /// Limits the rate of greetings from the node's own socket.
     greetings: TokenBucket,
-}
-
-/// A change of the interface on which the groups are joined, or of the source address.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Moved {
-    /// The interface was recreated under the same name.
-    pub remade: bool,
-    /// The new address and the previous one.
-    pub address: Option<(IpAddr, IpAddr)>,
-    /// The previous interface, if the node has changed to a different one.
-    pub left: Option<Left>,
-}
-
-/// The interface that was used before.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Left {
-    /// The interface's name.
-    pub name: String,
-    /// It was the loopback interface, so no other computer has heard this node.
-    pub was_loopback: bool,
-    /// The state of its link.
-    pub link: Link,
 }
 
 /// The warning for a computer that has no network for this group's IP version.
@@ -213,72 +175,32 @@ impl Session {
             return Ok(None);
         };
         let mut session = Session::on_network(start, network, config, target, peers, console)?;
-        let interface = session.sockets.interface();
-        if interface.loopback && config.interface.is_none() {
+        if session.system.interface().loopback && config.interface.is_none() {
             session.warn(console, &no_network_warning(config.group.ip()));
         }
-        if !session.clock.is_set() {
-            let says = session.clock.wall_local();
+        let clock = session.system.clock;
+        if !clock.is_set() {
+            let says = clock.wall_local();
             console.note(&format!("this computer's clock says {says}: playback and the passphrase still work, but the times in logs will be wrong"));
         }
         Ok(Some(session))
     }
 
     fn on_network(
-        mut start: Start,
+        start: Start,
         (choice, sockets): Network,
         config: &CommonConfig,
         target: &Target,
         peers: &[String],
         console: &mut dyn Console,
     ) -> Result<Session, AppError> {
-        let name = config
-            .name
-            .as_deref()
-            .map_or_else(host::name, host::node_name);
-
-        let group = with_first_group(config, target).group;
+        let started = start.started;
         let wanted = config.interface.as_deref();
-        let nonce = random::seed()?;
-        let own = sockets.local_addr();
-        let keys = target
-            .passphrase
-            .as_ref()
-            .map(|passphrase| passphrase.keys());
-        let gate = keys.map(|keys| Gate::new(keys, nonce, own, group, start.clock.now()));
-        // Start-up found a usable interface, but did not check its link.
-        start.watch.look_again(start.clock.now());
-        let mut session = Session {
-            clock: start.clock,
-            started: start.started,
-            waiter: start.waiter,
-            signals: start.signals,
-            events: start.events,
-            sockets,
-            watch: start.watch,
-            selection: Selection::new(group.ip(), wanted, choice.clone()),
-            link: Link::There,
-            began_down: choice.down,
-            node: NodeId::current(random::node_id()?),
-            name,
-            group,
-            is_loopback_only: choice.interface.loopback && wanted.is_some(),
-            config: config.clone(),
-            target: target.clone(),
-            gate,
-            strangers: Strangers::default(),
-            directory: Directory::new(config.group),
-            site: SiteInbox::new(config.group),
-            departures: departures::Departures::default(),
-            search: Search::new(group, random::seed()?),
-            searching: Searching::default(),
-            has_listings: false,
-            is_queried: false,
-            hears_itself: false,
-            has_news: false,
-            pongs: TokenBucket::per_second(datagrams::MAX_PONGS_PER_SECOND),
-            greetings: TokenBucket::per_second(datagrams::MAX_OWN_GREETINGS_PER_SECOND),
-        };
+        let group = with_first_group(config, target).group;
+        let selection = Selection::new(group.ip(), wanted, choice.clone());
+        let system = System::new(start, sockets, selection);
+        let mut session = Session::new(system, config, target, &host::name(), started)?;
+        session.began_down = choice.down;
         session.start_search(peers, console)?;
         session.look_up(console);
         let key = if session.gate.is_some() {
@@ -292,7 +214,7 @@ impl Session {
         ));
         console.detail(&format!(
             "receive buffers: {} KiB",
-            session.sockets.receive_buffer_bytes() / 1024
+            session.system.sockets.receive_buffer_bytes() / 1024
         ));
         if choice.down {
             let interface = &choice.interface.name;
@@ -307,7 +229,7 @@ impl Session {
     /// Writes a warning to the console and to the event file.
     pub fn warn(&mut self, console: &mut dyn Console, text: &str) {
         console.warn(text);
-        self.events.warning(text);
+        self.system.events.warning(text);
     }
 
     /// Sends an HTTP request to another node, and waits for the response.
@@ -318,34 +240,9 @@ impl Session {
         Client::new(self.target.passphrase.clone()).fetch(self.home(), job, u32::MAX)
     }
 
-    /// The local end of requests to other nodes.
-    pub fn home(&self) -> Home {
-        Home {
-            addr: self.sockets.local_addr(),
-            media_port: self.group.port(),
-        }
-    }
-
-    /// The interface's name.
-    pub fn interface(&self) -> &str {
-        &self.sockets.interface().name
-    }
-
     /// Waits for a datagram, a change of the interfaces, a waker or `until`. Media packets end the wait only if `is_media_urgent`.
     pub fn wait(&mut self, until: Instant, is_media_urgent: bool) {
-        let until = self.watch.poll_timeout().map_or(until, |at| until.min(at));
-        let interfaces = self.watch.poll_fd();
-        let woken = self
-            .sockets
-            .wait_for(&self.waiter, Some(until), is_media_urgent, interfaces);
-        if woken.by_other {
-            self.watch.handle_ready(self.clock.now());
-        }
-        let is_link_due = self
-            .watch
-            .poll_timeout()
-            .is_some_and(|at| at <= self.clock.now());
-        self.has_news = woken.by_waker || is_link_due;
+        self.has_news = self.system.wait(until, is_media_urgent);
     }
 
     /// Returns the link's state if a check is due. The sockets follow if another interface is now the right one, or the current one was
@@ -355,69 +252,18 @@ impl Session {
         hears_others: bool,
         console: &mut dyn Console,
     ) -> Option<(Link, Option<Moved>)> {
-        let now = self.clock.now();
-        if !self.watch.is_time(now) {
-            return None;
-        }
-        let interfaces = match interface::list() {
-            Ok(interfaces) => interfaces,
-            Err(error) => {
-                // The kernel reports each change only once.
-                self.watch.look_at(now + LIST_RETRY_DELAY);
-                console.detail(&error.to_string());
-                return None;
-            }
-        };
-        let route = interface::kernel_route(self.group.ip());
-        self.link = interface::link_of(&interfaces, self.interface(), self.group.ip());
-        let link = self.selection.review(&interfaces, route, hears_others, now);
-        if let Some(at) = self.selection.poll_timeout() {
-            self.watch.look_at(at);
-        }
-        let is_usable = !matches!(link, Link::Gone | Link::NoAddress);
-        let is_other = !self.sockets.is_on(self.selection.current());
-        let joins = is_usable && (is_other || self.sockets.needs_rejoin());
-        let moved = joins.then(|| self.rejoin(console)).flatten();
-        if is_usable {
-            self.sockets.open_search_ports();
-        }
-        self.link = link;
-        Some((link, moved))
-    }
-
-    /// True if nothing can be sent, because the cable is out or the interface is down or gone. Unicast must be suppressed then: it would
-    /// make the kernel repeat its ARP request only once a second, which delays recovery when the cable is back.
-    pub fn is_cut_off(&self) -> bool {
-        matches!(self.link, Link::NoCarrier | Link::SwitchedOff | Link::Gone)
+        let checked = self
+            .system
+            .poll_link(self.group.ip(), hears_others, console);
+        self.update_gate();
+        checked
     }
 
     /// Joins the groups again, and returns what has changed about the interface or the address.
     pub fn rejoin(&mut self, console: &mut dyn Console) -> Option<Moved> {
-        let before = self.sockets.interface().clone();
-        let from = self.sockets.local_addr();
-        if let Err(error) = self.sockets.rejoin(self.selection.current()) {
-            console.detail(&error.to_string());
-        }
+        let moved = self.system.rejoin(console);
         self.update_gate();
-        let here = self.sockets.interface();
-        let now = self.sockets.local_addr();
-        let is_other = here.name != before.name;
-        let moved = Moved {
-            remade: here.index != before.index && !is_other,
-            address: (from.ip() != now.ip() && !is_other).then_some((now.ip(), from.ip())),
-            left: is_other.then_some(Left {
-                was_loopback: before.loopback,
-                link: self.link,
-                name: before.name,
-            }),
-        };
-        (moved.remade || moved.address.is_some() || moved.left.is_some()).then_some(moved)
-    }
-
-    fn update_gate(&mut self) {
-        if let Some(gate) = &mut self.gate {
-            gate.handle_move(self.sockets.local_addr(), self.group);
-        }
+        moved
     }
 
     /// Periodic work, to be called about once a second. It reloads keys, checks the sockets, and warns of strangers and of errors in the
@@ -439,16 +285,96 @@ impl Session {
                 &format!("{error}. The previous passphrase stays in use until the file is fixed"),
             );
         }
-        self.strangers.handle_timeout(self.clock.now());
         for stranger in std::mem::take(&mut self.strangers.unreported) {
             self.warn(console, &stranger.sentence());
         }
-        self.directory.handle_timeout(self.clock.now());
-        if self.sockets.needs_rejoin() {
-            self.watch.look_again(self.clock.now());
+        self.expire();
+        self.system.tick(console);
+    }
+}
+
+impl<P: Platform> Session<P> {
+    /// Creates the session of a command whose sockets have joined the first group of `target`. `host` is the computer's name.
+    pub(crate) fn new(
+        mut system: P,
+        config: &CommonConfig,
+        target: &Target,
+        host: &str,
+        started: Instant,
+    ) -> Result<Session<P>, RandomError> {
+        let group = with_first_group(config, target).group;
+        let nonce = system.random()?;
+        let gate = target.passphrase.as_ref().map(|passphrase| {
+            Gate::new(
+                passphrase.keys(),
+                nonce,
+                system.local_addr(),
+                group,
+                system.now(),
+            )
+        });
+        Ok(Session {
+            started,
+            began_down: false,
+            node: NodeId::current(system.random()?),
+            name: config
+                .name
+                .as_deref()
+                .map_or_else(|| host.into(), host::node_name),
+            group,
+            is_loopback_only: system.interface().loopback && config.interface.is_some(),
+            config: config.clone(),
+            target: target.clone(),
+            gate,
+            strangers: Strangers::default(),
+            directory: Directory::new(config.group),
+            site: SiteInbox::new(config.group),
+            departures: departures::Departures::default(),
+            search: Search::new(group, system.random()?),
+            searching: Searching::default(),
+            has_listings: false,
+            is_queried: false,
+            hears_itself: false,
+            has_news: false,
+            pongs: TokenBucket::per_second(datagrams::MAX_PONGS_PER_SECOND),
+            greetings: TokenBucket::per_second(datagrams::MAX_OWN_GREETINGS_PER_SECOND),
+            system,
+        })
+    }
+
+    /// The current time.
+    pub fn now(&self) -> Instant {
+        self.system.now()
+    }
+
+    /// The local end of requests to other nodes.
+    pub fn home(&self) -> Home {
+        Home {
+            addr: self.system.local_addr(),
+            media_port: self.group.port(),
         }
-        if let Some(error) = self.events.take_trouble() {
-            console.warn(&error.to_string());
+    }
+
+    /// The interface's name.
+    pub fn interface(&self) -> &str {
+        &self.system.interface().name
+    }
+
+    /// Whether the command has a passphrase.
+    pub fn has_passphrase(&self) -> bool {
+        self.target.passphrase.is_some()
+    }
+
+    /// Forgets the stations and strangers that have not been heard for a while.
+    pub(crate) fn expire(&mut self) {
+        let now = self.now();
+        self.strangers.handle_timeout(now);
+        self.directory.handle_timeout(now);
+    }
+
+    fn update_gate(&mut self) {
+        if let Some(gate) = &mut self.gate {
+            gate.handle_move(self.system.local_addr(), self.group);
         }
     }
 }

@@ -2,19 +2,29 @@
 //!
 //! The frames that the player schedules are decoded and passed to the output: a sound device, a file or a pipe.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use super::external_rtp::ExternalDecoder;
 use super::frame_decoder::FrameDecoder;
+use super::speaker::{ClipPlayer, Speaker, SpeakerState};
 use super::writer::{Output, OutputConfig};
 use crate::error::AppError;
 use crate::notice::Notice;
 use crate::output::room_memory::RoomMemory;
 use lanradio_core::playout::external_rtp::Output as ForeignDecision;
-use lanradio_core::playout::player::Output as Decision;
+use lanradio_core::playout::player::{Output as Decision, Player};
 use lanradio_core::playout::station_selector::StationSelector;
 use lanradio_sys::wait::Waker;
-use lanradio_wire::FrameIndex;
+use lanradio_timetable::alarm::Repeats;
 use lanradio_wire::room::Volume;
-use lanradio_wire::time::Instant;
+use lanradio_wire::site::Channel;
+use lanradio_wire::site::clip::Sound;
+use lanradio_wire::time::{ClockMap, Instant};
+use lanradio_wire::{FrameIndex, TrackId};
+
+/// The player may write a block this much earlier than the output needs it.
+const WRITE_AHEAD: Duration = Duration::from_millis(120);
 
 /// A decoder and the output that it plays to.
 pub(crate) struct Loudspeaker {
@@ -51,22 +61,17 @@ impl Loudspeaker {
             hushed_from: None,
         })
     }
+}
 
-    /// Changes the volume, and stores it for the next run.
-    pub(crate) fn set_volume(&mut self, volume: Volume) {
+impl Speaker for Loudspeaker {
+    fn set_volume(&mut self, volume: Volume) {
         self.output.set_volume(volume);
         if let Some(memory) = &mut self.memory {
             memory.keep(volume);
         }
     }
 
-    /// Carries out one of the player's decisions.
-    pub(crate) fn play(
-        &mut self,
-        decision: &Decision,
-        selector: &mut StationSelector,
-        now: Instant,
-    ) {
+    fn play(&mut self, decision: &Decision, selector: &mut StationSelector, now: Instant) {
         if self.decoder.act(decision, selector, &mut self.output, now) {
             return;
         }
@@ -85,11 +90,7 @@ impl Loudspeaker {
         }
     }
 
-    /// Plays the stream of another program.
-    ///
-    /// # Errors
-    /// If there is no memory for its decoder.
-    pub(crate) fn play_foreign(
+    fn play_foreign(
         &mut self,
         decision: ForeignDecision,
         selector: &mut StationSelector,
@@ -103,14 +104,11 @@ impl Loudspeaker {
         Ok(())
     }
 
-    /// The next change of the sound device.
-    pub(crate) fn poll_notice(&mut self) -> Option<Notice> {
+    fn poll_notice(&mut self) -> Option<Notice> {
         self.output.poll_notice(self.remedy)
     }
 
-    /// Passes the player's hushes, pauses and gaps to the output, and the output's latency to the player. Call it after all decisions of a
-    /// turn.
-    pub(crate) fn follow(&mut self, selector: &mut StationSelector) {
+    fn follow(&mut self, selector: &mut StationSelector) {
         if let Some(player) = selector.player()
             && let Some(from) = player.hushed_from()
             && self.hushed_from.replace(from) != Some(from)
@@ -131,16 +129,11 @@ impl Loudspeaker {
         selector.handle_output_latency(self.output.output_latency());
     }
 
-    /// Handles a change of the room's delay. A sound device jumps to the new time instead of drifting there.
-    pub(crate) fn realign(&mut self) {
+    fn realign(&mut self) {
         self.output.realign();
     }
 
-    /// Gets ready for another station, after [`Loudspeaker::leave`].
-    ///
-    /// # Errors
-    /// If the decoder cannot be created.
-    pub(crate) fn restart(&mut self) -> Result<(), AppError> {
+    fn restart(&mut self) -> Result<(), AppError> {
         self.decoder = FrameDecoder::new()?;
         self.external = None;
         self.hushed_from = None;
@@ -148,11 +141,87 @@ impl Loudspeaker {
         Ok(())
     }
 
-    /// Makes the next block the last one, which fades out.
-    pub(crate) fn leave(&mut self) {
+    fn leave(&mut self) {
         self.decoder.leave();
         if let Some(external) = &mut self.external {
             external.leave();
         }
+    }
+
+    fn fill(&mut self, now: Instant) {
+        self.output.fill(now);
+    }
+
+    fn poll_timeout(&self) -> Option<Instant> {
+        self.output.fill_timeout()
+    }
+
+    fn set_channel(&mut self, channel: Channel) {
+        self.output.set_channel(channel);
+    }
+
+    fn state(&self) -> SpeakerState {
+        SpeakerState {
+            underruns: self.output.underruns(),
+            cuts: self.output.cuts(),
+            in_step: self.output.in_step(),
+            is_silent: self.output.is_silent(),
+        }
+    }
+
+    fn is_closed(&self) -> bool {
+        self.output.is_closed()
+    }
+
+    fn poll_warnings(&mut self, player: Option<&Player>) -> Vec<String> {
+        self.output.poll_warnings(player)
+    }
+
+    fn finish(self: Box<Self>) -> (bool, Option<String>) {
+        self.output.finish()
+    }
+}
+
+impl ClipPlayer for Loudspeaker {
+    fn lead(&self) -> Duration {
+        self.output.output_latency() + WRITE_AHEAD
+    }
+
+    fn readiness(&self) -> Sound {
+        if self.output.is_silent() {
+            Sound::Missing
+        } else if self.output.is_opening() {
+            Sound::Opening
+        } else {
+            Sound::Ready
+        }
+    }
+
+    fn prepare(&mut self) {
+        self.output.prepare();
+    }
+
+    fn extend_clip(&mut self, id: TrackId, packets: Vec<Vec<u8>>) {
+        self.output.mixer().extend(id, packets);
+    }
+
+    fn schedule_clip(&mut self, id: TrackId, clock: ClockMap, frames: Option<u64>) {
+        self.output.mixer().schedule(id, clock, frames);
+    }
+
+    fn stop_clip(&mut self, id: TrackId) {
+        self.output.mixer().stop(id);
+    }
+
+    fn silence_for_alarm(&mut self, now: Instant) {
+        self.output.silence_for_alarm(now);
+    }
+
+    fn sound_alarm(&mut self, packets: &Arc<Vec<Vec<u8>>>, repeats: Repeats, percent: u16) {
+        self.output.sound_alarm(packets, repeats, percent);
+    }
+
+    fn end_alarm(&mut self) {
+        self.output.end_alarm();
     }
 }

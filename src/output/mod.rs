@@ -9,6 +9,7 @@ pub(crate) mod loudspeaker;
 pub mod pcm_stdout;
 pub(crate) mod room;
 pub mod room_memory;
+pub(crate) mod speaker;
 pub mod wav;
 pub mod writer;
 

@@ -1,6 +1,6 @@
 //! The jobs that read and write the stations' queues: one file for each station name, in `queues`.
 
-use super::disk::{self, Disk};
+use crate::storage::disk::{self, Disk};
 use crate::storage::{Format, StorageError};
 use lanradio_core::resume::journal::{self, Saved};
 use lanradio_core::resume::{Done, Job, station_key};
@@ -19,7 +19,7 @@ const MAX_STATIONS: usize = 16;
 pub(crate) type Outcome = (Done, Option<StorageError>);
 
 /// Runs a job for the station called `station`. It blocks.
-pub(crate) fn run(disk: &impl Disk, station: &str, job: Job) -> Result<Outcome, StorageError> {
+pub(crate) fn run(disk: &dyn Disk, station: &str, job: Job) -> Result<Outcome, StorageError> {
     let key = station_key(station);
     let name = format!("{FOLDER}/{key}");
     let damage = |saved: &Saved| saved.is_damaged.then(|| disk.damaged(&name));
@@ -52,7 +52,7 @@ pub(crate) fn run(disk: &impl Disk, station: &str, job: Job) -> Result<Outcome, 
     Ok((Done::Nothing, None))
 }
 
-fn forget_oldest(disk: &impl Disk, kept: &str) -> Result<(), StorageError> {
+fn forget_oldest(disk: &dyn Disk, kept: &str) -> Result<(), StorageError> {
     let files = disk::tidy(disk, FOLDER, FORMAT)?;
     let others = files.iter().rev().filter(|file| file.name != kept);
     for file in others.skip(MAX_STATIONS - 1) {

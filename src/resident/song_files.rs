@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use super::disk::{self, Disk};
+use crate::storage::disk::{self, Disk};
 use crate::storage::{Format, StorageError};
 use lanradio_core::resume::stored_song::StoredSong;
 use lanradio_core::station::queue::{Entry, Finished, SourceId};
@@ -113,7 +113,7 @@ impl fmt::Display for SongName {
 }
 
 /// Runs a job. It blocks.
-pub(crate) fn run(disk: &impl Disk, job: SongJob) -> Result<SongDone, StorageError> {
+pub(crate) fn run(disk: &dyn Disk, job: SongJob) -> Result<SongDone, StorageError> {
     match job {
         SongJob::List => {
             let files = disk::tidy(disk, FOLDER, FORMAT)?.into_iter();
@@ -136,18 +136,18 @@ pub(crate) fn run(disk: &impl Disk, job: SongJob) -> Result<SongDone, StorageErr
 }
 
 /// Reads a song with its packets. A damaged file is not deleted here, because the cache handles that. It blocks.
-pub(crate) fn read(disk: &impl Disk, name: SongName) -> Option<StoredSong> {
+pub(crate) fn read(disk: &dyn Disk, name: SongName) -> Option<StoredSong> {
     StoredSong::parse(&disk.read(&name.path(), FORMAT, MAX_SONG_BYTES).ok()??)
 }
 
-fn load(disk: &impl Disk, name: SongName) -> Result<Option<Box<Loaded>>, StorageError> {
+fn load(disk: &dyn Disk, name: SongName) -> Result<Option<Box<Loaded>>, StorageError> {
     disk::load(disk, &name.path(), FORMAT, MAX_SONG_BYTES, |bytes| {
         parse(name, bytes)
     })
 }
 
 /// Writes a song, and returns the file's size. A copy that does not match its hash is not written, and yields 0.
-fn write(disk: &impl Disk, name: SongName, song: &StoredSong) -> Result<u64, StorageError> {
+fn write(disk: &dyn Disk, name: SongName, song: &StoredSong) -> Result<u64, StorageError> {
     if track_of(song).is_none() {
         return Ok(0);
     }

@@ -1,78 +1,55 @@
-//! The run loop, which connects a [`Participant`] to the clock, the sockets, the servers, the loudspeaker and the console.
+//! The run loop, which connects a node's [`Services`] to the operating system: to its servers, threads, signals, keyboard and console.
 //!
 //! One thread owns all of this. It sleeps until a deadline or until input arrives, and then handles everything in one turn. The
 //! other threads reach it through channels and a waker.
 
-mod access;
-mod advertiser;
-mod clips;
-mod config;
-mod dispatch;
-mod forwarding;
+mod fetchers;
 mod hosts;
-mod library;
-mod outputs;
-mod picks;
-mod relays;
-mod resident;
-mod searching;
+mod offers;
 mod servers;
-mod site;
-mod site_requests;
-mod timetable;
-mod tuning;
 
-use crossbeam_channel::Receiver;
+use std::sync::Arc;
 
-use crate::api::remotes::Control;
+use super::config::NodeConfig;
+use super::services::{self, Output, Parts, Services};
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::http_client::{Client, Fetched, Fetcher};
-use crate::network::session::{Moved, Session};
+use crate::library::link::LibraryLink;
+use crate::network::session::{Moved, Session, System};
 use crate::notice::{Line, Notice};
+use crate::outlets::icecast::Mount;
+use crate::outlets::relays::Relays;
 use crate::output::loudspeaker::Loudspeaker;
+use crate::output::speaker::Speaker;
 use crate::server::publisher::Publisher;
-use crate::station::participant::{Participant, Role, Sources, SpeakerState};
-pub(crate) use config::{DEFAULT_BUFFER, NodeConfig, SiteOptions, SpeakerOptions};
-use config::{network, new_member};
-use lanradio_core::site::Site;
+use crate::station::participant::{Role, Sources};
+use crate::storage::identity::Label;
+use crate::storage::threads::DiskThreads;
+use crate::storage::{Folder, Storage, slots};
+use crate::timetable::service::EncoderThreads;
 use lanradio_core::station::outlet::Crossing;
 use lanradio_sys::keys::Keys;
+use lanradio_sys::system::files::state_folder;
+use lanradio_sys::system::interfaces;
+use lanradio_sys::{host, signals};
 use lanradio_wire::time::Instant;
 use servers::Servers;
 
-/// Copying uses at most a third of a 100 Mbit/s network.
-const COPY_BYTES_PER_SECOND: u32 = 4 << 20;
-
 /// A running command with all of its I/O.
 pub(crate) struct Driver<'a> {
-    pub(crate) participant: Participant,
-    pub(crate) session: Session,
-    pub(crate) speaker: Option<Loudspeaker>,
+    pub(crate) services: Services<System>,
     /// The output of the last turn for the other side of a bridge.
     pub(crate) crossings: Vec<Crossing>,
     console: &'a mut dyn Console,
     servers: Servers,
     publisher: Publisher,
-    fetcher: Fetcher,
-    fetched: Receiver<Fetched>,
-    keys: Option<Keys>,
-    relays: relays::Connections,
-    advertiser: advertiser::Advertiser,
-    config: NodeConfig,
-    /// The site and the parts below outlast the participant, which is replaced when the room moves to another station.
-    site: Site,
-    link: site::SiteLink,
-    requests: site_requests::SiteRequests,
-    tuner: tuning::Tuner,
-    residence: resident::Residence,
-    clips: clips::Clips,
-    library: library::LibraryLink,
-    picks: picks::Picks,
-    forwarder: forwarding::Forwarder,
+    /// The revision of the site's report that was last published. `None` forces a new report.
+    published: Option<u64>,
+    fetchers: fetchers::Fetchers,
     hosts: hosts::Hosts,
-    timetable: timetable::Timekeeping,
-    send_failed_at: Option<Instant>,
+    offers: offers::Offers,
+    relays: Relays,
+    keys: Option<Keys>,
 }
 
 impl<'a> Driver<'a> {
@@ -85,335 +62,275 @@ impl<'a> Driver<'a> {
         config: NodeConfig,
         role: Role,
         sources: Sources,
+        speaker: Option<Loudspeaker>,
         console: &'a mut dyn Console,
     ) -> Result<Driver<'a>, AppError> {
-        let client = Client::new(session.target.passphrase.clone());
-        let (fetcher, fetched) =
-            Fetcher::start(client, session.waiter.waker(), COPY_BYTES_PER_SECOND)?;
-        let (site, link) = site::join(&session, &config.site, config.speaker.as_ref(), &role)?;
-        let library =
-            library::LibraryLink::start(&session, &config.site.library, link.storage.as_ref())?;
-        let servers = Servers::start(&session, &config.remotes, library.handle())?;
-        let residence =
-            resident::Residence::new(link.storage.clone(), config.site.disk_cache_bytes)?;
-        let timetable = timetable::Timekeeping::start(&session, link.storage.as_ref(), &config)?;
-        let member = new_member(&session, &servers, &config, role.sends())?;
-        let now = session.clock.now();
+        let waker = session.system.waiter.waker();
+        let label = services::label(&session, &config, &role);
+        let start_disk = || DiskThreads::start(move || claim_folder(&label), waker.clone());
+        let disk = config.site.is_resident.then(start_disk).transpose()?;
+        let library = LibraryLink::start(
+            &session,
+            &config.site.library,
+            disk.as_ref().map(DiskThreads::folder),
+        )?;
+        let servers = Servers::start(&session, &config.remotes, library.handle().clone())?;
+        let notices = servers.notices(&session, config.standby);
+        let parts = Parts {
+            host: host::name(),
+            hardware_addresses: hardware_addresses(session.interface()),
+            speaker: speaker.map(|speaker| Box::new(speaker) as Box<dyn Speaker>),
+            storage: disk.map(Storage::new),
+            library,
+            sound_encoder: Box::new(EncoderThreads::new(config.remotes.levels, waker)),
+            servers: servers.state(&session),
+        };
         let mut driver = Driver {
-            participant: Participant::new(member, role, sources, session.started, now),
-            tuner: tuning::Tuner::new(session.target.station.clone()),
-            session,
-            speaker: None,
+            services: Services::new(session, config, role, sources, parts)?,
             crossings: Vec::new(),
             console,
-            servers,
             publisher: Publisher::default(),
-            fetcher,
-            fetched,
-            keys: None,
-            relays: relays::Connections::new(),
-            advertiser: advertiser::Advertiser::default(),
-            config,
-            site,
-            link,
-            requests: site_requests::SiteRequests::default(),
-            residence,
-            clips: clips::Clips::default(),
-            library,
-            picks: picks::Picks::default(),
-            forwarder: forwarding::Forwarder::default(),
+            published: None,
+            fetchers: fetchers::Fetchers::default(),
             hosts: hosts::Hosts::default(),
-            timetable,
-            send_failed_at: None,
+            offers: offers::Offers::default(),
+            relays: Relays::new(servers.event_loop.clone(), servers.handle.clone()),
+            keys: None,
+            servers,
         };
-        driver.link.announces_guests =
-            !driver.config.site.is_host() && driver.config.remotes.control == Control::Guests;
-        driver.follow_guests();
-        driver.update_activity();
-        driver.report_servers();
+        for notice in &notices {
+            driver.report(notice);
+        }
         driver.read_keyboard();
         Ok(driver)
+    }
+
+    /// Starts to relay the station to `mount`.
+    ///
+    /// # Errors
+    /// If the address is too long for the message that passes it to the standbys.
+    pub(crate) fn begin_relay(&mut self, mount: &Mount) -> Result<(), AppError> {
+        self.relays.begin(mount, &self.services.session)
     }
 
     /// Runs the command to its end.
     ///
     /// # Errors
-    /// Those of [`Participant::into_outcome`], and if a recording is incomplete.
+    /// Those of the participant, and if a recording is incomplete.
     pub(crate) fn run(mut self) -> Result<(), AppError> {
-        // A resident room may have been tuned to another station, and must not play a frame of this one.
-        self.flush_site();
-        self.carry_out_all();
+        self.begin();
         loop {
-            self.complete_move()?;
-            if self.participant.is_done() {
-                break;
+            self.services.complete_move(self.is_asked_to_stop())?;
+            self.flush();
+            if self.services.participant.is_done() {
+                return self.finish();
             }
             self.sleep();
             self.turn();
         }
-        self.finish()
+    }
+
+    /// Prepares the first turn.
+    pub(crate) fn begin(&mut self) {
+        self.services.begin();
+        self.flush();
     }
 
     /// Sleeps until there is something to do.
     pub(crate) fn sleep(&mut self) {
-        let until = self
-            .participant
-            .poll_timeout(self.now())
-            .min(self.own_timeout());
-        self.session.wait(until, self.participant.is_media_urgent());
+        let until = self.services.poll_timeout();
+        let is_media_urgent = self.services.participant.is_media_urgent();
+        self.services.session.wait(until, is_media_urgent);
     }
 
-    /// Handles all input, then the deadlines, then all output. A node that has stalled thus catches up before it sends anything.
+    /// Handles all input, then the deadlines, then all output.
     pub(crate) fn turn(&mut self) {
-        self.receive();
-        if !self.session.has_news && self.short_turn() {
-            return;
+        self.services.receive();
+        if self.services.handle_short_turn() {
+            return self.flush();
         }
-        if std::mem::take(&mut self.session.has_listings) {
-            self.retune();
-        }
-        self.take_contacts();
-        self.refresh();
-        // This precedes the sources, because Ctrl-C also ends a recording program, and that must not count as a failure.
-        if self.is_asked_to_stop() {
-            self.participant.handle_stop(self.now());
-        }
-        self.run_residence();
-        self.run_library();
-        self.run_picks();
-        self.participant.handle_sources(self.now());
-        if let Err(error) = self.run_relays() {
-            self.participant.end(Err(error));
+        let servers = self.servers.state(&self.services.session);
+        self.services.catch_up(servers, self.is_asked_to_stop());
+        let participant = &mut self.services.participant;
+        if let Err(error) = self
+            .relays
+            .handle_timeout(&self.services.session, &mut participant.member)
+        {
+            participant.end(Err(error));
         }
         self.take_from_threads();
         self.watch_link();
-        self.run_site();
-        self.run_hosts();
-        let now = self.now();
-        self.participant
-            .watch_listeners(|| site::has_tuned_room(&self.site), now);
-        if !self.session.sockets.is_behind(now) {
-            self.participant.handle_timeout(now);
-        }
+        self.services.handle_timeout();
         self.flush();
-        self.run_timetable();
-        self.run_clips();
-        self.flush_site();
         self.publish_site();
-        let view = &mut self.participant.member.view(self.session.clock.now());
+        let now = self.now();
+        let view = &mut self.services.participant.member.view(now);
         self.publisher.publish(view, &self.servers.handle.news);
     }
 
     /// Shows a notice on the console and writes it to the event file, in this order.
     pub(crate) fn report(&mut self, notice: &Notice) {
-        match notice.line(self.session.clock) {
+        let system = &mut self.services.session.system;
+        match notice.line(system.clock) {
             Some(Line::Detail(text)) => self.console.detail(&text),
             Some(Line::Note(text)) => self.console.note(&text),
             Some(Line::Warning(text)) => self.console.warn(&text),
             None => {}
         }
-        if let Some((name, fields)) = notice.event(self.session.clock) {
-            self.session.events.write(name, fields);
+        if let Some((name, fields)) = notice.event(system.clock) {
+            system.events.write(name, fields);
         }
     }
 
-    /// Fades the sound out, reports the final counters, and waits for the output's writer.
+    /// Fades the sound out, reports the final counters, and waits for the disk and the output's writer.
     pub(crate) fn finish(mut self) -> Result<(), AppError> {
-        self.end_relays();
-        self.leave_station(true);
-        self.end_hosts();
-        self.leave_library();
-        self.leave_site();
+        let services = &mut self.services;
+        self.relays.end(
+            &mut services.session,
+            &services.participant.member,
+            self.console,
+        );
+        self.services.leave_station();
+        self.flush();
+        self.report_hosts();
+        self.hosts.end(self.services.session.system.clock);
+        self.services.leave_site();
+        self.flush();
         self.console.finish();
-        let finished = self.speaker.take().map(|speaker| speaker.output.finish());
-        let (has_failed, warning) = finished.unwrap_or_default();
-        if let Some(text) = warning {
+        let closed = self.services.close_speaker();
+        self.flush();
+        self.services.participant.into_outcome().and(closed)
+    }
+
+    fn now(&self) -> Instant {
+        self.services.session.now()
+    }
+
+    /// Whether to stop. A closed pipe for the events stops the command, as Ctrl-C does.
+    fn is_asked_to_stop(&self) -> bool {
+        let system = &self.services.session.system;
+        system.signals.stop_asked() || system.events.is_closed()
+    }
+
+    fn take_from_threads(&mut self) {
+        while let Some(key) = self.keys.as_ref().and_then(Keys::typed) {
+            let now = self.now();
+            self.services.participant.handle_key(key, now);
+        }
+        while let Some((purpose, fetched)) = self.fetchers.poll() {
+            self.services.handle_fetched(purpose, fetched);
+        }
+        while let Ok(envelope) = self.servers.requests.try_recv() {
+            self.services.handle_call(envelope);
+        }
+        self.report_hosts();
+    }
+
+    fn report_hosts(&mut self) {
+        for text in self.hosts.poll_warnings() {
             self.report(&Notice::Warning(text));
         }
-        self.participant.into_outcome()?;
-        if has_failed {
-            Err(AppError::Files(
-                "the recording is incomplete, see above".into(),
-            ))
-        } else {
-            Ok(())
+    }
+
+    /// Carries out what the services ask for.
+    fn flush(&mut self) {
+        while let Some(output) = self.services.poll_output() {
+            let session = &mut self.services.session;
+            match output {
+                Output::Notice(notice) => self.report(&notice),
+                Output::Respond(response) => {
+                    self.publish_now();
+                    response.send();
+                }
+                Output::Fetch(purpose, job) => self.fetchers.submit(purpose, job, session),
+                Output::Gather(gathering) => {
+                    gathering.start(session.home(), session.target.passphrase.clone())
+                }
+                Output::Host(station, call) => {
+                    self.hosts.handle_call(&station, call, &self.services)
+                }
+                Output::AdmitsGuests(admits) => self.servers.handle.set_admits_guests(admits),
+                Output::ReleasePorts => self.servers.release_ports(),
+                Output::Rejoin => {
+                    let moved = session.rejoin(self.console);
+                    self.follow_sockets(moved);
+                }
+                Output::Renew => session.system.sockets.renew(),
+                Output::Moved => self.relays.clear(),
+                Output::Crossing(crossing) => self.crossings.push(crossing),
+                Output::Interrupt => signals::interrupt(),
+                Output::Tick => self.tick(),
+            }
         }
     }
 
-    /// Says goodbye to the station, and fades the sound out.
-    fn leave_station(&mut self, is_exiting: bool) {
-        self.leave_residence(is_exiting);
-        if !is_exiting {
-            self.participant.end(Ok(()));
-        }
-        self.participant.handle_exit(self.now());
-        if let Some(speaker) = &mut self.speaker {
-            speaker.leave();
-        }
-        self.flush();
-    }
-
-    /// The next deadline that is not the participant's.
-    fn own_timeout(&self) -> Instant {
-        let deadlines = [
-            self.tuner.poll_timeout(),
-            self.residence
-                .poll_timeout()
-                .filter(|_| !self.tuner.is_moving()),
-            self.clips.poll_timeout(),
-            self.timetable.poll_timeout(),
-        ];
-        deadlines
-            .into_iter()
-            .flatten()
-            .fold(self.site.poll_timeout(), Instant::min)
+    fn tick(&mut self) {
+        let session = &mut self.services.session;
+        let participant = &mut self.services.participant;
+        let node = &participant.member.engine.node;
+        session.tick(self.console);
+        self.offers
+            .handle_tick(session, &self.servers, node, self.console);
+        let members = node.roster().peers().map(|(_, peer)| peer.addr.ip());
+        session.update_hosts(members.collect(), self.console);
+        participant.show_status(|status| self.console.status(status));
+        // The report's song titles come from the directory, which has no revision.
+        self.published = None;
+        self.services.handle_tick();
     }
 
     /// Publishes the effect of a command before it is answered, so that the client sees its own change.
     fn publish_now(&mut self) {
         self.publish_site();
-        let view = &mut self.participant.member.view(self.session.clock.now());
+        let now = self.now();
+        let view = &mut self.services.participant.member.view(now);
         self.publisher.publish_now(view, &self.servers.handle.news);
     }
 
-    fn now(&self) -> Instant {
-        self.session.clock.now()
-    }
-
-    fn receive(&mut self) {
-        let participant = &mut self.participant;
-        let clock = self.session.clock;
-        self.session.drain(|datagram| match datagram {
-            Ok(datagram) => participant.handle_datagram(&datagram, clock.now()),
-            Err(reason) => participant.member.engine.refuse(reason),
-        });
-    }
-
-    /// Tries the fast path for a steady stream. Returns false if a full turn is needed.
-    fn short_turn(&mut self) -> bool {
-        let now = self.now();
-        let is_enough = self.session.sockets.is_on_time(now)
-            && now < self.own_timeout()
-            && self.participant.handle_short_turn(now);
-        if is_enough {
-            self.carry_out_all();
-        }
-        is_enough
-    }
-
-    fn take_from_threads(&mut self) {
-        let participant = &mut self.participant;
-        let clock = self.session.clock;
-        while let Some(key) = self.keys.as_ref().and_then(Keys::typed) {
-            participant.handle_key(key, clock.now());
-        }
-        for fetched in self.fetched.try_iter() {
-            participant.member.handle_fetched(fetched, clock.now());
-        }
-        while let Ok(envelope) = self.servers.requests.try_recv() {
-            self.dispatch(envelope);
-        }
-        self.take_forwarded();
-    }
-
-    /// Updates the participant's view of the network and the loudspeaker.
-    fn refresh(&mut self) {
-        self.participant.member.network = network(&self.session, &self.servers);
-        self.participant.has_site_peers = self.site.neighbours().next().is_some();
-        self.participant.speaker = self.speaker.as_ref().map(|speaker| SpeakerState {
-            underruns: speaker.output.underruns(),
-            cuts: speaker.output.cuts(),
-            in_step: speaker.output.in_step(),
-            is_silent: speaker.output.is_silent(),
-        });
-    }
-
-    /// Whether to stop. A closed pipe for the events or the audio stops the command, as Ctrl-C does.
-    fn is_asked_to_stop(&self) -> bool {
-        self.session.signals.stop_asked()
-            || self.session.events.is_closed()
-            || self
-                .speaker
-                .as_ref()
-                .is_some_and(|speaker| speaker.output.is_closed())
-    }
-
-    fn carry_out_all(&mut self) {
-        while let Some(output) = self.participant.poll_output() {
-            self.carry_out(output);
-        }
-    }
-
-    fn flush(&mut self) {
-        self.carry_out_all();
-        self.advertise();
-        self.announce();
-        if let Some(speaker) = &mut self.speaker {
-            speaker.follow(&mut self.participant.member.engine.selector);
-        }
-        while let Some(notice) = self.speaker.as_mut().and_then(Loudspeaker::poll_notice) {
-            self.report(&notice);
-        }
-    }
-
-    fn tick(&mut self) {
-        self.session.tick(self.console);
-        self.offer_services();
-        if let Some(speaker) = &mut self.speaker {
-            let player = self.participant.member.engine.selector.player();
-            for text in speaker.output.poll_warnings(player) {
-                self.report(&Notice::Warning(text));
+    /// Renews the site's report for the clients that watch it.
+    fn publish_site(&mut self) {
+        let is_watched = self.servers.handle.news.is_watched();
+        let revision = is_watched.then(|| self.services.site_revision());
+        if std::mem::replace(&mut self.published, revision) != revision && is_watched {
+            let report = self.services.site_report();
+            if report != *self.publisher.site {
+                self.publisher.site = Arc::new(report);
             }
         }
-        self.participant
-            .show_status(|status| self.console.status(status));
-        self.retune();
-        self.ask_for_stations();
-        self.keep_searching();
-        self.check_listing();
-        self.tick_site();
-        self.follow_guests();
     }
 
     fn watch_link(&mut self) {
-        let multicast = &self.participant.member.engine.multicast;
+        let multicast = &self.services.participant.member.engine.multicast;
         let hears_others = multicast.hears_others(self.now());
-        if let Some((link, moved)) = self.session.poll_link(hears_others, self.console) {
-            self.handle_moved(moved);
+        if let Some((link, moved)) = self.services.session.poll_link(hears_others, self.console) {
+            self.follow_sockets(moved);
             let now = self.now();
-            self.participant.member.engine.multicast.set_link(link, now);
+            self.services
+                .participant
+                .member
+                .engine
+                .multicast
+                .set_link(link, now);
         }
     }
 
-    /// Follows the sockets to another interface or address, if they have moved.
-    fn handle_moved(&mut self, moved: Option<Moved>) {
+    /// Lets the API and the services follow the sockets to another interface or address, if they have moved.
+    fn follow_sockets(&mut self, moved: Option<Moved>) {
         if moved.is_some()
-            && let Err(error) = self.servers.move_api(&self.session)
+            && let Err(error) = self.servers.move_api(&self.services.session)
         {
             self.report(&Notice::Detail(error.to_string()));
         }
-        self.refresh();
-        if let Some(moved) = moved {
-            self.site.handle_network(self.session.clock.now());
-            let member = &mut self.participant.member;
-            let now = self.session.clock.now();
-            member.handle_moved(&moved, now);
-            if moved.left.is_some_and(|left| left.was_loopback) {
-                self.session.search.handle_network(now);
-                self.session.flush_search();
-            }
-            member
-                .engine
-                .node
-                .set_http_port(self.servers.api_port(member.network.addr.ip()));
-        }
+        let servers = self.servers.state(&self.services.session);
+        self.services.handle_rejoined(moved, servers);
     }
 
     fn read_keyboard(&mut self) {
-        if !self.participant.takes_keys() {
+        if !self.services.participant.takes_keys() {
             return;
         }
-        match Keys::start(&self.session.signals, self.session.waiter.waker()) {
+        let system = &self.services.session.system;
+        match Keys::start(&system.signals, system.waiter.waker()) {
             Ok(None) => {}
             Ok(keys) => {
                 self.keys = keys;
@@ -424,4 +341,16 @@ impl<'a> Driver<'a> {
                 .detail(&format!("keyboard shortcuts are unavailable: {error}")),
         }
     }
+}
+
+/// Finds and locks the folder of the resident with this label. It blocks.
+fn claim_folder(label: &Label) -> Folder {
+    state_folder().map_or_else(Folder::missing, |state| slots::claim(&state, label))
+}
+
+/// The computer's hardware addresses, beginning with that of the interface `own`.
+fn hardware_addresses(own: &str) -> Vec<[u8; 6]> {
+    let mut addresses = interfaces::hardware_addresses();
+    addresses.sort_by_key(|(interface, address)| (interface != own, *address));
+    addresses.into_iter().map(|(_, address)| address).collect()
 }

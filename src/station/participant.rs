@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use super::member::{Member, Output};
 use crate::error::AppError;
+use crate::output::speaker::SpeakerState;
 use crate::station::bitrate::StationBitrate;
 use lanradio_core::engine::Datagram;
 use lanradio_core::playout::recent::Recent;
@@ -37,7 +38,6 @@ pub use adding::Place;
 pub(crate) use bridging::BridgeSide;
 pub(crate) use sources::Sources;
 use status_report::Reported;
-pub(crate) use status_report::SpeakerState;
 
 const SECOND: Duration = Duration::from_secs(1);
 

@@ -7,7 +7,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::folder::{Folder, Format, StorageError};
+use super::disk::Disk;
+use super::folder::{Format, StorageError};
 use lanradio_wire::site::SpeakerId;
 
 const FILE: &str = "identity";
@@ -90,16 +91,15 @@ impl Identity {
     }
 
     /// Reads the stored identity, if there is one.
-    pub(crate) fn read(folder: &Folder) -> Result<Option<Identity>, StorageError> {
-        let Some(bytes) = folder.read(FILE, FORMAT, MAX_BYTES)? else {
+    pub(crate) fn read(disk: &dyn Disk) -> Result<Option<Identity>, StorageError> {
+        let Some(bytes) = disk.read(FILE, FORMAT, MAX_BYTES)? else {
             return Ok(None);
         };
-        let damaged = StorageError::Damaged(folder.path(FILE)?);
-        serde_json::from_slice(&bytes).map_err(|_| damaged)
+        serde_json::from_slice(&bytes).map_err(|_| disk.damaged(FILE))
     }
 
-    pub(crate) fn write(&self, folder: &Folder) -> Result<(), StorageError> {
-        folder.replace(FILE, FORMAT, &serde_json::to_vec(self).unwrap_or_default())
+    pub(crate) fn write(&self, disk: &dyn Disk) -> Result<(), StorageError> {
+        disk.replace(FILE, FORMAT, &serde_json::to_vec(self).unwrap_or_default())
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use super::folder::{Folder, Format, StorageError};
+use super::disk::Disk;
+use super::folder::{Format, StorageError};
 use super::identity::Identity;
 use super::{Lane, Storage};
 use lanradio_core::site::{Contents, MAX_JOURNAL_BYTES, Site, Write};
@@ -55,11 +56,11 @@ impl SiteFile {
             stored: None,
             is_busy: true,
         };
-        file.lane.submit(now, |folder| {
-            let (mut contents, trouble) = read(folder);
+        file.lane.submit(now, |disk| {
+            let (mut contents, trouble) = read(disk);
             mark_restored(&mut contents.document);
             Ok(Done::Read(
-                Identity::read(folder),
+                Identity::read(disk),
                 Box::new(contents),
                 trouble,
             ))
@@ -70,10 +71,10 @@ impl SiteFile {
 
     /// Starts a write that the site has asked for.
     pub(crate) fn write(&mut self, write: Write, site: &mut Site, now: Instant) {
-        self.is_busy = self.lane.submit(now, move |folder| {
+        self.is_busy = self.lane.submit(now, move |disk| {
             Ok(Done::Written(match &write {
-                Write::Append(bytes) => folder.append(FILE, bytes),
-                Write::Replace(bytes) => folder.replace(FILE, FORMAT, bytes),
+                Write::Append(bytes) => disk.append(FILE, bytes),
+                Write::Replace(bytes) => disk.replace(FILE, FORMAT, bytes),
             }))
         });
         if !self.is_busy {
@@ -95,8 +96,8 @@ impl SiteFile {
         }
         if stored.as_ref() != Some(&self.identity) {
             let identity = stored.insert(self.identity.clone()).clone();
-            self.lane.submit(now, move |folder| {
-                identity.write(folder).map(|()| Done::Identified)
+            self.lane.submit(now, move |disk| {
+                identity.write(disk).map(|()| Done::Identified)
             });
         }
     }
@@ -136,12 +137,12 @@ impl SiteFile {
 }
 
 /// Reads as much of the document as is intact, and returns the error for the rest, if any. It blocks.
-pub(crate) fn read(folder: &Folder) -> (Contents, Option<StorageError>) {
-    match folder.read(FILE, FORMAT, MAX_JOURNAL_BYTES) {
+pub(crate) fn read(disk: &dyn Disk) -> (Contents, Option<StorageError>) {
+    match disk.read(FILE, FORMAT, MAX_JOURNAL_BYTES) {
         Ok(bytes) => {
             let contents = Contents::parse(&bytes.unwrap_or_default());
-            let path = folder.path(FILE).ok().filter(|_| contents.is_damaged);
-            (contents, path.map(StorageError::Damaged))
+            let damage = contents.is_damaged.then(|| disk.damaged(FILE));
+            (contents, damage)
         }
         Err(error) => (Contents::default(), Some(error)),
     }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::storage::{Folder, Format, Lane, Storage, StorageError};
-use lanradio_timetable::bells::{Bells, Contents, Disk, MAX_FILE_BYTES};
+use crate::storage::{Disk, Format, Lane, Storage, StorageError};
+use lanradio_timetable::bells::{Bells, Contents, Disk as Job, MAX_FILE_BYTES};
 use lanradio_wire::time::Instant;
 
 const FILE: &str = "bells";
@@ -34,12 +34,12 @@ impl BellFile {
     }
 
     /// Starts a job.
-    pub(crate) fn start(&mut self, job: Disk, bells: &mut Bells, now: Instant) {
+    pub(crate) fn start(&mut self, job: Job, bells: &mut Bells, now: Instant) {
         if self.lane.is_none() {
             self.lane = self.storage.lane("bells").ok();
         }
-        let is_read = job == Disk::Read;
-        let work = move |folder: &Folder| Ok(run(&job, folder));
+        let is_read = job == Job::Read;
+        let work = move |disk: &dyn Disk| Ok(run(&job, disk));
         let is_submitted = self
             .lane
             .as_mut()
@@ -73,15 +73,15 @@ impl BellFile {
     }
 }
 
-fn run(job: &Disk, folder: &Folder) -> Done {
+fn run(job: &Job, disk: &dyn Disk) -> Done {
     match job {
-        Disk::Append(bytes) => Done::Written(folder.append(FILE, bytes).err()),
-        Disk::Replace(bytes) => Done::Written(folder.replace(FILE, FORMAT, bytes).err()),
-        Disk::Read => match folder.read(FILE, FORMAT, MAX_FILE_BYTES) {
+        Job::Append(bytes) => Done::Written(disk.append(FILE, bytes).err()),
+        Job::Replace(bytes) => Done::Written(disk.replace(FILE, FORMAT, bytes).err()),
+        Job::Read => match disk.read(FILE, FORMAT, MAX_FILE_BYTES) {
             Ok(Some(bytes)) => {
                 let contents = Contents::parse(&bytes);
-                let path = folder.path(FILE).ok().filter(|_| contents.is_damaged);
-                Done::Read(contents, path.map(StorageError::Damaged))
+                let damage = contents.is_damaged.then(|| disk.damaged(FILE));
+                Done::Read(contents, damage)
             }
             absent => Done::Read(Contents::default(), absent.err()),
         },

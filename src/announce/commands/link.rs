@@ -36,7 +36,7 @@ impl<'a> Link<'a> {
             speaker: None,
             seed: random::seed()?,
         };
-        let now = session.clock.now();
+        let now = session.now();
         Ok(Link {
             site: Site::new(config, now),
             clips: Clips::new(session.node),
@@ -46,7 +46,7 @@ impl<'a> Link<'a> {
     }
 
     pub(super) fn now(&self) -> Instant {
-        self.session.clock.now()
+        self.session.now()
     }
 
     pub(super) fn warn(&mut self, warnings: Vec<String>, console: &mut dyn Console) {
@@ -96,7 +96,10 @@ impl<'a> Link<'a> {
     }
 
     fn receive(&mut self, until: Instant) {
-        self.session.sockets.wait(&self.session.waiter, Some(until));
+        self.session
+            .system
+            .sockets
+            .wait(&self.session.system.waiter, Some(until));
         self.session.drain(|_| {});
         while let Some(message) = self.session.site.poll() {
             let addr = message.from;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::manifest::{Listing, MAX_MANIFEST_BYTES};
 use super::replica::{Stored, Version};
-use crate::resident::disk::{self, Disk};
+use crate::storage::disk::{self, Disk};
 use crate::storage::{Format, StorageError};
 use lanradio_catalog::{MAX_VOLUME_BYTES, Volume, VolumeId};
 
@@ -40,7 +40,7 @@ impl Index {
 }
 
 /// Reads whatever is intact, and passes each failure to `report`. It blocks.
-pub(crate) fn load(disk: &impl Disk, mut report: impl FnMut(StorageError)) -> Stored<Arc<Volume>> {
+pub(crate) fn load(disk: &dyn Disk, mut report: impl FnMut(StorageError)) -> Stored<Arc<Volume>> {
     let index = disk::load(
         disk,
         &path(INDEX),
@@ -69,7 +69,7 @@ pub(crate) fn load(disk: &impl Disk, mut report: impl FnMut(StorageError)) -> St
 }
 
 /// Writes the volumes that are new and the index, deletes the other files, and returns the bytes of the new volumes. It blocks.
-pub(crate) fn store(disk: &impl Disk, stored: &Stored<Arc<Volume>>) -> Result<usize, StorageError> {
+pub(crate) fn store(disk: &dyn Disk, stored: &Stored<Arc<Volume>>) -> Result<usize, StorageError> {
     let mut spare = disk::tidy(disk, FOLDER, FORMAT)?;
     let mut written = 0;
     for (Version { listing, volume }, _) in &stored.volumes {

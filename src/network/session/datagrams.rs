@@ -5,9 +5,9 @@
 use std::io;
 use std::net::SocketAddr;
 
-use super::Session;
 use super::site::is_of_site;
 use super::strangers::Mismatch;
+use super::{Platform, Route, Session};
 use crate::network::target::Station;
 use lanradio_core::engine::Datagram;
 use lanradio_core::engine::gate::{Admitted, Refusal};
@@ -16,6 +16,7 @@ use lanradio_wire::control::Message;
 use lanradio_wire::directory::Notice;
 use lanradio_wire::presence::{Ping, Pong};
 use lanradio_wire::search::SearchMessage;
+use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, seal};
 
 /// The most pings that are answered per second, which is enough for several `doctor` commands at once.
@@ -24,12 +25,19 @@ pub(super) const MAX_PONGS_PER_SECOND: u32 = 64;
 /// worth. Further greetings use a temporary socket.
 pub(super) const MAX_OWN_GREETINGS_PER_SECOND: u32 = 32;
 
-impl Session {
+impl<P: Platform> Session<P> {
     /// Passes each datagram that other nodes have sent since the last wait to `take`. For a rejected one, it passes the reason.
     pub fn drain(&mut self, mut take: impl FnMut(Result<Datagram<'_>, &'static str>)) {
+        self.drain_at(|datagram, _| take(datagram));
+    }
+
+    /// Like [`Session::drain`], but also passes the time at which each datagram is handled.
+    pub fn drain_at(&mut self, mut take: impl FnMut(Result<Datagram<'_>, &'static str>, Instant)) {
         let mut buffer = [0; MAX_DATAGRAM];
-        while let Some(received) = self.sockets.receive(&mut buffer) {
+        while let Some(received) = self.system.receive(&mut buffer) {
             let Received { from, arrived, .. } = received;
+            let now = self.system.now();
+            let mut take = |datagram: Result<Datagram<'_>, _>| take(datagram, now);
             let bytes = &buffer[..received.len];
             let channel = match received.channel {
                 Channel::Unicast if is_for_directory(bytes) => Channel::Directory,
@@ -42,7 +50,7 @@ impl Session {
                 bytes,
             };
             self.has_news |= channel == Channel::Directory;
-            if from == self.sockets.local_addr() {
+            if from == self.system.local_addr() {
                 self.hears_itself |= channel == Channel::Control;
             } else if received.truncated {
                 take(Err("oversized"));
@@ -87,7 +95,7 @@ impl Session {
     /// If the socket fails to send.
     pub fn send_media(&mut self, packet: Vec<u8>) -> io::Result<()> {
         let packet = self.seal(Channel::Media, None, packet);
-        self.ignore_expected_error(self.sockets.send_media(&packet))
+        self.ignore_expected_error(self.system.send(Route::Media, &packet))
     }
 
     /// Sends an RTCP packet to the group.
@@ -96,7 +104,7 @@ impl Session {
     /// If the socket fails to send.
     pub fn send_rtcp(&mut self, packet: Vec<u8>) -> io::Result<()> {
         let packet = self.seal(Channel::Rtcp, None, packet);
-        self.ignore_expected_error(self.sockets.send_rtcp(&packet))
+        self.ignore_expected_error(self.system.send(Route::Rtcp, &packet))
     }
 
     /// Sends a control message to the group. A hello that names no station also goes out without multicast.
@@ -105,7 +113,7 @@ impl Session {
     /// If the socket fails to send.
     pub fn send_control(&mut self, message: &Message) -> io::Result<()> {
         let datagram = self.seal(Channel::Control, None, message.to_bytes());
-        let sent = self.sockets.send_control(&datagram);
+        let sent = self.system.send(Route::Control, &datagram);
         if let Message::Hello(hello) = message
             && hello.station.is_none()
         {
@@ -117,39 +125,39 @@ impl Session {
     /// Sends a message to one node. Errors are ignored: one unreachable node does not imply a network fault, and its address may belong to
     /// a previous network.
     pub fn send_to(&mut self, to: SocketAddr, message: &Message) {
-        if !self.is_cut_off() {
+        if !self.system.is_cut_off() {
             let datagram = self.seal(Channel::Unicast, Some(to), message.to_bytes());
-            let _ = self.sockets.send_to(to, &datagram);
+            let _ = self.system.send(Route::To(to), &datagram);
         }
     }
 
     /// Sends the same message to each of several nodes.
     pub fn send_to_all(&mut self, to: &[SocketAddr], message: &Message) {
-        if self.is_cut_off() {
+        if self.system.is_cut_off() {
             return;
         }
         let plain = message.to_bytes();
-        let now = self.clock.now();
+        let now = self.system.now();
         let sealed = self
             .gate
             .as_mut()
             .map(|gate| gate.seal_for_each(to, &plain, now));
         for (n, to) in to.iter().enumerate() {
             let datagram = sealed.as_ref().map_or(&plain, |sealed| &sealed[n]);
-            let _ = self.sockets.send_to(*to, datagram);
+            let _ = self.system.send(Route::To(*to), datagram);
         }
     }
 
     /// Answers the ping of a `doctor` command. The reply gives this node's API port (0 if unreachable), and whether it `listens`.
     pub fn answer_ping(&mut self, from: SocketAddr, ping: Ping, http_port: u16, listens: bool) {
-        if !self.pongs.try_spend(self.clock.now()) {
+        if !self.pongs.try_spend(self.system.now()) {
             return;
         }
         let pong = Message::Pong(Pong {
             number: ping.number,
             name: self.name.clone(),
             version: crate::version::VERSION.into(),
-            wall_s: self.clock.wall_seconds(),
+            wall_s: self.system.now_with_wall_us().1 / 1_000_000,
             http_port,
             listens,
         });
@@ -173,7 +181,7 @@ impl Session {
 
     /// Drops the error of a multicast send on an interface that lacks multicast.
     fn ignore_expected_error(&self, sent: io::Result<()>) -> io::Result<()> {
-        if self.sockets.interface().lacks_multicast() {
+        if self.system.interface().lacks_multicast() {
             Ok(())
         } else {
             sent
@@ -199,13 +207,13 @@ impl Session {
             }));
         };
         let admitted = gate.handle_datagram(datagram);
-        let now = self.clock.now();
+        let now = self.system.now();
         if let Some((to, greeting)) = gate.poll_greeting(now) {
             // If this fails, the gate greets again.
             let _ = if self.greetings.try_spend(now) {
-                self.sockets.send_to(to, &greeting)
+                self.system.send(Route::To(to), &greeting)
             } else {
-                self.sockets.send_aside(to, &greeting)
+                self.system.send(Route::Aside(to), &greeting)
             };
         }
         // The tag covers the group, so a late datagram from the previous one looks like a stranger's.
@@ -227,7 +235,7 @@ impl Session {
         plain: Vec<u8>,
     ) -> Vec<u8> {
         match &mut self.gate {
-            Some(gate) => gate.seal(channel, to, &plain, self.clock.now()),
+            Some(gate) => gate.seal(channel, to, &plain, self.system.now()),
             None => plain,
         }
     }

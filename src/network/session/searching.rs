@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
-use super::Session;
+use super::{Platform, Route, Session};
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::peers::Peers;
@@ -32,10 +32,10 @@ pub(super) struct Searching {
     responders: BTreeSet<SocketAddr>,
 }
 
-impl Session {
+impl<P: Platform> Session<P> {
     /// Sends `hello`, which names no station, to the group's leaders without using multicast.
     pub(crate) fn greet_leaders(&mut self, hello: &Hello) {
-        self.search.handle_own_hello(hello, self.clock.now());
+        self.search.handle_own_hello(hello, self.system.now());
         self.flush_search();
     }
 
@@ -58,26 +58,59 @@ impl Session {
 
     /// Sends a datagram of the search, unless no other computer can be reached.
     pub(crate) fn send_search(&self, to: Destination, bytes: &[u8]) {
-        if self.sockets.interface().loopback || self.is_cut_off() {
+        if self.system.interface().loopback || self.system.is_cut_off() {
             return;
         }
         // Errors are ignored, because the search repeats its datagrams.
         let _ = match to {
-            Destination::Broadcast => self.sockets.send_broadcast(bytes),
-            Destination::Host(host) => self.sockets.send_to_host(host, bytes),
-            Destination::Node(node) => self.sockets.send_to(node, bytes),
+            Destination::Broadcast => self.system.send(Route::Broadcast, bytes),
+            Destination::Host(host) => self.system.send(Route::Host(host), bytes),
+            Destination::Node(node) => self.system.send(Route::To(node), bytes),
         };
     }
 
+    /// The next computer that has sent a query.
+    pub(crate) fn poll_asker(&mut self) -> Option<IpAddr> {
+        self.searching.askers.pop_first()
+    }
+
+    /// The nodes on this group that have answered a query with a referral.
+    pub(crate) fn responders(&self) -> &BTreeSet<SocketAddr> {
+        &self.searching.responders
+    }
+
+    /// Handles a datagram of the search; the error is the reason for rejecting it.
+    pub(super) fn handle_search(&mut self, datagram: &Datagram<'_>) -> Result<(), &'static str> {
+        let message = SearchMessage::parse(datagram.bytes).map_err(|error| error.reason())?;
+        let from = datagram.from;
+        let searching = &mut self.searching;
+        match message {
+            SearchMessage::Query { .. } if searching.askers.len() < MAX_ASKERS => {
+                searching.askers.insert(from.ip());
+            }
+            SearchMessage::Referral { group, .. }
+                if group == self.group && searching.responders.len() < MAX_NODES =>
+            {
+                searching.responders.insert(from);
+            }
+            _ => {}
+        }
+        self.search.handle_message(from, &message, datagram.arrived);
+        Ok(())
+    }
+}
+
+// These use files, name lookups and the routing table.
+impl Session {
     /// Updates the computers that the search addresses. `members` are those of this node's station.
     pub(crate) fn update_hosts(
         &mut self,
         mut members: BTreeSet<IpAddr>,
         console: &mut dyn Console,
     ) {
-        let own = self.sockets.local_addr().ip();
+        let own = self.system.local_addr().ip();
         members.remove(&own);
-        let wall_seconds = self.clock.wall_seconds();
+        let wall_seconds = self.system.clock.wall_seconds();
         let remembered = self.remembered().map(|remembered| {
             remembered.update(&members, wall_seconds);
             remembered.hosts()
@@ -100,16 +133,6 @@ impl Session {
         };
     }
 
-    /// The next computer that has sent a query.
-    pub(crate) fn poll_asker(&mut self) -> Option<IpAddr> {
-        self.searching.askers.pop_first()
-    }
-
-    /// The nodes on this group that have answered a query with a referral.
-    pub(crate) fn responders(&self) -> &BTreeSet<SocketAddr> {
-        &self.searching.responders
-    }
-
     /// Looks up `peers` and reads the remembered computers.
     pub(super) fn start_search(
         &mut self,
@@ -117,7 +140,7 @@ impl Session {
         console: &mut dyn Console,
     ) -> Result<(), AppError> {
         if !self.is_loopback_only {
-            self.searching.peers = Peers::start(peers, self.group.ip(), self.clock)?;
+            self.searching.peers = Peers::start(peers, self.group.ip(), self.system.clock)?;
         } else if !peers.is_empty() {
             let text = "--peer has no effect on the loopback interface; choose another --interface";
             self.warn(console, text);
@@ -129,29 +152,9 @@ impl Session {
         Ok(())
     }
 
-    /// Handles a datagram of the search; the error is the reason for rejecting it.
-    pub(super) fn handle_search(&mut self, datagram: &Datagram<'_>) -> Result<(), &'static str> {
-        let message = SearchMessage::parse(datagram.bytes).map_err(|error| error.reason())?;
-        let from = datagram.from;
-        let searching = &mut self.searching;
-        match message {
-            SearchMessage::Query { .. } if searching.askers.len() < MAX_ASKERS => {
-                searching.askers.insert(from.ip());
-            }
-            SearchMessage::Referral { group, .. }
-                if group == self.group && searching.responders.len() < MAX_NODES =>
-            {
-                searching.responders.insert(from);
-            }
-            _ => {}
-        }
-        self.search.handle_message(from, &message, datagram.arrived);
-        Ok(())
-    }
-
     /// The remembered computers of the network that the sockets are on.
     fn remembered(&mut self) -> Option<&mut Remembered> {
-        let subnet = self.sockets.subnet()?;
+        let subnet = self.system.sockets.subnet()?;
         let known = &mut self.searching.remembered;
         known.take_if(|(network, _)| *network != subnet);
         Some(

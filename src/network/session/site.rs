@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, SocketAddr};
 
-use super::Session;
 use super::strangers::{Mismatch, Stranger};
+use super::{Platform, Route, Session};
 use crate::network::search::Destination;
 use lanradio_core::engine::Datagram;
 use lanradio_core::site::{Output, Site};
@@ -101,15 +101,15 @@ pub(super) fn is_of_site(bytes: &[u8]) -> bool {
     Packet::is_one(seal::unchecked(bytes).unwrap_or(bytes))
 }
 
-impl Session {
+impl<P: Platform> Session<P> {
     /// Sends the datagrams that `site` has queued, up to its next output of another kind, and returns that.
     pub(crate) fn send_for_site(&mut self, site: &mut Site) -> Option<Output> {
         loop {
             match site.poll_output()? {
-                Output::ToNode(to, body) if !self.is_cut_off() => {
+                Output::ToNode(to, body) if !self.system.is_cut_off() => {
                     let sealed = self.seal_for_site(site.process(), body);
                     // Errors are ignored, because the site repeats its messages.
-                    let _ = self.sockets.send_to(to, &sealed);
+                    let _ = self.system.send(Route::To(to), &sealed);
                 }
                 Output::ToNode(..) => {}
                 Output::ToGroup { body, searches } => {
@@ -136,7 +136,9 @@ impl Session {
 
     fn send_to_site(&self, sealed: &[u8]) {
         // Errors are ignored, because the site repeats its messages.
-        let _ = self.sockets.send_to(directory_of(self.group), sealed);
+        let _ = self
+            .system
+            .send(Route::To(directory_of(self.group)), sealed);
         self.send_search(Destination::Broadcast, sealed);
     }
 

@@ -5,7 +5,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::Session;
+use super::{Clocks, Platform, Route, Session};
 use crate::console::Console;
 use lanradio_core::engine::Datagram;
 use lanradio_sys::terminal::sanitize;
@@ -17,39 +17,18 @@ const QUERIES: u32 = 4;
 /// The interval between those queries.
 const QUERY_INTERVAL: Duration = Duration::from_millis(60);
 
-impl Session {
-    /// Queries the directory until `is_enough` returns true, for at most a quarter of a second. Other datagrams go to `take`.
-    pub fn survey(
-        &mut self,
-        is_enough: impl Fn(&Session) -> bool,
-        mut take: impl FnMut(Datagram<'_>),
-    ) {
-        for _ in 0..QUERIES {
-            self.send_notice(&Notice::Query);
-            let until = self.clock.now() + QUERY_INTERVAL;
-            while self.clock.now() < until {
-                self.sockets.wait(&self.waiter, Some(until));
-                self.drain(|datagram| {
-                    if let Ok(datagram) = datagram {
-                        take(datagram);
-                    }
-                });
-                if is_enough(self) || self.signals.stop_asked() {
-                    return;
-                }
-            }
-        }
-    }
-
+impl<P: Platform> Session<P> {
     /// Sends a notice to the directory's group. A query also goes out without multicast. Errors are ignored, because notices are repeated.
     pub fn send_notice(&mut self, notice: &Notice) {
         let bytes = match notice {
             Notice::Query => notice.to_bytes(),
             Notice::Listing(_) => self.seal(Channel::Directory, None, notice.to_bytes()),
         };
-        let _ = self.sockets.send_to(directory_of(self.group), &bytes);
+        let _ = self
+            .system
+            .send(Route::To(directory_of(self.group)), &bytes);
         if *notice == Notice::Query {
-            self.search.ask(self.clock.now());
+            self.search.ask(self.system.now());
             self.flush_search();
         }
     }
@@ -58,10 +37,10 @@ impl Session {
     pub fn tune(&mut self, group: SocketAddr) {
         for (_, here) in self.search.leaders_of_group() {
             self.departures
-                .handle_leave(here.station, here.group, self.clock.now());
+                .handle_leave(here.station, here.group, self.system.now());
         }
         self.departures.handle_arrival(group);
-        self.sockets.move_to(group);
+        self.system.move_to(group);
         self.group = group;
         self.search.set_group(group);
         self.strangers = super::Strangers::default();
@@ -76,6 +55,43 @@ impl Session {
             names.join(", ")
         );
         (!names.is_empty()).then(|| sanitize(&text))
+    }
+
+    pub(super) fn handle_listing(&mut self, datagram: &Datagram<'_>) {
+        let bytes = seal::unchecked(datagram.bytes).unwrap_or(datagram.bytes);
+        if let Ok(Notice::Listing(listing)) = Notice::parse(bytes) {
+            if listing.is_over {
+                self.search.forget_leader(datagram.from);
+            }
+            self.directory.handle_listing(listing, datagram.arrived);
+            self.has_listings = true;
+        }
+    }
+}
+
+// These block.
+impl Session {
+    /// Queries the directory until `is_enough` returns true, for at most a quarter of a second. Other datagrams go to `take`.
+    pub fn survey(
+        &mut self,
+        is_enough: impl Fn(&Session) -> bool,
+        mut take: impl FnMut(Datagram<'_>),
+    ) {
+        for _ in 0..QUERIES {
+            self.send_notice(&Notice::Query);
+            let until = self.system.now() + QUERY_INTERVAL;
+            while self.system.now() < until {
+                self.system.sockets.wait(&self.system.waiter, Some(until));
+                self.drain(|datagram| {
+                    if let Ok(datagram) = datagram {
+                        take(datagram);
+                    }
+                });
+                if is_enough(self) || self.system.signals.stop_asked() {
+                    return;
+                }
+            }
+        }
     }
 
     /// Looks up the chosen station's name, if there is one, and tunes to its group.
@@ -93,17 +109,6 @@ impl Session {
                 ));
             }
             self.tune(group);
-        }
-    }
-
-    pub(super) fn handle_listing(&mut self, datagram: &Datagram<'_>) {
-        let bytes = seal::unchecked(datagram.bytes).unwrap_or(datagram.bytes);
-        if let Ok(Notice::Listing(listing)) = Notice::parse(bytes) {
-            if listing.is_over {
-                self.search.forget_leader(datagram.from);
-            }
-            self.directory.handle_listing(listing, datagram.arrived);
-            self.has_listings = true;
         }
     }
 }

@@ -10,7 +10,8 @@ use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::notice::Notice;
-use crate::runtime::driver::{Driver, NodeConfig};
+use crate::runtime::config::NodeConfig;
+use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
 use crate::station::participant::{BridgeSide, Role, Sources};
 use lanradio_core::station::outlet::Crossing;
@@ -116,8 +117,8 @@ fn run_side(
     let Some(session) = Session::await_network(config, target, peers, None, console)? else {
         return Ok(());
     };
-    let clock = session.clock;
-    let waker = session.waiter.waker();
+    let clock = session.system.clock;
+    let waker = session.system.waiter.waker();
     let node = NodeConfig::for_forwarding(false);
     let role = Role::Bridge(Box::new(BridgeSide::new(clock.now())));
     let mut driver = Driver::start(
@@ -125,19 +126,22 @@ fn run_side(
         node,
         role,
         Sources::for_uploads(Encoding::default()),
+        None,
         console,
     )?;
     // This fails only if the other side has already ended.
     let _ = to_other.send(BridgeMessage::Ready(waker));
     let mut other: Option<Waker> = None;
-    while !driver.participant.is_done() {
+    driver.begin();
+    while !driver.services.participant.is_done() {
         driver.sleep();
         loop {
             match messages.try_recv() {
                 Ok(BridgeMessage::Ready(waker)) => other = Some(waker),
-                Ok(BridgeMessage::Crossing(crossing)) => {
-                    driver.participant.handle_crossing(crossing, clock.now())
-                }
+                Ok(BridgeMessage::Crossing(crossing)) => driver
+                    .services
+                    .participant
+                    .handle_crossing(crossing, clock.now()),
                 Ok(BridgeMessage::Notice(notice)) => driver.report(&notice),
                 Ok(BridgeMessage::Failed(error)) => return Err(error),
                 Err(TryRecvError::Empty) => break,

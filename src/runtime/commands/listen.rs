@@ -11,7 +11,8 @@ use crate::network::target::Target;
 use crate::output::loudspeaker::Loudspeaker;
 pub use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
-use crate::runtime::driver::{DEFAULT_BUFFER, Driver, NodeConfig, SiteOptions, SpeakerOptions};
+use crate::runtime::config::{DEFAULT_BUFFER, NodeConfig, SiteOptions, SpeakerOptions};
+use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
 use crate::station::participant::{Role, Sources};
 use lanradio_core::playout::player::{BufferChoice, Config};
@@ -104,7 +105,7 @@ pub(crate) fn in_site(
         &config.output,
         (volume, memory),
         NO_DEVICE,
-        session.waiter.waker(),
+        session.system.waiter.waker(),
     )?;
     let (own, longest) = match config.buffer {
         BufferChoice::Station => (None, None),
@@ -143,17 +144,18 @@ pub(crate) fn in_site(
             levels: remotes.levels,
             ..Encoding::default()
         }),
+        Some(speaker),
         console,
     )?;
-    driver.speaker = Some(speaker);
     driver
+        .services
         .participant
         .member
         .engine
         .node
         .set_volume(volume, room.most);
     if let Some(buffer) = longest {
-        driver.participant.check_buffer(buffer);
+        driver.services.participant.check_buffer(buffer);
     }
     driver.run()
 }

@@ -9,7 +9,8 @@ use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 pub use crate::outlets::icecast::Mount;
-use crate::runtime::driver::{Driver, NodeConfig};
+use crate::runtime::config::NodeConfig;
+use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
 use crate::station::participant::{Role, Sources};
 use lanradio_sys::{system, terminal};
@@ -49,6 +50,7 @@ pub fn run(
         node,
         role,
         Sources::for_uploads(Encoding::default()),
+        None,
         console,
     )?;
     driver.begin_relay(&mount)?;

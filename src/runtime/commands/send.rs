@@ -14,7 +14,8 @@ use crate::output::device::sound::DeviceChoice;
 use crate::output::loudspeaker::Loudspeaker;
 use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
-use crate::runtime::driver::{Driver, NodeConfig, SiteOptions, SpeakerOptions};
+use crate::runtime::config::{NodeConfig, SiteOptions, SpeakerOptions};
+use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
 use crate::sources::item::Item;
 use crate::sources::live::DEFAULT_IDLE;
@@ -267,7 +268,14 @@ fn start(
         )?);
     }
     let volume = room.first_volume(100, memory.as_mut(), &session.name, console);
-    let open = || Loudspeaker::open(&device, (volume, memory), NO_DEVICE, session.waiter.waker());
+    let open = || {
+        Loudspeaker::open(
+            &device,
+            (volume, memory),
+            NO_DEVICE,
+            session.system.waiter.waker(),
+        )
+    };
     let speaker = config.listens.then(open).transpose()?;
     let node = NodeConfig {
         // An announcer has no use for the music, but with a quorum only a standby can found a station.
@@ -295,18 +303,17 @@ fn start(
             is_volume_fixed: room.ignores_stored,
         }),
     };
-    let mut driver = Driver::start(session, node, role, sources, console)?;
-    driver.participant.check_buffer(config.buffer);
+    let mut driver = Driver::start(session, node, role, sources, speaker, console)?;
+    driver.services.participant.check_buffer(config.buffer);
     if extras.is_unicast_only {
-        driver.participant.member.engine.set_unicast_only();
+        driver.services.participant.member.engine.set_unicast_only();
     }
-    let node = &mut driver.participant.member.engine.node;
-    if speaker.is_some() {
+    let node = &mut driver.services.participant.member.engine.node;
+    if config.listens {
         node.set_volume(volume, room.most);
     }
     if options.replaces {
         node.replace_lists();
     }
-    driver.speaker = speaker;
     system::awake(|| driver.run())
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, TrySendError, bounded};
 
-use super::{Driver, NodeConfig, SiteOptions};
+use super::Driver;
 use crate::api::error::RequestError;
 use crate::api::remotes::{Remotes, ServerAt};
 use crate::api::request::Call;
@@ -16,18 +16,20 @@ use crate::error::AppError;
 use crate::library::offer::LibraryOptions;
 use crate::library::request::Enqueue;
 use crate::network::peers;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{CommonConfig, Session, System};
 use crate::network::target::{Station, Target};
-use crate::notice::Notice;
+use crate::runtime::config::{NodeConfig, SiteOptions};
+use crate::runtime::services::Services;
 use crate::sources::encoder::Encoding;
 use crate::station::participant::{Role, Sources};
 use lanradio_core::site::OFF;
+use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::NodeId;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::directory::is_same_name;
-use lanradio_wire::site::{Body, Field, Key};
+use lanradio_wire::site::{Field, Key};
 
 /// The most stations that one process hosts. Each takes threads, ports and memory for music.
 const MAX_HOSTS: usize = 8;
@@ -64,32 +66,33 @@ struct HostConfig {
     target: Target,
     node: NodeConfig,
     encoding: Encoding,
-    /// The parent node's id, and its copy of the site's document. The host needs that at once, because the first request may name a
-    /// playlist.
+    /// The parent node's id, and its copy of the site's document.
     document: (NodeId, Vec<(Key, Field)>),
 }
 
 impl Host {
-    /// Returns the host's new warnings, and whether it is still running.
-    fn poll(&mut self) -> (Vec<String>, bool) {
-        let mut warnings = Vec::new();
+    /// Appends the host's new warnings, and returns whether it is still running.
+    fn poll(&mut self, warnings: &mut Vec<String>) -> bool {
         loop {
             match self.messages.try_recv() {
                 Ok(Message::Started(waker)) => self.waker.insert(waker).wake(),
                 Ok(Message::Warning(text)) => warnings.push(text),
-                Err(error) => return (warnings, error == TryRecvError::Empty),
+                Err(error) => return error == TryRecvError::Empty,
             }
         }
     }
 }
 
-impl Driver<'_> {
+impl Hosts {
     /// Passes an authorised request to this process's host of `station`, and starts that host if necessary.
-    pub(super) fn pass_to_host(&mut self, station: &str, mut call: Call<Enqueue>) {
-        self.run_hosts();
+    pub(super) fn handle_call(
+        &mut self,
+        station: &str,
+        mut call: Call<Enqueue>,
+        parent: &Services<System>,
+    ) {
         // A host that is leaving takes no requests.
         for host in self
-            .hosts
             .0
             .iter()
             .filter(|host| is_same_name(&host.station, station))
@@ -107,30 +110,25 @@ impl Driver<'_> {
                 Err(TrySendError::Disconnected(returned)) => call = returned,
             }
         }
-        match self.start_host(station, &call.request) {
+        match self.start(station, &call.request, parent) {
             Ok(host) => {
                 // This fails only if the host has already failed.
                 let _ = host.requests.try_send(call);
-                self.hosts.0.push(host);
+                self.0.push(host);
             }
             Err(error) => call.reply.refuse(error),
         }
     }
 
-    /// Reports the hosts' warnings, and forgets those that have exited.
-    pub(super) fn run_hosts(&mut self) {
-        for mut host in std::mem::take(&mut self.hosts.0) {
-            let (warnings, is_running) = host.poll();
-            for text in warnings {
-                self.report(&Notice::Warning(text));
-            }
-            self.hosts.0.extend(is_running.then_some(host));
-        }
+    /// Returns the hosts' new warnings, and forgets the hosts that have exited.
+    pub(super) fn poll_warnings(&mut self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        self.0.retain_mut(|host| host.poll(&mut warnings));
+        warnings
     }
 
     /// Ends the hosts, and gives them time to hand their stations over.
-    pub(super) fn end_hosts(&mut self) {
-        self.run_hosts();
+    pub(super) fn end(&mut self, clock: Clock) {
         let end = |host: Host| {
             drop(host.requests);
             if let Some(waker) = &host.waker {
@@ -138,31 +136,36 @@ impl Driver<'_> {
             }
             host.messages
         };
-        let leaving: Vec<_> = self.hosts.0.drain(..).map(end).collect();
-        let until = self.now() + LEAVES_WITHIN;
+        let leaving: Vec<_> = self.0.drain(..).map(end).collect();
+        let until = clock.now() + LEAVES_WITHIN;
         for messages in leaving {
-            while messages.recv_timeout(until.since(self.now())).is_ok() {}
+            while messages.recv_timeout(until.since(clock.now())).is_ok() {}
         }
     }
 
-    fn start_host(&self, station: &str, enqueue: &Enqueue) -> Result<Host, RequestError> {
-        if matches!(self.config.site.library, LibraryOptions::None) {
+    fn start(
+        &self,
+        station: &str,
+        enqueue: &Enqueue,
+        parent: &Services<System>,
+    ) -> Result<Host, RequestError> {
+        if !parent.config().site.has_library() {
             return Err(RequestError::NoLibrary);
         }
         enqueue
             .choice
-            .check(&self.library.handle().catalog(), &self.site.saved())?;
-        if self.hosts.0.len() >= MAX_HOSTS {
+            .check(&parent.library().catalog(), &parent.site().saved())?;
+        if self.0.len() >= MAX_HOSTS {
             return Err(RequestError::TooManyStations(MAX_HOSTS));
         }
         let station = checked_name(station)?;
-        let config = self.host_config(&station);
+        let config = host_config(&station, parent);
         let (requests, inbox) = bounded(MAX_WAITING);
         let (outbox, messages) = bounded(MAX_WAITING);
         let mut console = HostConsole {
             station: station.clone(),
             outbox,
-            waker: self.session.waiter.waker(),
+            waker: parent.session.system.waiter.waker(),
         };
         let started = thread::spawn("host", move || {
             if let Err(error) = run(config, inbox, &mut console) {
@@ -177,54 +180,55 @@ impl Driver<'_> {
             messages,
         })
     }
+}
 
-    fn host_config(&self, station: &str) -> HostConfig {
-        let session = &self.session;
-        let remotes = &self.config.remotes;
-        let fields = self.site.document().fields();
-        HostConfig {
-            common: CommonConfig {
-                name: Some(format!("{} (library)", session.name)),
-                events: None,
-                http: None,
-                quorum: None,
-                ..session.config.clone()
+fn host_config(station: &str, parent: &Services<System>) -> HostConfig {
+    let session = &parent.session;
+    let remotes = &parent.config().remotes;
+    let fields = parent.site().document().fields();
+    HostConfig {
+        common: CommonConfig {
+            name: Some(format!("{} (library)", session.name)),
+            events: None,
+            http: None,
+            quorum: None,
+            ..session.config.clone()
+        },
+        target: Target {
+            station: if station.is_empty() {
+                Station::OfGroup
+            } else {
+                Station::Named(station.into())
             },
-            target: Target {
-                station: if station.is_empty() {
-                    Station::OfGroup
-                } else {
-                    Station::Named(station.into())
-                },
-                passphrase: session.target.passphrase.clone(),
+            passphrase: session.target.passphrase.clone(),
+        },
+        node: NodeConfig {
+            cache_bytes: parent.config().cache_bytes,
+            remotes: Remotes {
+                page: ServerAt::Off,
+                mpd: ServerAt::Off,
+                ..remotes.clone()
             },
-            node: NodeConfig {
-                cache_bytes: self.config.cache_bytes,
-                remotes: Remotes {
-                    page: ServerAt::Off,
-                    mpd: ServerAt::Off,
-                    ..remotes.clone()
-                },
-                buffer: self.config.buffer,
-                player: None,
-                site: SiteOptions {
-                    library: LibraryOptions::Shared(self.library.handle()),
-                    allows_private_addresses: self.config.site.allows_private_addresses,
-                    ..SiteOptions::default()
-                },
-                ..NodeConfig::for_forwarding(true)
+            buffer: parent.config().buffer,
+            player: None,
+            site: SiteOptions {
+                library: LibraryOptions::Shared(parent.library().clone()),
+                is_host: true,
+                allows_private_addresses: parent.config().site.allows_private_addresses,
+                ..SiteOptions::default()
             },
-            encoding: Encoding {
-                levels: remotes.levels,
-                ..Encoding::default()
-            },
-            document: (
-                self.site.process(),
-                fields
-                    .map(|(key, field)| (key.clone(), field.clone()))
-                    .collect(),
-            ),
-        }
+            ..NodeConfig::for_forwarding(true)
+        },
+        encoding: Encoding {
+            levels: remotes.levels,
+            ..Encoding::default()
+        },
+        document: (
+            parent.site().process(),
+            fields
+                .map(|(key, field)| (key.clone(), field.clone()))
+                .collect(),
+        ),
     }
 }
 
@@ -259,36 +263,34 @@ fn run(
     else {
         return Ok(());
     };
-    console.send(Message::Started(session.waiter.waker()));
-    let own = session.sockets.local_addr();
+    console.send(Message::Started(session.system.waiter.waker()));
     let (parent, fields) = config.document;
     let mut driver = Driver::start(
         session,
         config.node,
         Role::Library,
         Sources::for_uploads(config.encoding),
+        None,
         console,
     )?;
+    driver.services.inherit(parent, fields);
+    driver.begin();
     let mut busy_at = driver.now();
-    // The parent's own fields cannot be rejected.
-    let _ = driver
-        .site
-        .handle_message(own, parent, Body::Fields(fields), busy_at);
     let mut inbox = Some(inbox);
-    while !driver.participant.is_done() {
+    while !driver.services.participant.is_done() {
         let now = driver.now();
         match inbox.as_ref().map(Receiver::try_recv) {
             Some(Ok(call)) => {
                 busy_at = now;
-                driver.dispatch_own(call);
+                driver.services.handle_own_call(call.into());
             }
-            Some(Err(TryRecvError::Empty)) if driver.participant.has_music_to_come() => {
+            Some(Err(TryRecvError::Empty)) if driver.services.participant.has_music_to_come() => {
                 busy_at = now
             }
             Some(Err(TryRecvError::Empty)) if now < busy_at + LINGERS_FOR => {}
             Some(Err(_)) | None => {
                 inbox = None;
-                driver.participant.handle_stop(now);
+                driver.services.participant.handle_stop(now);
             }
         }
         driver.sleep();

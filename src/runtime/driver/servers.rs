@@ -5,7 +5,6 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use crossbeam_channel::Receiver;
 
-use super::Driver;
 use crate::api::calls::Envelope;
 use crate::api::handle::NodeHandle;
 use crate::api::page_url;
@@ -15,6 +14,7 @@ use crate::event_loop::EventLoop;
 use crate::library::service::SiteLibrary;
 use crate::network::session::Session;
 use crate::notice::Notice;
+use crate::runtime::services::ServerState;
 use crate::server::mpd::MpdServer;
 use crate::server::web::{HttpError, HttpServer, Limits};
 use lanradio_sys::sockets::ports;
@@ -41,7 +41,7 @@ impl Servers {
         remotes: &Remotes,
         library: SiteLibrary,
     ) -> Result<Servers, AppError> {
-        let (mut handle, requests) = NodeHandle::new(session.waiter.waker());
+        let (mut handle, requests) = NodeHandle::new(session.system.waiter.waker());
         handle.library = library;
         let admits_guests = remotes.control != Control::Key;
         let handle = handle
@@ -91,7 +91,7 @@ impl Servers {
 
     /// Moves the API to the address that this node's packets come from, because that is where others look for it.
     pub(super) fn move_api(&mut self, session: &Session) -> Result<(), HttpError> {
-        let own = session.sockets.local_addr();
+        let own = session.system.sockets.local_addr();
         // This compares the scope, too: a link-local IPv6 address differs on an interface that was recreated.
         if session.config.http.is_none() && at_port(self.api.local_addr(), own.port()) != own {
             let api = open_api(&self.event_loop, session, self.handle.clone())?;
@@ -112,8 +112,18 @@ impl Servers {
         self.wants_page || self.mpd.is_some()
     }
 
+    /// What the services need to know of the servers.
+    pub(super) fn state(&self, session: &Session) -> ServerState {
+        let own = session.system.sockets.local_addr();
+        ServerState {
+            api_port: self.api_port(own.ip()),
+            page: self.page_at(own),
+            refusals: self.refusals(),
+        }
+    }
+
     /// The API's port for nodes that know this one as `own`; 0 if they cannot reach it.
-    pub(super) fn api_port(&self, own: IpAddr) -> u16 {
+    fn api_port(&self, own: IpAddr) -> u16 {
         port_for_others(self.api.local_addr(), own)
     }
 
@@ -123,12 +133,12 @@ impl Servers {
     }
 
     /// The page's address, on a computer whose own address is `own`.
-    pub(super) fn page_at(&self, own: SocketAddr) -> SocketAddr {
+    fn page_at(&self, own: SocketAddr) -> SocketAddr {
         seen_from_outside(self.page().local_addr(), own)
     }
 
     /// How many requests were refused since the start, by reason.
-    pub(super) fn refusals(&self) -> BTreeMap<&'static str, u64> {
+    fn refusals(&self) -> BTreeMap<&'static str, u64> {
         let mut all = self.earlier_refusals.clone();
         for (reason, count) in std::iter::once(&self.api)
             .chain(&self.page)
@@ -141,63 +151,60 @@ impl Servers {
         all.retain(|_, count| *count > 0);
         all
     }
-}
 
-impl Driver<'_> {
-    /// Warns of addresses that other computers may not reach, and prints the addresses of the web page and MPD.
-    pub(super) fn report_servers(&mut self) {
-        let own = self.session.sockets.local_addr();
-        let api = self.servers.api.local_addr();
-        self.check_port("UDP", own.port());
-        if self.session.config.http.is_none() {
-            self.check_port("TCP", api.port());
+    /// The warnings about addresses that other computers may not reach, and the addresses of the web page and MPD.
+    pub(super) fn notices(&self, session: &Session, is_standby: bool) -> Vec<Notice> {
+        let own = session.system.sockets.local_addr();
+        let api = self.api.local_addr();
+        let mut notices = Vec::from_iter(check_port("UDP", own.port(), session));
+        if session.config.http.is_none() {
+            notices.extend(check_port("TCP", api.port(), session));
         }
-        let node = self.participant.member.engine.node.config();
-        if self.servers.api.is_early {
-            self.report(&Notice::Warning(format!(
+        if self.api.is_early {
+            notices.push(Notice::Warning(format!(
                 "this computer does not have the address {api} yet; other computers can reach it there as soon as it \
                  does (see --http)"
             )));
-        } else if node.http_port == 0 && node.standby {
+        } else if self.api_port(own.ip()) == 0 && is_standby {
             let any = match own.ip() {
                 IpAddr::V4(_) => IpAddr::from(Ipv4Addr::UNSPECIFIED),
                 IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
             };
             let remedy = SocketAddr::new(any, api.port());
-            self.report(&Notice::Warning(format!(
+            notices.push(Notice::Warning(format!(
                 "other computers cannot reach this one at {api}, so they cannot take over from it, add music or stop it. \
                  Use --http {remedy} to allow that"
             )));
         }
-        if let Some(page) =
-            page_url::page(self.servers.page_at(own)).filter(|_| self.servers.wants_page)
-        {
-            self.console.note(&format!(
+        if let Some(page) = page_url::page(self.page_at(own)).filter(|_| self.wants_page) {
+            notices.push(Notice::Note(format!(
                 "to control the music: {}",
                 page.trim_end_matches('/')
-            ));
+            )));
         }
-        if let Some(mpd) = &self.servers.mpd {
+        if let Some(mpd) = &self.mpd {
             let at = seen_from_outside(mpd.local_addr(), own);
-            self.console.note(&format!(
+            notices.push(Notice::Note(format!(
                 "for MPD clients: host {}, port {}",
                 at.ip(),
                 at.port()
-            ));
-        }
-    }
-
-    /// Warns if `port` is outside the range that people open in a firewall.
-    fn check_port(&mut self, protocol: &str, port: u16) {
-        let media = self.session.group.port();
-        if !ports::of_nodes(media).any(|usual| usual == port) {
-            let last = ports::last(media);
-            self.report(&Notice::Warning(format!(
-                "none of the {protocol} ports {media} to {last} is free on this computer: using port {port}, which a \
-                 firewall may block (a --group with a different port uses a different range)"
             )));
         }
+        notices
     }
+}
+
+/// A warning if `port` is outside the range that people open in a firewall.
+fn check_port(protocol: &str, port: u16, session: &Session) -> Option<Notice> {
+    let media = session.group.port();
+    let is_usual = ports::of_nodes(media).any(|usual| usual == port);
+    (!is_usual).then(|| {
+        let last = ports::last(media);
+        Notice::Warning(format!(
+            "none of the {protocol} ports {media} to {last} is free on this computer: using port {port}, which a \
+             firewall may block (a --group with a different port uses a different range)"
+        ))
+    })
 }
 
 /// The port of a server that listens at `at`, for nodes that know this one as `own`; 0 if they cannot reach it.
@@ -212,7 +219,7 @@ fn open_api(
     session: &Session,
     node: NodeHandle,
 ) -> Result<HttpServer, HttpError> {
-    let own = session.sockets.local_addr();
+    let own = session.system.sockets.local_addr();
     let limits = Limits::default();
     match session.config.http {
         Some(addr) => HttpServer::start(event_loop, addr, node, limits),

@@ -217,7 +217,7 @@ pub(crate) fn ask_leader(
     console: &mut dyn Console,
 ) -> Result<Option<Vec<u8>>, Unanswered> {
     let Some((beat, from)) = describe::ask(session, DISCOVERY_TIMEOUT, console) else {
-        if session.signals.stop_asked() {
+        if session.system.signals.stop_asked() {
             return Ok(None);
         }
         if let Some(stranger) = session.strangers.on_air {

@@ -50,7 +50,7 @@ pub fn find(
         Err(error @ AppError::NoStation { .. }) => {
             return match of_any_node(&mut session) {
                 Some(page) => Ok(Some(url(page))),
-                None if session.signals.stop_asked() => Ok(None),
+                None if session.system.signals.stop_asked() => Ok(None),
                 None => Err(error),
             };
         }
@@ -59,7 +59,7 @@ pub fn find(
     let none =
         "the sender has no web page that other devices can open (see lanradio help send, --page)";
     // The leader's address is a loopback address only if this session's is.
-    match page_of(&rooms).filter(|page| is_reachable(*page, session.sockets.local_addr())) {
+    match page_of(&rooms).filter(|page| is_reachable(*page, session.system.sockets.local_addr())) {
         Some(page) => Ok(Some(url(page))),
         None => Err(AppError::Refused(none.into())),
     }
@@ -67,7 +67,7 @@ pub fn find(
 
 /// Probes this computer's own address on the ports that the station's nodes may use. Most of them are closed.
 fn of_this_computer(session: &Session) -> Option<SocketAddr> {
-    let own = session.sockets.local_addr();
+    let own = session.system.sockets.local_addr();
     ports::of_nodes(session.group.port()).find_map(|port| page_at(at_port(own, port), session))
 }
 

@@ -128,11 +128,11 @@ pub(crate) fn ask(
         arguments["id"] = json!(format!("{id:016x}"));
     }
     let body = arguments.map(|arguments| arguments.to_string().into_bytes());
-    let until = session.clock.now() + RETRY_PERIOD;
+    let until = session.now() + RETRY_PERIOD;
     loop {
         match ask_leader(session, path, body.clone(), console) {
             // The leader may have just died, so look for its successor.
-            Err(Unanswered::Silent(_)) if session.clock.now() < until => {}
+            Err(Unanswered::Silent(_)) if session.now() < until => {}
             answer => return answer,
         }
     }

@@ -57,7 +57,7 @@ fn list_or_change(
     change: Option<VolumeChange>,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let began = session.clock.now();
+    let began = session.now();
     let rooms = loop {
         let status = match get(session, "/status?limit=0", console) {
             Ok(Some(status)) => status,
@@ -67,7 +67,7 @@ fn list_or_change(
             }
             Err(error) => return Err(error),
         };
-        let now = session.clock.now();
+        let now = session.now();
         match rooms(&status, room) {
             Ok(rooms) => break rooms,
             Err(error) => match room.and_then(|_| in_site(session, room, change, console)) {

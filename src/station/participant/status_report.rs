@@ -21,17 +21,6 @@ const REMIND_EVERY: Duration = Duration::from_secs(10);
 /// With a shorter buffer, a takeover may be audible.
 const SAFE_BUFFER: Duration = Duration::from_millis(100);
 
-/// The loudspeaker's state, for reports.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct SpeakerState {
-    pub(crate) underruns: u64,
-    pub(crate) cuts: u64,
-    /// `None` while nothing plays.
-    pub(crate) in_step: Option<InStep>,
-    /// The device is missing, or the file cannot be written.
-    pub(crate) is_silent: bool,
-}
-
 /// What has been reported so far.
 #[derive(Debug, Default)]
 pub(super) struct Reported {

@@ -46,7 +46,7 @@ impl<'a> Client<'a> {
 
     /// The time by this computer's clock.
     pub(super) fn now(&self) -> Timestamp {
-        let (_, wall_us) = self.session.clock.now_with_wall_us();
+        let (_, wall_us) = self.session.system.clock.now_with_wall_us();
         Timestamp::from_microsecond(wall_us as i64).unwrap_or_default()
     }
 

@@ -3,9 +3,7 @@
 //! A sound's name may have any characters, so its file is named after a hash of it. The file holds the name's length in two bytes, the
 //! name, the sound's id and the encoded sound.
 
-use std::fs;
-
-use crate::storage::{Folder, Format, StorageError};
+use crate::storage::{Disk, Format, StorageError};
 use lanradio_timetable::sounds::{DiskJob, MAX_COPIES, MAX_SOUND_BYTES, Recording};
 
 const FOLDER: &str = "sounds";
@@ -24,39 +22,37 @@ pub(crate) enum Done {
 }
 
 /// Carries out a job. Only writes and deletions fail.
-pub(crate) fn run(job: &DiskJob, folder: &Folder) -> Result<Done, StorageError> {
+pub(crate) fn run(job: &DiskJob, disk: &dyn Disk) -> Result<Done, StorageError> {
     match job {
-        DiskJob::Read => return Ok(read_all(folder)),
+        DiskJob::Read => return Ok(read_all(disk)),
         DiskJob::Write(name, recording) => {
             let length = (name.len() as u16).to_le_bytes();
             let id = recording.id().0;
             let file = recording.to_file();
             let contents = [&length[..], name.as_bytes(), &id, &file].concat();
-            folder.replace(&file_name(name), FORMAT, &contents)?;
+            disk.replace(&file_name(name), FORMAT, &contents)?;
         }
-        DiskJob::Remove(name) => folder.remove(&file_name(name), FORMAT)?,
+        DiskJob::Remove(name) => disk.remove(&file_name(name), FORMAT)?,
     }
     Ok(Done::Written)
 }
 
-fn read_all(folder: &Folder) -> Done {
+fn read_all(disk: &dyn Disk) -> Done {
     let mut files = Vec::new();
     let mut errors = Vec::new();
     // If the folder cannot be listed, the first write says what is wrong with it.
-    let entries = folder
-        .path(FOLDER)
-        .ok()
-        .and_then(|path| fs::read_dir(path).ok());
-    for entry in entries.into_iter().flatten().flatten().take(2 * MAX_COPIES) {
-        let file = format!("{FOLDER}/{}", entry.file_name().to_string_lossy());
-        let result = match entry.path().extension() {
-            // A write that a power cut has interrupted.
-            Some(ending) if ending == "new" => folder.remove(&file, FORMAT).map(|()| None),
-            _ => read(folder, &file),
+    let listed = disk.list(FOLDER).unwrap_or_default();
+    for entry in listed.iter().take(2 * MAX_COPIES) {
+        let file = format!("{FOLDER}/{}", entry.name);
+        let result = if file.ends_with(".new") {
+            // A power cut has interrupted this write.
+            disk.remove(&file, FORMAT).map(|()| None)
+        } else {
+            read(disk, &file)
         };
         if let Err(StorageError::Damaged(_)) = result {
             // The damage is reported below, whether or not the file can be removed.
-            let _ = folder.remove(&file, FORMAT);
+            let _ = disk.remove(&file, FORMAT);
         }
         match result {
             Ok(sound) => files.extend(sound),
@@ -66,12 +62,12 @@ fn read_all(folder: &Folder) -> Done {
     Done::Read(files, errors)
 }
 
-fn read(folder: &Folder, file: &str) -> Result<Option<(String, Recording)>, StorageError> {
-    let Some(contents) = folder.read(file, FORMAT, MAX_FILE_BYTES)? else {
+fn read(disk: &dyn Disk, file: &str) -> Result<Option<(String, Recording)>, StorageError> {
+    let Some(contents) = disk.read(file, FORMAT, MAX_FILE_BYTES)? else {
         return Ok(None);
     };
     match parse(&contents).filter(|(name, _)| file_name(name) == file) {
-        None => Err(StorageError::Damaged(folder.path(file)?)),
+        None => Err(disk.damaged(file)),
         intact => Ok(intact),
     }
 }
@@ -91,7 +87,10 @@ fn file_name(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
+    use crate::storage::Folder;
     use crate::storage::folder::tests::Scratch;
 
     fn read_names(folder: &Folder) -> (Vec<String>, usize) {

@@ -1,0 +1,248 @@
+//! A node's link to the library's thread. It reports the site's nodes and the cached songs, and serves copies of those songs.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, bounded, never};
+
+use super::offer::LibraryOptions;
+use super::service::replica::Beacon;
+use super::service::{self, Config, Input, Keeper, Network, ReadCopy, SiteLibrary};
+use crate::error::AppError;
+use crate::network::http_client::Home;
+use crate::network::session::Session;
+use crate::storage::{SharedFolder, StorageError};
+use lanradio_core::site::Site;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{NodeId, at_port};
+
+/// How often the cached songs are checked while a library volume is offline. This needs no deadline, because the node ticks as often.
+const COPIES_EVERY: Duration = Duration::from_secs(1);
+/// How long a resident that exits waits for its library to be written.
+const LAST_WRITE_WITHIN: Duration = Duration::from_secs(1);
+
+/// The whole songs that a node has cached, each identified by its location.
+pub(crate) trait Copies {
+    fn in_memory(&self) -> BTreeSet<u64>;
+    /// A value that changes with [`Copies::on_disk`], and is cheaper to compute.
+    fn disk_state(&self) -> Option<(usize, u64)>;
+    fn on_disk(&self) -> Vec<u64>;
+    /// The copy of a song: from memory, or else from the resident's `folder`.
+    fn open(&self, location: u64, folder: Option<SharedFolder>) -> Option<ReadCopy>;
+}
+
+/// What the link reports.
+pub(crate) enum Output {
+    Warning(String),
+    /// The resident's disk has failed.
+    Trouble(StorageError),
+    /// [`LibraryLink::digest`] has changed.
+    Digest,
+}
+
+/// The node's side of the library.
+pub(crate) struct LibraryLink {
+    library: SiteLibrary,
+    /// False if the command holds no library, or uses that of another node.
+    is_own: bool,
+    /// The library's worker, until its thread is started on first use.
+    keeper: Option<Keeper>,
+    /// `None` unless the node is resident.
+    folder: Option<SharedFolder>,
+    from_keeper: Receiver<service::Output>,
+    /// The site's revision and this node's address, as last sent to the library.
+    sent_site: Option<(u64, Home)>,
+    beacons: Vec<Beacon>,
+    /// The digest in this node's beacon.
+    announced: u64,
+    /// The locations of the songs in memory, and the state of the song cache, as last sent to the library.
+    copies: (BTreeSet<u64>, Option<(usize, u64)>),
+    /// When the cached songs are next checked.
+    copies_at: Instant,
+    outputs: VecDeque<Output>,
+}
+
+impl LibraryLink {
+    /// Creates the library, and starts its thread if the command offers anything.
+    ///
+    /// # Errors
+    /// If a thread cannot be spawned.
+    pub(crate) fn start(
+        session: &Session,
+        options: &LibraryOptions,
+        folder: Option<SharedFolder>,
+    ) -> Result<LibraryLink, AppError> {
+        let offer = match options {
+            LibraryOptions::None => return Ok(LibraryLink::to(SiteLibrary::default())),
+            LibraryOptions::Shared(library) => return Ok(LibraryLink::to(library.clone())),
+            LibraryOptions::Own(offer) => offer,
+        };
+        let (library, keeper, from_keeper) = SiteLibrary::new(Config {
+            process: session.node,
+            name: session.name.clone(),
+            roots: offer.roots(),
+            folder: folder.clone(),
+            passphrase: session.target.passphrase.clone(),
+            home: session.home(),
+            waker: session.system.waiter.waker(),
+        });
+        keeper.load()?;
+        let mut link = LibraryLink::to(library);
+        if link.library.is_needed() {
+            keeper.start()?;
+        } else {
+            link.keeper = Some(keeper);
+        }
+        link.is_own = true;
+        link.folder = folder;
+        link.from_keeper = from_keeper;
+        Ok(link)
+    }
+
+    /// A link to a library that this node does not keep itself.
+    pub(crate) fn to(library: SiteLibrary) -> LibraryLink {
+        LibraryLink {
+            library,
+            is_own: false,
+            keeper: None,
+            folder: None,
+            from_keeper: never(),
+            sent_site: None,
+            beacons: Vec::new(),
+            announced: 0,
+            copies: Default::default(),
+            copies_at: Instant::default(),
+            outputs: VecDeque::new(),
+        }
+    }
+
+    pub(crate) fn handle(&self) -> &SiteLibrary {
+        &self.library
+    }
+
+    /// The digest for this node's beacon.
+    pub(crate) fn digest(&self) -> u64 {
+        self.announced
+    }
+
+    /// Tells the library that another process has exited cleanly.
+    pub(crate) fn handle_goodbye(&mut self, process: NodeId) {
+        if self.is_running() {
+            self.library.send(Input::Goodbye(process));
+        }
+    }
+
+    /// Exchanges updates with the library's thread. If nothing has changed, this only compares a few numbers.
+    pub(crate) fn handle_timeout(
+        &mut self,
+        site: &Site,
+        home: Home,
+        copies: &impl Copies,
+        now: Instant,
+    ) {
+        if !self.is_own {
+            return;
+        }
+        self.describe_site(site, home);
+        let needed = self.keeper.take_if(|_| self.library.is_needed());
+        if let Some(Err(error)) = needed.map(Keeper::start) {
+            let text = format!("this computer has no library: {error}");
+            self.outputs.push_back(Output::Warning(text));
+        }
+        while let Ok(output) = self.from_keeper.try_recv() {
+            match output {
+                service::Output::Warning(text) => self.outputs.push_back(Output::Warning(text)),
+                service::Output::Trouble(error) => self.outputs.push_back(Output::Trouble(error)),
+                service::Output::Copy(location, answer) => {
+                    if let Some(copy) = copies.open(location, self.folder.clone()) {
+                        // The requester may have gone.
+                        let _ = answer.try_send(copy);
+                    }
+                }
+            }
+        }
+        if self.is_running() {
+            self.describe_copies(copies, now);
+            let digest = self.library.digest();
+            if std::mem::replace(&mut self.announced, digest) != digest {
+                self.outputs.push_back(Output::Digest);
+            }
+        }
+    }
+
+    /// Lets a resident write its last changes.
+    pub(crate) fn finish_writes(&mut self) {
+        let (exit, done) = bounded(0);
+        let is_exiting = self.is_running() && self.library.send(Input::Exit(exit));
+        if is_exiting && self.folder.is_some() {
+            // The thread signals completion by dropping its end of the channel.
+            let _ = done.recv_timeout(LAST_WRITE_WITHIN);
+        }
+    }
+
+    pub(crate) fn poll_output(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    fn is_running(&self) -> bool {
+        self.is_own && self.keeper.is_none()
+    }
+
+    /// Sends the site's members and their library digests to the library, if they have changed.
+    fn describe_site(&mut self, site: &Site, home: Home) {
+        let state = (site.revision(), home);
+        if self.sent_site.replace(state) == Some(state) {
+            return;
+        }
+        let members = site.neighbours().map(|node| node.addr.ip()).collect();
+        self.library.set_network(Network { home, members });
+        let holders = site
+            .neighbours()
+            .filter(|node| node.presence.library != 0 && node.presence.http_port != 0);
+        let beacons = holders.map(|node| Beacon {
+            process: node.process,
+            addr: at_port(node.addr, node.presence.http_port),
+            digest: node.presence.library,
+        });
+        let beacons: Vec<Beacon> = beacons.collect();
+        if beacons != self.beacons {
+            if self.library.send(Input::Beacons(beacons.clone())) {
+                self.beacons = beacons;
+            } else {
+                self.sent_site = None;
+            }
+        }
+    }
+
+    /// Tells the library which songs this node has cached, as long as some volume is offline.
+    fn describe_copies(&mut self, copies: &impl Copies, now: Instant) {
+        if now < self.copies_at {
+            return;
+        }
+        self.copies_at = now + COPIES_EVERY;
+        let snapshot = self.library.snapshot();
+        if snapshot
+            .volumes
+            .values()
+            .all(|(listing, _)| listing.is_offered())
+        {
+            return;
+        }
+        let state = (copies.in_memory(), copies.disk_state());
+        if state != self.copies {
+            let all = copies.on_disk().into_iter().chain(state.0.clone());
+            if self.library.send(Input::Copies(all.collect())) {
+                self.copies = state;
+            }
+        }
+    }
+}
+
+impl Drop for LibraryLink {
+    /// Ends the library's threads, even if the command has failed.
+    fn drop(&mut self) {
+        if self.is_running() {
+            self.library.send(Input::Exit(bounded(0).0));
+        }
+    }
+}

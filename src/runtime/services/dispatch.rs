@@ -1,0 +1,159 @@
+//! Dispatch: each request is authorised once, and then passed to the service that lists it.
+
+use super::{Output, Services};
+use crate::announce::request::ClipCall;
+use crate::api::access::{Caller, Role, Scope};
+use crate::api::calls::{AnyCall, Envelope, ServiceCall};
+use crate::api::error::RequestError;
+use crate::api::remotes::Control;
+use crate::api::request::Call;
+use crate::library::request::PickCall;
+use crate::network::session::Platform;
+use crate::site::access;
+use crate::site::request::{ForwardCall, SiteCall};
+use crate::station::request::{StationCall, VolumePlan};
+use crate::station::room;
+use crate::timetable::request::TimetableCall;
+
+impl<P: Platform> Services<P> {
+    /// Handles a client's request.
+    pub(crate) fn handle_call(&mut self, envelope: Envelope) {
+        self.dispatch(envelope);
+        self.flush_services();
+    }
+
+    /// Handles a request of this process itself. The participant may have had its turn already, so another one follows.
+    pub(crate) fn handle_own_call(&mut self, call: AnyCall) {
+        let caller = Caller {
+            addr: self.session.system.local_addr(),
+            has_key: true,
+        };
+        self.dispatch(Envelope { caller, call });
+        self.needs_turn = true;
+    }
+
+    /// Applies the site's setting for guests.
+    pub(super) fn apply_control(&mut self) {
+        let control = self.site_service.control(&self.site);
+        self.participant.member.set_control(control);
+        self.outputs
+            .push_back(Output::AdmitsGuests(control != Control::Key));
+    }
+
+    pub(super) fn handle_pick_call(&mut self, call: PickCall) {
+        if self.tuner.is_off() {
+            return call.refuse(RequestError::RoomIsOff);
+        }
+        let now = self.now();
+        self.picks
+            .handle_call(call, &mut self.participant, &self.site, now);
+    }
+
+    fn dispatch(
+        &mut self,
+        Envelope {
+            mut caller,
+            mut call,
+        }: Envelope,
+    ) {
+        if let Err(error) = self.authorise(&mut caller, &mut call) {
+            return call.refuse(error);
+        }
+        let unhandled = Some(call)
+            .and_then(|call| self.offer(call, |this, call| this.handle_station_call(call, caller)))
+            .and_then(|call| self.offer(call, |this, call| this.handle_site_call(call, caller)))
+            .and_then(|call| self.offer(call, Self::handle_pick_call))
+            .and_then(|call| self.offer(call, Self::handle_forward_call))
+            .and_then(|call| self.offer(call, Self::handle_clip_call))
+            .and_then(|call| self.offer(call, Self::handle_timetable_call));
+        if let Some(call) = unhandled {
+            call.refuse(RequestError::Internal("no service handles this request"));
+        }
+    }
+
+    /// Passes the call to `handle` if it is one of that service, and returns it otherwise.
+    fn offer<S: ServiceCall>(
+        &mut self,
+        call: AnyCall,
+        handle: impl FnOnce(&mut Self, S),
+    ) -> Option<AnyCall> {
+        call.into_of().map(|call| handle(self, call)).err()
+    }
+
+    /// Checks that the client may make this request, and turns a guest's choice into a wish.
+    fn authorise(&mut self, caller: &mut Caller, call: &mut AnyCall) -> Result<(), RequestError> {
+        let from = caller.addr.ip();
+        let has_passphrase = self.session.has_passphrase();
+        caller.has_key |=
+            !has_passphrase && call.scope() == Scope::Site && access::runs_node(from, &self.site);
+        self.apply_control();
+        let is_neighbour = || self.session.system.is_neighbour(from);
+        let member = &self.participant.member;
+        member.authorise(*caller, call.permission(), is_neighbour, self.now())?;
+        if has_passphrase && !caller.has_key {
+            access::refuse_addresses(call)?;
+        }
+        access::restrict_guest(
+            call,
+            from,
+            || self.role(*caller),
+            self.library.handle(),
+            &self.site,
+        )
+    }
+
+    /// The role of an authorised request's client.
+    fn role(&self, caller: Caller) -> Role {
+        let is_neighbour = || self.session.system.is_neighbour(caller.addr.ip());
+        self.participant
+            .member
+            .role(caller, is_neighbour, self.now())
+    }
+
+    fn handle_station_call(&mut self, call: StationCall, caller: Caller) {
+        let now = self.now();
+        let node = &self.participant.member.engine.node;
+        match (room::volume_edit(&call, node, &self.site), call) {
+            (Some(edit), StationCall::ChangeVolume(Call { request, reply })) => {
+                self.site_service
+                    .handle_edit(request.number, edit, reply, &mut self.site, now);
+            }
+            (Some(edit), StationCall::PlanVolumes(Call { request, reply })) => {
+                let reply = reply.map(VolumePlan::Done);
+                self.site_service
+                    .handle_edit(request.number, edit, reply, &mut self.site, now);
+            }
+            (_, call @ (StationCall::MayUpload(_) | StationCall::AddUpload(_)))
+                if self.tuner.is_off() =>
+            {
+                call.refuse(RequestError::RoomIsOff);
+            }
+            (_, call) => {
+                if let StationCall::GetOnAir(_) = call {
+                    self.participant.handle_streaming(now);
+                }
+                self.participant.member.handle_request(call, caller, now);
+            }
+        }
+    }
+
+    fn handle_site_call(&mut self, call: SiteCall, caller: Caller) {
+        let role = self.role(caller);
+        let now = self.now();
+        self.site_service
+            .handle_call(call, role, &mut self.site, now);
+    }
+
+    fn handle_forward_call(&mut self, call: ForwardCall) {
+        let own = (!self.tuner.is_moving()).then(|| self.session.system.local_addr());
+        self.forwarder.handle_call(call, &self.site, own);
+    }
+
+    fn handle_clip_call(&mut self, call: ClipCall) {
+        self.with_announce(|announce, cx| announce.handle_call(call, cx));
+    }
+
+    fn handle_timetable_call(&mut self, call: TimetableCall) {
+        self.with_timetable(|timetable, cx| timetable.handle_call(call, cx));
+    }
+}

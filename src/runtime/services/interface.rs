@@ -1,0 +1,80 @@
+//! What the services need from their computer, and what they ask it to do.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use crate::api::request::{Call, PreparedResponse};
+use crate::library::link::LibraryLink;
+use crate::library::request::Enqueue;
+use crate::network::http_client::Job;
+use crate::notice::Notice;
+use crate::output::speaker::Speaker;
+use crate::storage::Storage;
+use crate::timetable::service::{Gathering, SoundEncoder};
+use lanradio_core::station::outlet::Crossing;
+
+/// The parts of a computer that a node starts with, besides its session and its sources.
+pub(crate) struct Parts {
+    /// The computer's name.
+    pub(crate) host: String,
+    /// Its hardware addresses, beginning with that of the session's interface.
+    pub(crate) hardware_addresses: Vec<[u8; 6]>,
+    pub(crate) speaker: Option<Box<dyn Speaker>>,
+    /// `None` unless the node is resident.
+    pub(crate) storage: Option<Storage>,
+    pub(crate) library: LibraryLink,
+    pub(crate) sound_encoder: Box<dyn SoundEncoder>,
+    pub(crate) servers: ServerState,
+}
+
+/// What the services need to know of this node's servers.
+#[derive(Clone, Debug)]
+pub(crate) struct ServerState {
+    /// The API's port for other nodes; 0 if they cannot reach it.
+    pub(crate) api_port: u16,
+    /// The address of the web page.
+    pub(crate) page: SocketAddr,
+    /// How many requests were refused since the start, by reason.
+    pub(crate) refusals: BTreeMap<&'static str, u64>,
+}
+
+/// What a request to another node is for. Requests with different purposes do not wait for each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// The station's queue and frames.
+    Copy,
+    /// A client's request for another station.
+    Forward,
+    /// A sound of the timetable.
+    Sound,
+}
+
+/// An action for the caller to perform.
+pub(crate) enum Output {
+    /// Report this on the console and in the event file.
+    Notice(Notice),
+    /// Publish the node's state to watching clients, then answer. A client thus sees the effect of its own command.
+    Respond(PreparedResponse),
+    /// Make this request to another node, and pass the result to `handle_fetched`.
+    Fetch(Purpose, Job),
+    /// Gather the log of the bells from the other nodes.
+    Gather(Box<Gathering>),
+    /// Pass these songs to this process's host of the named station, and start that host if necessary.
+    Host(String, Call<Enqueue>),
+    /// Whether the servers admit clients without the passphrase.
+    AdmitsGuests(bool),
+    /// Close the ports of the web page and MPD, which the next command may want before this one has exited.
+    ReleasePorts,
+    /// Join the multicast groups again, and call `handle_rejoined`.
+    Rejoin,
+    /// Renew the membership of the groups.
+    Renew,
+    /// The node has moved to another station, so its relays end.
+    Moved,
+    /// Pass this to the other side of the bridge.
+    Crossing(Crossing),
+    /// Act as if Ctrl-C had been pressed.
+    Interrupt,
+    /// A second has passed: show the status line, and call `handle_tick`.
+    Tick,
+}

@@ -1,0 +1,303 @@
+//! The start of a node, its move to another station, and its exit.
+
+use std::collections::VecDeque;
+
+use super::{Output, Parts, ServerState, Services, network};
+use crate::announce::service::AnnounceService;
+use crate::discovery::advertiser::Advertiser;
+use crate::error::AppError;
+use crate::library::service::SiteLibrary;
+use crate::network::session::{Platform, Session};
+use crate::notice::Notice;
+use crate::resident::service::ResidentService;
+use crate::runtime::config::NodeConfig;
+use crate::site::forwarder::Forwarder;
+use crate::site::service::SiteService;
+use crate::sources::radio::Reach;
+use crate::station::member::{Member, MemberConfig};
+use crate::station::participant::{Participant, Role, Sources};
+use crate::station::picks::Picks;
+use crate::station::room::RoomSettings;
+use crate::station::tuner::Tuner;
+use crate::storage::identity::{Identity, Label};
+use crate::timetable::service::{self as timetable, TimetableService};
+use lanradio_core::engine;
+use lanradio_core::site::{self, Flags, Site, SpeakerConfig};
+use lanradio_core::station::node;
+use lanradio_sys::host;
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Body, Field, Key, SpeakerId};
+
+impl<P: Platform> Services<P> {
+    /// Creates the services. A resident reads the site's file first. Call [`Services::begin`] before the first turn.
+    ///
+    /// # Errors
+    /// If the system has no threads or random numbers.
+    pub(crate) fn new(
+        mut session: Session<P>,
+        config: NodeConfig,
+        role: Role,
+        sources: Sources,
+        parts: Parts,
+    ) -> Result<Services<P>, AppError> {
+        let options = &config.site;
+        let storage = parts.storage.as_ref();
+        let library = parts.library.handle();
+        let label = label(&session, &config, &role);
+        let identity = Identity::derive(label, options.is_resident, parts.hardware_addresses);
+        let mut site = new_site(&mut session, &config, &role, parts.host, identity.speaker)?;
+        let control = config.remotes.control;
+        let site_service = SiteService::start(
+            &mut site,
+            storage,
+            identity,
+            control,
+            options.is_host,
+            session.now(),
+        )?;
+        let timetable = timetable::Config {
+            is_host: options.is_host,
+            has_library: options.has_library(),
+            has_passphrase: session.has_passphrase(),
+            restores_volume: config
+                .speaker
+                .as_ref()
+                .is_some_and(|speaker| !speaker.is_volume_fixed),
+            max_volume: options.max_volume,
+            clock: options.clock,
+            started: session.started,
+            seed: session.system.random()?,
+        };
+        let reach = Reach::from_network(options.allows_private_addresses, session.has_passphrase());
+        let member = new_member(&mut session, &parts.servers, library, &config, role.sends())?;
+        let now = session.now();
+        Ok(Services {
+            site,
+            site_service,
+            forwarder: Forwarder::new(session.system.random()?),
+            timetable: TimetableService::new(
+                timetable,
+                storage,
+                library.clone(),
+                parts.sound_encoder,
+                now,
+            ),
+            announce: AnnounceService::new(sources.music.workers.clone(), session.system.random()?),
+            resident: ResidentService::start(storage, options.disk_cache_bytes)?,
+            room: RoomSettings::default(),
+            tuner: Tuner::new(session.target.station.clone()),
+            picks: Picks::new(options.has_library(), reach),
+            advertiser: Advertiser::default(),
+            participant: Participant::new(member, role, sources, session.started, now),
+            library: parts.library,
+            speaker: parts.speaker,
+            storage: parts.storage,
+            servers: parts.servers,
+            needs_turn: false,
+            send_failed_at: None,
+            outputs: VecDeque::new(),
+            session,
+            config,
+        })
+    }
+
+    /// Gives a host the document of the node that has started it. The host needs that at once, because its first request may name a
+    /// playlist.
+    pub(crate) fn inherit(&mut self, parent: NodeId, fields: Vec<(Key, Field)>) {
+        let own = self.session.system.local_addr();
+        // The parent's own fields cannot be rejected.
+        let _ = self
+            .site
+            .handle_message(own, parent, Body::Fields(fields), self.now());
+    }
+
+    /// Applies the stored settings. A resident room may have been tuned to another station, and must not play a frame of this one.
+    pub(crate) fn begin(&mut self) {
+        self.apply_control();
+        self.update_activity();
+        self.flush_services();
+        self.flush_participant();
+    }
+
+    /// Replaces the participant if it has left its station for another one. Call it between turns.
+    ///
+    /// # Errors
+    /// If the system has no random numbers.
+    pub(crate) fn complete_move(&mut self, is_stopping: bool) -> Result<(), AppError> {
+        let due = self.tuner.poll_move(self.participant.is_done(), self.now());
+        let is_ending = || is_stopping || self.is_output_closed() || self.participant.has_failed();
+        let Some(station) = due.filter(|_| !is_ending()) else {
+            return Ok(());
+        };
+        self.record_departure();
+        self.participant.end(Ok(()));
+        self.say_goodbye();
+        self.outputs.push_back(Output::Moved);
+        self.advertiser.forget_station();
+        let left = self.participant.member.engine.node.config().station;
+        self.session.node = NodeId::current(self.session.system.random()?);
+        self.tuner.arrive(left, station, &mut self.session);
+
+        let mut config = self.config.clone();
+        config.player.take_if(|_| self.tuner.is_off());
+        let library = self.library.handle();
+        let mut member = new_member(&mut self.session, &self.servers, library, &config, false)?;
+        member.song_cache = self.participant.member.song_cache.take();
+        self.participant.restart(member, self.now());
+        if let Some(speaker) = &mut self.speaker {
+            speaker.restart()?;
+        }
+        self.refresh();
+        if let Some(settings) = self.room.current().cloned() {
+            self.apply_settings(settings);
+        }
+        self.update_activity();
+        Ok(())
+    }
+
+    /// Begins the exit: stores the position, says goodbye to the station, and fades the sound out.
+    pub(crate) fn leave_station(&mut self) {
+        self.record_departure();
+        self.resident.finish_writes(self.now());
+        self.say_goodbye();
+    }
+
+    /// Stores the last changes, and says goodbye to the site.
+    pub(crate) fn leave_site(&mut self) {
+        self.library.finish_writes();
+        let now = self.now();
+        // The first wait is for a running write, and the second for what has changed meanwhile.
+        for _ in 0..2 {
+            self.site.handle_exit(now);
+            self.flush_services();
+            self.site_service.finish_writes(&mut self.site, now);
+        }
+        self.timetable.handle_exit(self.now());
+    }
+
+    /// Waits for the output's writer.
+    ///
+    /// # Errors
+    /// If a recording is incomplete.
+    pub(crate) fn close_speaker(&mut self) -> Result<(), AppError> {
+        let finished = self.speaker.take().map(|speaker| speaker.finish());
+        let (has_failed, warning) = finished.unwrap_or_default();
+        if let Some(text) = warning {
+            self.report(Notice::Warning(text));
+        }
+        if has_failed {
+            Err(AppError::Files(
+                "the recording is incomplete, see above".into(),
+            ))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn record_departure(&mut self) {
+        let now = self.now();
+        let node = &mut self.participant.member.engine.node;
+        self.resident.handle_leave(node, &mut self.site, now);
+    }
+
+    fn say_goodbye(&mut self) {
+        self.participant.handle_exit(self.now());
+        if let Some(speaker) = &mut self.speaker {
+            speaker.leave();
+        }
+        self.flush_station();
+    }
+}
+
+/// What distinguishes this node from the others on its computer.
+pub(crate) fn label<P>(session: &Session<P>, config: &NodeConfig, role: &Role) -> Label {
+    let (command, name) = if role.sends() {
+        ("send", session.target.station.name())
+    } else {
+        ("listen", session.config.name.as_deref())
+    };
+    let output = config
+        .speaker
+        .as_ref()
+        .map(|speaker| speaker.output.clone());
+    Label {
+        command: command.into(),
+        output: output.unwrap_or_default(),
+        name: name.map(Into::into),
+    }
+}
+
+fn new_site(
+    session: &mut Session<impl Platform>,
+    config: &NodeConfig,
+    role: &Role,
+    host: String,
+    id: SpeakerId,
+) -> Result<Site, AppError> {
+    let options = &config.site;
+    let can_move = config.speaker.is_some() && !role.sends();
+    let station = session.target.station.name().or((!can_move).then_some(""));
+    let config = site::Config {
+        process: session.node,
+        version: crate::version::VERSION,
+        is_resident: options.is_resident,
+        flags: Flags {
+            host,
+            name: session.config.name.as_deref().map(host::node_name),
+            station: station.map(host::node_name),
+            delay_us: options.delay_us,
+            channel: options.channel,
+            max_volume: options.max_volume,
+        },
+        speaker: config.speaker.as_ref().map(|speaker| SpeakerConfig {
+            id,
+            volume: speaker.volume,
+            is_volume_fixed: speaker.is_volume_fixed,
+        }),
+        seed: session.system.random()?,
+    };
+    Ok(Site::new(config, session.now()))
+}
+
+/// Creates a member that has yet to find its station. `sends` is true if the command brings audio of its own.
+fn new_member(
+    session: &mut Session<impl Platform>,
+    servers: &ServerState,
+    library: &SiteLibrary,
+    config: &NodeConfig,
+    sends: bool,
+) -> Result<Member, AppError> {
+    let (station, first_frame) = crate::debug::new_station(|| session.system.random())?;
+    let node = node::Config {
+        node: session.node,
+        name: session.name.clone(),
+        station,
+        sends,
+        standby: config.standby,
+        priority: config.priority,
+        quorum: session.config.quorum.unwrap_or(1),
+        http_port: servers.api_port,
+        seed: session.system.random()?,
+        buffer: config.buffer,
+        first_frame,
+    };
+    let member = MemberConfig {
+        engine: engine::Config {
+            node,
+            player: config.player,
+            seed: session.system.random()?,
+            is_down: session.began_down,
+        },
+        cache_bytes: config.cache_bytes,
+        control: config.remotes.control,
+        quorum: session.config.quorum,
+        seed: session.system.random()?,
+    };
+    let mut member = Member::new(member, network(session, servers), session.now());
+    member.site_library = library.clone();
+    member.keeps_running = config.site.offers_folders();
+    if let Some(every) = crate::debug::renewal() {
+        member.engine.multicast.set_renewal(every);
+    }
+    Ok(member)
+}

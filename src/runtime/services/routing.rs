@@ -1,0 +1,341 @@
+//! The routing of the site's messages to the services, and of each service's outputs to their receivers.
+
+use std::io;
+use std::time::Duration;
+
+use super::{Output, Purpose, Services};
+use crate::announce::service::{self as announce, AnnounceService};
+use crate::library::link as library;
+use crate::network::session::Platform;
+use crate::notice::Notice;
+use crate::output::speaker::ClipPlayer;
+use crate::resident::service as resident;
+use crate::site::{forwarder, service as site_service};
+use crate::station::member;
+use crate::station::tuner::{self, Tuner};
+use crate::timetable::service::{self as timetable, TimetableService};
+use lanradio_core::clips::Peer;
+use lanradio_core::site::{self, Settings};
+use lanradio_wire::site::{Body, resume};
+
+/// A failure to send within this time of the previous one is not reported again.
+const FAILURE_QUIET_TIME: Duration = Duration::from_secs(60);
+
+impl<P: Platform> Services<P> {
+    /// Passes each message of the site to its service. Those with timestamps are answered at once.
+    pub(super) fn receive_site_messages(&mut self) {
+        while let Some(message) = self.session.site.poll() {
+            let now = self.now();
+            let addr = message.from;
+            let process = message.process;
+            let mut result = Ok(());
+            match message.body {
+                Body::Resume(body) => {
+                    self.resident.handle_message(process, &body, now);
+                    // Act on a claim at once, because two leaders of one station resolve their conflict within a few heartbeats.
+                    if matches!(body, resume::Message::Claim { .. }) {
+                        self.run_resumer();
+                    }
+                }
+                Body::Clip(body) => {
+                    let from = Peer { process, addr };
+                    self.with_announce(|announce, cx| {
+                        announce.handle_message(from, body, message.arrived, cx)
+                    });
+                    self.flush_clips();
+                }
+                Body::Time(body) => {
+                    result = self.with_timetable(|timetable, cx| {
+                        timetable.handle_time_message((addr, process), body, message.arrived, cx)
+                    });
+                    self.flush_services();
+                }
+                body => {
+                    if body == Body::Goodbye {
+                        self.library.handle_goodbye(process);
+                    }
+                    result = self.site.handle_message(addr, process, body, now);
+                }
+            }
+            if let Err(reason) = result {
+                self.participant.member.engine.refuse(reason);
+            }
+        }
+        if std::mem::take(&mut self.session.site.is_asked_by_stranger) {
+            self.site.handle_stranger(self.now());
+        }
+    }
+
+    /// Sends the site's messages, and routes the services' outputs until none is left.
+    pub(super) fn flush_services(&mut self) {
+        loop {
+            if let Some(output) = self.session.send_for_site(&mut self.site) {
+                self.route_site(output);
+            } else if let Some(output) = self.site_service.poll_output() {
+                self.route_site_service(output);
+            } else if let Some(output) = self.timetable.poll_output() {
+                self.route_timetable(output);
+            } else if let Some(output) = self.forwarder.poll_output() {
+                self.route_forwarder(output);
+            } else if let Some(output) = self.resident.poll_output() {
+                self.route_resident(output);
+            } else if let Some(output) = self.library.poll_output() {
+                self.route_library(output);
+            } else {
+                return;
+            }
+        }
+    }
+
+    pub(super) fn flush_clips(&mut self) {
+        while let Some(output) = self.with_announce(AnnounceService::poll_output) {
+            match output {
+                announce::Output::Send(to, message) => {
+                    self.site.send(to, Body::Clip(message));
+                    self.flush_services();
+                }
+                announce::Output::Notice(notice) => self.report(notice),
+            }
+        }
+    }
+
+    /// Routes the participant's outputs, and lets the advertiser and the loudspeaker follow the station.
+    pub(super) fn flush_station(&mut self) {
+        self.flush_participant();
+        let engine = &mut self.participant.member.engine;
+        self.advertiser
+            .handle_timeout(&mut self.session, engine, self.tuner.is_off());
+        if let Some(speaker) = &mut self.speaker {
+            speaker.follow(&mut engine.selector);
+            while let Some(notice) = speaker.poll_notice() {
+                self.outputs.push_back(Output::Notice(notice));
+            }
+        }
+    }
+
+    pub(super) fn flush_participant(&mut self) {
+        while let Some(output) = self.participant.poll_output() {
+            if let Err(error) = self.route_participant(output) {
+                self.report_send_failure(&error);
+            }
+        }
+    }
+
+    /// Gives the node, the speaker and the tuner their settings.
+    pub(super) fn apply_settings(&mut self, settings: Settings) {
+        let member = &mut self.participant.member;
+        self.room.apply(&settings, member, &mut self.speaker);
+        self.session
+            .name
+            .clone_from(&member.engine.node.config().name);
+        self.with_tuner(|tuner, cx| tuner.handle_tuning(settings.tuning, cx));
+        self.needs_turn = true;
+    }
+
+    pub(super) fn with_timetable<T>(
+        &mut self,
+        run: impl FnOnce(&mut TimetableService, &mut timetable::Context<'_>) -> T,
+    ) -> T {
+        let mut cx = timetable::Context {
+            site: &mut self.site,
+            node: &self.participant.member.engine.node,
+            speaker: self
+                .speaker
+                .as_deref_mut()
+                .map(|speaker| speaker as &mut dyn ClipPlayer),
+            clocks: &mut self.session.system,
+            is_moving: self.tuner.is_moving(),
+            is_resuming: self.resident.is_resuming(),
+        };
+        run(&mut self.timetable, &mut cx)
+    }
+
+    pub(super) fn with_announce<T>(
+        &mut self,
+        run: impl FnOnce(&mut AnnounceService, &mut announce::Context<'_>) -> T,
+    ) -> T {
+        let mut cx = announce::Context {
+            now: self.now(),
+            site: &self.site,
+            speaker: self
+                .speaker
+                .as_deref_mut()
+                .map(|speaker| speaker as &mut dyn ClipPlayer),
+        };
+        run(&mut self.announce, &mut cx)
+    }
+
+    pub(super) fn with_tuner(&mut self, run: impl FnOnce(&mut Tuner, &mut tuner::Context<'_, P>)) {
+        let mut cx = tuner::Context {
+            session: &mut self.session,
+            participant: &mut self.participant,
+            site: &self.site,
+            is_resuming: self.resident.is_resuming(),
+        };
+        run(&mut self.tuner, &mut cx);
+    }
+
+    fn route_site(&mut self, output: site::Output) {
+        let now = self.now();
+        match output {
+            site::Output::Write(write) => {
+                self.site_service.handle_write(write, &mut self.site, now)
+            }
+            site::Output::Settings(settings) => self.apply_settings(settings),
+            site::Output::Replaced(change) => self.site_service.handle_replaced(change),
+            site::Output::Done(ticket, confirmation) => {
+                self.site_service.handle_confirmation(ticket, confirmation);
+                self.with_timetable(|timetable, cx| {
+                    timetable.handle_confirmation(ticket, confirmation, cx)
+                });
+            }
+            // The session has sent these.
+            site::Output::ToGroup { .. } | site::Output::ToNode(..) => {}
+        }
+    }
+
+    fn route_site_service(&mut self, output: site_service::Output) {
+        match output {
+            site_service::Output::Notice(notice) => self.report(notice),
+            site_service::Output::Respond(response) => {
+                self.outputs.push_back(Output::Respond(response))
+            }
+            site_service::Output::Report(reply) => {
+                self.update_activity();
+                reply.send(Ok(self.site_report()));
+            }
+            site_service::Output::Renamed { old, new } => {
+                self.with_timetable(|timetable, cx| timetable.handle_renamed(old, new, cx))
+            }
+        }
+    }
+
+    fn route_timetable(&mut self, output: timetable::Output) {
+        match output {
+            timetable::Output::Notice(notice) => self.report(notice),
+            timetable::Output::Respond(response) => {
+                self.outputs.push_back(Output::Respond(response))
+            }
+            timetable::Output::Request(call) => self.handle_own_call(call),
+            timetable::Output::Announce(audience, packets, reply) => {
+                reply.send(
+                    self.with_announce(|announce, cx| {
+                        announce.handle_packets(audience, packets, cx)
+                    }),
+                );
+            }
+            timetable::Output::Volume(percent) => {
+                if let Some(settings) = self.room.with_volume(percent) {
+                    self.site.handle_volume(settings.speaker.volume);
+                    self.apply_settings(settings);
+                }
+            }
+            timetable::Output::Fetch(job) => {
+                self.outputs.push_back(Output::Fetch(Purpose::Sound, job))
+            }
+            timetable::Output::Gather(gathering) => {
+                self.outputs.push_back(Output::Gather(gathering))
+            }
+            timetable::Output::Presence => self.update_activity(),
+        }
+    }
+
+    fn route_forwarder(&mut self, output: forwarder::Output) {
+        match output {
+            forwarder::Output::Fetch(job) => {
+                self.outputs.push_back(Output::Fetch(Purpose::Forward, job))
+            }
+            forwarder::Output::Enqueue(call) => self.handle_pick_call(call.into()),
+            forwarder::Output::Host(station, call) => {
+                self.outputs.push_back(Output::Host(station, call))
+            }
+        }
+    }
+
+    fn route_resident(&mut self, output: resident::Output) {
+        match output {
+            resident::Output::Resumed => self.participant.member.report_resumed(),
+            resident::Output::Refused(why) => self.report(Notice::Detail(why)),
+        }
+    }
+
+    fn route_library(&mut self, output: library::Output) {
+        match output {
+            library::Output::Warning(text) => self.report(Notice::Warning(text)),
+            library::Output::Trouble(error) => {
+                if let Some(storage) = &self.storage {
+                    storage.report(&error, self.now());
+                }
+            }
+            library::Output::Digest => self.update_activity(),
+        }
+    }
+
+    /// Routes one output of the participant. The error is that of a failed multicast.
+    fn route_participant(&mut self, output: member::Output) -> io::Result<()> {
+        let session = &mut self.session;
+        let engine = &mut self.participant.member.engine;
+        let outputs = &mut self.outputs;
+        let now = session.now();
+        match (output, &mut self.speaker) {
+            (member::Output::Media(packet), _) => session.send_media(packet)?,
+            (member::Output::Rtcp(packet), _) => session.send_rtcp(packet)?,
+            (member::Output::Control { to, mut message }, _) => {
+                engine.node.handle_sending(&mut message, now);
+                match to {
+                    Some(to) => session.send_to(to, &message),
+                    None => session.send_control(&message)?,
+                }
+            }
+            (member::Output::Unicast { to, message }, _) => session.send_to_all(&to, &message),
+            (member::Output::Pong(to, ping), _) => {
+                session.answer_ping(to, ping, engine.node.config().http_port, engine.plays())
+            }
+            (member::Output::PrepareSpeaker, Some(speaker)) => speaker.prepare(),
+            (member::Output::Play(decision), Some(speaker)) => {
+                speaker.play(&decision, &mut engine.selector, now)
+            }
+            (member::Output::PlayForeign(decision), Some(speaker)) => {
+                if let Err(error) = speaker.play_foreign(decision, &mut engine.selector, now) {
+                    self.participant.end(Err(error));
+                }
+            }
+            (member::Output::Volume(volume), Some(speaker)) => {
+                speaker.set_volume(volume);
+                self.site.handle_volume(volume);
+                self.room.handle_volume(volume);
+            }
+            (
+                member::Output::PrepareSpeaker
+                | member::Output::Play(_)
+                | member::Output::PlayForeign(_)
+                | member::Output::Volume(_),
+                None,
+            )
+            | (member::Output::Upload(_), _) => {}
+            (member::Output::Fetch(job), _) => outputs.push_back(Output::Fetch(Purpose::Copy, job)),
+            (member::Output::Respond(response), _) => outputs.push_back(Output::Respond(response)),
+            (member::Output::Notice(notice), _) => outputs.push_back(Output::Notice(notice)),
+            (member::Output::Crossing(crossing), _) => {
+                outputs.push_back(Output::Crossing(crossing))
+            }
+            (member::Output::ReleasePorts, _) => outputs.push_back(Output::ReleasePorts),
+            (member::Output::Rejoin, _) => outputs.push_back(Output::Rejoin),
+            (member::Output::Renew, _) => outputs.push_back(Output::Renew),
+            (member::Output::Interrupt, _) => outputs.push_back(Output::Interrupt),
+            (member::Output::Tick, _) => outputs.push_back(Output::Tick),
+        }
+        Ok(())
+    }
+
+    fn report_send_failure(&mut self, error: &io::Error) {
+        let now = self.now();
+        let previous = self.send_failed_at.replace(now);
+        if previous.is_none_or(|at| now.since(at) >= FAILURE_QUIET_TIME) {
+            self.report(Notice::Warning(format!(
+                "cannot send on {}: {error}; the music resumes when the network is back",
+                self.session.interface()
+            )));
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! Clients' edits of the site, from their request until the site has confirmed them.
+//!
+//! A client may repeat a request, so each edit has a number, and the latest ones are remembered.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use crate::api::error::RequestError;
+use crate::api::request::Reply;
+use lanradio_core::site::{Confirmation, Edit, Site};
+use lanradio_wire::time::Instant;
+
+/// The ticket of an edit that no client waits for.
+pub(crate) const NO_TICKET: u64 = 0;
+/// How many edits are remembered, so that a repeated request is executed only once.
+const MAX_REMEMBERED: usize = 64;
+
+/// The edits of one service. `E` is what that service remembers of an edit's effect, and `R` its response.
+pub(crate) struct Edits<E, R> {
+    /// The edits that wait for confirmation, by ticket. The site limits how many there are.
+    waiting: BTreeMap<u64, (E, Reply<R>)>,
+    next_ticket: u64,
+    recent: VecDeque<Remembered<E>>,
+}
+
+struct Remembered<E> {
+    number: u64,
+    ticket: u64,
+    effect: E,
+    /// `None` until the site has confirmed it.
+    confirmation: Option<Confirmation>,
+}
+
+impl<E: Clone, R: Send + 'static> Edits<E, R> {
+    /// Tickets count up from `first_ticket`. Each service needs a range of its own.
+    pub(crate) fn new(first_ticket: u64) -> Edits<E, R> {
+        Edits {
+            waiting: BTreeMap::new(),
+            next_ticket: first_ticket,
+            recent: VecDeque::new(),
+        }
+    }
+
+    /// The result for a repeated request; `None` if the number is new. It is an error to repeat an edit that is still waiting.
+    pub(crate) fn repeated(&self, number: u64) -> Option<Result<(E, Confirmation), RequestError>> {
+        let known = self.recent.iter().find(|known| known.number == number)?;
+        let confirmation = known.confirmation.ok_or(RequestError::TooManyCommands);
+        Some(confirmation.map(|confirmation| (known.effect.clone(), confirmation)))
+    }
+
+    /// Applies an edit to `site`, or passes its refusal to the client. Returns whether it was applied.
+    pub(crate) fn apply(
+        &mut self,
+        site: &mut Site,
+        number: u64,
+        edit: Edit,
+        effect: E,
+        reply: Reply<R>,
+        now: Instant,
+    ) -> bool {
+        let ticket = self.next_ticket;
+        self.next_ticket += 1;
+        if let Err(refusal) = site.handle_edit(ticket, edit, now) {
+            reply.refuse(refusal.into());
+            return false;
+        }
+        if self.recent.len() >= MAX_REMEMBERED {
+            self.recent.pop_front();
+        }
+        self.recent.push_back(Remembered {
+            number,
+            ticket,
+            effect: effect.clone(),
+            confirmation: None,
+        });
+        self.waiting.insert(ticket, (effect, reply));
+        true
+    }
+
+    /// Takes the site's confirmation, and returns the edit's effect and client if the ticket is one of these.
+    pub(crate) fn confirm(
+        &mut self,
+        ticket: u64,
+        confirmation: Confirmation,
+    ) -> Option<(E, Reply<R>)> {
+        if let Some(known) = self.recent.iter_mut().find(|known| known.ticket == ticket) {
+            known.confirmation = Some(confirmation);
+        }
+        self.waiting.remove(&ticket)
+    }
+}

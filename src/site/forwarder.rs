@@ -1,0 +1,245 @@
+//! Requests for other stations, which this node passes on to one of their nodes.
+//!
+//! The site lists a dead node for some seconds, so a request that gets no answer goes to the next node. The request's id keeps it from
+//! being executed twice.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::request::ForwardCall;
+use crate::api::error::{ErrorClass, RequestError};
+use crate::api::json_list::MAX_LIST_BYTES;
+use crate::api::request::Call;
+use crate::library::request::{Added, Enqueue, EnqueueAt};
+use crate::network::http_client::{FetchError, Fetched, Job, MAX_JOBS};
+use lanradio_core::site::Site;
+use lanradio_core::station::random::Random;
+use lanradio_wire::at_port;
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::site::{Playback, Presence};
+
+/// How long a node of another station has to answer.
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
+/// The most nodes that are tried.
+const MAX_TRIED: usize = 3;
+
+/// What the forwarder needs from the rest of the node.
+pub(crate) enum Output {
+    /// Make this request, and pass the result to [`Forwarder::handle_fetched`].
+    Fetch(Job),
+    /// Add these songs to this node's own station.
+    Enqueue(Call<Enqueue>),
+    /// Pass these songs to this process's host of the named station, because no node of that station has answered.
+    Host(String, Call<Enqueue>),
+}
+
+/// The requests that wait for other nodes.
+pub(crate) struct Forwarder {
+    /// The requests by key, each with the nodes that remain to be tried, the best last.
+    waiting: BTreeMap<u64, (ForwardCall, Vec<SocketAddr>)>,
+    random: Random,
+    outputs: VecDeque<Output>,
+}
+
+impl Forwarder {
+    pub(crate) fn new(seed: u64) -> Forwarder {
+        Forwarder {
+            waiting: BTreeMap::new(),
+            random: Random::new(seed),
+            outputs: VecDeque::new(),
+        }
+    }
+
+    /// Forwards a request to a node of its station, unless it is for songs that this node adds itself. `own` is this node's address, or
+    /// `None` while it is moving to another station.
+    pub(crate) fn handle_call(
+        &mut self,
+        mut call: ForwardCall,
+        site: &Site,
+        own: Option<SocketAddr>,
+    ) {
+        let nodes = match &mut call {
+            ForwardCall::ForwardQuery(call) => nodes_of(&call.request.station, site, own, false),
+            ForwardCall::ForwardCommand(call) => {
+                give_id(&mut call.request.body, self.random.bits());
+                nodes_of(&call.request.station, site, own, false)
+            }
+            ForwardCall::EnqueueAt(call) => nodes_of(&call.request.station, site, None, true),
+        };
+        match call {
+            ForwardCall::EnqueueAt(call)
+                if own.is_some() && adds_to(&call.request.station, site.presence()) =>
+            {
+                self.outputs
+                    .push_back(Output::Enqueue(without_station(call)));
+            }
+            call => self.forward(call, nodes, RequestError::NothingOnAir),
+        }
+    }
+
+    /// Passes the answer of another station to the waiting client, or tries the next node.
+    pub(crate) fn handle_fetched(&mut self, fetched: Fetched) {
+        let Some((call, others)) = self.waiting.remove(&fetched.key) else {
+            return;
+        };
+        match fetched.result {
+            Ok(bytes) => respond(call, bytes),
+            Err(FetchError::Refused {
+                status, code, why, ..
+            }) => {
+                let error = RequestError::forwarded(status, code, why);
+                match error.class() {
+                    ErrorClass::Unavailable => self.forward(call, others, error),
+                    _ => call.refuse(error),
+                }
+            }
+            Err(error) => self.forward(
+                call,
+                others,
+                RequestError::System(format!("{error}; try again")),
+            ),
+        }
+    }
+
+    pub(crate) fn poll_output(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    /// Sends a request to the last of `nodes`. If there is none, a host takes it, or it fails with `otherwise`.
+    fn forward(&mut self, call: ForwardCall, mut nodes: Vec<SocketAddr>, otherwise: RequestError) {
+        let Some(addr) = nodes.pop() else {
+            return match call {
+                ForwardCall::EnqueueAt(call) => {
+                    let station = call.request.station.clone();
+                    self.outputs
+                        .push_back(Output::Host(station, without_station(call)));
+                }
+                call => call.refuse(otherwise),
+            };
+        };
+        if self.waiting.len() >= MAX_JOBS {
+            return call.refuse(RequestError::TooManyRequests);
+        }
+        let (path, body) = path_and_body(&call);
+        let key = self.random.bits();
+        self.waiting.insert(key, (call, nodes));
+        self.outputs.push_back(Output::Fetch(Job {
+            key,
+            addr,
+            path,
+            body,
+            limit_bytes: MAX_LIST_BYTES,
+            timeout: FORWARD_TIMEOUT,
+        }));
+    }
+}
+
+/// Whether this node adds songs to `station` itself. A room lets a host start a named station, because the room may be tuned away later.
+fn adds_to(station: &str, own: &Presence) -> bool {
+    is_tuned_to(station, own) && (station.is_empty() || !is_idle_room(own))
+}
+
+fn is_tuned_to(station: &str, node: &Presence) -> bool {
+    node.station
+        .as_deref()
+        .is_some_and(|name| is_same_name(name, station))
+}
+
+fn is_idle_room(node: &Presence) -> bool {
+    node.playback == Playback::Waiting && node.speaker.is_some()
+}
+
+/// The nodes to try for a station, the best last. This node is one of them if it has the address `own`. A node that is off air still
+/// qualifies: it can undo, and a host can restart the station.
+fn nodes_of(
+    station: &str,
+    site: &Site,
+    own: Option<SocketAddr>,
+    is_for_songs: bool,
+) -> Vec<SocketAddr> {
+    let own = own.map(|addr| (addr, site.presence()));
+    let others = site.neighbours().map(|node| (node.addr, &node.presence));
+    let can_answer = |(_, node): &(_, &Presence)| {
+        is_tuned_to(station, node) && node.http_port != 0 && !(is_for_songs && is_idle_room(node))
+    };
+    let mut nodes: Vec<_> = own.into_iter().chain(others).filter(can_answer).collect();
+    nodes.sort_by_key(|(_, node)| {
+        (node.playback == Playback::Waiting).then_some(node.speaker.is_some())
+    });
+    let best = nodes.into_iter().take(MAX_TRIED).rev();
+    best.map(|(addr, node)| at_port(addr, node.http_port))
+        .collect()
+}
+
+fn without_station(Call { request, reply }: Call<EnqueueAt>) -> Call<Enqueue> {
+    Call {
+        request: request.enqueue,
+        reply: reply.map(Added::from),
+    }
+}
+
+fn path_and_body(call: &ForwardCall) -> (String, Option<Vec<u8>>) {
+    match call {
+        ForwardCall::ForwardQuery(call) => (call.request.path.clone(), None),
+        ForwardCall::ForwardCommand(call) => {
+            (call.request.path.clone(), Some(call.request.body.clone()))
+        }
+        ForwardCall::EnqueueAt(call) => {
+            let body = call.request.enqueue.to_json().to_string();
+            ("/api/v1/enqueue".into(), Some(body.into_bytes()))
+        }
+    }
+}
+
+/// Passes the other node's JSON document to the client.
+fn respond(call: ForwardCall, document: Vec<u8>) {
+    match call {
+        ForwardCall::ForwardQuery(Call { reply, .. })
+        | ForwardCall::ForwardCommand(Call { reply, .. }) => reply.send(Ok(document)),
+        ForwardCall::EnqueueAt(call) => {
+            let added = serde_json::from_slice(&document);
+            call.reply.send(
+                added.map_err(|_| {
+                    RequestError::Internal("the other node's response cannot be read")
+                }),
+            );
+        }
+    }
+}
+
+/// Gives a command's JSON body an `id`, unless it has one. A malformed body is left for the other node to refuse.
+fn give_id(body: &mut Vec<u8>, number: u64) {
+    let text = if body.is_empty() {
+        &b"{}"[..]
+    } else {
+        &body[..]
+    };
+    if let Ok(mut command @ Value::Object(_)) = serde_json::from_slice(text)
+        && command["id"].is_null()
+    {
+        command["id"] = format!("{number:x}").into();
+        *body = command.to_string().into_bytes();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn forwarded_command_always_has_an_id() {
+        for (given, sent) in [
+            ("", r#"{"id":"1f"}"#),
+            (r#"{"by_ms":5}"#, r#"{"by_ms":5,"id":"1f"}"#),
+            (r#"{"id":"7"}"#, r#"{"id":"7"}"#),
+            ("[", "["),
+        ] {
+            let mut body = given.as_bytes().to_vec();
+            give_id(&mut body, 31);
+            assert_eq!(body, sent.as_bytes());
+        }
+    }
+}
