@@ -3,7 +3,7 @@
 //! * [`clock`]: the station clock as an affine map of the local one
 //! * [`queue`]: the songs in play order, and the operations that change them
 //! * [`timeline`]: which frame of which song is due when
-//! * [`plan`]: the queue and the timeline together, identified by a digest
+//! * [`plan`]: the queue and the timeline together, identified by a digest; [`plan_error`]: why a received one is rejected
 //! * [`planner`]: the leader's changes to the plan; [`supplier`]: a node's own songs
 //! * [`undo`]: the songs that users have recently removed
 //! * [`replication`]: copying the plan and the packets; [`released`]: the formats of earlier releases
@@ -39,6 +39,7 @@ pub mod node;
 pub mod outlet;
 pub mod pacing;
 pub mod plan;
+pub mod plan_error;
 pub mod planner;
 mod plausibility;
 pub mod queue;

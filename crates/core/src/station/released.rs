@@ -14,6 +14,7 @@ mod submission;
 #[cfg(test)]
 mod tests;
 
+pub use super::plan_error::{MAX_PLAN_BYTES, PlanError};
 pub use export::Window;
-pub use format::{LIVE, MAX_PLAN_BYTES, MAX_TRACKS, PlanError, ReleasedPlan, SILENCE};
+pub use format::{MAX_TRACKS, ReleasedPlan};
 pub use submission::{proposal_of, submission_of};

@@ -17,8 +17,12 @@ use super::queue::{EntryId, MAX_FRAMES};
 use lanradio_wire::asset::{Asset, Joint};
 use lanradio_wire::control::{MAX_TEXT_BYTES, RunInfo};
 use lanradio_wire::frames::{Recipe, Sound};
-use lanradio_wire::{FrameIndex, Slot};
+use lanradio_wire::{FrameIndex, Slot, TrackId};
 
+/// The id of live sound, in a plan and in commands.
+pub const LIVE: TrackId = TrackId(*b"lanradio: live  ");
+/// The id of the silence that carries an announcement when there is no music.
+pub const SILENCE: TrackId = TrackId(*b"lanradio: silent");
 /// How long a span or a run is kept after its end: 10 s of frames, twice the largest buffer.
 pub const KEPT_FRAMES: u64 = 500;
 /// The maximum number of spans, and of runs, in a received timeline. Each has at least one frame.

@@ -43,7 +43,7 @@ impl Node {
             // If the hello is late, listen for longer, so that an answer has time to arrive.
             *until = (*until).max(now + (LISTEN - ASK_AGAIN_AFTER));
             self.send_hello();
-        } else if now >= *until && self.hold != Hold::Released {
+        } else if now >= *until && self.hold != Hold::Free {
             // A held founder stays silent, because the resuming node would wait for a founder with a lower id.
             *until = now + LISTEN;
             self.hold = Hold::Overdue;

@@ -7,8 +7,8 @@ use super::roles::Role;
 use super::{Event, Fetch, Frames, Node, Output};
 use crate::station::flaws::Flaw;
 use crate::station::plan::{Origin, Plan};
+use crate::station::plan_error::PlanError;
 use crate::station::queue::SharedEntry;
-use crate::station::released::PlanError;
 use crate::station::replication::{
     self, Copier, FramesRequest, Holdings, Peers, PlanRequest, PlanSync, Response, SafeSong, Want,
     Wanted,

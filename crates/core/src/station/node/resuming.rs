@@ -20,7 +20,7 @@ const AWAITS_ANY_SONG_FOR: Duration = Duration::from_secs(300);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Hold {
     #[default]
-    Released,
+    Free,
     Held,
     /// The founder is held, and would otherwise be on air by now.
     Overdue,
@@ -29,11 +29,11 @@ pub(super) enum Hold {
 impl Node {
     /// Sets whether this node is held back from founding a station with an empty queue. It still joins any station that it hears.
     pub fn hold_founding(&mut self, is_held: bool, now: Instant) {
-        if is_held == (self.hold != Hold::Released) {
+        if is_held == (self.hold != Hold::Free) {
             return;
         }
         self.latest = self.latest.max(now);
-        let hold = if is_held { Hold::Held } else { Hold::Released };
+        let hold = if is_held { Hold::Held } else { Hold::Free };
         if std::mem::replace(&mut self.hold, hold) == Hold::Overdue && self.is_founding() {
             self.become_founding(self.latest);
         }
@@ -61,7 +61,7 @@ impl Node {
             self.session.buffer = buffer;
             self.session.quorum = quorum;
         }
-        self.hold = Hold::Released;
+        self.hold = Hold::Free;
         self.become_founding(self.latest);
         self.decide_songs();
     }

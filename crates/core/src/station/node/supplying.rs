@@ -203,7 +203,7 @@ impl Node {
 
     /// Lets a founder start to encode at once, since there is no queue in which to look for its songs from an earlier run.
     pub(super) fn decide_songs(&mut self) {
-        if self.is_founding() && self.hold == Hold::Released || self.is_candidate_founder() {
+        if self.is_founding() && self.hold == Hold::Free || self.is_candidate_founder() {
             self.with_supplier(Supplier::decide);
         }
     }

@@ -3,8 +3,7 @@
 use super::Plan;
 use super::joints::{is_fallback, played_to_end};
 use crate::station::queue::EntryId;
-use crate::station::released::{LIVE, SILENCE};
-use crate::station::timeline::{Source, Span};
+use crate::station::timeline::{LIVE, SILENCE, Source, Span};
 use lanradio_wire::asset::Joint;
 use lanradio_wire::control::TrackInfo;
 use lanradio_wire::frames::Frames;

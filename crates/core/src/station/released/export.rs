@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::format::{
-    Hints, Known, LIVE, MAX_TRACKS, PASSED, Placed, Playback, ReleasedPlan, SILENCE, Track, Turns,
+    Hints, Known, MAX_TRACKS, PASSED, Placed, Playback, ReleasedPlan, Track, Turns,
 };
 use crate::station::queue::{
     Cursor, Entry, EntryId, MAX_PLAYED, Queue, SharedEntry, Tombstone, Turn,
 };
-use crate::station::timeline::{Source, Span, Timeline};
+use crate::station::timeline::{LIVE, SILENCE, Source, Span, Timeline};
 use lanradio_wire::NodeId;
 
 /// How many commands a released plan remembers.

@@ -8,9 +8,9 @@ use std::num::NonZeroU16;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use thiserror::Error;
 
 use crate::station::mix::Overlay;
+use crate::station::plan_error::{MAX_PLAN_BYTES, PlanError};
 use crate::station::queue::{
     Entry, EntryId, Finished, Label, ListId, Loss, MAX_FRAMES, Packets, SourceId, Turn,
 };
@@ -19,48 +19,8 @@ use lanradio_wire::control::{MAX_TEXT_BYTES, RunInfo};
 use lanradio_wire::cover::Cover;
 use lanradio_wire::{FrameIndex, NodeId, PlanDigest, TrackId};
 
-/// The id of live sound, in a plan and in commands.
-pub const LIVE: TrackId = TrackId(*b"lanradio: live  ");
-/// The id of the silence that carries an announcement when there is no music.
-pub const SILENCE: TrackId = TrackId(*b"lanradio: silent");
-/// The longest response to a request for a plan.
-pub const MAX_PLAN_BYTES: usize = 2 << 20;
 /// The most tracks in a released plan or submission.
 pub const MAX_TRACKS: usize = 4_096;
-
-/// Why a response is not the plan that was requested.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum PlanError {
-    /// It is longer than any plan.
-    #[error("the plan has {0} bytes, more than the limit of {MAX_PLAN_BYTES}")]
-    TooLong(usize),
-    /// It cannot be parsed.
-    #[error("malformed plan of {0} bytes")]
-    Malformed(usize),
-    /// This part of it is out of order or out of range.
-    #[error("the plan has {0} out of order or out of range")]
-    Range(&'static str),
-    /// It is another plan.
-    #[error("received plan {got:06x} instead of {asked:06x}")]
-    Digest {
-        /// The digest that was requested.
-        asked: u32,
-        /// The digest of the response.
-        got: u32,
-    },
-}
-
-impl PlanError {
-    /// The name of its rejection counter.
-    pub const fn reason(&self) -> &'static str {
-        match self {
-            PlanError::TooLong(_) => "plan_too_long",
-            PlanError::Malformed(_) => "plan_malformed",
-            PlanError::Range(_) => "plan_range",
-            PlanError::Digest { .. } => "plan_digest",
-        }
-    }
-}
 
 /// A plan in the released format.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,11 +2,12 @@
 
 use std::collections::VecDeque;
 
-use super::format::{LIVE, PASSED, Placed, PlanError, ReleasedPlan, SILENCE, Track, Turns};
+use super::format::{PASSED, Placed, ReleasedPlan, Track, Turns};
+use crate::station::plan_error::PlanError;
 use crate::station::queue::{
     Cursor, EntryId, Item, Laps, MAX_OWNERS, Queue, Snapshot, Stamp, State, Tombstone, Turn,
 };
-use crate::station::timeline::{Source, Span, Timeline};
+use crate::station::timeline::{LIVE, SILENCE, Source, Span, Timeline};
 use lanradio_wire::asset::{Asset, Joint};
 use lanradio_wire::{NodeId, TrackId};
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::update::{CatchUp, Page, PlanRequest, Update, Want};
 use crate::station::plan::Plan;
+use crate::station::plan_error::MAX_PLAN_BYTES;
 use crate::station::queue::{Op, Queue, Snapshot, Stamp};
-use crate::station::released::MAX_PLAN_BYTES;
 use lanradio_wire::time::Instant;
 
 /// The items or operations in one response: about 150 kB, which leaves room for copying music in between.

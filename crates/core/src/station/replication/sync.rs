@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use super::update::{CatchUp, Content, Page, PlanRequest, Response, Update, Want};
 use crate::station::plan::{Name, Origin, Plan};
+use crate::station::plan_error::PlanError;
 use crate::station::queue::{EntryId, Op, Queue, Snapshot, Stamp, Turn};
-use crate::station::released::{PlanError, Window};
+use crate::station::released::Window;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, PlanDigest, Term};
 

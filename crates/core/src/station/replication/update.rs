@@ -6,8 +6,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::station::plan::Name;
+use crate::station::plan_error::{MAX_PLAN_BYTES, PlanError};
 use crate::station::queue::{Item, Op, Stamp, State};
-use crate::station::released::{MAX_PLAN_BYTES, PlanError, ReleasedPlan};
+use crate::station::released::ReleasedPlan;
 use crate::station::timeline::Timeline;
 use lanradio_wire::PlanDigest;
 
