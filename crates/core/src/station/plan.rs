@@ -12,8 +12,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::queue::{EntryId, MAX_ENTRIES, Op, Queue, SharedEntry, Stamp};
-use super::released::{MAX_TRACKS, ReleasedPlan, Window};
+use super::queue::{EntryId, MAX_ENTRIES, Op, Queue, SharedEntry};
+use super::released::{Imported, Naming, Window};
 use super::timeline::{Span, Timeline};
 use super::undo::Edits;
 pub use joints::{append_ending, append_song, is_last_of_sound};
@@ -26,9 +26,9 @@ pub use position::{OnAir, Song};
 pub struct Name {
     /// Orders the plans of one term.
     pub version: u64,
-    /// The digest of the plan in the released format.
+    /// The digest of the timeline and of the window.
     pub digest: PlanDigest,
-    /// How much of the queue the released format includes.
+    /// How much of the queue the digest covers.
     pub window: Window,
 }
 
@@ -42,8 +42,8 @@ pub enum Origin {
     Complete,
     /// The queue has only the entries around the cursor, while the rest is being loaded.
     Partial,
-    /// The queue was imported from these bytes of a released leader.
-    Released(Vec<u8>),
+    /// The queue was imported from a released leader.
+    Released(Imported),
 }
 
 /// The leader's state, or a follower's copy of it.
@@ -54,17 +54,8 @@ pub struct Plan {
     queue: Queue,
     name: Name,
     origin: Origin,
-    /// The state in which the leader last published it.
-    published: Option<Published>,
+    naming: Naming,
     edits: Edits,
-}
-
-/// The inputs and the result of the last export, which show whether the plan needs a new name.
-#[derive(Clone, Debug)]
-struct Published {
-    /// The timeline's revision, the queue's stamp and the window.
-    state: (u64, Stamp, Window),
-    hash: blake3::Hash,
 }
 
 impl Plan {
@@ -106,24 +97,17 @@ impl Plan {
         &self.origin
     }
 
-    /// Whether it comes from a released leader.
-    pub fn is_released(&self) -> bool {
-        matches!(self.origin, Origin::Released(_))
-    }
-
     /// Whether the queue has everything that the leader's had.
     pub fn has_whole_queue(&self) -> bool {
         !matches!(self.origin, Origin::Empty | Origin::Partial)
     }
 
-    /// How many more entries the leader accepts. A released leader counts its tombstones too, and refuses a whole submission that exceeds
-    /// its limit.
+    /// How many more entries the leader accepts.
     pub fn room(&self) -> usize {
-        if self.is_released() {
-            MAX_TRACKS.saturating_sub(self.queue.len() + self.queue.tombstones().count())
-        } else {
-            MAX_ENTRIES.saturating_sub(self.queue.len())
+        if let Origin::Released(imported) = &self.origin {
+            return imported.room(&self.queue);
         }
+        MAX_ENTRIES.saturating_sub(self.queue.len())
     }
 
     /// Applies an operation to the queue; see [`Queue::apply`].
@@ -146,7 +130,7 @@ impl Plan {
     pub fn install_timeline(&mut self, name: Name, timeline: Timeline) {
         self.name = name;
         self.timeline = timeline;
-        self.published = None;
+        self.naming = Naming::default();
     }
 
     /// Replaces the queue, and returns the old one.
@@ -161,9 +145,12 @@ impl Plan {
     pub fn take_over(&mut self, author: u64) {
         self.queue.claim(author);
         self.origin = Origin::Complete;
-        let (mut plan, published) = self.export();
-        plan.set_version(self.name.version);
-        self.published = (plan.digest() == self.name.digest).then_some(published);
+        let Name {
+            version,
+            digest,
+            window,
+        } = self.name;
+        self.naming = Naming::inherit(&self.timeline, &self.queue, window, version, digest);
     }
 
     /// Widens the window to as much of the queue as fits, from the next publication on. Call this when a released node asks for the plan.
@@ -173,61 +160,20 @@ impl Plan {
 
     /// Gives the leader's plan a new name if it has changed. This must precede every packet and heartbeat.
     pub fn publish(&mut self) {
-        let state = (
-            self.timeline.revision(),
-            self.queue.stamp(),
-            self.name.window,
-        );
-        if self
-            .published
-            .as_ref()
-            .is_some_and(|published| published.state == state)
+        let version = self.name.version + 1;
+        if let Some(digest) =
+            self.naming
+                .rename(&self.timeline, &self.queue, self.name.window, version)
         {
-            return;
+            self.name.version = version;
+            self.name.digest = digest;
         }
-        let (mut plan, published) = self.export();
-        let content = |published: &Published| {
-            let (revision, _, window) = published.state;
-            (revision, window, published.hash)
-        };
-        if self.published.as_ref().map(content) != Some(content(&published)) {
-            self.name.version += 1;
-            plan.set_version(self.name.version);
-            self.name.digest = plan.digest();
-        }
-        self.published = Some(published);
-    }
-
-    /// The released plan without a version, and what it was made from.
-    fn export(&self) -> (ReleasedPlan, Published) {
-        let plan = ReleasedPlan::export(&self.timeline, &self.queue, self.name.window, 0);
-        let state = (
-            self.timeline.revision(),
-            self.queue.stamp(),
-            self.name.window,
-        );
-        let hash = blake3::hash(&plan.to_bytes());
-        (plan, Published { state, hash })
     }
 
     /// Injects a bug: names the plan by its version alone. The simulator uses this to show that its invariants catch it.
     #[cfg(debug_assertions)]
     pub fn name_by_version(&mut self) {
         self.name.digest = PlanDigest(self.name.version as u32 & 0x00ff_ffff);
-    }
-
-    /// The plan for a released node, or `None` if this copy of the queue cannot reproduce it.
-    pub fn released_bytes(&self) -> Option<Vec<u8>> {
-        if let Origin::Released(bytes) = &self.origin {
-            return Some(bytes.clone());
-        }
-        let Name {
-            version,
-            digest,
-            window,
-        } = self.name;
-        let plan = ReleasedPlan::export(&self.timeline, &self.queue, window, version);
-        (plan.digest() == digest).then(|| plan.to_bytes())
     }
 
     /// Whether everything has been scheduled, and nothing more will come.
@@ -272,11 +218,10 @@ impl Plan {
 
     /// The entries with packets, in the order in which nodes report how far they hold them.
     pub fn holdings_order(&self) -> Vec<&SharedEntry> {
-        let mut entries: Vec<_> = self.queue.encoded().collect();
-        if self.is_released() {
-            entries.sort_by_key(|entry| entry.added); // that leader keeps the fallback among the other songs
-            return entries;
+        if let Origin::Released(imported) = &self.origin {
+            return imported.holdings_order(&self.queue);
         }
+        let mut entries: Vec<_> = self.queue.encoded().collect();
         // No node can hold all of a growing song, so watermarks stop there. Move it to the end if it would hide a finished song of the same
         // owner, such as an upload.
         let mut owners = BTreeSet::new();

@@ -33,6 +33,7 @@ use std::collections::{BTreeSet, VecDeque};
 use super::plan::{Origin, Plan};
 use super::queue::{Entry, EntryId, Label, ListId, Place, SharedEntry, SourceId, Turn};
 use super::random::Random;
+use super::released;
 pub use encodings::{EncoderEvent, Job};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
@@ -79,8 +80,6 @@ pub struct Supplier {
     me: NodeId,
     random: Random,
     list: OwnList,
-    /// Some of its songs repeat.
-    has_loop: bool,
     /// The songs that may be in the queue already, from a previous run.
     undecided: VecDeque<(SharedEntry, Place)>,
     encodings: OwnEncodings,
@@ -88,6 +87,7 @@ pub struct Supplier {
     proposal_number: u64,
     notices: VecDeque<Notice>,
     station: StationState,
+    pub(super) released: released::Supplying,
 }
 
 impl Supplier {
@@ -97,12 +97,12 @@ impl Supplier {
             me,
             random: Random::new(seed),
             list: OwnList::new(ListId(me.0), is_listing),
-            has_loop: false,
             undecided: VecDeque::new(),
             encodings: OwnEncodings::default(),
             proposal_number: 0,
             notices: VecDeque::new(),
             station: StationState::new(now),
+            released: released::Supplying::default(),
         }
     }
 
@@ -117,7 +117,7 @@ impl Supplier {
             ..Entry::new(song.id, self.me, song.turn, &song.label)
         };
         self.station.is_active = true;
-        self.has_loop |= song.turn != Turn::Once;
+        self.released.handle_song(song.turn);
         self.undecided.push_back((entry.into(), song.place));
         self.station.settled = None;
     }
@@ -250,6 +250,7 @@ impl Supplier {
     /// Handles this node's leaving its station. Its songs that have not been heard by `position` are carried over to the next one.
     pub fn handle_station_end(&mut self, plan: &Plan, position: FrameIndex, now: Instant) {
         let ended = std::mem::replace(&mut self.station, StationState::new(now));
+        self.released.handle_station_end();
         let mut songs = ended.into_unheard(self.me, plan, position);
         songs.append(&mut self.undecided);
         if plan.queue().state().cleared.contains(&self.me) {

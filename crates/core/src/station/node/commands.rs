@@ -11,15 +11,15 @@ use super::leader::Owed;
 use super::roles::Role;
 use super::{Event, Frames, Node};
 use crate::station::flaws::Flaw;
-use crate::station::plan::Plan;
 use crate::station::planner::heard_song;
 use crate::station::queue::RequestId;
 use crate::station::rejections::Rejection;
+use crate::station::released;
+use lanradio_wire::NodeId;
 use lanradio_wire::command::{Change, Command, Done, Outcome, Refusal};
 use lanradio_wire::control::Message;
 use lanradio_wire::room::{SetVolume, VolumeChange};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{NodeId, TrackId};
 
 /// The interval at which a command is repeated.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
@@ -250,7 +250,7 @@ impl Node {
             let number = pending.number;
             let (to, message) = match pending.request {
                 Request::Queue(change) => {
-                    let change = with_leaders_ids(change, &self.session.plan);
+                    let change = released::with_leaders_ids(change, &self.session.plan);
                     (
                         leader,
                         Message::Command(Command {
@@ -329,25 +329,5 @@ impl Node {
             ),
             None => self.answer_own(number, outcome),
         }
-    }
-}
-
-/// Translates the song ids in `change` for a released leader, which knows a song only by the id of its encoding.
-fn with_leaders_ids(change: Change, plan: &Plan) -> Change {
-    let id = |id: TrackId| {
-        plan.queue()
-            .resolve(id)
-            .filter(|_| plan.is_released())
-            .map_or(id, |entry| entry.encoding)
-    };
-    match change {
-        Change::Next(song) => Change::Next(song.map(id)),
-        Change::Play(song) => Change::Play(id(song)),
-        Change::Remove(song) => Change::Remove(id(song)),
-        Change::Move { song, before } => Change::Move {
-            song: id(song),
-            before: before.map(id),
-        },
-        other => other,
     }
 }

@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use crate::station::queue::EntryId;
+use crate::station::released::ProposalFormat;
 use crate::station::replication::PlanRequest;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::control::{EndReason, Message};
@@ -276,23 +277,4 @@ pub struct Playing {
     pub position: Duration,
     /// Its length, once that is known.
     pub duration: Option<Duration>,
-}
-
-/// The format of a proposal on the node API.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProposalFormat {
-    /// `POST /queue`.
-    Current,
-    /// `POST /programme`, the submission of the released nodes.
-    Released,
-}
-
-impl ProposalFormat {
-    /// The path to post to.
-    pub fn path(self) -> &'static str {
-        match self {
-            ProposalFormat::Current => "/queue",
-            ProposalFormat::Released => "/programme",
-        }
-    }
 }

@@ -73,6 +73,7 @@ pub use super::planner::CUSHION_FRAMES;
 use super::planner::PLANNED_FRAMES;
 use super::random::Random;
 use super::rejections::{Rejection, Rejections};
+pub use super::released::ProposalFormat;
 pub use super::repair::Repaired;
 pub use super::reporting::REPORT_EVERY;
 use super::reporting::Reporter;
@@ -82,7 +83,7 @@ use super::undo::History;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
 pub use crate::station::flaws::Flaw;
-pub use interface::{Config, Event, Fetch, Output, Playing, ProposalFormat, StreamPacket, Verdict};
+pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
 use lanradio_wire::control::{EndReason, MAX_NAME_BYTES, Message};
 pub use lanradio_wire::frames::Frames;
 use lanradio_wire::ids::Numbering;

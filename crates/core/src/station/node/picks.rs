@@ -3,6 +3,7 @@
 use super::Node;
 use super::roles::Role;
 use crate::station::queue::{Entry, EntryId, Place, Presence, SharedEntry};
+use crate::station::released;
 use crate::station::undo::History;
 use lanradio_wire::NodeId;
 
@@ -24,7 +25,7 @@ impl Node {
         self.when_off_air = WhenOffAir::Joins;
     }
 
-    /// The owners of picks that are gone. None while a released node leads, because it cannot change an entry's owner.
+    /// The owners of picks that are gone. None while this node cannot adopt them.
     pub fn absent_pick_owners(&self) -> impl Iterator<Item = NodeId> {
         let plan = &self.session.plan;
         let roster = &self.session.roster;
@@ -35,7 +36,7 @@ impl Node {
             is_known && self.peers().has_dropped_out(*owner)
         };
         let can_adopt = plan.has_whole_queue()
-            && !plan.is_released()
+            && !released::bars_other_owners(plan)
             && matches!(self.role, Role::Leading(_) | Role::Following(_))
             && !self.departs
             && !self.is_leaving();
@@ -66,9 +67,11 @@ impl Node {
         self.supplier.leave_picks();
     }
 
-    /// Whether a released leader has yet to move added songs from the end of the queue to their places.
+    /// Whether the leader has yet to move added songs from the end of the queue to their places.
     pub fn is_placing(&self) -> bool {
-        self.session.plan.is_released() && (self.supplier.has_misplaced() || self.is_asking())
+        self.supplier
+            .released
+            .is_placing(&self.session.plan, self.is_asking())
     }
 
     /// The song that this node is about to add right after `song`.

@@ -8,8 +8,7 @@ use super::roles::Role;
 use super::{Event, Frames, Node, Output, ProposalFormat};
 use crate::station::flaws::Flaw;
 use crate::station::planner::{self, Air, Notice, PLANNED_FRAMES, Planning};
-use crate::station::queue::{MAX_ENTRIES, Op, Proposal, ProposalError};
-use crate::station::released;
+use crate::station::queue::{MAX_ENTRIES, Op, ProposalError};
 use crate::station::replication::Peers;
 use lanradio_wire::command::Hush;
 use lanradio_wire::control::Message;
@@ -53,12 +52,7 @@ impl Node {
     ) -> Result<(), ProposalError> {
         let queue = self.session.plan.queue();
         let peers = self.peers();
-        let proposal = match format {
-            ProposalFormat::Current => Proposal::from_bytes(bytes)?,
-            ProposalFormat::Released => {
-                released::proposal_of(bytes, queue, |node| peers.is_present(node))?
-            }
-        };
+        let proposal = format.decode(bytes, queue, |node| peers.is_present(node))?;
         if proposal.node == self.config.node {
             return Err(ProposalError::Malformed(bytes.len()));
         }

@@ -6,6 +6,7 @@ use super::Node;
 use super::roles::Role;
 use crate::station::plan::Origin;
 use crate::station::queue::{Entry, EntryId, Place, Presence, Queue, SharedEntry};
+use crate::station::released;
 use crate::station::supplier::Recording;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
@@ -79,7 +80,7 @@ impl Node {
     /// Proposes the edits that a stored queue has and the leader's lacks.
     pub fn rescue_stored(&mut self, additions: Vec<(SharedEntry, Place)>, removals: Vec<EntryId>) {
         let plan = &self.session.plan;
-        if !plan.is_released() {
+        if !released::bars_other_owners(plan) {
             self.supplier.rescue_stored(additions, removals, plan);
             self.timers.is_due = true;
         }
@@ -97,7 +98,7 @@ impl Node {
         let is_known = plan.queue().presence(supplier) == Presence::Gone
             || !self.session.roster.is_incomplete(self.latest);
         is_known
-            && !plan.is_released()
+            && !released::bars_other_owners(plan)
             && !self.peers().is_present(supplier)
             && !self.supplier.has_packets_of(entry.id)
     }

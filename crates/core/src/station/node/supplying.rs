@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::picks::WhenOffAir;
 use super::resuming::Hold;
 use super::roles::Role;
-use super::{Event, Frames, Node, Output, ProposalFormat};
+use super::{Event, Frames, Node, Output};
 use crate::station::flaws::Flaw;
 use crate::station::plan::Plan;
 use crate::station::queue::{EntryId, MAX_PROPOSED, Op, Proposal};
@@ -178,19 +178,16 @@ impl Node {
             return self.warn_if_stuck(self.follows_itself());
         };
         if let Some(proposal) = self.poll_proposal() {
-            let plan = &self.session.plan;
-            let (format, bytes) = if plan.is_released() {
-                let submission = released::submission_of(&proposal, plan.queue());
-                (ProposalFormat::Released, submission)
-            } else {
-                (ProposalFormat::Current, proposal.to_bytes())
-            };
+            let (format, bytes) = released::encode_proposal(&proposal, &self.session.plan);
             self.outputs
                 .push_back(Output::Propose { to, format, bytes });
         }
         let current = self.current_song().and_then(|(current, _)| current.song());
         if !self.is_asking()
-            && let Some(change) = self.supplier.poll_move(self.session.plan.queue(), current)
+            && let Some(change) = self
+                .supplier
+                .released
+                .poll_move(self.session.plan.queue(), current)
         {
             let number = self.random.bits();
             self.handle_command(number, change, self.latest);
@@ -237,11 +234,9 @@ impl Node {
             self.tell(match notice {
                 Notice::Renamed(from, to) => Event::Renamed { from, to },
                 Notice::Resumed => Event::Found,
-                Notice::NotReplaced => Event::Warning(format!(
-                    "the old playlist stays in the queue: {} runs an older lanradio that cannot replace it; update \
-                     lanradio on that computer, or run lanradio stop and send again",
-                    self.leader_name()
-                )),
+                Notice::NotReplaced => {
+                    Event::Warning(released::not_replaced_warning(&self.leader_name()))
+                }
             });
         }
         result

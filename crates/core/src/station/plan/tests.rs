@@ -4,6 +4,7 @@ use std::num::NonZeroU16;
 
 use super::*;
 use crate::station::queue::{Entry, Finished, Label, Packets, Place, Turn};
+use crate::station::released::ReleasedPlan;
 use lanradio_wire::apart::{BEGINNING_FRAMES, LAP_FRAMES};
 use lanradio_wire::asset::Joint;
 use lanradio_wire::command::Repeat;

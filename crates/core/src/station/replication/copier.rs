@@ -10,6 +10,7 @@ use std::time::Duration;
 use super::peers::Peers;
 use crate::station::plan::Plan;
 use crate::station::queue::{Entry, Loss};
+use crate::station::released;
 use crate::station::timeline::Span;
 use lanradio_wire::asset::Asset;
 use lanradio_wire::frames::Frames;
@@ -422,7 +423,7 @@ fn missing_superseded(
     let entry = plan
         .queue()
         .get(span.entry()?)
-        .filter(|_| !plan.is_released())?;
+        .filter(|_| !released::reuses_encoding_ids(plan))?;
     let end = span.packet_at(span.first)?.1 + span.frames?;
     let first = from + asset.held_from(from, frames);
     (first < end).then_some(Missing {

@@ -6,6 +6,7 @@ use super::update::{CatchUp, Page, PlanRequest, Update, Want};
 use crate::station::plan::Plan;
 use crate::station::plan_error::MAX_PLAN_BYTES;
 use crate::station::queue::{Op, Queue, Snapshot, Stamp};
+use crate::station::released;
 use lanradio_wire::time::Instant;
 
 /// The items or operations in one response: about 150 kB, which leaves room for copying music in between.
@@ -30,18 +31,23 @@ impl PlanServer {
             stamp: plan.queue().stamp(),
             queue,
         };
-        let wanted = match request.want {
+        let want = if released::lacks_operations(plan) {
+            Want::Released
+        } else {
+            request.want
+        };
+        let wanted = match want {
             // A voter may have a newer timeline than the candidate. Send that, but no partial queue, which would be taken for a whole one.
             Want::Since(stamp) if has_it && !plan.has_whole_queue() => {
                 return Some(update(CatchUp::Ops(stamp, Vec::new())).to_bytes());
             }
             Want::Page(..) if !plan.has_whole_queue() => return None,
-            Want::Page(stamp, first) if !plan.is_released() => Some((stamp, first)),
+            Want::Page(stamp, first) => Some((stamp, first)),
             _ if !has_it => return None,
-            Want::State if !plan.is_released() => {
+            Want::State => {
                 return Some(update(CatchUp::State(Box::new(queue.state().clone()))).to_bytes());
             }
-            Want::Since(stamp) if !plan.is_released() => {
+            Want::Since(stamp) => {
                 let bytes = ops_since(queue, stamp).map(|ops| update(ops).to_bytes());
                 if bytes
                     .as_ref()
@@ -51,7 +57,7 @@ impl PlanServer {
                 }
                 None
             }
-            _ => return plan.released_bytes(),
+            Want::Released => return plan.released_bytes(),
         };
         Some(update(self.page(queue, wanted, now)).to_bytes())
     }

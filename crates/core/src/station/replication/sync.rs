@@ -8,10 +8,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::update::{CatchUp, Content, Page, PlanRequest, Response, Update, Want};
-use crate::station::plan::{Name, Origin, Plan};
+use crate::station::plan::{Origin, Plan};
 use crate::station::plan_error::PlanError;
 use crate::station::queue::{EntryId, Op, Queue, Snapshot, Stamp, Turn};
-use crate::station::released::Window;
+use crate::station::released;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, PlanDigest, Term};
 
@@ -89,9 +89,10 @@ impl PlanSync {
         now: Instant,
     ) -> Option<PlanRequest> {
         let has_queue = self.is_in_step(plan, leader.term)
-            && (plan.is_released() || !self.is_behind && plan.edition() >= leader.edition);
-        let is_current = plan.digest() == leader.digest && (has_queue || !wants_queue);
-        if is_current {
+            && (released::lacks_operations(plan)
+                || !self.is_behind && plan.edition() >= leader.edition);
+        let is_up_to_date = plan.digest() == leader.digest && (has_queue || !wants_queue);
+        if is_up_to_date {
             self.requests = None;
             return None;
         }
@@ -152,7 +153,7 @@ impl PlanSync {
     /// Installs a response about the plan that the leader of `term` has named. `position` is the frame that goes on air next.
     ///
     /// # Errors
-    /// If a released plan is out of range.
+    /// If the plan is out of range.
     pub fn handle_response(
         &mut self,
         plan: &mut Plan,
@@ -161,18 +162,14 @@ impl PlanSync {
     ) -> Result<(), PlanError> {
         let is_used = match response.0 {
             Content::Update(update) => self.install_update(plan, *update, position),
-            Content::Released(released, bytes) => {
+            Content::Whole(whole) => {
                 let previous = self
                     .displaced
                     .as_ref()
                     .map_or(plan.queue(), |displaced| &displaced.queue);
-                let (timeline, queue) = released.import(previous, me)?;
-                self.replace_queue(plan, queue, Origin::Released(bytes), position);
-                let name = Name {
-                    version: released.version(),
-                    digest: released.digest(),
-                    window: Window::Wide,
-                };
+                let name = whole.name();
+                let (timeline, queue, origin) = whole.import(previous, me)?;
+                self.replace_queue(plan, queue, origin, position);
                 plan.install_timeline(name, timeline);
                 self.loading = None;
                 self.is_behind = false;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::station::plan::Name;
 use crate::station::plan_error::{MAX_PLAN_BYTES, PlanError};
 use crate::station::queue::{Item, Op, Stamp, State};
-use crate::station::released::ReleasedPlan;
+use crate::station::released::WholePlan;
 use crate::station::timeline::Timeline;
 use lanradio_wire::PlanDigest;
 
@@ -110,7 +110,7 @@ pub struct Response(pub(super) Content);
 #[derive(Debug)]
 pub(super) enum Content {
     Update(Box<Update>),
-    Released(Box<ReleasedPlan>, Vec<u8>),
+    Whole(Box<WholePlan>),
 }
 
 impl Response {
@@ -123,8 +123,8 @@ impl Response {
             .strip_prefix(&MAGIC)
             .filter(|_| bytes.len() <= MAX_PLAN_BYTES)
         else {
-            let plan = ReleasedPlan::from_bytes(bytes, digest)?;
-            return Ok(Response(Content::Released(Box::new(plan), bytes.to_vec())));
+            let plan = WholePlan::from_bytes(bytes, digest)?;
+            return Ok(Response(Content::Whole(Box::new(plan))));
         };
         let mut update: Update =
             postcard::from_bytes(body).map_err(|_| PlanError::Malformed(bytes.len()))?;
@@ -150,7 +150,10 @@ impl Response {
                 .timeline
                 .as_ref()
                 .map(|(name, _)| (name.version, name.digest)),
-            Content::Released(plan, _) => Some((plan.version(), plan.digest())),
+            Content::Whole(plan) => {
+                let name = plan.name();
+                Some((name.version, name.digest))
+            }
         }
     }
 }

@@ -9,6 +9,7 @@ use std::num::NonZeroU16;
 use super::Supplier;
 use crate::station::plan::{Origin, Plan};
 use crate::station::queue::{Entry, EntryId, Finished, Label, Packets, SharedEntry, Turn};
+use crate::station::released;
 use crate::station::timeline::KEPT_FRAMES;
 use lanradio_wire::cover::Cover;
 use lanradio_wire::frames::Frames;
@@ -57,11 +58,11 @@ enum Progress {
 
 impl Supplier {
     /// Starts an encoding of one of this node's songs, and returns its id. A repeated encoding gets a new id, unless `keeps_id` is set or
-    /// the leader is a released node, which knows only one id per song.
+    /// the leader knows only one id per song.
     pub fn begin(&mut self, plan: &Plan, id: EntryId, keeps_id: bool) -> Option<TrackId> {
         let mut entry = Entry::clone(self.song(plan, id).filter(|entry| entry.owner == self.me)?);
         let is_first = entry.encoding == id.into() && self.encodings.mark_used(id);
-        if !is_first && !keeps_id && !plan.is_released() {
+        if !is_first && !keeps_id && !released::reuses_encoding_ids(plan) {
             entry.encoding = TrackId(self.random_id().0);
         }
         entry.packets = Some(Box::new(Packets::begun_by(self.me)));

@@ -8,6 +8,7 @@ use super::Supplier;
 use super::proposing::Situation;
 use crate::station::plan::Plan;
 use crate::station::queue::{Entry, EntryId, Label, Packets, SharedEntry};
+use crate::station::released;
 use lanradio_wire::TrackId;
 use lanradio_wire::cover::Cover;
 
@@ -24,14 +25,14 @@ pub struct Recording {
 
 impl Supplier {
     /// Supplies a song from a recording, and returns the id under which to store the packets. Returns `None` if the song is gone, if this
-    /// node already supplies it, or if it has another owner and the leader is a released node.
+    /// node already supplies it, or if the leader would refuse it.
     pub fn supply(&mut self, plan: &Plan, id: EntryId, recording: Recording) -> Option<TrackId> {
         let queue = plan.queue();
         let known = Entry::clone(self.song(plan, id)?);
         let is_own = known.owner == self.me;
         if self.encodings.contains(id)
             || self.station.loans.contains_key(&id)
-            || !is_own && plan.is_released()
+            || released::refuses(plan, self.me, &known)
         {
             return None;
         }
@@ -41,7 +42,9 @@ impl Supplier {
             .is_some_and(|other| other.id != id || other.packets.is_some())
             || wanted != id.into() && queue.knows(EntryId(wanted.0))
             || self.encoded(wanted).is_some();
-        let encoding = if plan.is_released() || known.finished() == recording.packets.finished {
+        let encoding = if released::reuses_encoding_ids(plan)
+            || known.finished() == recording.packets.finished
+        {
             known.encoding
         } else if is_taken {
             self.random_id().into()
@@ -82,9 +85,7 @@ impl Supplier {
     pub(super) fn review_loans(&mut self, Situation { plan, peers, .. }: Situation<'_>) {
         for (id, loan) in std::mem::take(&mut self.station.loans) {
             let known = plan.queue().get(id);
-            let Some(known) =
-                known.filter(|known| known.source == loan.source && !plan.is_released())
-            else {
+            let Some(known) = known.filter(|known| known.source == loan.source) else {
                 continue;
             };
             let entry = with_packets(known, loan.encoding, loan.packets.clone(), loan.label.cover);
@@ -111,7 +112,7 @@ impl Supplier {
         };
         let over = queue
             .encoded()
-            .take_while(|_| self.station.has_lent && !plan.is_released())
+            .take_while(|_| self.station.has_lent)
             .filter(is_over);
         let over = over.map(|entry| with_packets(entry, entry.encoding, None, None));
         self.loans().filter(is_news).cloned().chain(over)

@@ -1,16 +1,15 @@
 //! The next proposal: the difference between what this node knows of its songs and what the queue shows.
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::Supplier;
 use crate::station::plan::Plan;
 use crate::station::queue::{
-    Entry, EntryId, MAX_PROPOSED, Op, Place, Presence, Proposal, Queue, RequestId, SharedEntry,
+    Entry, EntryId, MAX_PROPOSED, Op, Place, Presence, Proposal, RequestId, SharedEntry,
 };
+use crate::station::released::{self, Backlog};
 use crate::station::replication::Peers;
 use lanradio_wire::FrameIndex;
-use lanradio_wire::command::Change;
 use lanradio_wire::time::Instant;
 
 /// How long the leader has to get a proposal into this node's queue before it is repeated.
@@ -31,17 +30,6 @@ pub struct Situation<'a> {
     pub leaves: bool,
 }
 
-/// The proposals that are under way.
-#[derive(Debug, Default)]
-pub(super) struct Proposing {
-    /// When to repeat the last proposal, unless the queue has its receipt by then.
-    repeat_at: Option<Instant>,
-    /// Songs that a released leader has appended, and that belong elsewhere.
-    misplaced: VecDeque<(EntryId, Place)>,
-    /// The last misplaced song that was moved, and the song that it was put before.
-    moved: Option<(EntryId, Option<EntryId>)>,
-}
-
 impl Supplier {
     /// The proposal to make now, if any.
     pub fn poll_proposal(&mut self, situation: Situation<'_>) -> Option<Proposal> {
@@ -55,7 +43,7 @@ impl Supplier {
         let queue = plan.queue();
         let now = peers.now;
         // A new leader repeats its unconfirmed proposal at once. Without it the queue may look finished, and the station would end.
-        if leads && self.station.proposing.repeat_at.is_some() {
+        if leads && self.station.repeat_at.is_some() {
             self.station.settled = None;
         }
         if self
@@ -73,18 +61,12 @@ impl Supplier {
             || queue
                 .receipt(RequestId::Proposal(self.me, self.proposal_number))
                 .is_some();
-        self.station
-            .proposing
-            .repeat_at
-            .take_if(|at| is_done || now >= *at);
+        self.station.repeat_at.take_if(|at| is_done || now >= *at);
         self.station.settled = Some((
             queue.stamp(),
-            self.station
-                .proposing
-                .repeat_at
-                .unwrap_or(now + PROPOSAL_TIMEOUT),
+            self.station.repeat_at.unwrap_or(now + PROPOSAL_TIMEOUT),
         ));
-        if self.station.proposing.repeat_at.is_some() {
+        if self.station.repeat_at.is_some() {
             return None;
         }
         let mut ops = self.updates(situation);
@@ -107,7 +89,7 @@ impl Supplier {
             return None;
         }
         self.proposal_number += 1;
-        self.station.proposing.repeat_at = (!leads).then_some(now + PROPOSAL_TIMEOUT);
+        self.station.repeat_at = (!leads).then_some(now + PROPOSAL_TIMEOUT);
         let number = (!leads).then_some(self.proposal_number);
         Some(Proposal {
             node: self.me,
@@ -121,65 +103,24 @@ impl Supplier {
 
     /// When an unconfirmed proposal is repeated.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        self.station.proposing.repeat_at
-    }
-
-    /// Whether [`Supplier::poll_move`] has a song to move.
-    pub fn has_misplaced(&self) -> bool {
-        !self.station.proposing.misplaced.is_empty()
-    }
-
-    /// The next command that moves a misplaced song, which is needed because a released leader can only append. `current` is the song on
-    /// air.
-    pub fn poll_move(&mut self, queue: &Queue, current: Option<EntryId>) -> Option<Change> {
-        let (song, place) = self.station.proposing.misplaced.pop_front()?;
-        let after = |id: EntryId| queue.after(id).map(|next| next.id);
-        let before = match (place, self.station.proposing.moved) {
-            (Place::After(id), Some((last, before))) if id == last => before,
-            (Place::After(id), _) => after(id),
-            (Place::Next, _) => current.and_then(after),
-            (Place::Before(id), _) => Some(id),
-            (Place::End | Place::Played, _) => None,
-        };
-        // If the song is already in its place, it is the last one. Move it to the end, so that the songs that follow stay behind it.
-        let before = before.filter(|before| *before != song);
-        self.station.proposing.moved = Some((song, before));
-        Some(Change::Move {
-            song: song.into(),
-            before: before.map(Into::into),
-        })
+        self.station.repeat_at
     }
 
     /// Drops the records that the queue has caught up with.
     fn forget_done(&mut self, Situation { plan, position, .. }: Situation<'_>) {
         let queue = plan.queue();
-        let is_foreign = |entry: &Entry| plan.is_released() && entry.owner != self.me;
-        if plan.is_released() {
-            // A released leader would play these again.
-            self.station
-                .additions
-                .retain(|(_, place)| *place != Place::Played);
-        }
-        while let Some((entry, place)) = self
-            .station
-            .additions
-            .front()
-            .filter(|(entry, _)| queue.knows(entry.id) || is_foreign(entry))
-        {
-            if plan.is_released() && *place != Place::End && !is_foreign(entry) {
-                self.station
-                    .proposing
-                    .misplaced
-                    .push_back((entry.id, *place));
-            }
+        let backlog = Backlog {
+            additions: &mut self.station.additions,
+            loans: &mut self.station.loans,
+            played: &mut self.station.played,
+        };
+        self.released.review(backlog, plan, self.me, position);
+        let is_added = |(entry, _): &(SharedEntry, Place)| queue.knows(entry.id);
+        while self.station.additions.front().is_some_and(is_added) {
             self.station.additions.pop_front();
         }
         let is_removed = |id: &EntryId| {
-            if plan.is_released() {
-                queue.get(*id).is_none_or(|entry| is_foreign(entry))
-            } else {
-                queue.has_dropped(*id)
-            }
+            released::has_removed(plan, self.me, *id).unwrap_or_else(|| queue.has_dropped(*id))
         };
         while self.station.removals.first().is_some_and(is_removed) {
             self.station.removals.pop_first();
@@ -199,20 +140,6 @@ impl Supplier {
         for id in ids {
             self.encodings.remove(id);
         }
-        if plan.is_released() && !self.has_loop {
-            let over = plan
-                .timeline
-                .spans()
-                .iter()
-                .filter(|span| span.is_over(position) && span.joint().is_none());
-            let own = over
-                .filter_map(|span| queue.get(span.entry()?))
-                .filter(|entry| entry.owner == self.me);
-            self.station.played.extend(
-                own.filter(|entry| queue.repeats(entry))
-                    .map(|entry| entry.id),
-            );
-        }
     }
 
     /// The removals and updates that the queue lacks, most urgent first.
@@ -221,11 +148,7 @@ impl Supplier {
         let me = self.me;
         let queue = plan.queue();
         let lacks = |known: &Entry, own: &Entry| {
-            if plan.is_released() {
-                is_news_to_released_leader(known, own)
-            } else {
-                !known.agrees_with(own)
-            }
+            released::is_news(plan, known, own).unwrap_or_else(|| !known.agrees_with(own))
         };
         let is_news = |own: &SharedEntry| {
             queue
@@ -295,7 +218,7 @@ impl Supplier {
             .additions
             .iter()
             .take(room)
-            .filter(|(entry, _)| entry.owner == self.me || !plan.is_released())
+            .filter(|(entry, _)| !released::refuses(plan, self.me, entry))
         {
             let entry = match self.encodings.get(entry.id) {
                 Some(own) => Entry {
@@ -322,19 +245,5 @@ impl Supplier {
             }
         }
         room.min(self.station.additions.len())
-    }
-}
-
-/// Whether `own` differs from `known` in a way that a released leader records. The first release does not even record that a song is
-/// unencoded.
-fn is_news_to_released_leader(known: &Entry, own: &Entry) -> bool {
-    match own.packets {
-        None => own.is_missing && known.frames().is_none() || known.is_whole(),
-        Some(_) => {
-            known.packets.is_none()
-                || known.frames().is_none() && own.frames().is_some()
-                || (&known.label.title, &known.label.artist)
-                    != (&own.label.title, &own.label.artist)
-        }
     }
 }

@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use super::Supplier;
 use super::proposing::Situation;
 use crate::station::plan::Plan;
-use crate::station::queue::{Entry, EntryId, Place, SharedEntry, Turn};
+use crate::station::queue::{EntryId, Place, SharedEntry, Turn};
+use crate::station::released;
 use crate::station::replication::Displaced;
 
 /// How many of the added songs are checked for one that can play.
@@ -26,7 +27,7 @@ impl Supplier {
     pub fn rescue(&mut self, displaced: &Displaced, plan: &Plan) {
         let (old, new) = (&displaced.queue, plan.queue());
         let mut additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
-        if !plan.is_released() && old.was_swept_without(new) {
+        if !released::hides_removals(plan) && old.was_swept_without(new) {
             additions.retain(|(entry, _)| !entry.is_looped_pick());
         }
         self.rescue_additions(additions, plan);
@@ -64,7 +65,8 @@ impl Supplier {
     /// Proposes the removals that the queue lacks, even of entries that it does not know: a node that missed a removal may yet add them.
     /// `removed` is in the order of removal, and is used only up to the first sweep mark that the queue has not seen.
     pub fn rescue_removals(&mut self, removed: impl IntoIterator<Item = EntryId>, plan: &Plan) {
-        let is_missing = |id: &EntryId| !plan.is_released() && !plan.queue().has_dropped(*id);
+        let is_missing =
+            |id: &EntryId| !released::hides_removals(plan) && !plan.queue().has_dropped(*id);
         let missing = removed.into_iter().filter(is_missing);
         self.station
             .removals
@@ -97,21 +99,10 @@ impl Supplier {
 
     /// Proposes entries that the queue lacks, before this node's own new ones.
     fn rescue_additions(&mut self, mut additions: Vec<(SharedEntry, Place)>, plan: &Plan) {
-        // A released leader takes only a node's own songs, and would play each of them.
-        let is_taken = |entry: &Entry, place| entry.owner == self.me && place != Place::Played;
-        additions.retain(|(entry, place)| !plan.is_released() || is_taken(entry, *place));
         let waiting: BTreeSet<EntryId> = self.additions().map(|entry| entry.id).collect();
         additions.retain(|(entry, _)| !waiting.contains(&entry.id));
-        for (entry, place) in additions.into_iter().rev() {
-            let addition = if !plan.is_released() {
-                (entry, place)
-            } else if entry.encoding != entry.id.into() {
-                // A released leader has one id for a song and its packets, so the song needs a new id.
-                (self.renew(&entry), Place::End)
-            } else {
-                // Placing songs would take one command each under a released leader, so they are appended.
-                (entry, Place::End)
-            };
+        released::adapt_rescued(&mut additions, plan, self.me, |song| self.renew(song));
+        for addition in additions.into_iter().rev() {
             self.station.additions.push_front(addition);
         }
         self.station.settled = None;

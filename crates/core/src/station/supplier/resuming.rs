@@ -11,6 +11,7 @@ use super::proposing::Situation;
 use super::{Notice, Supplier};
 use crate::station::plan::Plan;
 use crate::station::queue::{Entry, EntryId, ListId, Place, Presence, SharedEntry, SourceId, Turn};
+use crate::station::released::{self, Substitute};
 use crate::station::roster::Peer;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
@@ -19,8 +20,6 @@ use lanradio_wire::{FrameIndex, NodeId};
 const DISCOVERY_TIME: Duration = Duration::from_secs(4);
 /// A hello that arrives this soon after joining may have been relayed by the leader, from a node that has died since.
 const RELAYED_WITHIN: Duration = Duration::from_millis(300);
-/// A leader that can replace songs has done so within this time.
-const REPLACE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What a sender knows of earlier lists.
 #[derive(Debug)]
@@ -31,8 +30,6 @@ pub(super) struct Resuming {
     /// This node's songs that are in the queue under another owner, by that owner. It takes them over when the owner is gone.
     claims: BTreeMap<NodeId, VecDeque<SharedEntry>>,
     has_resumed: bool,
-    /// When this node first asked a released leader to replace the songs of senders that are gone.
-    replace_asked_at: Option<Instant>,
 }
 
 /// The unfinished lists of other nodes.
@@ -52,7 +49,6 @@ impl Resuming {
             earlier: None,
             claims: BTreeMap::new(),
             has_resumed: false,
-            replace_asked_at: None,
         }
     }
 
@@ -122,7 +118,7 @@ impl Supplier {
     /// Makes this node's songs replace those of senders that are gone, instead of continuing their lists.
     pub fn replace_lists(&mut self) {
         self.list.set_replaces_others(true);
-        self.station.resuming.replace_asked_at = None;
+        self.released.restart_replacement();
     }
 
     /// Sorts the new songs into those that are in the queue already and those that have to be added. They keep their order.
@@ -218,7 +214,7 @@ impl Supplier {
 
     /// Up to `room` claimed entries whose owners are gone, with this node as their owner.
     pub(super) fn adoptions(&mut self, situation: Situation<'_>, room: usize) -> Vec<SharedEntry> {
-        let plan = situation.plan;
+        let Situation { plan, position, .. } = situation;
         let mut adoptions = Vec::new();
         let owners: Vec<NodeId> = self.station.resuming.claims.keys().copied().collect();
         for owner in owners {
@@ -248,18 +244,20 @@ impl Supplier {
                     Some(entry) if entry.owner != owner => {
                         self.station.resuming.claim(entry.owner, song)
                     }
-                    Some(entry) if !plan.is_released() => {
-                        adoptions.push(adopted(entry, &song, is_usable));
-                        kept.push(song);
+                    Some(entry) => {
+                        match released::substitute_for_adoption(plan, song.id, is_usable, position)
+                        {
+                            None => {
+                                adoptions.push(adopted(entry, &song, is_usable));
+                                kept.push(song);
+                            }
+                            Some(Substitute::KeepClaim) => kept.push(song),
+                            Some(Substitute::DropClaim) => {}
+                            Some(Substitute::AddAgain) => self.add_again(&song),
+                        }
                     }
-                    Some(_) if is_usable => kept.push(song),
-                    Some(_) if !plan.is_to_come(song.id, situation.position) => {}
                     None if plan.queue().knows(song.id) => {}
-                    // A released leader cannot change an entry's owner. It drops the old entry once the new one can play.
-                    _ => {
-                        let entry = self.renew(&song);
-                        self.station.additions.push_back((entry, Place::End));
-                    }
+                    None => self.add_again(&song),
                 }
             }
             for song in kept.into_iter().rev() {
@@ -270,6 +268,12 @@ impl Supplier {
             }
         }
         adoptions
+    }
+
+    /// Appends a song under a new id.
+    fn add_again(&mut self, song: &Entry) {
+        let entry = self.renew(song);
+        self.station.additions.push_back((entry, Place::End));
     }
 
     /// A copy of the song with a new id and without packets.
@@ -311,9 +315,7 @@ impl Supplier {
         if !owners.contains(&self.me) || leads && !knows_others {
             return false;
         }
-        let asked_at = &mut self.station.resuming.replace_asked_at;
-        let has_failed =
-            plan.is_released() && now.since(*asked_at.get_or_insert(now)) >= REPLACE_TIMEOUT;
+        let has_failed = self.released.replacement_has_failed(plan, now);
         if has_failed {
             self.list.set_replaces_others(false);
             self.notices.push_back(Notice::NotReplaced);

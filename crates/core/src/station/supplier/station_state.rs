@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::proposing::Proposing;
 use super::rescuing::Deferred;
 use super::resuming::Resuming;
 use crate::station::plan::Plan;
@@ -27,10 +26,11 @@ pub(super) struct StationState {
     pub(super) loans: BTreeMap<EntryId, SharedEntry>,
     /// This node has made a loan in the station.
     pub(super) has_lent: bool,
-    /// The songs that have been played although the queue shows them as upcoming. A leader of the first release would repeat them in a loop.
+    /// The songs that have been played although the queue shows them as upcoming.
     pub(super) played: BTreeSet<EntryId>,
     pub(super) resuming: Resuming,
-    pub(super) proposing: Proposing,
+    /// When to repeat the last proposal, unless the queue has its receipt by then.
+    pub(super) repeat_at: Option<Instant>,
     /// There is nothing to propose until the queue's stamp changes, or until this time.
     pub(super) settled: Option<(Stamp, Instant)>,
 }
@@ -48,7 +48,7 @@ impl StationState {
             has_lent: false,
             played: BTreeSet::new(),
             resuming: Resuming::new(now),
-            proposing: Proposing::default(),
+            repeat_at: None,
             settled: None,
         }
     }
