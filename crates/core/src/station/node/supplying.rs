@@ -235,7 +235,7 @@ impl Node {
                 Notice::Renamed(from, to) => Event::Renamed { from, to },
                 Notice::Resumed => Event::Found,
                 Notice::NotReplaced => {
-                    Event::Warning(released::not_replaced_warning(&self.leader_name()))
+                    Event::Warning(released::not_replaced_warning(self.leader_name()))
                 }
             });
         }

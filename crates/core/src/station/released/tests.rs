@@ -1,6 +1,7 @@
 //! Tests of the codec against bytes of the released code, and against the limits of its readers.
 
 mod golden;
+mod supplying;
 
 use std::num::NonZeroU16;
 
