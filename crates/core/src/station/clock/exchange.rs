@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+#[cfg(test)]
 use super::filter::Estimate;
 use super::station_clock::StationClock;
 use super::sync::{Answer, Sync};
@@ -214,6 +215,7 @@ impl Clock {
     }
 
     /// The estimate with its error.
+    #[cfg(test)]
     pub(in crate::station) fn estimate(&self, now: Instant) -> Option<Estimate> {
         self.sync.estimate(now)
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::follower::Follower;
 use super::roles::Role;
 use super::{HEARTBEAT, Node};
-use crate::station::clock::{Estimate, ProbeOutcome, StationClock};
+use crate::station::clock::{ProbeOutcome, StationClock};
 use lanradio_wire::control::Message;
 use lanradio_wire::probe::{Probe, Time};
 use lanradio_wire::time::Instant;
@@ -21,7 +21,8 @@ impl Node {
     }
 
     /// How well a follower knows the station clock.
-    pub fn clock_estimate(&self) -> Option<Estimate> {
+    #[cfg(test)]
+    pub(super) fn clock_estimate(&self) -> Option<crate::station::clock::Estimate> {
         let follows = matches!(self.role, Role::Following(_));
         follows.then(|| self.session.clock.estimate(self.latest))?
     }

@@ -21,7 +21,7 @@ const COPIED_FRAMES: u64 = 1_500;
 
 impl Node {
     /// What should arrive on the group now.
-    pub fn expected(&self) -> Expected {
+    pub(crate) fn expected(&self) -> Expected {
         match &self.role {
             Role::Following(following) if !self.follows_itself() => Expected {
                 heartbeats: Some(self.config.station),
@@ -50,7 +50,7 @@ impl Node {
     }
 
     /// The nodes that may send the stream next: a named successor and the heirs that cover, or all heirs once the leader is overdue.
-    pub fn successors(&self) -> Vec<(NodeId, SocketAddr)> {
+    pub(crate) fn successors(&self) -> Vec<(NodeId, SocketAddr)> {
         let Role::Following(following) = &self.role else {
             return Vec::new();
         };
@@ -81,17 +81,17 @@ impl Node {
     }
 
     /// Whether this node is sending frames in its leader's place.
-    pub fn is_covering(&self) -> bool {
+    pub(crate) fn is_covering(&self) -> bool {
         matches!(&self.role, Role::Following(following) if following.cover_state != CoverState::Listening)
     }
 
     /// Whether this node is sending frames because it hears no other node.
-    pub fn is_solo(&self) -> bool {
+    pub(crate) fn is_solo(&self) -> bool {
         matches!(&self.role, Role::Following(following) if matches!(following.cover_state, CoverState::Solo(_)))
     }
 
     /// Whether this node needs to hear a leader of `station` at `addr`: it might follow it, yield to it, or have to contest it.
-    pub fn needs_to_hear(&self, addr: SocketAddr, station: StationId) -> bool {
+    pub(crate) fn needs_to_hear(&self, addr: SocketAddr, station: StationId) -> bool {
         let is_same = station == self.config.station;
         match &self.role {
             Role::Founding { .. } | Role::Waiting { .. } => true,
@@ -123,12 +123,12 @@ impl Node {
     }
 
     /// Sets how this node gets its sound, which its hellos report.
-    pub fn set_delivery(&mut self, delivery: Delivery) {
+    pub(crate) fn set_delivery(&mut self, delivery: Delivery) {
         self.delivery = delivery;
     }
 
     /// Greets a new subscriber. Returns the latest hellos of the heirs, so that it can subscribe to them at once.
-    pub fn welcome_subscriber(&mut self) -> Vec<(SocketAddr, Vec<u8>)> {
+    pub(crate) fn welcome_subscriber(&mut self) -> Vec<(SocketAddr, Vec<u8>)> {
         if self.term().is_none() {
             return Vec::new();
         }
@@ -150,21 +150,21 @@ impl Node {
     }
 
     /// Asks the group which station is on air, if this node is waiting for one.
-    pub fn seek_station(&mut self) {
+    pub(crate) fn seek_station(&mut self) {
         if matches!(self.role, Role::Waiting { station: None, .. }) {
             self.send_hello();
         }
     }
 
     /// Asks a node for a heartbeat. It answers if it leads.
-    pub fn poll(&mut self, to: SocketAddr) {
+    pub(crate) fn poll(&mut self, to: SocketAddr) {
         if !self.is_listening() {
             self.send_control(Some(to), Message::Hello(self.hello(false, None)));
         }
     }
 
     /// Sets whether this node must poll: the leader is alive, but its stream arrives by neither multicast nor subscription.
-    pub fn set_polling(&mut self, is_polling: bool) {
+    pub(crate) fn set_polling(&mut self, is_polling: bool) {
         if std::mem::replace(&mut self.is_polling, is_polling) == is_polling {
             return;
         }
@@ -180,7 +180,7 @@ impl Node {
     }
 
     /// Sets whether this node copies frames although it is not a standby.
-    pub fn set_fetching(&mut self, fetches: bool) {
+    pub(crate) fn set_fetching(&mut self, fetches: bool) {
         self.timers.is_due |= std::mem::replace(&mut self.fetches, fetches) != fetches;
     }
 

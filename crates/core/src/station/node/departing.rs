@@ -54,14 +54,6 @@ impl Node {
             .map_or(0, |entry| self.session.holdings.holders(entry))
     }
 
-    /// How many other nodes hold all of this node's encoded songs that are still to be played.
-    pub fn own_holders(&self) -> usize {
-        self.own_encoded()
-            .map(|entry| self.session.holdings.holders(entry))
-            .min()
-            .unwrap_or_default()
-    }
-
     /// The length of this node's encoded songs that no other node holds in full.
     pub fn unsafe_music(&self, frames: &dyn Frames) -> Duration {
         let alone = self

@@ -101,7 +101,7 @@ impl Node {
     }
 
     /// Adopts the counters in the leader's sender report, so that this node can continue them if it takes over.
-    pub fn handle_sent(&mut self, from: SocketAddr, sent: Sent) {
+    pub(crate) fn handle_sent(&mut self, from: SocketAddr, sent: Sent) {
         if let Role::Following(following) = &self.role
             && following.addr == Some(from)
             && sent.source == self.config.station

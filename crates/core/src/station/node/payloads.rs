@@ -56,7 +56,7 @@ pub(super) enum Use {
 
 impl Node {
     /// Caches a received or repaired packet, if it is a mixed frame from the leader.
-    pub fn keep_mixed(&mut self, packet: &MediaPacket<'_>) {
+    pub(crate) fn keep_mixed(&mut self, packet: &MediaPacket<'_>) {
         let flags = packet.element.flags;
         let index = self
             .session

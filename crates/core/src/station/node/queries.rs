@@ -36,7 +36,7 @@ impl Node {
     }
 
     /// Whether the current leader replaced one that was still on air, as happens when a partition heals.
-    pub fn has_deposed(&self) -> bool {
+    pub(crate) fn has_deposed(&self) -> bool {
         match &self.role {
             Role::Following(following) => following.has_deposed,
             role => role

@@ -17,13 +17,13 @@ use lanradio_wire::{FrameIndex, Slot, Term};
 
 impl Node {
     /// Sets the frames that the player is missing, in order. Call it before each [`Node::handle_timeout`].
-    pub fn handle_missing(&mut self, missing: &[Missing], now: Instant) {
+    pub(crate) fn handle_missing(&mut self, missing: &[Missing], now: Instant) {
         self.latest = self.latest.max(now);
         self.session.repair.handle_missing(missing, self.latest);
     }
 
     /// Handles a repair packet that was addressed to this node, or to the `group`.
-    pub fn handle_repair(
+    pub(crate) fn handle_repair(
         &mut self,
         from: SocketAddr,
         packet: &MediaPacket<'_>,
@@ -45,7 +45,7 @@ impl Node {
     }
 
     /// Handles a subscriber's request for frames. The first `granted` of them are within its own budget.
-    pub fn handle_subscriber_nack(&mut self, from: SocketAddr, nack: Nack, granted: usize) {
+    pub(crate) fn handle_subscriber_nack(&mut self, from: SocketAddr, nack: Nack, granted: usize) {
         if nack.station != self.config.station {
             return self.count_rejected("other_station");
         }

@@ -65,7 +65,7 @@ impl Node {
     }
 
     /// The address under which to store a packet of this station, if its sender follows the plan that this node holds.
-    pub fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
+    pub(crate) fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
         let element = packet.element;
         let plan = &self.session.plan;
         let index = self.session.numbering.index(element.index_high, packet.seq);

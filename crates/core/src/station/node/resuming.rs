@@ -29,7 +29,7 @@ pub(super) enum Hold {
 
 impl Node {
     /// Sets whether this node is held back from founding a station with an empty queue. It still joins any station that it hears.
-    pub fn hold_founding(&mut self, is_held: bool, now: Instant) {
+    pub(crate) fn hold_founding(&mut self, is_held: bool, now: Instant) {
         if is_held == (self.hold != Hold::Free) {
             return;
         }
@@ -42,13 +42,13 @@ impl Node {
     }
 
     /// Whether this node could found a station from a stored queue now.
-    pub fn can_resume(&self) -> bool {
+    pub(crate) fn can_resume(&self) -> bool {
         let is_free = matches!(self.role, Role::Waiting { .. } | Role::Founding { .. });
         is_free && self.config.standby && !self.departs && !self.session.is_resumed
     }
 
     /// Founds a station with a [stranded](Queue::strand) queue, if it [can](Node::can_resume). A sender uses its own buffer and quorum.
-    pub fn resume(&mut self, queue: Queue, buffer: Duration, quorum: u16, now: Instant) {
+    pub(crate) fn resume(&mut self, queue: Queue, buffer: Duration, quorum: u16, now: Instant) {
         if !self.can_resume() {
             return;
         }
@@ -73,12 +73,16 @@ impl Node {
     }
 
     /// The station whose end this node has announced or heard since the last call.
-    pub fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
+    pub(crate) fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
         self.last_end.take()
     }
 
     /// Proposes the edits that a stored queue has and the leader's lacks.
-    pub fn rescue_stored(&mut self, additions: Vec<(SharedEntry, Place)>, removals: Vec<EntryId>) {
+    pub(crate) fn rescue_stored(
+        &mut self,
+        additions: Vec<(SharedEntry, Place)>,
+        removals: Vec<EntryId>,
+    ) {
         let plan = &self.session.plan;
         if !released::bars_other_owners(plan) {
             self.supplier.rescue_stored(additions, removals, plan);

@@ -26,30 +26,30 @@ pub(super) struct OtherStation {
 
 impl Node {
     /// The other station that this leader has recently heard of on its group.
-    pub fn other_station(&self) -> Option<StationId> {
+    pub(crate) fn other_station(&self) -> Option<StationId> {
         self.heard_other().map(|other| other.station)
     }
 
     /// Whether this leader has recently heard another leader of its station, and has led long enough to know its own followers.
-    pub fn has_rival_leader(&self) -> bool {
+    pub(crate) fn has_rival_leader(&self) -> bool {
         matches!(&self.role, Role::Leading(leader)
             if leader.contact.is_some() && self.latest >= leader.founded_at + KNOWS_SIDE_AFTER)
     }
 
     /// Whether this node leads a station that is no longer young, and so yields to another only if it is told to.
-    pub fn is_established(&self) -> bool {
+    pub(crate) fn is_established(&self) -> bool {
         matches!(&self.role, Role::Leading(leader) if !leader.may_yield(self.latest))
     }
 
     /// Makes this leader end its station and join `station` as soon as it hears it. `None` cancels that.
-    pub fn yield_to(&mut self, station: Option<StationId>) {
+    pub(crate) fn yield_to(&mut self, station: Option<StationId>) {
         if let Role::Leading(leader) = &mut self.role {
             leader.yields_to = station;
         }
     }
 
     /// Decides the contest with another leader of this station, in place of the count of supporters.
-    pub fn settle_contest(&mut self, rival: NodeId, wins: bool) {
+    pub(crate) fn settle_contest(&mut self, rival: NodeId, wins: bool) {
         if let Role::Leading(leader) = &mut self.role
             && let Some(contact) = &mut leader.contact
             && contact.other.term.leader == rival
@@ -59,7 +59,7 @@ impl Node {
     }
 
     /// The number of speakers that play this station, including this node's. Others count once they have taken part for `known_for`.
-    pub fn rooms(&self, known_for: Duration) -> u16 {
+    pub(crate) fn rooms(&self, known_for: Duration) -> u16 {
         let others = self
             .session
             .roster

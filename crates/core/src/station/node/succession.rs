@@ -51,7 +51,7 @@ impl Node {
     }
 
     /// Whether a frame is what the leader plays: it has the leader's term, or a higher term and the same plan. True without a leader.
-    pub fn is_of_leader(&self, term: ShortTerm, plan: PlanDigest) -> bool {
+    pub(crate) fn is_of_leader(&self, term: ShortTerm, plan: PlanDigest) -> bool {
         self.compare(term, plan) == Verdict::Unknown
     }
 
