@@ -7,8 +7,8 @@ use super::roles::Role;
 use super::{Event, Fetch, Frames, Node, Output};
 use crate::station::flaws::Flaw;
 use crate::station::plan::{Origin, Plan};
+use crate::station::plan_error::PlanError;
 use crate::station::queue::SharedEntry;
-use crate::station::released::PlanError;
 use crate::station::replication::{
     self, Copier, FramesRequest, Holdings, Peers, PlanRequest, PlanSync, Response, SafeSong, Want,
     Wanted,
@@ -65,7 +65,7 @@ impl Node {
     }
 
     /// The address under which to store a packet of this station, if its sender follows the plan that this node holds.
-    pub fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
+    pub(crate) fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
         let element = packet.element;
         let plan = &self.session.plan;
         let index = self.session.numbering.index(element.index_high, packet.seq);

@@ -6,6 +6,7 @@ use super::Node;
 use super::roles::Role;
 use crate::station::plan::Origin;
 use crate::station::queue::{Entry, EntryId, Place, Presence, Queue, SharedEntry};
+use crate::station::released;
 use crate::station::supplier::Recording;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
@@ -20,7 +21,7 @@ const AWAITS_ANY_SONG_FOR: Duration = Duration::from_secs(300);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Hold {
     #[default]
-    Released,
+    Free,
     Held,
     /// The founder is held, and would otherwise be on air by now.
     Overdue,
@@ -28,12 +29,12 @@ pub(super) enum Hold {
 
 impl Node {
     /// Sets whether this node is held back from founding a station with an empty queue. It still joins any station that it hears.
-    pub fn hold_founding(&mut self, is_held: bool, now: Instant) {
-        if is_held == (self.hold != Hold::Released) {
+    pub(crate) fn hold_founding(&mut self, is_held: bool, now: Instant) {
+        if is_held == (self.hold != Hold::Free) {
             return;
         }
         self.latest = self.latest.max(now);
-        let hold = if is_held { Hold::Held } else { Hold::Released };
+        let hold = if is_held { Hold::Held } else { Hold::Free };
         if std::mem::replace(&mut self.hold, hold) == Hold::Overdue && self.is_founding() {
             self.become_founding(self.latest);
         }
@@ -41,13 +42,13 @@ impl Node {
     }
 
     /// Whether this node could found a station from a stored queue now.
-    pub fn can_resume(&self) -> bool {
+    pub(crate) fn can_resume(&self) -> bool {
         let is_free = matches!(self.role, Role::Waiting { .. } | Role::Founding { .. });
         is_free && self.config.standby && !self.departs && !self.session.is_resumed
     }
 
     /// Founds a station with a [stranded](Queue::strand) queue, if it [can](Node::can_resume). A sender uses its own buffer and quorum.
-    pub fn resume(&mut self, queue: Queue, buffer: Duration, quorum: u16, now: Instant) {
+    pub(crate) fn resume(&mut self, queue: Queue, buffer: Duration, quorum: u16, now: Instant) {
         if !self.can_resume() {
             return;
         }
@@ -61,7 +62,7 @@ impl Node {
             self.session.buffer = buffer;
             self.session.quorum = quorum;
         }
-        self.hold = Hold::Released;
+        self.hold = Hold::Free;
         self.become_founding(self.latest);
         self.decide_songs();
     }
@@ -72,14 +73,18 @@ impl Node {
     }
 
     /// The station whose end this node has announced or heard since the last call.
-    pub fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
+    pub(crate) fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
         self.last_end.take()
     }
 
     /// Proposes the edits that a stored queue has and the leader's lacks.
-    pub fn rescue_stored(&mut self, additions: Vec<(SharedEntry, Place)>, removals: Vec<EntryId>) {
+    pub(crate) fn rescue_stored(
+        &mut self,
+        additions: Vec<(SharedEntry, Place)>,
+        removals: Vec<EntryId>,
+    ) {
         let plan = &self.session.plan;
-        if !plan.is_released() {
+        if !released::bars_other_owners(plan) {
             self.supplier.rescue_stored(additions, removals, plan);
             self.timers.is_due = true;
         }
@@ -97,7 +102,7 @@ impl Node {
         let is_known = plan.queue().presence(supplier) == Presence::Gone
             || !self.session.roster.is_incomplete(self.latest);
         is_known
-            && !plan.is_released()
+            && !released::bars_other_owners(plan)
             && !self.peers().is_present(supplier)
             && !self.supplier.has_packets_of(entry.id)
     }
