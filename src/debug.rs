@@ -6,7 +6,6 @@
 
 use std::time::Duration;
 
-use crate::output::wav::MAX_FILE_BYTES;
 use lanradio_sys::random::{self, RandomError};
 use lanradio_wire::{FrameIndex, StationId};
 
@@ -44,19 +43,18 @@ pub(crate) fn new_station() -> Result<(StationId, FrameIndex), RandomError> {
     }
 }
 
-/// The size in bytes at which a WAV file is full.
+/// Always `None` in a release build.
 #[cfg(not(debug_assertions))]
-pub(crate) fn wav_limit() -> u64 {
-    MAX_FILE_BYTES
+pub(crate) fn wav_limit() -> Option<u64> {
+    None
 }
 
-/// The size in bytes at which a WAV file is full: the format's limit, unless `LANRADIO_DEBUG_WAV_BYTES` overrides it.
+/// The size in bytes at which a WAV file is full, if `LANRADIO_DEBUG_WAV_BYTES` overrides the format's limit.
 #[cfg(debug_assertions)]
-pub(crate) fn wav_limit() -> u64 {
+pub(crate) fn wav_limit() -> Option<u64> {
     std::env::var("LANRADIO_DEBUG_WAV_BYTES")
         .ok()
         .and_then(|text| text.parse().ok())
-        .unwrap_or(MAX_FILE_BYTES)
 }
 
 /// Does nothing in a release build.

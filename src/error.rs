@@ -1,22 +1,26 @@
 //! Errors that end a command, each with one line for the user and an exit code.
+//!
+//! The errors that [`AppError`] wraps are defined below it, because the modules that raise them also return an `AppError`.
+
+pub(crate) mod key;
+pub(crate) mod music;
+pub(crate) mod output;
+pub(crate) mod server;
 
 use thiserror::Error;
 
 use crate::event_loop::EventLoopError;
 use crate::events::EventsError;
-use crate::key::key_file::KeyError;
-use crate::output::device::sound::SoundError;
-use crate::output::pcm_stdout::PcmError;
-use crate::output::wav::WavError;
-use crate::server::mpd::MpdError;
-use crate::server::web::HttpError;
-use crate::sources::files::music_files::MusicError;
+use key::KeyError;
 use lanradio_media::opus::OpusError;
 use lanradio_sys::interface::InterfaceError;
 use lanradio_sys::random::RandomError;
 use lanradio_sys::signals::SignalError;
 use lanradio_sys::sockets::SocketError;
 use lanradio_sys::thread::ThreadError;
+use music::MusicError;
+use output::{PcmError, SoundError, WavError};
+use server::{HttpError, MpdError};
 
 /// The error for a request to a station that is received through a bridge.
 pub(crate) const BEHIND_BRIDGE: &str = "this network receives the station through a bridge, for listening only; run this command on the sender's network";

@@ -23,6 +23,8 @@ pub mod cli;
 #[doc(hidden)]
 pub mod console;
 #[doc(hidden)]
+pub mod device_names;
+#[doc(hidden)]
 pub mod discovery;
 #[doc(hidden)]
 pub mod doctor;
@@ -57,10 +59,12 @@ pub mod station;
 #[doc(hidden)]
 pub mod timetable;
 
+mod address;
 mod atomic_file;
 mod client;
 mod debug;
 mod notice;
 mod resident;
+mod saved;
 mod storage;
 mod version;

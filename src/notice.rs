@@ -10,10 +10,10 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::console::title_of;
-use crate::events::{StatsState, stats_json, term_json};
+use crate::events::term_json;
 use crate::monitor::health_details::clock;
+use crate::monitor::stats::{StatsState, stats_json};
 use crate::monitor::status::{Missing, Unavailable};
-use crate::output::device::speaker::DeviceNews;
 use lanradio_core::playout::Statistics;
 use lanradio_core::site::Settings;
 use lanradio_core::station::attendance::Change;
@@ -440,4 +440,15 @@ fn attendance_event(change: &Change, wall: Clock) -> (&'static str, Value) {
         Change::Missing(absence) => ("missing", json!(Missing::of(absence, wall))),
         Change::Back(absence) => ("returned", json!(Missing::of(absence, wall))),
     }
+}
+
+/// A change of the device that is reported to users and scripts, as the `device` event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeviceNews {
+    /// `opened`, `lost` or `waiting`.
+    pub state: &'static str,
+    /// The device's name.
+    pub name: String,
+    /// What went wrong, if anything. For an opened device, it is the reason why it stands in for the default one.
+    pub reason: Option<String>,
 }

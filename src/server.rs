@@ -1,12 +1,12 @@
 //! The servers: HTTP with its router and the web page, and MPD.
 //!
-//! They run on the event loop's thread, make requests to the node through a handle, and follow its changes through [`news`].
+//! They run on the event loop's thread, and reach the node through a [`backend::Backend`]. The routes belong to the features.
 
-pub(crate) mod everywhere;
+pub mod backend;
+mod everywhere;
 pub mod mpd;
-pub mod news;
-pub(crate) mod pending;
-pub(crate) mod publisher;
+mod pending;
+pub mod qr_code;
 #[cfg(test)]
 mod tests;
 pub mod web;

@@ -1,6 +1,6 @@
-//! Remote control of the site: its JSON, and the commands that show and change it.
+//! The site: its requests, its report, its routes, and the commands that show and change it.
 //!
-//! These commands do not join the site. They find any running node, and use that node's HTTP API.
+//! The replicated document itself is `lanradio_core::site`. The commands do not join the site, but use any running node's HTTP API.
 
 pub(crate) mod backup;
 pub(crate) mod commands;

@@ -2,4 +2,5 @@
 
 pub(crate) mod body;
 pub(crate) mod client;
+pub mod limits;
 pub(crate) mod response;

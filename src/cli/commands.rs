@@ -37,6 +37,7 @@ use crate::sources::voice::Voice;
 use crate::station::commands::leader::{Form, Status};
 use crate::station::commands::{enqueue, leader, page_address, queue, rooms};
 use crate::timetable::commands::run as run_task;
+use crate::timetable::commands::status::{idle_status, with_timetable};
 use lanradio_core::playout::player::BufferChoice;
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::sockets::Join;
@@ -272,16 +273,12 @@ pub(super) fn run(
             let mut session = connect(console)?;
             let status = Status::for_form(&mut session, form, console);
             if matches!(status, Err(AppError::NoStation { .. })) {
-                print(&site_commands::idle_status(&mut session, args.json))?;
+                print(&idle_status(&mut session, args.json))?;
             }
             let Some(status) = status? else {
                 return Ok(());
             };
-            print(&site_commands::with_timetable(
-                &mut session,
-                status.text(form),
-                args.json,
-            ))?;
+            print(&with_timetable(&mut session, status.text(form), args.json))?;
             status.expect(args.expect.unwrap_or_default())
         }
         Command::Doctor(args) => {

@@ -10,7 +10,6 @@ mod live_line;
 mod mirror;
 mod music;
 mod qr;
-pub mod qr_code;
 mod saved;
 mod screen;
 mod settings;

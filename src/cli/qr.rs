@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 
 use anstyle::{AnsiColor, Color, Style};
 
-use crate::cli::qr_code;
+use crate::server::qr_code;
 use lanradio_sys::standard_error;
 
 /// Black on white, even on a dark terminal, because some cameras cannot read inverted codes.

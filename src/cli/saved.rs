@@ -9,7 +9,7 @@ use super::settings::Source;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::Session;
-use crate::site::commands::saved;
+use crate::saved::commands as saved;
 use crate::sources::radio::Reach;
 use crate::station::commands::enqueue;
 

@@ -147,3 +147,25 @@ pub(crate) fn no_node(session: &Session) -> AppError {
         )),
     }
 }
+
+/// Asks any node of the site, and parses its answer.
+///
+/// # Errors
+/// If no node is running, the request is refused, or the answer cannot be parsed.
+pub(crate) fn ask_and_parse<T: serde::de::DeserializeOwned>(
+    session: &mut Session,
+    path: &str,
+    body: Option<Value>,
+) -> Result<T, AppError> {
+    let bytes = ask(session, path, body)?.ok_or_else(|| {
+        AppError::Refused(
+            "no computer runs lanradio here; start one with lanradio listen --library FOLDER"
+                .into(),
+        )
+    })?;
+    serde_json::from_slice(&bytes).map_err(|error| {
+        AppError::Refused(format!(
+            "the answer cannot be read ({error}); update lanradio on all computers"
+        ))
+    })
+}

@@ -1,25 +1,20 @@
 //! The `lanradio sdp` command, which queries the leader and writes the station's session description.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::time::Duration;
 
+use crate::client::find::find_leader;
 use crate::console::{Console, title_of};
 use crate::error::AppError;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
-use lanradio_wire::control::{Heartbeat, Hello, Message, State};
-use lanradio_wire::directory::Notice;
-use lanradio_wire::election::TakeoverReadiness;
+use lanradio_wire::control::Heartbeat;
 use lanradio_wire::sdp::Description;
 
 /// How long a station has to answer.
 const DESCRIBE_TIMEOUT: Duration = Duration::from_millis(300);
-/// The interval at which the query is repeated, in case it was lost.
-const RETRY_INTERVAL: Duration = Duration::from_millis(100);
-/// Queries sent by multicast. Where multicast works, the regular heartbeats make more unnecessary. Unicast is repeated until the timeout.
-const MULTICAST_TRIES: u32 = 2;
 
 /// The low bits of a version, which hold twice a frame index.
 const FRAME_BITS: u32 = 41;
@@ -44,7 +39,7 @@ pub fn of(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let answer = ask(&mut session, DESCRIBE_TIMEOUT, console);
+    let answer = find_leader(&mut session, DESCRIBE_TIMEOUT, console);
     let version = answer.as_ref().map_or(1, |(beat, _)| version_of(beat));
     let description = match &answer {
         Some((beat, from)) => Description {
@@ -63,59 +58,6 @@ pub fn of(
         },
     };
     Ok(description.edition(version).to_string())
-}
-
-/// Queries the leader. Returns its heartbeat and its address, or `None` if no leader answers within `timeout`.
-pub(crate) fn ask(
-    session: &mut Session,
-    timeout: Duration,
-    console: &mut dyn Console,
-) -> Option<(Heartbeat, SocketAddr)> {
-    let hello = Hello {
-        node: session.node,
-        name: session.name.clone(),
-        founding: false,
-        station: None,
-        standing: TakeoverReadiness::default(),
-        held_to: None,
-    };
-    let start = session.clock.now();
-    let end = start + timeout;
-    let mut retry_at = start;
-    let mut tries = 0;
-    // Discard datagrams that have queued since the last query, because they may come from a leader that is gone.
-    session.sockets.wait(&session.waiter, Some(start));
-    session.drain(|_| {});
-    let mut answer = None;
-    while answer.is_none() && session.clock.now() < end && !session.signals.stop_asked() {
-        if session.clock.now() >= retry_at {
-            retry_at = session.clock.now() + RETRY_INTERVAL;
-            tries += 1;
-            if tries == MULTICAST_TRIES {
-                session.send_notice(&Notice::Query); // the user may mean another station
-            }
-            if tries > MULTICAST_TRIES {
-                session.greet_leaders(&hello);
-            } else if let Err(error) = session.send_control(&Message::Hello(hello.clone())) {
-                console.warn(&format!(
-                    "cannot query the station on {}: {error}",
-                    session.interface()
-                ));
-            }
-        }
-        session
-            .sockets
-            .wait(&session.waiter, Some(retry_at.min(end)));
-        session.drain(|datagram| {
-            if let Ok(datagram) = datagram
-                && let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes)
-                && !matches!(beat.state, State::Over(_))
-            {
-                answer.get_or_insert((*beat, datagram.from));
-            }
-        });
-    }
-    answer
 }
 
 fn name_of(beat: &Heartbeat) -> String {
@@ -147,6 +89,7 @@ fn source_of(session: &Session) -> IpAddr {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use lanradio_wire::control::State;
     use lanradio_wire::control::TrackInfo;
     use lanradio_wire::election::Succession;
     use lanradio_wire::{FrameIndex, NodeId, PlanDigest, StationId, Term};

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 
 use unicode_width::UnicodeWidthStr;
 
+use crate::device_names::OutputDevice;
 use crate::error::AppError;
-use crate::output::device::names::OutputDevice;
 use crate::output::device::sound::{self, SoundError};
 use crate::sources::live::capture;
 use lanradio_sys::interface::{self, Choice, Interface, InterfaceError};

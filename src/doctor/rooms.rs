@@ -6,8 +6,8 @@ use std::time::Duration;
 use serde::Deserialize;
 
 use super::finding::Findings;
+use crate::client::find::find_leader;
 use crate::console::Console;
-use crate::discovery::describe;
 use crate::network::http_client::Job;
 use crate::network::session::Session;
 use lanradio_wire::at_port;
@@ -39,7 +39,7 @@ impl Rooms {
     /// Requests the list from the leader.
     pub(super) fn fetch(session: &mut Session, console: &mut dyn Console) -> Rooms {
         let is_up = session.sockets.interface().link(session.group.ip()) == Link::There;
-        let answer = is_up.then(|| describe::ask(session, HELLO_TIMEOUT, console));
+        let answer = is_up.then(|| find_leader(session, HELLO_TIMEOUT, console));
         let Some((beat, leader)) = answer.flatten() else {
             return Rooms::default();
         };

@@ -7,11 +7,11 @@ use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
 
 use crate::atomic_file;
+pub use crate::error::key::KeyError;
 use lanradio_media::text::as_text;
 use lanradio_sys::random::{self, RandomError};
 use lanradio_sys::system::files::settings_folders;
 use lanradio_sys::terminal;
-use lanradio_sys::thread::ThreadError;
 
 /// The key file's name, in the settings folder.
 const NAME: &str = "lanradio.key";
@@ -31,34 +31,6 @@ pub struct Phrases {
     pub first: String,
     /// A second passphrase that is also accepted.
     pub second: Option<String>,
-}
-
-/// A failure to obtain or store the passphrase.
-#[derive(Debug, thiserror::Error)]
-pub enum KeyError {
-    /// The file cannot be read.
-    #[error("cannot read the passphrase in {}: {}; choose another file with --key-file, or run `lanradio key enter`", .0.display(), .1)]
-    Read(PathBuf, io::Error),
-    /// The file is not a key file.
-    #[error("{} is not a key file: expected a passphrase on the first line, and optionally another on the second (see `lanradio help key`)", .0.display())]
-    Malformed(PathBuf),
-    /// The file cannot be written.
-    #[error("cannot save the passphrase in {}: {}; choose another file with --key-file", .0.display(), .1)]
-    Write(PathBuf, io::Error),
-    /// This user has no folder for settings.
-    #[error(
-        "this user has no home folder in which to store a passphrase; choose a file with --key-file"
-    )]
-    NoHome,
-    /// Nothing was typed.
-    #[error("no passphrase was entered; to see it, run `lanradio key` on a computer that has it")]
-    NotTyped,
-    /// Argon2 has failed.
-    #[error("cannot derive a key from the passphrase: {0}")]
-    Derive(argon2::Error),
-    /// A thread cannot be spawned.
-    #[error(transparent)]
-    Thread(#[from] ThreadError),
 }
 
 /// The path of the user's own key file, which need not exist.

@@ -4,10 +4,10 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::client::site::ask_and_parse as ask;
 use crate::console::{Console, title_of};
 use crate::error::AppError;
 use crate::network::session::Session;
-use crate::station::commands::enqueue::ask;
 use lanradio_sys::terminal::sanitize;
 
 #[derive(Default, Deserialize)]

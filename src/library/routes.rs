@@ -1,6 +1,6 @@
 //! The routes that browse the library. They read its latest catalog, and never ask the node's thread.
 
-pub(crate) mod nodes;
+mod nodes;
 
 use std::time::Duration;
 
@@ -16,12 +16,12 @@ use serde_json::{Value, json};
 
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
+use crate::api::fields::ms_of;
 use crate::api::http::body;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, content, json, refused};
 use crate::library::service::manifest::State as VolumeState;
 use crate::library::service::{Input, SiteLibrary};
-use crate::server::news::ms_of;
 use lanradio_catalog::{Album, Artist, Catalog, Folder, Song, SongId};
 
 /// The length of a page without `limit`.
@@ -112,13 +112,14 @@ impl FromRequestParts<()> for LocalLibrary {
     type Rejection = RequestError;
 
     async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<LocalLibrary> {
-        let client = Client::from_request_parts(parts, &()).await?;
-        let library = &client.shared.node.library;
-        if library.exists() {
-            Ok(LocalLibrary(library.clone()))
-        } else {
-            Err(RequestError::NoLibrary)
-        }
+        let library = parts
+            .extensions
+            .get::<SiteLibrary>()
+            .filter(|library| library.exists());
+        library
+            .cloned()
+            .map(LocalLibrary)
+            .ok_or(RequestError::NoLibrary)
     }
 }
 

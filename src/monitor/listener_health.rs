@@ -187,7 +187,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::events::{StatsState, stats_json};
+    use crate::monitor::stats::{StatsState, stats_json};
     use lanradio_core::playout::Statistics;
     use lanradio_wire::report::{Bursts, RepairTimes, Timing};
 

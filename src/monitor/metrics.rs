@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use crate::monitor::status::Delivery;
-use crate::station::listing::unavailable;
+use crate::monitor::status::Unavailable;
 use lanradio_core::engine::Engine;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::bells::{Outcome, Reason};
@@ -128,7 +128,7 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
         "The version of lanradio.",
         [(label("version", crate::version::VERSION), 1.0)],
     );
-    let unavailable = unavailable(node);
+    let unavailable = Unavailable::of(node);
     let reasons = [
         ("sender_gone", unavailable.sender_gone),
         ("file_missing", unavailable.file_missing),

@@ -3,5 +3,6 @@
 pub mod health_details;
 pub mod listener_health;
 pub(crate) mod metrics;
+pub mod stats;
 pub mod status;
 pub(crate) mod table;

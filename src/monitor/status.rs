@@ -353,3 +353,16 @@ impl Missing {
         }
     }
 }
+
+impl Unavailable {
+    /// Counts the upcoming songs that cannot play.
+    pub(crate) fn of(node: &Node) -> Unavailable {
+        let counts = node.plan().queue().count_unavailable();
+        Unavailable {
+            songs: counts.total(),
+            sender_gone: counts.sender_gone,
+            file_missing: counts.file_missing,
+            no_copy: counts.no_copy,
+        }
+    }
+}

@@ -2,3 +2,4 @@
 
 pub mod icecast;
 pub mod on_air;
+pub(crate) mod routes;

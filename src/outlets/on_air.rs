@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::api::handle::NodeHandle;
+use crate::station::request::SILENT_PACKET;
 use crate::station::request::{GetOnAir, OnAir};
 use lanradio_media::ogg_export::OggChain;
 use lanradio_sys::clock::Clock;
@@ -15,8 +16,6 @@ use lanradio_sys::random;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, Slot, StationId};
 
-/// An Opus packet of 20 ms of stereo, with CELT's silence flag set.
-pub const SILENT_PACKET: [u8; 3] = [0xFC, 0xFF, 0xFE];
 /// The interval between Ogg pages.
 const PAGE_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the node may take to answer.

@@ -7,6 +7,7 @@ use std::fs::File;
 use std::io::{self, ErrorKind, Write};
 
 use super::BLOCK_SAMPLES;
+pub use crate::error::output::PcmError;
 use lanradio_sys::Written;
 use lanradio_sys::system::files::{self, until_writable};
 
@@ -16,11 +17,6 @@ pub struct PcmStdout {
     out: File,
     bytes: Vec<u8>,
 }
-
-/// A block could not be written, for a reason other than the reader leaving.
-#[derive(Debug, thiserror::Error)]
-#[error("writing sound to stdout: {0}")]
-pub struct PcmError(#[source] io::Error);
 
 impl PcmStdout {
     /// Opens standard output, bypassing the standard library's line buffer.

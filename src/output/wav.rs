@@ -11,6 +11,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::BLOCK_SAMPLES;
+pub use crate::error::output::WavError;
 use lanradio_sys::system::files;
 
 /// Size of the header in bytes.
@@ -39,49 +40,6 @@ pub struct WavFile {
     /// The number of blocks dropped since a write failed; `None` while writing works.
     dropped: Option<u32>,
     bytes: Vec<u8>,
-}
-
-/// The reason why a WAV file cannot be created or continued.
-#[derive(Debug, thiserror::Error)]
-pub enum WavError {
-    /// The file's folder does not exist.
-    #[error("cannot create {path}: the folder {folder} does not exist (create it first)")]
-    NoFolder {
-        /// The file.
-        path: PathBuf,
-        /// Its folder.
-        folder: PathBuf,
-    },
-    /// The path names a folder, a FIFO or a device, in which the header could not be kept valid.
-    #[error(
-        "cannot create {path}: {what} already has this name (choose another name; for a pipe, use --output - )"
-    )]
-    NotAFile {
-        /// The file.
-        path: PathBuf,
-        /// The kind of object that has this name.
-        what: &'static str,
-    },
-    /// The file could not be created.
-    #[error("cannot create {path}: {source}")]
-    Create {
-        /// The file.
-        path: PathBuf,
-        /// The system's error.
-        source: io::Error,
-    },
-    /// A block could not be written. The file is valid up to the previous block.
-    #[error(
-        "cannot write {path}: {source}; the recording holds {seconds:.2} s, and resumes as soon as this is fixed"
-    )]
-    Write {
-        /// The file.
-        path: PathBuf,
-        /// The system's error.
-        source: io::Error,
-        /// The length of the recording so far, in seconds.
-        seconds: f64,
-    },
 }
 
 /// The file operations that the writer needs, as a trait so that tests can make them fail.

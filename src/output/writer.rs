@@ -139,7 +139,8 @@ impl Output {
                 Sink::Device(Box::new(Speaker::new(choice.clone(), waker)?))
             }
             OutputConfig::File(path) => {
-                let mut file = WavFile::create(path, crate::debug::wav_limit())?;
+                let limit_bytes = crate::debug::wav_limit().unwrap_or(super::wav::MAX_FILE_BYTES);
+                let mut file = WavFile::create(path, limit_bytes)?;
                 let write = move |block: &Block| {
                     let had_failed = file.has_failed();
                     match file.write_block(block) {

@@ -11,7 +11,7 @@ use lanradio_sys::system::sockets::reuse_port_at_once;
 const BACKLOG: i32 = 128;
 
 /// Listens on `port` of all addresses.
-pub(crate) fn listen(port: u16) -> io::Result<TcpListener> {
+pub(super) fn listen(port: u16) -> io::Result<TcpListener> {
     match Socket::new(Domain::IPV6, Type::STREAM, Some(Protocol::TCP)) {
         Ok(socket) => listen_dual_stack(&socket, port).map(|()| socket.into()),
         Err(_) => TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)),
@@ -19,7 +19,7 @@ pub(crate) fn listen(port: u16) -> io::Result<TcpListener> {
 }
 
 /// Listens on `addr`. `[::]` includes IPv4, regardless of the system's default.
-pub(crate) fn listen_at(addr: SocketAddr) -> io::Result<TcpListener> {
+pub(super) fn listen_at(addr: SocketAddr) -> io::Result<TcpListener> {
     if addr.ip() == Ipv6Addr::UNSPECIFIED {
         listen(addr.port())
     } else {

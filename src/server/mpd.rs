@@ -30,8 +30,9 @@ use super::everywhere;
 use super::pending::PendingConnections;
 use super::web::Limits;
 use super::web::limiter::ConnectionLimiter;
-use crate::api::handle::NodeHandle;
+pub use crate::error::server::MpdError;
 use crate::event_loop::{EventLoop, Running};
+use crate::server::backend::Backend;
 use client::Client;
 use link::Link;
 use session::Session;
@@ -44,14 +45,6 @@ const MAX_CONNECTIONS: usize = 32;
 /// The delay before retrying a failed `accept`.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// The MPD server could not be started.
-#[derive(Debug, thiserror::Error)]
-#[error("listening for MPD clients on {addr}: {source} (see --mpd)")]
-pub struct MpdError {
-    addr: SocketAddr,
-    source: std::io::Error,
-}
-
 /// A running server. Dropping it stops accepting connections.
 #[derive(Debug)]
 pub struct MpdServer {
@@ -60,16 +53,16 @@ pub struct MpdServer {
 }
 
 impl MpdServer {
-    /// Listens on `addr`, and forwards requests to `node`.
+    /// Listens on `addr`, and forwards requests to `backend`.
     ///
     /// # Errors
     /// If the address cannot be bound.
     pub fn start(
         event_loop: &EventLoop,
         addr: SocketAddr,
-        node: NodeHandle,
+        backend: Backend,
     ) -> Result<MpdServer, MpdError> {
-        MpdServer::serve(event_loop, everywhere::listen_at(addr), addr, node)
+        MpdServer::serve(event_loop, everywhere::listen_at(addr), addr, backend)
     }
 
     /// Listens on MPD's default port: on all networks, or with `is_loopback_only` on the loopback interface.
@@ -79,20 +72,20 @@ impl MpdServer {
     pub fn start_on_default_port(
         event_loop: &EventLoop,
         is_loopback_only: bool,
-        node: NodeHandle,
+        backend: Backend,
     ) -> Result<MpdServer, MpdError> {
         if is_loopback_only {
-            return MpdServer::start(event_loop, (Ipv4Addr::LOCALHOST, PORT).into(), node);
+            return MpdServer::start(event_loop, (Ipv4Addr::LOCALHOST, PORT).into(), backend);
         }
         let all = (Ipv4Addr::UNSPECIFIED, PORT).into();
-        MpdServer::serve(event_loop, everywhere::listen(PORT), all, node)
+        MpdServer::serve(event_loop, everywhere::listen(PORT), all, backend)
     }
 
     fn serve(
         event_loop: &EventLoop,
         listener: io::Result<TcpListener>,
         addr: SocketAddr,
-        node: NodeHandle,
+        backend: Backend,
     ) -> Result<MpdServer, MpdError> {
         let listen = || {
             let listener = listener?;
@@ -100,7 +93,7 @@ impl MpdServer {
             Ok((listener.local_addr()?, listener))
         };
         let (addr, listener) = listen().map_err(|source| MpdError { addr, source })?;
-        let running = event_loop.run(|| serve(listener, node));
+        let running = event_loop.run(|| serve(listener, backend));
         Ok(MpdServer {
             addr,
             _running: running,
@@ -114,12 +107,13 @@ impl MpdServer {
 }
 
 /// Accepts connections, and spawns a task for each.
-async fn serve(listener: TcpListener, node: NodeHandle) {
+async fn serve(listener: TcpListener, backend: Backend) {
     let Ok(listener) = tokio::net::TcpListener::from_std(listener) else {
         return;
     };
-    let mut pending_connections = PendingConnections::new(MAX_CONNECTIONS, node.is_locked());
-    let station = Rc::new(Station::new(node));
+    let mut pending_connections =
+        PendingConnections::new(MAX_CONNECTIONS, backend.node.is_locked());
+    let station = Rc::new(Station::new(backend));
     let mut limiter = ConnectionLimiter::new(Limits {
         connections: MAX_CONNECTIONS,
         ..Limits::default()

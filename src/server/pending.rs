@@ -3,34 +3,34 @@
 //! It keeps a server reachable for members while strangers hold connections open. At capacity, a new connection is still accepted, and the
 //! address with the most pending connections loses its oldest one.
 
-use std::cell::Cell;
 use std::collections::HashMap;
 use std::net::IpAddr;
-use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::task::{JoinHandle, spawn_local};
 
 /// The connections that have not authenticated yet, oldest first.
-pub(crate) struct PendingConnections {
+pub(super) struct PendingConnections {
     /// The most pending connections; `None` for no limit.
-    pub(crate) capacity: Option<usize>,
+    pub(super) capacity: Option<usize>,
     waiting: Vec<(IpAddr, PendingHandle, JoinHandle<()>)>,
 }
 
 /// A connection's handle to its entry in `PendingConnections`.
 #[derive(Clone, Default)]
-pub(crate) struct PendingHandle(Rc<Cell<bool>>);
+pub(super) struct PendingHandle(Arc<AtomicBool>);
 
 impl PendingHandle {
     /// Marks the connection as admitted, so that it is never evicted.
-    pub(crate) fn mark_admitted(&self) {
-        self.0.set(true);
+    pub(super) fn mark_admitted(&self) {
+        self.0.store(true, Ordering::Relaxed);
     }
 }
 
 impl PendingConnections {
     /// Allows a quarter of a server's `connections` to be pending. A server without a key evicts nobody.
-    pub(crate) fn new(connections: usize, has_key: bool) -> PendingConnections {
+    pub(super) fn new(connections: usize, has_key: bool) -> PendingConnections {
         let capacity = has_key.then_some(connections / 4);
         PendingConnections {
             capacity,
@@ -39,9 +39,9 @@ impl PendingConnections {
     }
 
     /// Evicts one connection if the list is full, and waits until its resources are released.
-    pub(crate) async fn evict_if_full(&mut self) {
+    pub(super) async fn evict_if_full(&mut self) {
         self.waiting
-            .retain(|(_, handle, task)| !handle.0.get() && !task.is_finished());
+            .retain(|(_, handle, task)| !handle.0.load(Ordering::Relaxed) && !task.is_finished());
         if self
             .capacity
             .is_none_or(|capacity| self.waiting.len() < capacity)
@@ -66,7 +66,7 @@ impl PendingConnections {
     }
 
     /// Spawns the task of a new connection on this thread, and lists it as pending.
-    pub(crate) fn serve<F: Future<Output = ()> + 'static>(
+    pub(super) fn serve<F: Future<Output = ()> + 'static>(
         &mut self,
         from: IpAddr,
         connection: impl FnOnce(PendingHandle) -> F,

@@ -5,106 +5,40 @@
 //! times are limited, each connection serves one request, and a client that stops reading is dropped. A growing track is sent in pieces,
 //! each fetched after the previous one has gone out, so a slow client holds at most one piece in memory.
 
-pub(crate) mod auth;
+mod auth;
 mod connection;
 mod events;
-pub(crate) mod guard;
-pub(crate) mod limiter;
+mod guard;
+pub(super) mod limiter;
 mod pace;
 mod page;
-mod routes;
+mod router;
+pub(crate) mod service;
+mod visitors;
 
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use axum::response::Response;
 use tokio::net::TcpListener;
-use tokio::sync::Semaphore;
 
+use super::backend::Backend;
 use super::everywhere;
 use super::pending::PendingConnections;
-use crate::api::code::ErrorCode;
-use crate::api::handle::NodeHandle;
-use crate::api::http::client::Client;
-use crate::api::http::response::{JSON, content, refused};
+use crate::api::http::client::Shared;
+pub use crate::api::http::limits::Limits;
+pub use crate::error::server::HttpError;
 use crate::event_loop::{EventLoop, Running};
-use auth::Authenticator;
 use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::listen_early;
 use lanradio_wire::at_port;
-use limiter::ConnectionLimiter;
-use pace::RateLimiter;
+use limiter::{ConnectionLimiter, Slot};
+use service::HttpService;
 
-/// Server limits. A client that exceeds one gets an error that names it.
-#[derive(Clone, Copy, Debug)]
-pub struct Limits {
-    /// The most open connections. One address may use half of this limit, and half of each of the next four.
-    pub connections: usize,
-    /// The most connections from other nodes of the station. Each standby uses one to copy music.
-    pub nodes: usize,
-    /// The most event streams, which web pages keep open to be notified of changes.
-    pub pages: usize,
-    /// The most listeners to `/stream.opus`.
-    pub streams: usize,
-    /// The most connections for all other requests.
-    pub people: usize,
-    /// The largest request head.
-    pub head_bytes: usize,
-    /// The largest request body.
-    pub body_bytes: usize,
-    /// The largest uploaded song.
-    pub file_bytes: u64,
-    /// The most uploads in progress. An upload counts until it is encoded.
-    pub uploads: usize,
-    /// The timeout for receiving a request head.
-    pub head: Duration,
-    /// The timeout for a client that reads nothing, and for a growing track that does not grow.
-    pub idle: Duration,
-    /// The timeout for the node's answer.
-    pub answer: Duration,
-    /// The timeout for a command, which the leader or its successor has to answer.
-    pub command: Duration,
-}
-
-impl Default for Limits {
-    fn default() -> Limits {
-        Limits {
-            connections: 384,
-            streams: 64,
-            nodes: 32,
-            pages: 200,
-            people: 64,
-            head_bytes: 16 << 10, // hyper takes no less than 8 KiB
-            body_bytes: 1 << 20,
-            file_bytes: 1 << 30,
-            uploads: 16,
-            head: Duration::from_secs(5),
-            idle: Duration::from_secs(10),
-            answer: Duration::from_secs(2),
-            command: Duration::from_secs(6),
-        }
-    }
-}
-
-/// The interval at which a growing track is polled. It is also the delay after a failed `accept`.
-pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
-
-/// The server could not be started.
-#[derive(Debug, thiserror::Error)]
-pub enum HttpError {
-    /// The address cannot be bound.
-    #[error("listening for HTTP on {addr}: {source} (see --http and --page)")]
-    Bind {
-        /// The address.
-        addr: SocketAddr,
-        /// The operating system's error.
-        source: std::io::Error,
-    },
-}
+/// The delay before retrying a failed `accept`.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// A running server. Dropping it stops the server.
 #[derive(Debug)]
@@ -112,53 +46,29 @@ pub struct HttpServer {
     addr: SocketAddr,
     /// Whether the server was started before this machine had its address.
     pub is_early: bool,
-    refusals: Arc<Refusals>,
+    shared: Arc<Shared>,
     _running: Running,
 }
 
-/// Counters of the requests that were refused before they reached the node.
-#[derive(Debug, Default)]
-pub(crate) struct Refusals {
-    pub(crate) bodies: AtomicU64,
-    connections: AtomicU64,
-    keyless: AtomicU64,
-}
-
-impl Refusals {
-    /// Refuses a connection that exceeds a limit, and counts it.
-    fn connection(&self, why: &str) -> Response {
-        self.connections.fetch_add(1, Ordering::Relaxed);
-        refused(ErrorCode::Busy, why)
-    }
-}
-
-pub(crate) struct Shared {
-    pub(crate) refusals: Arc<Refusals>,
-    pub(crate) node: NodeHandle,
-    pub(crate) limits: Limits,
-    pub(crate) uploads: Arc<Semaphore>,
-    pace: RateLimiter,
-}
-
 impl HttpServer {
-    /// Listens on `addr` (port 0: any free port), and forwards requests to `node`.
+    /// Listens on `addr` (port 0: any free port), and forwards requests to `backend`.
     ///
     /// # Errors
     /// If the address cannot be bound.
     pub fn start(
         event_loop: &EventLoop,
         addr: SocketAddr,
-        node: NodeHandle,
+        backend: Backend,
         limits: Limits,
     ) -> Result<HttpServer, HttpError> {
         match everywhere::listen_at(addr) {
             Err(error) if error.kind() == ErrorKind::AddrNotAvailable => {
                 let listener = listen_early(addr).map_err(|_| error);
-                let mut server = HttpServer::serve(event_loop, listener, addr, node, limits)?;
+                let mut server = HttpServer::serve(event_loop, listener, addr, backend, limits)?;
                 server.is_early = true;
                 Ok(server)
             }
-            listener => HttpServer::serve(event_loop, listener, addr, node, limits),
+            listener => HttpServer::serve(event_loop, listener, addr, backend, limits),
         }
     }
 
@@ -170,12 +80,12 @@ impl HttpServer {
         event_loop: &EventLoop,
         own: SocketAddr,
         media_port: u16,
-        node: NodeHandle,
+        backend: Backend,
         limits: Limits,
     ) -> Result<HttpServer, HttpError> {
         let bind = |port| std::net::TcpListener::bind(at_port(own, port));
         let listener = ports::first_free(media_port, own.port(), bind);
-        HttpServer::serve(event_loop, listener, own, node, limits)
+        HttpServer::serve(event_loop, listener, own, backend, limits)
     }
 
     /// Listens on the first free port of the web page's range: on all networks, or with `is_loopback_only` on the loopback interface.
@@ -185,7 +95,7 @@ impl HttpServer {
     pub fn start_on_default_port(
         event_loop: &EventLoop,
         is_loopback_only: bool,
-        node: NodeHandle,
+        backend: Backend,
         limits: Limits,
     ) -> Result<HttpServer, HttpError> {
         let listener = ports::first_of(ports::OF_PEOPLE, |port| {
@@ -196,35 +106,27 @@ impl HttpServer {
             }
         });
         let first = SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), *ports::OF_PEOPLE.start());
-        HttpServer::serve(event_loop, listener, first, node, limits)
+        HttpServer::serve(event_loop, listener, first, backend, limits)
     }
 
     fn serve(
         event_loop: &EventLoop,
         listener: std::io::Result<std::net::TcpListener>,
         addr: SocketAddr,
-        node: NodeHandle,
+        backend: Backend,
         limits: Limits,
     ) -> Result<HttpServer, HttpError> {
         let bind = |source| HttpError::Bind { addr, source };
         let listener = listener.map_err(bind)?;
         listener.set_nonblocking(true).map_err(bind)?;
         let local = listener.local_addr().map_err(bind)?;
-        let authenticator =
-            Authenticator::new(node.clone()).map_err(|error| bind(std::io::Error::other(error)))?;
-        let refusals = Arc::new(Refusals::default());
-        let shared = Arc::new(Shared {
-            refusals: Arc::clone(&refusals),
-            node,
-            limits,
-            uploads: Arc::new(Semaphore::new(limits.uploads)),
-            pace: RateLimiter::default(),
-        });
+        let service = HttpService::new(backend, limits)
+            .map_err(|error| bind(std::io::Error::other(error)))?;
         Ok(HttpServer {
             addr: local,
             is_early: false,
-            refusals,
-            _running: event_loop.run(|| serve(listener, shared, Rc::new(authenticator))),
+            shared: Arc::clone(&service.shared),
+            _running: event_loop.run(|| serve(listener, service)),
         })
     }
 
@@ -232,9 +134,9 @@ impl HttpServer {
     pub fn refusals(&self) -> [(&'static str, u64); 3] {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);
         [
-            ("http_body", read(&self.refusals.bodies)),
-            ("http_connections", read(&self.refusals.connections)),
-            ("http_no_key", read(&self.refusals.keyless)),
+            ("http_body", read(&self.shared.refusals.bodies)),
+            ("http_connections", read(&self.shared.refusals.connections)),
+            ("http_no_key", read(&self.shared.refusals.keyless)),
         ]
     }
 
@@ -244,14 +146,11 @@ impl HttpServer {
     }
 }
 
-async fn serve(
-    listener: std::net::TcpListener,
-    shared: Arc<Shared>,
-    authenticator: Rc<Authenticator>,
-) {
+async fn serve(listener: std::net::TcpListener, service: HttpService) {
     let Ok(listener) = TcpListener::from_std(listener) else {
         return;
     };
+    let shared = &service.shared;
     let limits = shared.limits;
     let mut pending_connections =
         PendingConnections::new(limits.connections, shared.node.keys().is_some());
@@ -264,7 +163,7 @@ async fn serve(
     loop {
         let Ok((stream, mut from)) = listener.accept().await else {
             // The process is probably out of file descriptors. Wait for a connection to close.
-            tokio::time::sleep(POLL_INTERVAL).await;
+            tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
             continue;
         };
         // A socket on `[::]` reports IPv4 clients as `::ffff:192.0.2.7`, which would match neither a member nor this machine.
@@ -276,14 +175,8 @@ async fn serve(
             connection::reject(&stream);
             continue;
         };
-        let client = Client {
-            shared: Arc::clone(&shared),
-            from,
-            has_key: false,
-        };
-        let authenticator = Rc::clone(&authenticator);
         pending_connections.serve(from.ip(), |pending| {
-            connection::handle(stream, client, authenticator, pending, admission)
+            connection::handle(stream, from, service.clone(), Slot::new(admission, pending))
         });
     }
 }

@@ -1,7 +1,6 @@
 //! The commands `rooms`, `tune` and `site`.
 
 pub(crate) mod local;
-pub(crate) mod saved;
 pub(crate) mod table;
 
 use std::fs::{self, File};
@@ -15,14 +14,12 @@ use serde_json::{Value, json};
 use super::backup;
 use super::commands::table::{UNNAMED, table};
 use super::report::{Report, Room, Speaker};
+use crate::client::leader::{Unanswered, ask_leader, parse};
 use crate::client::site::{ask, ask_among, find_nodes, no_node};
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::StationStatus;
 use crate::network::session::Session;
-use crate::station::commands::leader::{Unanswered, ask_leader, parse};
-use crate::timetable::commands::tables;
-use crate::timetable::report::Summary;
 use lanradio_core::site::OFF;
 use lanradio_sys::random;
 use lanradio_sys::terminal::sanitize;
@@ -76,37 +73,6 @@ pub(crate) fn rooms(
             .then_some(())
             .ok_or(AppError::TooFew(parts.join("; "))),
     ))
-}
-
-/// Returns the output of `status` while nothing is on air: the rooms, and the state of the timetable. It may be empty.
-pub(crate) fn idle_status(session: &mut Session, as_json: bool) -> String {
-    let report = fetch(session).ok().flatten().unwrap_or_default();
-    if as_json {
-        if report.timetable.is_in_use() {
-            format!("{}\n", json!({ "timetable": report.timetable }))
-        } else {
-            String::new()
-        }
-    } else if report.rooms.is_empty() {
-        tables::status(&report.timetable)
-    } else {
-        tables::status(&report.timetable) + &table(&report)
-    }
-}
-
-/// Adds the state of the timetable to a station's status, if the site uses one.
-pub(crate) fn with_timetable(session: &mut Session, status: String, as_json: bool) -> String {
-    let Some(summary) = try_fetch(session)
-        .map(|report| report.timetable)
-        .filter(Summary::is_in_use)
-    else {
-        return status;
-    };
-    match status.trim_end().strip_suffix('}').filter(|_| as_json) {
-        // The leader's JSON is passed on as it is, and may be long.
-        Some(fields) => format!("{fields},\"timetable\":{}}}\n", json!(summary)),
-        None => tables::status(&summary) + &status,
-    }
 }
 
 /// Moves a room to the station that `word` names, or turns it off.

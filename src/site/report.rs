@@ -1,10 +1,11 @@
 //! The document of `GET /api/v1/site` and `lanradio rooms --json`. `docs/api.md` describes its fields.
 
+pub mod timetable;
+
 use std::net::{IpAddr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
-use crate::timetable::report::Summary;
 use crate::version::EARLY_RELEASES;
 use lanradio_core::site::{self, Kind, Member, Site, View};
 use lanradio_core::station::directory::Directory;
@@ -12,6 +13,7 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Channel, Playback};
+use timetable::Summary;
 
 /// The site as one node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

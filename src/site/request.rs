@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use serde::Serialize;
-
 use super::report::Report;
-use crate::api::access::{Permission, Role, Scope};
+use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
 use crate::api::request::{Done, Request};
+use crate::api::role::GetRole;
 use crate::library::request::EnqueueAt;
 use lanradio_core::site::{Edit, Saved};
 
@@ -63,25 +62,6 @@ pub struct GetSaved;
 impl Request for GetSaved {
     type Response = Arc<Saved>;
     const PERMISSION: Permission = Permission::Read;
-}
-
-/// What the client may do.
-#[derive(Debug)]
-pub struct GetRole;
-
-impl Request for GetRole {
-    type Response = Me;
-    const PERMISSION: Permission = Permission::Read;
-    const SCOPE: Scope = Scope::Site;
-}
-
-/// The response to [`GetRole`].
-#[derive(Clone, Copy, Debug, Serialize)]
-pub struct Me {
-    /// The client's role.
-    pub role: Role,
-    /// How many wishes of one guest can wait.
-    pub wish_limit: u16,
 }
 
 /// A GET request for a node of a station. The response is that node's JSON document.

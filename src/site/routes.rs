@@ -1,19 +1,21 @@
-//! The routes of the site, and those that reach another station through this node.
+//! The routes of the site.
 
-pub(crate) mod saved;
-
+use axum::Router;
 use axum::body::Body;
-use axum::extract::{Path, RawQuery};
+use axum::extract::Path;
 use axum::http::HeaderMap;
+use axum::routing::{get, post};
 use serde::Deserialize;
 
 use crate::api::error::RequestError;
+use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::body::{arguments, json_body};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, JSON, content};
+use crate::api::role::GetRole;
+use crate::api::volume;
 use crate::site::backup;
-use crate::site::request::{EditSite, ExportSite, ForwardCommand, ForwardQuery, GetRole, GetSite};
-use crate::station::routes::commands::{self, MAX_BYTES};
+use crate::site::request::{EditSite, ExportSite, GetSite};
 use lanradio_core::site::Edit;
 use lanradio_wire::site::Channel;
 
@@ -43,28 +45,38 @@ struct Arguments {
     limit: Option<u16>,
 }
 
+/// The routes that show and edit the site.
+pub(crate) fn routes() -> Router {
+    Router::new()
+        .route("/api/v1/me", get(me))
+        .route("/api/v1/site", get(show))
+        .route("/api/v1/site/export", get(export))
+        .route("/api/v1/site/import", post(import))
+        .route("/api/v1/site/{command}", post(command))
+}
+
 /// `GET /api/v1/me`.
-pub(crate) async fn me(client: Client) -> HttpResult {
+async fn me(client: Client) -> HttpResult {
     client.call_for_json(GetRole).await
 }
 
 /// `GET /api/v1/site`.
-pub(crate) async fn show(client: Client) -> HttpResult {
+async fn show(client: Client) -> HttpResult {
     client.call_for_json(GetSite).await
 }
 
 /// `GET /api/v1/site/export`.
-pub(crate) async fn export(client: Client) -> HttpResult {
+async fn export(client: Client) -> HttpResult {
     let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
     client.require_staff(why).await?;
     Ok(content(JSON, client.call(ExportSite).await?))
 }
 
 /// `POST /api/v1/site/import`.
-pub(crate) async fn import(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+async fn import(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
     let bytes = json_body(&client, &headers, body, MAX_BACKUP_BYTES).await?;
     let values = backup::parse(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))?;
-    let number = commands::number(None)?;
+    let number = command_number(None)?;
     client
         .call_for_json(EditSite {
             number,
@@ -74,62 +86,16 @@ pub(crate) async fn import(client: Client, headers: HeaderMap, body: Body) -> Ht
 }
 
 /// `POST /api/v1/site/{command}`.
-pub(crate) async fn command(
+async fn command(
     client: Client,
     Path(name): Path<String>,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
-    let number = commands::number(given.id.as_deref())?;
+    let given: Arguments = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
+    let number = command_number(given.id.as_deref())?;
     let edit = edit(&name, given).map_err(RequestError::Invalid)?;
     client.call_for_json(EditSite { number, edit }).await
-}
-
-/// `GET /api/v1/stations/{station}/queue`.
-pub(crate) async fn queue(
-    client: Client,
-    Path(station): Path<String>,
-    RawQuery(query): RawQuery,
-) -> HttpResult {
-    let request = ForwardQuery {
-        station: station_name(station),
-        path: format!("/api/v1/queue?{}", query.unwrap_or_default()),
-    };
-    Ok(content(JSON, client.call(request).await?))
-}
-
-/// `POST /api/v1/stations/{station}/{command}`.
-pub(crate) async fn station_command(
-    client: Client,
-    Path((station, name)): Path<(String, String)>,
-    headers: HeaderMap,
-    body: Body,
-) -> HttpResult {
-    // The other node trusts this one as a member, so only these commands may be forwarded.
-    if !commands::COMMANDS.split(", ").any(|known| known == name) {
-        return Err(RequestError::Invalid(format!(
-            "unknown command; the commands are {}",
-            commands::COMMANDS
-        )));
-    }
-    forward_command(&client, station, &name, &headers, body).await
-}
-
-/// Passes a command to a node of the station that the path names.
-pub(crate) async fn forward_command(
-    client: &Client,
-    station: String,
-    command: &str,
-    headers: &HeaderMap,
-    body: Body,
-) -> HttpResult {
-    let request = ForwardCommand {
-        station: station_name(station),
-        path: format!("/api/v1/{command}"),
-        body: json_body(client, headers, body, MAX_BYTES).await?,
-    };
-    Ok(content(JSON, client.call(request).await?))
 }
 
 /// Translates a station's name in a request, in which `-` means the unnamed one.
@@ -152,7 +118,7 @@ fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
         }
         "tune" => Edit::Tune(room()?, given.station),
         "volume" => {
-            let change = commands::volume(given.percent, given.by, given.muted)?;
+            let change = volume::change(given.percent, given.by, given.muted)?;
             match (given.room, given.station, given.all) {
                 (Some(room), None, false) => Edit::Volume(room, change),
                 (None, station @ Some(_), false) | (None, station @ None, true) => {

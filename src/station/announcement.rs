@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use crossbeam_channel::TryRecvError;
 
+use crate::api::fields::ms_of;
 use crate::error::{AppError, BEHIND_BRIDGE};
-use crate::server::news::ms_of;
 use crate::sources::upload::spool::Spool;
 use crate::sources::upload::uploads::{Progress, Reply};
 use crate::sources::voice::Voice;

@@ -10,8 +10,8 @@ use super::request::{
 use super::view::NodeView;
 use crate::api::error::RequestError;
 use crate::api::json_list::JsonList;
-use crate::server::news::{Queue, Rooms};
-use crate::server::publisher;
+use crate::station::news::{Queue, Rooms};
+use crate::station::publisher;
 use lanradio_core::station::Frames;
 use lanradio_core::station::plan::Origin;
 use lanradio_core::station::queue::MAX_ENTRIES;

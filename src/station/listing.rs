@@ -11,9 +11,10 @@ use serde_json::json;
 use super::artwork::Artwork;
 use super::songs::{Song, SongState, Songs};
 use super::view::NodeView;
+use crate::api::fields::ms_of;
 use crate::api::json_list::JsonList;
 use crate::monitor::status::{Reason, SongSummary, Unavailable};
-use crate::server::news::{Queue, ms_of};
+use crate::station::news::Queue;
 use lanradio_catalog::Catalog;
 use lanradio_core::station::Node;
 use lanradio_core::station::plan::OnAir;
@@ -39,7 +40,7 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
         paused: plan.queue().is_paused() && !plan.timeline.is_live(),
         repeat: plan.queue().repeat(),
         announcements: announcements(node).count(),
-        unavailable: unavailable(node),
+        unavailable: Unavailable::of(node),
         can_undo,
         extent: None,
         at: view.now,
@@ -54,17 +55,6 @@ pub(crate) fn announcements(node: &Node) -> impl Iterator<Item = TrackId> {
         .overlay()
         .voices_from(node.play_position());
     voices.map(|voice| voice.id)
-}
-
-/// The number of upcoming songs that cannot play.
-pub(crate) fn unavailable(node: &Node) -> Unavailable {
-    let counts = node.plan().queue().count_unavailable();
-    Unavailable {
-        songs: counts.total(),
-        sender_gone: counts.sender_gone,
-        file_missing: counts.file_missing,
-        no_copy: counts.no_copy,
-    }
 }
 
 /// An entry's tags and length.

@@ -6,14 +6,17 @@ use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
 use crate::api::json_list::JsonList;
 use crate::api::request::{Done, Request};
-use crate::server::news::{Queue, Rooms};
 use crate::sources::upload::uploads::Upload;
+use crate::station::news::{Queue, Rooms};
 use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
 use lanradio_wire::command::Change;
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::{PlanDigest, Slot, StationId, TrackId};
+
+/// An Opus packet of 20 ms of stereo, with CELT's silence flag set.
+pub const SILENT_PACKET: [u8; 3] = [0xFC, 0xFF, 0xFE];
 
 calls! {
     /// A request about this node's station.

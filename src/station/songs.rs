@@ -1,12 +1,13 @@
 //! The songs of the queue as the API lists them, and the selection of a part of a long queue.
 
-use std::fmt::{self, Display};
+use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use serde::de::Error;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::api::fields::as_text;
 use crate::monitor::status::Reason;
 use lanradio_catalog::SongId;
 use lanradio_core::station::queue::SourceId;
@@ -197,11 +198,6 @@ pub struct Selection {
 pub(crate) fn track_id(text: &str) -> Option<TrackId> {
     let number = u128::from_str_radix(text, 16).ok()?;
     (text.len() == 32 && !text.starts_with('+')).then(|| TrackId(number.to_be_bytes()))
-}
-
-/// Serialises an id as a string.
-pub(crate) fn as_text<S: Serializer>(id: &impl Display, to: S) -> Result<S::Ok, S::Error> {
-    to.collect_str(id)
 }
 
 fn id_from_text<'de, D: Deserializer<'de>>(from: D) -> Result<TrackId, D::Error> {

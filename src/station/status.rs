@@ -5,12 +5,13 @@ use std::net::SocketAddr;
 use super::listing::{self, summary};
 use super::view::NodeView;
 use crate::api::error::RequestError;
+use crate::api::fields::ms_of;
 use crate::api::json_list::JsonList;
 use crate::monitor::listener_health::health;
+use crate::monitor::status::Unavailable;
 use crate::monitor::status::{
     Delivery, Missing, NodeStatus, Playing, Role, SongSummary, StationStatus, TermStatus,
 };
-use crate::server::news::ms_of;
 use lanradio_core::station::plan::{OnAir, Song};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::terminal::sanitize;
@@ -55,7 +56,7 @@ pub(crate) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonLi
         announcements: listing::announcements(node).count(),
         queue: Vec::new(),
         waiting: Some(scheduled.len() + listed.len() + waiting.count()),
-        unavailable: listing::unavailable(node),
+        unavailable: Unavailable::of(node),
         nodes: nodes(view, term.leader),
         missing: missing
             .map(|absence| Missing::of(&absence, Clock::new()))

@@ -1,8 +1,9 @@
 //! The commands `schedule` and `alarm`.
 
-pub(crate) mod client;
+mod client;
 pub(crate) mod days;
-pub(crate) mod tables;
+pub(crate) mod status;
+mod tables;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,10 +14,10 @@ use jiff::tz::TimeZone;
 use super::arguments::{Arguments, zone};
 use super::commands::client::{Client, name_of, read, refusal};
 use super::report::{Done, Report};
+use crate::client::leader::{parse, verbatim};
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::Session;
-use crate::station::commands::leader::{parse, verbatim};
 use days::Day;
 use lanradio_media::text::as_text;
 use lanradio_sys::clock::zone_name;

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::situation::Situation;
 use super::warnings;
+pub use crate::site::report::timetable::{Alarm, Summary, Trust};
 use lanradio_timetable::{self as timetable, Action, BUILT_IN_SOUNDS, Occurrence, Timetable};
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::site::time::Source;
@@ -35,40 +36,6 @@ pub(crate) struct Report {
     pub(crate) day_types: Vec<String>,
     pub(crate) sounds: Vec<Sound>,
     pub(crate) warnings: Vec<String>,
-}
-
-/// The timetable's part of the site's report.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Summary {
-    /// Changes whenever the timetable does.
-    pub revision: u32,
-    /// The number of rules.
-    pub rules: usize,
-    /// The alarm; `None` unless it is on.
-    pub alarm: Option<Alarm>,
-    /// The state of the site's clock.
-    pub clock: Trust,
-}
-
-/// The state of the site's clock.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Trust {
-    /// Whether the time is reliable enough for bells to ring.
-    pub trusted: bool,
-    /// Where the time comes from.
-    pub source: Source,
-}
-
-/// The alarm, while it is on.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Alarm {
-    /// The name of its sound.
-    pub sound: String,
-    /// Its volume, in per cent.
-    pub volume: u16,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -217,11 +184,6 @@ impl Summary {
             alarm: Alarm::of(table),
             clock: Trust::of(source),
         }
-    }
-
-    /// Whether the site has rules, or the alarm is on.
-    pub(crate) fn is_in_use(&self) -> bool {
-        self.rules > 0 || self.alarm.is_some()
     }
 }
 

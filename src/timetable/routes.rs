@@ -1,9 +1,9 @@
 //! The routes of the timetable and the alarm.
 
-pub(crate) mod commands;
-pub(crate) mod files;
-pub(crate) mod sounds;
-pub(crate) mod work;
+mod commands;
+mod files;
+mod sounds;
+mod work;
 
 use axum::Router;
 use axum::extract::Query;
@@ -22,6 +22,7 @@ use work::json_off_thread;
 const LOG_BELLS: usize = 100;
 const MAX_LOG_BELLS: usize = 1_000;
 
+/// The routes for people and for other nodes.
 pub(crate) fn routes() -> Router {
     Router::new()
         .route("/api/v1/schedule", get(show))
@@ -39,6 +40,7 @@ pub(crate) fn routes() -> Router {
         .route("/api/v1/schedule/{command}", post(commands::command))
         .route("/api/v1/alarm", post(commands::alarm))
         .route("/api/v1/alarm/clear", post(commands::clear_alarm))
+        .merge(sounds::routes())
 }
 
 #[derive(Deserialize)]

@@ -116,7 +116,7 @@ fn has_code(file: &Source) -> bool {
         .any(|token| ["fn", "struct", "enum"].contains(&&*token.text))
 }
 
-fn module_of(file: &Source) -> Module {
+pub(crate) fn module_of(file: &Source) -> Module {
     let path = file.path.with_extension("");
     let path = path.to_str().unwrap();
     let (package, inside) = path.split_once("src/").unwrap();
@@ -130,7 +130,7 @@ fn module_of(file: &Source) -> Module {
 }
 
 /// The paths that the file names, made absolute.
-fn named_in(file: &Source) -> Vec<Module> {
+pub(crate) fn named_in(file: &Source) -> Vec<Module> {
     let own = module_of(file);
     let absolute = |(path, _): (String, usize)| {
         let mut names = own.clone();

@@ -4,11 +4,12 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::link::Link;
+use crate::client::leader::CANCEL;
+use crate::client::leader::parse;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
-use crate::station::commands::leader::{CANCEL, parse};
 use crate::station::commands::queue::ask;
 use lanradio_core::clips::Output;
 use lanradio_sys::random;

@@ -1,7 +1,7 @@
-//! Reading of request bodies, up to a size limit.
+//! Reading of request bodies, up to a size limit, and refusal of those that a plain HTML form can send.
 
 use axum::body::Body;
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, header};
 use futures_util::StreamExt;
 use serde::de::DeserializeOwned;
 
@@ -9,8 +9,12 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::client::Client;
 use crate::api::http::response::HttpResult;
-use crate::server::web::guard::is_form;
+use lanradio_sys::random;
 
+/// The largest body of a command.
+pub(crate) const MAX_COMMAND_BYTES: usize = 1_024;
+/// The header with which a client shows that the request does not come from a plain HTML form.
+const NOT_A_FORM_HEADER: &str = "x-lanradio";
 /// An oversized body is read up to this multiple of the limit before the connection is closed.
 const DRAIN_FACTOR: usize = 8;
 
@@ -77,5 +81,63 @@ pub(crate) async fn json_body(
         Ok(Err(Unread::Broken)) | Err(_) => Err(RequestError::Invalid(
             "the request body is incomplete; send it again".into(),
         )),
+    }
+}
+
+/// Refuses an upload that a plain HTML form could have sent.
+pub(crate) fn check_upload(headers: &HeaderMap) -> Result<(), RequestError> {
+    if is_form(headers) && !headers.contains_key(NOT_A_FORM_HEADER) {
+        let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
+        return Err(RequestError::new(ErrorCode::UnsupportedMediaType, why));
+    }
+    Ok(())
+}
+
+/// Whether the body has a type that a plain HTML form can send. Old browsers submit forms to any host without an `Origin` header.
+pub(crate) fn is_form(headers: &HeaderMap) -> bool {
+    const FORMS: [&str; 3] = [
+        "application/x-www-form-urlencoded",
+        "multipart/form-data",
+        "text/plain",
+    ];
+    let essence = |kind: &str| {
+        kind.split(';')
+            .next()
+            .unwrap_or_default()
+            .trim()
+            .to_lowercase()
+    };
+    let kinds = headers.get_all(header::CONTENT_TYPE).into_iter();
+    kinds
+        .filter_map(|kind| kind.to_str().ok())
+        .any(|kind| FORMS.contains(&essence(kind).as_str()))
+}
+
+/// The number of a command with this `id`, or else a random one.
+pub(crate) fn command_number(id: Option<&str>) -> HttpResult<u64> {
+    match id {
+        Some(id) => u64::from_str_radix(id, 16).map_err(|_| {
+            RequestError::Invalid(
+                "id must be a random number of up to 16 hexadecimal digits".into(),
+            )
+        }),
+        None => random::node_id().map_err(|error| RequestError::System(error.to_string())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_plain_form_can_send_is_known_by_its_type() {
+        let of = |kind: &str| {
+            let mut headers = HeaderMap::new();
+            headers.insert(header::CONTENT_TYPE, kind.parse().unwrap());
+            is_form(&headers)
+        };
+        assert!(of("text/plain; charset=utf-8") && of("Multipart/Form-Data;boundary=x"));
+        assert!(of("application/x-www-form-urlencoded"));
+        assert!(!of("application/json") && !of("audio/mpeg") && !is_form(&HeaderMap::new()));
     }
 }

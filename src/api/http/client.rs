@@ -2,19 +2,39 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use serde::Serialize;
+use tokio::sync::Semaphore;
 
 use crate::api::access::{Role, Scope};
 use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
 use crate::api::handle::NodeHandle;
+use crate::api::http::limits::Limits;
 use crate::api::http::response::{HttpResult, json};
 use crate::api::request::{Call, Request};
-use crate::server::web::Shared;
-use crate::site::request::GetRole;
+use crate::api::role::GetRole;
+
+/// What all clients of one server share.
+#[derive(Debug)]
+pub(crate) struct Shared {
+    pub(crate) node: NodeHandle,
+    pub(crate) limits: Limits,
+    /// One permit for each upload that may be in progress.
+    pub(crate) uploads: Arc<Semaphore>,
+    pub(crate) refusals: Refusals,
+}
+
+/// Counters of the requests that were refused before they reached the node.
+#[derive(Debug, Default)]
+pub(crate) struct Refusals {
+    pub(crate) bodies: AtomicU64,
+    pub(crate) connections: AtomicU64,
+    pub(crate) keyless: AtomicU64,
+}
 
 /// The state of one connection that its routes need. They get it as an extractor.
 #[derive(Clone)]

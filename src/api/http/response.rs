@@ -15,6 +15,8 @@ use crate::api::json_list::JsonList;
 
 pub(crate) const BLOCKS: &str = "application/octet-stream";
 pub(crate) const JSON: &str = "application/json";
+/// The header of a response that must not be cached.
+pub(crate) const NO_STORE: [(header::HeaderName, &str); 1] = [(header::CACHE_CONTROL, "no-store")];
 /// JSON documents up to this size are sent in one piece.
 const UNSTREAMED_BYTES: usize = 1 << 20;
 
@@ -71,4 +73,12 @@ pub(crate) async fn long_json(mut list: JsonList) -> Response {
         Ok::<_, Infallible>(piece)
     });
     content(JSON, Body::from_stream(pieces))
+}
+
+/// The response to an unknown path. Released command-line clients look for the first three words of this message.
+pub(crate) async fn no_such_path() -> Response {
+    refused(
+        ErrorCode::NoSuchPath,
+        "no such path; see GET /status, /programme, /api/v1/queue, /tracks/{id} and /tracks/{id}.opus",
+    )
 }

@@ -22,7 +22,7 @@ use lanradio_catalog::{SongId, VolumeId};
 /// Extracts the library, and refuses the request unless the client is a node of the site.
 struct ForMember(SiteLibrary);
 
-pub(crate) fn routes() -> Router {
+pub(super) fn routes() -> Router {
     Router::new()
         .route("/library/manifest", get(manifest))
         .route("/library/volumes/{id}", get(volume))

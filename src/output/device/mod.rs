@@ -7,7 +7,6 @@ pub mod callback;
 pub mod clock;
 pub(crate) mod feed;
 pub mod memory;
-pub mod names;
 pub mod selection;
 pub mod servo;
 pub mod sound;

@@ -6,8 +6,8 @@
 //! ALSA's default is card 0, which on a Pi 5 is HDMI and cannot be opened without a screen. If the user has named no device, another
 //! card stands in for the default one. A device that the user has named is never replaced.
 
-use super::names::{self, OutputDevice};
 use super::sound::{DeviceChoice, Reason, SoundError};
+use crate::device_names::{self as names, OutputDevice};
 
 /// The devices to choose from, and the attempt to use one of them.
 pub(super) trait Devices {
@@ -124,7 +124,7 @@ fn try_output<D: Devices>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::output::device::names::tests::raspberry_pi;
+    use crate::device_names::tests::raspberry_pi;
     use crate::output::device::sound::refused;
 
     /// A Pi whose entries fail for the reasons that the function gives.

@@ -6,7 +6,8 @@
 use cpal::ErrorKind;
 use cpal::traits::{DeviceTrait, HostTrait};
 
-use super::names::{self, NameError, OutputDevice};
+use crate::device_names::{self as names, OutputDevice};
+pub use crate::error::output::{Reason, SoundError};
 use lanradio_sys::sound::MixerLevel;
 
 /// The name that stands for the system's default device.
@@ -34,54 +35,6 @@ impl Way {
             Way::In => host.default_input_device(),
             Way::Out => host.default_output_device(),
         }
-    }
-}
-
-/// The reason why a sound device cannot be used.
-#[derive(Debug, thiserror::Error)]
-pub enum SoundError {
-    /// The name matches no device, or more than one.
-    #[error(transparent)]
-    Name(#[from] NameError),
-    /// The device or the sound server reported an error.
-    #[error("the {device} {reason}")]
-    Device {
-        /// The device as messages name it, such as `sound device USB`.
-        device: String,
-        /// What is wrong with it.
-        reason: Reason,
-    },
-    /// The sound settings cannot be read.
-    #[error("{0}")]
-    Settings(String),
-}
-
-/// What is wrong with a sound device. The text continues a sentence whose subject is the device.
-#[derive(Debug, thiserror::Error)]
-pub enum Reason {
-    /// It is unplugged, or was never there.
-    #[error("is not available")]
-    Missing,
-    /// Another program has exclusive use of it.
-    #[error("is in use by another program")]
-    Busy,
-    /// Anything else.
-    #[error("{0}")]
-    Other(String),
-}
-
-impl SoundError {
-    /// What is wrong with the device, if the error is about one device.
-    pub fn reason(&self) -> Option<&Reason> {
-        match self {
-            SoundError::Device { reason, .. } => Some(reason),
-            SoundError::Name(_) | SoundError::Settings(_) => None,
-        }
-    }
-
-    /// Whether another program has the device.
-    pub fn is_busy(&self) -> bool {
-        matches!(self.reason(), Some(Reason::Busy))
     }
 }
 

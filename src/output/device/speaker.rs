@@ -15,15 +15,15 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, bounded};
 
 use super::feed::{DeviceFeed, Due, InStep};
+use crate::device_names::NameError;
 use crate::error::AppError;
-use crate::output::device::names::NameError;
+pub use crate::notice::DeviceNews;
 use crate::output::device::sound::{self, DeviceChoice, SoundError};
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread::{self, Priority};
 use lanradio_sys::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
-pub use link::DeviceNews;
 use link::{Report, Shared, WAITING};
 use watcher::Watcher;
 

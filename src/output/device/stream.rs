@@ -16,9 +16,9 @@ use ringbuf::{HeapCons, HeapProd, HeapRb};
 
 use super::callback::{DeviceHealth, TickSender, Trouble, fill};
 use super::clock::{DeviceKind, Tick};
-use super::names::OutputDevice;
 use super::selection::{Devices, Selected, Substitution, select};
 use super::sound::{self, DeviceChoice, Reason, SoundError, Way, device_error, quietly};
+use crate::device_names::OutputDevice;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::system;
 use lanradio_sys::thread::{self, Priority};

@@ -91,6 +91,7 @@ impl Driver<'_> {
         self.participant.member.set_control(control);
         self.servers
             .handle
+            .node
             .set_admits_guests(control != Control::Key);
     }
 

@@ -134,7 +134,7 @@ impl Driver<'_> {
 
     fn connect(&mut self, name: u64, mount: Mount, origin: Option<Relaying>) {
         let (to, states) = bounded(8);
-        let node = self.servers.handle.clone();
+        let node = self.servers.handle.node.clone();
         let server = mount.clone();
         let task = self.servers.event_loop.run(|| {
             server.relay(node, move |state| {

@@ -7,7 +7,6 @@ use crossbeam_channel::Receiver;
 
 use super::Driver;
 use crate::api::calls::Envelope;
-use crate::api::handle::NodeHandle;
 use crate::api::page_url;
 use crate::api::remotes::{Control, Remotes, ServerAt};
 use crate::error::AppError;
@@ -15,6 +14,7 @@ use crate::event_loop::EventLoop;
 use crate::library::service::SiteLibrary;
 use crate::network::session::Session;
 use crate::notice::Notice;
+use crate::server::backend::Backend;
 use crate::server::mpd::MpdServer;
 use crate::server::web::{HttpError, HttpServer, Limits};
 use lanradio_sys::sockets::ports;
@@ -23,7 +23,7 @@ use lanradio_wire::at_port;
 /// The servers, and the thread that they share.
 pub(super) struct Servers {
     /// The servers' handle to the node's thread.
-    pub(super) handle: NodeHandle,
+    pub(super) handle: Backend,
     pub(super) requests: Receiver<Envelope>,
     pub(super) event_loop: EventLoop,
     pub(super) api: HttpServer,
@@ -41,10 +41,11 @@ impl Servers {
         remotes: &Remotes,
         library: SiteLibrary,
     ) -> Result<Servers, AppError> {
-        let (mut handle, requests) = NodeHandle::new(session.waiter.waker());
+        let (mut handle, requests) = Backend::new(session.waiter.waker());
         handle.library = library;
         let admits_guests = remotes.control != Control::Key;
-        let handle = handle
+        handle.node = handle
+            .node
             .with_names(&remotes.names)
             .with_passphrase(session.target.passphrase.clone(), admits_guests);
         let event_loop = EventLoop::start()?;
@@ -210,7 +211,7 @@ pub(super) fn port_for_others(at: SocketAddr, own: IpAddr) -> u16 {
 fn open_api(
     event_loop: &EventLoop,
     session: &Session,
-    node: NodeHandle,
+    node: Backend,
 ) -> Result<HttpServer, HttpError> {
     let own = session.sockets.local_addr();
     let limits = Limits::default();

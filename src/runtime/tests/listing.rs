@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::{Flags, World, flags, looped, to_json};
 use crate::monitor::metrics;
-use crate::server::news::NewsBoard;
-use crate::server::publisher::Publisher;
+use crate::station::news::NewsBoard;
+use crate::station::publisher::Publisher;
 use crate::station::request::GetStatus;
 use crate::station::songs::Selection;
 use lanradio_core::station::queue::MAX_ENTRIES;

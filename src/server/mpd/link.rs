@@ -16,10 +16,12 @@ use crate::api::calls::AnyCall;
 use crate::api::error::{ErrorClass, RequestError};
 use crate::api::handle::NodeHandle;
 use crate::api::request::{Call, Request};
+use crate::api::role::GetRole;
 use crate::library::request::{Choice, Enqueue, When};
-use crate::server::news::Watcher;
-use crate::site::request::{EditSite, GetRole, GetSaved};
+use crate::site::request::{EditSite, GetSaved};
+use crate::station::news::Watcher;
 use crate::station::request::{ChangeQueue, ChangeVolume};
+use crate::station::volumes;
 use lanradio_core::site::{Edit, Saved};
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
@@ -46,7 +48,7 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) fn new(station: Rc<Station>, from: SocketAddr) -> Link {
-        let news = station.node.news.watch();
+        let news = station.news.watch();
         Link {
             station,
             from,
@@ -70,7 +72,7 @@ impl Link {
                 None => return false,
                 news => news,
             },
-            () = self.station.node.library.changed(revision) => None,
+            () = self.station.library.changed(revision) => None,
         };
         self.station.refresh(news);
         true
@@ -207,8 +209,7 @@ impl Link {
                 .await?;
             }
             Action::AllRooms(change) => {
-                node.change_all_volumes(number, change, self.from, COMMAND_TIMEOUT)
-                    .await?;
+                volumes::change_all(&node, number, change, self.from, COMMAND_TIMEOUT).await?;
             }
             Action::Saved(edit) => {
                 let edit = Edit::Saved(edit);

@@ -96,7 +96,7 @@ async fn fetch(
         Item::Folder(folder) => folder.songs().find(|song| song.has_cover()),
     };
     let Some(song) = song else { return Ok(None) };
-    if let Some(picture) = link.station.node.library.cover(song.id()).await {
+    if let Some(picture) = link.station.library.cover(song.id()).await {
         return Ok(Some(picture));
     }
     // The station may hold a copy of the artwork of a song whose computer is away.

@@ -203,7 +203,7 @@ impl Session {
             ));
         }
         let station = Rc::clone(&self.link.station);
-        station.node.library.rescan();
+        station.library.rescan();
         let job = station.edit(|_, stamps| stamps.request_update());
         spawn_local(async move {
             tokio::time::sleep(SCAN_START_GRACE).await;

@@ -10,13 +10,17 @@ use super::protocol::Changes;
 use super::stamps::Stamps;
 use super::view::View;
 use crate::api::handle::NodeHandle;
-use crate::server::news::News;
+use crate::library::service::SiteLibrary;
+use crate::server::backend::Backend;
+use crate::station::news::{News, NewsBoard};
 use lanradio_sys::clock::Clock;
 use lanradio_wire::time::Instant;
 
 /// The node, and what clients see of it.
 pub(super) struct Station {
     pub(super) node: NodeHandle,
+    pub(super) news: NewsBoard,
+    pub(super) library: SiteLibrary,
     pub(super) clock: Clock,
     pub(super) started: Instant,
     view: RefCell<View>,
@@ -26,10 +30,12 @@ pub(super) struct Station {
 }
 
 impl Station {
-    pub(super) fn new(node: NodeHandle) -> Station {
+    pub(super) fn new(backend: Backend) -> Station {
         let clock = Clock::new();
         Station {
-            node,
+            node: backend.node,
+            news: backend.news,
+            library: backend.library,
             started: clock.now(),
             clock,
             view: RefCell::new(View::new()),
@@ -49,7 +55,7 @@ impl Station {
     /// The library, and the queue that the view lists at this moment.
     pub(super) fn database(&self) -> Database {
         Database {
-            catalog: self.node.library.catalog(),
+            catalog: self.library.catalog(),
             queue: self.view().queue().songs.clone(),
         }
     }
@@ -65,7 +71,7 @@ impl Station {
         let mut view = self.view.borrow_mut();
         let mut stamps = self.stamps.borrow_mut();
         let news = news.unwrap_or_else(|| view.news().clone());
-        let library = &self.node.library;
+        let library = &self.library;
         let now_s = self.clock.wall_seconds();
         let revision = library.revision();
         if !Arc::ptr_eq(&news.site, &view.news().site) {

@@ -9,10 +9,10 @@ use super::*;
 use crate::api::access::Role;
 use crate::api::error::RequestError;
 use crate::api::request::Done;
-use crate::server::news::Queue;
+use crate::api::role::Me;
 use crate::server::tests::MockCall;
-use crate::site::request::Me;
 use crate::site::request::SiteCall;
+use crate::station::news::Queue;
 use crate::station::request::StationCall;
 use crate::station::request::{ChangeVolume, GetCover, PlanVolumes, VolumePlan};
 use crate::station::songs::Songs;
@@ -27,7 +27,7 @@ use lanradio_wire::command::Refusal;
 /// A server, and what is asked of the node. News are written before anything is said.
 struct Scene {
     server: MpdServer,
-    node: NodeHandle,
+    backend: Backend,
     asked: mpsc::Receiver<String>,
     _waiter: Waiter,
 }
@@ -91,9 +91,9 @@ fn respond(call: MockCall) {
 impl Scene {
     fn new() -> Scene {
         let waiter = Waiter::new().unwrap();
-        let (node, requests) = NodeHandle::new(waiter.waker());
+        let (backend, requests) = Backend::new(waiter.waker());
         let any = (Ipv4Addr::LOCALHOST, 0).into();
-        let server = MpdServer::start(&EventLoop::start().unwrap(), any, node.clone()).unwrap();
+        let server = MpdServer::start(&EventLoop::start().unwrap(), any, backend.clone()).unwrap();
         let (tell, asked) = mpsc::channel();
         let answer = move || {
             for envelope in requests {
@@ -105,7 +105,7 @@ impl Scene {
         thread::spawn("answers", answer).unwrap();
         Scene {
             server,
-            node,
+            backend,
             asked,
             _waiter: waiter,
         }
@@ -113,7 +113,7 @@ impl Scene {
 
     fn write(&self, queue: Queue) {
         let rooms = vec![room("bar", Some(80)), room("hall", Some(40))];
-        self.node.news.write(news(queue, rooms));
+        self.backend.news.write(news(queue, rooms));
     }
 
     /// Somebody who has connected and been greeted.

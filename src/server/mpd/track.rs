@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use super::protocol::{Field, Tagged};
-use crate::server::news::ms_of;
+use crate::api::fields::ms_of;
 use crate::station::songs::{self, track_id};
 use lanradio_catalog::Song;
 use lanradio_wire::TrackId;

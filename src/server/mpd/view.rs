@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use super::database::in_catalog;
 use super::protocol::{Changes, Subsystem};
-use crate::server::news::{News, Queue, Room};
+use crate::station::news::{News, Queue, Room};
 use crate::station::songs::{Song, SongState};
 use lanradio_catalog::{Catalog, SongId};
 use lanradio_core::station::queue::MAX_ENTRIES;

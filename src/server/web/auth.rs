@@ -3,21 +3,27 @@
 //! Nodes and the web page sign their requests; scripts send a password. The check uses only the request head, before the request takes
 //! a connection slot or reaches the node.
 
-use std::cell::RefCell;
 use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use axum::Extension;
 use axum::body::{Body, to_bytes};
+use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request, header};
+use axum::middleware::Next;
 use axum::response::Response;
+use tokio::sync::Mutex;
 
-use super::limiter::is_for_nodes;
-use super::{Limits, content, refused};
 use crate::api::code::ErrorCode;
-use crate::api::handle::NodeHandle;
 use crate::api::http::body;
+use crate::api::http::client::{Client, Shared};
+use crate::api::http::limits::Limits;
+use crate::api::http::response::{content, refused};
 use crate::api::json_list::MAX_LIST_BYTES;
-pub(super) use crate::network::http_client::NONCE;
+use crate::network::http_client::NONCE;
+use crate::outlets::routes::STREAM;
 use crate::timetable::request::MAX_SOUND_FILE_BYTES;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random::{self, RandomError};
@@ -52,46 +58,109 @@ pub(super) enum Access {
 }
 
 impl Access {
-    pub(super) fn has_key(self) -> bool {
+    fn has_key(self) -> bool {
         matches!(self, Access::Password | Access::Signed(_))
+    }
+}
+
+/// The two ends of a request's connection.
+#[derive(Clone, Copy)]
+pub(super) struct Peer {
+    pub(super) from: SocketAddr,
+    /// The local address, which a signature covers.
+    pub(super) at: SocketAddr,
+}
+
+/// The layer that decides a request's [`Access`], and adds that and the [`Client`] to its extensions.
+pub(super) async fn identify(
+    Extension(authenticator): Extension<Arc<Authenticator>>,
+    Extension(peer): Extension<Peer>,
+    request: Request<Body>,
+    next: Next,
+) -> Response {
+    let (mut head, body) = request.into_parts();
+    let access = authenticator.check(&head, peer.at).await;
+    head.extensions.insert(access);
+    head.extensions.insert(Client {
+        shared: Arc::clone(&authenticator.shared),
+        from: peer.from,
+        has_key: access.has_key(),
+    });
+    next.run(Request::from_parts(head, body)).await
+}
+
+/// The layer that refuses a request without access. It also serves nonces, checks signed bodies, and tags the responses to nodes.
+pub(super) async fn enforce(
+    Extension(authenticator): Extension<Arc<Authenticator>>,
+    Extension(access): Extension<Access>,
+    request: Request<Body>,
+    next: Next,
+) -> Response {
+    let shared = &authenticator.shared;
+    let wants_nonce = request.uri().path() == NONCE && request.method() == Method::GET;
+    match access {
+        Access::Refused => {
+            shared.refusals.keyless.fetch_add(1, Ordering::Relaxed);
+            unauthorized()
+        }
+        _ if wants_nonce => {
+            let verifier = authenticator.verifier.lock().await;
+            content(
+                "text/plain",
+                format!("{:x}", verifier.nonce(authenticator.clock.now())),
+            )
+        }
+        Access::Signed(signed) => match with_signed_body(request, signed, shared.limits).await {
+            Some(request) if signed.by == Signer::Node => {
+                tagged(next.run(request).await, signed).await
+            }
+            Some(request) => next.run(request).await,
+            None => refused(
+                ErrorCode::InvalidRequest,
+                "the request body does not match its signature",
+            ),
+        },
+        Access::Public | Access::Guest | Access::Password => next.run(request).await,
     }
 }
 
 /// Authenticates the requests of one server.
 pub(super) struct Authenticator {
-    node: NodeHandle,
-    verifier: RefCell<Verifier>,
+    shared: Arc<Shared>,
+    /// The lock is never contended, because one thread serves all requests. The router demands `Sync`.
+    verifier: Mutex<Verifier>,
     clock: Clock,
 }
 
 impl Authenticator {
-    pub(super) fn new(node: NodeHandle) -> Result<Authenticator, RandomError> {
+    pub(super) fn new(shared: Arc<Shared>) -> Result<Authenticator, RandomError> {
         let verifier = Verifier::new(random::secret()?).into();
         Ok(Authenticator {
-            node,
+            shared,
             verifier,
             clock: Clock::new(),
         })
     }
 
     /// Decides the access for a request that has arrived at the local address `at`.
-    pub(super) fn check<B>(&self, request: &Request<B>, at: SocketAddr) -> Access {
-        let Some(keys) = self.node.keys() else {
+    async fn check(&self, request: &Parts, at: SocketAddr) -> Access {
+        let Some(keys) = self.shared.node.keys() else {
             return Access::Guest;
         };
-        let path = request.uri().path();
-        let method = request.method();
+        let path = request.uri.path();
+        let method = &request.method;
         let reads = [Method::GET, Method::HEAD].contains(method);
         if reads && (PUBLIC_PATHS.contains(&path) || path.starts_with("/page/")) {
             return Access::Public;
         }
         let target = request
-            .uri()
+            .uri
             .path_and_query()
             .map_or(path, |target| target.as_str());
         let signed =
             self.verifier
-                .borrow_mut()
+                .lock()
+                .await
                 .verify(&keys, at, method.as_str(), target, self.clock.now());
         let has =
             |password| bearer(request).is_some_and(|given| keys.has_password(password, given));
@@ -103,8 +172,8 @@ impl Authenticator {
                 Access::Password
             }
             // Anybody may listen, as on the multicast group, because an old internet radio cannot send a key.
-            None if reads && path == crate::station::routes::listening::STREAM => Access::Guest,
-            None if self.node.is_locked()
+            None if reads && path == STREAM => Access::Guest,
+            None if self.shared.node.is_locked()
                 || ["/stop", "/programme", "/dismiss"].contains(&path) =>
             {
                 Access::Refused
@@ -112,39 +181,21 @@ impl Authenticator {
             None => Access::Guest,
         }
     }
-
-    /// Responds to a request, and calls `route` if `access` allows it.
-    pub(super) async fn answer(
-        &self,
-        access: Access,
-        request: Request<Body>,
-        limits: Limits,
-        route: impl AsyncFnOnce(Request<Body>) -> Response,
-    ) -> Response {
-        match access {
-            Access::Refused => unauthorized(),
-            _ if request.uri().path() == NONCE && request.method() == Method::GET => content(
-                "text/plain",
-                format!("{:x}", self.verifier.borrow().nonce(self.clock.now())),
-            ),
-            Access::Signed(signed) => match with_signed_body(request, signed, limits).await {
-                Some(request) if signed.by == Signer::Node => {
-                    tagged(route(request).await, signed).await
-                }
-                Some(request) => route(request).await,
-                None => refused(
-                    ErrorCode::InvalidRequest,
-                    "the request body does not match its signature",
-                ),
-            },
-            Access::Public | Access::Guest | Access::Password => route(request).await,
-        }
-    }
 }
 
-fn bearer<B>(request: &Request<B>) -> Option<&str> {
+/// Whether this is a path that other nodes use to copy music or to hand theirs over.
+pub(super) fn is_for_nodes(path: &str) -> bool {
+    let is_frames = path.starts_with("/tracks/") && !path.ends_with(".opus");
+    is_frames
+        || path.starts_with("/plan/")
+        || path.starts_with("/library/")
+        || path.starts_with("/api/v1/schedule/sounds/")
+        || ["/programme", "/queue"].contains(&path)
+}
+
+fn bearer(request: &Parts) -> Option<&str> {
     let (scheme, password) = request
-        .headers()
+        .headers
         .get(header::AUTHORIZATION)?
         .to_str()
         .ok()?
@@ -198,4 +249,19 @@ async fn tagged(response: Response, signed: Signed) -> Response {
         head.headers.insert(ANSWER_TAG, tag);
     }
     Response::from_parts(head, bytes.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_other_computers_ask_for_is_known_by_its_path() {
+        for path in ["/tracks/00", "/plan/00abcd", "/programme", "/queue"] {
+            assert!(is_for_nodes(path), "{path}");
+        }
+        for path in ["/", "/status", "/tracks/00.opus", "/api/v1/queue"] {
+            assert!(!is_for_nodes(path), "{path}");
+        }
+    }
 }

@@ -3,18 +3,18 @@
 //! Every error is a status with a JSON explanation. hyper answers an unreadable request with a bare status, and a request that times out
 //! with nothing. So whatever hyper writes before the router is called is held back and replaced with a full response.
 
+use std::cell::Cell;
 use std::convert::Infallible;
 use std::io::{self, ErrorKind, IoSlice};
-use std::net::Shutdown;
+use std::net::{Shutdown, SocketAddr};
 use std::pin::Pin;
-use std::rc::Rc;
-use std::sync::atomic::Ordering;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
+use futures_util::FutureExt;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -23,87 +23,49 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_io_timeout::TimeoutStream;
 
-use super::auth::{Access, Authenticator};
-use super::limiter::{Admission, Permit};
-use super::{Client, JSON, Limits, routes};
+use super::limiter::{Slot, TOO_MANY};
+use super::service::HttpService;
 use crate::api::code::ErrorCode;
-use crate::api::http::response::error_json;
-use crate::server::pending::PendingHandle;
+use crate::api::http::limits::Limits;
+use crate::api::http::response::{JSON, error_json};
 use lanradio_sys::system::sockets::give_up_after;
-use lanradio_wire::signature::Signer;
 
 /// How long, and for how many bytes, a client may keep sending after the response. If the connection were closed at once, the client might
 /// never read why it was refused.
 const LINGER: Duration = Duration::from_millis(200);
 const LINGER_BYTES: usize = 1 << 20;
-const TOO_MANY: &str = "too many open connections; close some, or try again later";
 
 /// Serves the one request of a connection.
-pub(super) async fn handle(
-    stream: TcpStream,
-    client: Client,
-    authenticator: Rc<Authenticator>,
-    pending: PendingHandle,
-    admission: Admission,
-) {
-    let limits = client.shared.limits;
-    let refusals = &client.shared.refusals;
+pub(super) async fn handle(stream: TcpStream, from: SocketAddr, service: HttpService, slot: Slot) {
+    let limits = service.shared.limits;
+    let slot = Arc::new(slot);
     let Ok(at) = stream.local_addr() else { return };
     // A client that vanishes times out like one that stops reading.
     give_up_after(&SockRef::from(&stream), limits.idle);
     let mut stream = TimeoutStream::new(stream);
     stream.set_write_timeout(Some(limits.idle));
     let mut stream = Box::pin(stream);
-    // Set once a request has arrived. It holds the request's permit, if any, until the connection ends.
-    let request: Arc<OnceLock<Option<Permit>>> = Arc::default();
+    let has_request = Cell::new(false);
     let mut held_back = Vec::new();
     let held_back_stream = HeldBackStream {
         stream: &mut stream,
-        request: Arc::clone(&request),
+        has_request: &has_request,
         held_back: &mut held_back,
     };
-    let service = service_fn(|incoming: Request<Incoming>| {
-        let authenticator = &authenticator;
-        let access = authenticator.check(&incoming, at);
-        let needs_permit = !matches!(access, Access::Refused | Access::Public);
-        let permit = request.get_or_init(|| match access {
-            Access::Refused | Access::Public => None,
-            Access::Signed(signed) if signed.by == Signer::Node => admission.node_permit(),
-            _ => admission.permit_for(incoming.uri().path()),
-        });
-        let is_full = needs_permit && permit.is_none();
-        match access {
-            Access::Refused => {
-                refusals.keyless.fetch_add(1, Ordering::Relaxed);
-            }
-            _ if permit.is_some() => pending.mark_admitted(),
-            _ => {}
-        }
-        let client = Client {
-            has_key: access.has_key(),
-            ..client.clone()
-        };
-        let same_client = client.clone();
-        let route = async |incoming| routes::route(client, incoming).await;
-        async move {
-            Ok::<_, Infallible>(if is_full {
-                refusals.connection(TOO_MANY)
-            } else {
-                let answer =
-                    async |incoming| authenticator.answer(access, incoming, limits, route).await;
-                super::page::visitors::serve(&same_client, access, incoming.map(Body::new), answer)
-                    .await
-            })
-        }
+    let respond = service_fn(|incoming: Request<Incoming>| {
+        has_request.set(true);
+        let mut request = incoming.map(Body::new);
+        request.extensions_mut().insert(Arc::clone(&slot));
+        service.respond(request, from, at).map(Ok::<_, Infallible>)
     });
     let connection = hyper::server::conn::http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(limits.head)
         .max_buf_size(limits.head_bytes)
         .keep_alive(false)
-        .serve_connection(TokioIo::new(held_back_stream), service);
+        .serve_connection(TokioIo::new(held_back_stream), respond);
     let ended = connection.await;
-    if request.get().is_some() {
+    if has_request.get() {
         match ended {
             Ok(()) => linger(stream.get_ref()).await,
             // Clients may disconnect at any time, so this is not worth a warning.
@@ -192,14 +154,8 @@ fn status_of(answer: &[u8]) -> Option<StatusCode> {
 /// A stream that holds back all writes until a request has reached the router.
 struct HeldBackStream<'a, S> {
     stream: &'a mut S,
-    request: Arc<OnceLock<Option<Permit>>>,
+    has_request: &'a Cell<bool>,
     held_back: &'a mut Vec<u8>,
-}
-
-impl<S> HeldBackStream<'_, S> {
-    fn has_request(&self) -> bool {
-        self.request.get().is_some()
-    }
 }
 
 impl<S: AsyncRead + Unpin> AsyncRead for HeldBackStream<'_, S> {
@@ -218,7 +174,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for HeldBackStream<'_, S> {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        if self.has_request() {
+        if self.has_request.get() {
             return Pin::new(&mut *self.stream).poll_write(context, bytes);
         }
         self.held_back.extend_from_slice(bytes);
@@ -231,7 +187,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for HeldBackStream<'_, S> {
         context: &mut Context<'_>,
         pieces: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        if self.has_request() {
+        if self.has_request.get() {
             return Pin::new(&mut *self.stream).poll_write_vectored(context, pieces);
         }
         self.poll_write(context, pieces.first().map_or(&[], |piece| piece))
@@ -246,7 +202,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for HeldBackStream<'_, S> {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        if self.has_request() {
+        if self.has_request.get() {
             Pin::new(&mut *self.stream).poll_shutdown(context)
         } else {
             Poll::Ready(Ok(()))

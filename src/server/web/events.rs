@@ -9,9 +9,12 @@ use axum::body::Body;
 use axum::extract::Query;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
+use axum::routing::get;
+use axum::{Extension, Router};
 
-use super::{Client, content};
-use crate::server::news::{News, Watcher};
+use super::pace::RateLimiter;
+use crate::api::http::response::content;
+use crate::station::news::{News, NewsBoard, Watcher};
 use crate::station::songs::Selection;
 use lanradio_sys::clock::Clock;
 
@@ -25,19 +28,24 @@ const ALIVE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The events that a client gets only if it asks for them.
 #[derive(serde::Deserialize)]
-pub(super) struct Topics {
+struct Topics {
     site: Option<String>,
 }
 
-/// `GET /api/v1/events`.
-pub(super) async fn events(
-    client: Client,
+/// The route of the event stream.
+pub(super) fn routes() -> Router {
+    Router::new().route("/api/v1/events", get(events))
+}
+
+async fn events(
+    Extension(news): Extension<NewsBoard>,
+    Extension(pace): Extension<Arc<RateLimiter>>,
     Query(selection): Query<Selection>,
     Query(topics): Query<Topics>,
 ) -> Response {
     let reader = Reader {
-        watcher: client.shared.node.news.watch(),
-        client,
+        watcher: news.watch(),
+        pace,
         selection,
         wants_site: topics.site.is_some(),
         known: None,
@@ -46,7 +54,7 @@ pub(super) async fn events(
     };
     let pieces = futures_util::stream::unfold(reader, |mut reader| async {
         let piece = reader.next_piece().await?;
-        reader.client.shared.pace.acquire(piece.len()).await;
+        reader.pace.acquire(piece.len()).await;
         Some((Ok::<_, Infallible>(piece), reader))
     });
     let mut response = content("text/event-stream", Body::from_stream(pieces));
@@ -61,7 +69,7 @@ type Pieces = Box<dyn Iterator<Item = Vec<u8>> + Send + Sync>;
 
 /// One client of the stream. A slow one skips the changes that happen while it reads an event.
 struct Reader {
-    client: Client,
+    pace: Arc<RateLimiter>,
     watcher: Watcher,
     selection: Selection,
     wants_site: bool,

@@ -8,18 +8,27 @@ use std::net::IpAddr;
 
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
-use axum::response::Response;
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
 
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
+use crate::api::http::client::Client;
 
-/// The header with which a client shows that the request does not come from a plain HTML form.
-const NOT_A_FORM_HEADER: &str = "x-lanradio";
 /// Domains that are reserved for local networks, so nobody can register a name in them on the internet.
 const LOCAL_DOMAINS: [&str; 4] = [".local", ".lan", ".internal", ".home.arpa"];
 
+/// The layer that refuses requests from foreign web sites, and restricts what browsers do with every response.
+pub(super) async fn protect(client: Client, request: Request, next: Next) -> Response {
+    let response = match check(&request, &client.shared.node.names) {
+        Ok(()) => next.run(request).await,
+        Err(error) => error.into_response(),
+    };
+    with_security_headers(response)
+}
+
 /// Adds the headers that restrict what a browser does with a response.
-pub(crate) fn with_security_headers(mut response: Response) -> Response {
+fn with_security_headers(mut response: Response) -> Response {
     // The web page and the stream have policies of their own.
     for (name, value) in [
         (
@@ -38,7 +47,7 @@ pub(crate) fn with_security_headers(mut response: Response) -> Response {
 }
 
 /// Refuses a request that a foreign web site may have sent.
-pub(crate) fn check(request: &Request, names: &[String]) -> Result<(), RequestError> {
+fn check(request: &Request, names: &[String]) -> Result<(), RequestError> {
     let headers = request.headers();
     let named = request.uri().authority().map(|name| name.as_str());
     let mut hosts = all(headers, &header::HOST).chain(named);
@@ -54,15 +63,6 @@ pub(crate) fn check(request: &Request, names: &[String]) -> Result<(), RequestEr
         return Err(RequestError::Forbidden(
             "other web sites cannot make changes; use this computer's own web page, or a client such as curl",
         ));
-    }
-    Ok(())
-}
-
-/// Refuses an upload that a plain HTML form could have sent.
-pub(crate) fn check_upload(headers: &HeaderMap) -> Result<(), RequestError> {
-    if is_form(headers) && !headers.contains_key(NOT_A_FORM_HEADER) {
-        let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
-        return Err(RequestError::new(ErrorCode::UnsupportedMediaType, why));
     }
     Ok(())
 }
@@ -99,23 +99,6 @@ fn is_from_here(headers: &HeaderMap) -> bool {
         })
     };
     all(headers, &header::ORIGIN).all(is_host)
-}
-
-/// Whether the body has a type that a plain HTML form can send. Old browsers submit forms to any host without an `Origin` header.
-pub(crate) fn is_form(headers: &HeaderMap) -> bool {
-    const FORMS: [&str; 3] = [
-        "application/x-www-form-urlencoded",
-        "multipart/form-data",
-        "text/plain",
-    ];
-    let essence = |kind: &str| {
-        kind.split(';')
-            .next()
-            .unwrap_or_default()
-            .trim()
-            .to_lowercase()
-    };
-    all(headers, &header::CONTENT_TYPE).any(|kind| FORMS.contains(&essence(kind).as_str()))
 }
 
 #[cfg(test)]
@@ -177,17 +160,5 @@ mod tests {
             let is_from_here = is_from_here(&headers(host, origin));
             assert_eq!(is_from_here, is_fine, "{origin:?}");
         }
-    }
-
-    #[test]
-    fn what_a_plain_form_can_send_is_known_by_its_type() {
-        let of = |kind: &str| {
-            let mut headers = HeaderMap::new();
-            headers.insert(header::CONTENT_TYPE, kind.parse().unwrap());
-            is_form(&headers)
-        };
-        assert!(of("text/plain; charset=utf-8") && of("Multipart/Form-Data;boundary=x"));
-        assert!(of("application/x-www-form-urlencoded"));
-        assert!(!of("application/json") && !of("audio/mpeg") && !is_form(&HeaderMap::new()));
     }
 }

@@ -6,11 +6,71 @@
 
 use std::collections::HashMap;
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, OnceLock};
 
+use axum::Extension;
+use axum::extract::Request;
+use axum::middleware::Next;
+use axum::response::Response;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::Limits;
+use super::auth::{Access, is_for_nodes};
+use crate::api::code::ErrorCode;
+use crate::api::http::client::Client;
+use crate::api::http::limits::Limits;
+use crate::api::http::response::refused;
+use crate::outlets::routes::STREAM;
+use crate::server::pending::PendingHandle;
+use lanradio_wire::signature::Signer;
+
+/// The explanation for a client that exceeds a limit.
+pub(super) const TOO_MANY: &str = "too many open connections; close some, or try again later";
+
+/// A connection's share of the limits. The connection owns it, so its permit lasts until the whole response is sent.
+pub(super) struct Slot {
+    admission: Admission,
+    pending: PendingHandle,
+    permit: OnceLock<Permit>,
+}
+
+impl Slot {
+    pub(super) fn new(admission: Admission, pending: PendingHandle) -> Slot {
+        Slot {
+            admission,
+            pending,
+            permit: OnceLock::new(),
+        }
+    }
+}
+
+/// The layer that takes a permit from the pool for this kind of request, and refuses the request if that pool is exhausted.
+pub(super) async fn limit(
+    client: Client,
+    Extension(access): Extension<Access>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let Some(slot) = request.extensions().get::<Arc<Slot>>() else {
+        return next.run(request).await;
+    };
+    let permit = match access {
+        Access::Refused | Access::Public => return next.run(request).await,
+        Access::Signed(signed) if signed.by == Signer::Node => slot.admission.node_permit(),
+        _ => slot.admission.permit_for(request.uri().path()),
+    };
+    let Some(permit) = permit else {
+        client
+            .shared
+            .refusals
+            .connections
+            .fetch_add(1, Ordering::Relaxed);
+        return refused(ErrorCode::Busy, TOO_MANY);
+    };
+    slot.permit.get_or_init(|| permit);
+    slot.pending.mark_admitted();
+    next.run(request).await
+}
 
 /// One semaphore for each kind of client.
 #[derive(Debug)]
@@ -37,24 +97,24 @@ impl Pool {
 }
 
 /// The connection limits of one server: in total, and for each address.
-pub(crate) struct ConnectionLimiter {
+pub(in crate::server) struct ConnectionLimiter {
     limits: Limits,
     all: Arc<Pool>,
     by_address: HashMap<IpAddr, Arc<Pool>>,
 }
 
 /// A permit from the pool of the client's address, and one from the server's pool.
-pub(super) type Permit = (OwnedSemaphorePermit, OwnedSemaphorePermit);
+type Permit = (OwnedSemaphorePermit, OwnedSemaphorePermit);
 
 /// An admitted connection. It counts against the connection limit until it is dropped.
-pub(crate) struct Admission {
+pub(in crate::server) struct Admission {
     own: Arc<Pool>,
     all: Arc<Pool>,
     _permit: Permit,
 }
 
 impl ConnectionLimiter {
-    pub(crate) fn new(limits: Limits) -> ConnectionLimiter {
+    pub(in crate::server) fn new(limits: Limits) -> ConnectionLimiter {
         ConnectionLimiter {
             limits,
             all: Pool::new(limits, |count| count),
@@ -63,7 +123,7 @@ impl ConnectionLimiter {
     }
 
     /// Admits a new connection; `None` if the server or the address is at its limit.
-    pub(crate) fn admit(&mut self, from: IpAddr) -> Option<Admission> {
+    pub(in crate::server) fn admit(&mut self, from: IpAddr) -> Option<Admission> {
         self.by_address
             .retain(|_, pool| Arc::strong_count(pool) > 1);
         let half = || Pool::new(self.limits, |count| count.div_ceil(2));
@@ -80,16 +140,16 @@ impl ConnectionLimiter {
 
 impl Admission {
     /// A permit from the nodes' pool, for any request that a node has signed.
-    pub(super) fn node_permit(&self) -> Option<Permit> {
+    fn node_permit(&self) -> Option<Permit> {
         take(&self.own.nodes, &self.all.nodes)
     }
 
     /// A permit from the pool that serves `path`; `None` if that pool is exhausted.
-    pub(super) fn permit_for(&self, path: &str) -> Option<Permit> {
+    fn permit_for(&self, path: &str) -> Option<Permit> {
         let (own, all) = (&self.own, &self.all);
         match path {
             "/api/v1/events" => take(&own.pages, &all.pages),
-            crate::station::routes::listening::STREAM => take(&own.streams, &all.streams),
+            STREAM => take(&own.streams, &all.streams),
             path if is_for_nodes(path) => take(&own.nodes, &all.nodes),
             _ => take(&own.people, &all.people),
         }
@@ -99,16 +159,6 @@ impl Admission {
 fn take(own: &Arc<Semaphore>, all: &Arc<Semaphore>) -> Option<Permit> {
     let own = Arc::clone(own).try_acquire_owned().ok()?;
     Some((own, Arc::clone(all).try_acquire_owned().ok()?))
-}
-
-/// Whether this is a path that other nodes use to copy music or to hand theirs over.
-pub(super) fn is_for_nodes(path: &str) -> bool {
-    let is_frames = path.starts_with("/tracks/") && !path.ends_with(".opus");
-    is_frames
-        || path.starts_with("/plan/")
-        || path.starts_with("/library/")
-        || path.starts_with("/api/v1/schedule/sounds/")
-        || ["/programme", "/queue"].contains(&path)
 }
 
 #[cfg(test)]
@@ -140,15 +190,5 @@ mod tests {
         assert!(others.iter().all(Option::is_some), "they have their own");
         drop((visitors, of_a));
         assert!(from_c.permit_for(page).is_some() && limiter.admit(a).is_some());
-    }
-
-    #[test]
-    fn what_other_computers_ask_for_is_known_by_its_path() {
-        for path in ["/tracks/00", "/plan/00abcd", "/programme", "/queue"] {
-            assert!(is_for_nodes(path), "{path}");
-        }
-        for path in ["/", "/status", "/tracks/00.opus", "/api/v1/queue"] {
-            assert!(!is_for_nodes(path), "{path}");
-        }
     }
 }

@@ -6,8 +6,6 @@
 //! Their folder is named after their digest, so browsers can cache them and never mix two releases. The content security policy allows no
 //! inline code, so HTML in a title cannot run even if a module fails to treat it as text.
 
-pub(super) mod visitors;
-
 use std::net::SocketAddr;
 use std::sync::LazyLock;
 
@@ -20,9 +18,10 @@ use axum::routing::get;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::Deserialize;
 
-use super::{Client, content, refused};
 use crate::api::code::ErrorCode;
-use crate::cli::qr_code;
+use crate::api::http::client::Client;
+use crate::api::http::response::{content, refused};
+use crate::server::qr_code;
 
 /// `connect-src http:` lets the page reach another node when its own is gone.
 const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; \
@@ -105,13 +104,17 @@ static FOLDER: LazyLock<String> = LazyLock::new(|| {
     format!("/page/{}", &digest.finalize().to_hex()[..12])
 });
 
-/// The routes of the page's modules and style.
+/// The routes of the page and its files.
 pub(super) fn routes() -> Router {
-    Router::new().route("/page/{digest}/{*name}", get(file))
+    Router::new()
+        .route("/", get(page))
+        .route("/qr.svg", get(qr_code))
+        .route("/opus-decoder.js", get(decoder))
+        .route("/page/{digest}/{*name}", get(file))
 }
 
 /// `GET /`.
-pub(super) async fn page(client: Client) -> Response {
+async fn page(client: Client) -> Response {
     let headers = [
         (header::CONTENT_SECURITY_POLICY, POLICY),
         (header::CACHE_CONTROL, "no-store"),
@@ -197,17 +200,17 @@ fn without_comments(source: &str) -> String {
 }
 
 /// `GET /opus-decoder.js`: libopus as WebAssembly, which the page loads when the user starts to listen. Its licence is beside the file.
-pub(super) async fn decoder() -> Response {
+async fn decoder() -> Response {
     content(JAVASCRIPT, include_str!("page/opus-decoder.min.js"))
 }
 
 #[derive(Deserialize)]
-pub(super) struct QrQuery {
+struct QrQuery {
     address: SocketAddr,
 }
 
 /// `GET /qr.svg?address=192.0.2.7:7777`: the address of a web page as a QR code.
-pub(super) async fn qr_code(query: Result<Query<QrQuery>, QueryRejection>) -> Response {
+async fn qr_code(query: Result<Query<QrQuery>, QueryRejection>) -> Response {
     let svg = query
         .ok()
         .and_then(|Query(query)| qr_code::svg(&format!("http://{}", query.address)));

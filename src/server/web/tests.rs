@@ -11,15 +11,16 @@ use std::net::TcpStream;
 
 use super::*;
 use crate::announce::request::ClipCall;
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::json_list::JsonList;
 use crate::api::request::{Call, Done};
 use crate::key::passphrase::Passphrase;
 use crate::monitor::status::Role;
 use crate::network::http_client::{self, FetchError, Home, Job, fetch};
-use crate::server::news::{News, Queue, Room, Rooms};
 use crate::server::tests::MockCall;
 use crate::sources::upload::uploads::{Place, Progress};
+use crate::station::news::{News, Queue, Room, Rooms};
 use crate::station::request::StationCall;
 use crate::station::request::*;
 use crate::station::songs::Songs;
@@ -74,9 +75,9 @@ fn serve_behind(
 ) -> HttpServer {
     let waiter = Waiter::new().unwrap();
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
-    let (node, requests) = NodeHandle::new(waiter.waker());
-    let node = node.with_passphrase(passphrase, false);
-    let server = HttpServer::start(&EventLoop::start().unwrap(), any, node, limits).unwrap();
+    let (mut backend, requests) = Backend::new(waiter.waker());
+    backend.node = backend.node.with_passphrase(passphrase, false);
+    let server = HttpServer::start(&EventLoop::start().unwrap(), any, backend, limits).unwrap();
     thread::spawn("answers", move || {
         requests
             .iter()

@@ -6,12 +6,12 @@ use crate::site::report::{Report, Room, Speaker};
 use lanradio_sys::terminal::sanitize;
 
 /// What stands for the unnamed station in the table and on the command line.
-pub(super) const UNNAMED: &str = "-";
+pub(crate) const UNNAMED: &str = "-";
 /// The number of digits of an id that are shown. Commands accept this prefix in place of the whole id.
 const ID_DIGITS: usize = 8;
 
 /// One line for each speaker, and then one for each station.
-pub(super) fn table(report: &Report) -> String {
+pub(crate) fn table(report: &Report) -> String {
     if report.rooms.is_empty() {
         return "no rooms; run lanradio listen on a computer with speakers\n".into();
     }

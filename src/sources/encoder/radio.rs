@@ -13,9 +13,11 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use super::{Encoded, Encoding};
-use crate::sources::ffmpeg::{self, OpenError};
+use crate::address::shown;
+use crate::sources::ffmpeg;
+use crate::sources::ffmpeg::OpenError;
 use crate::sources::item::Item;
-use crate::sources::radio::{self, Label, Listener, RadioError, StreamEvent, Tuned, Tuner};
+use crate::sources::radio::{Label, Listener, RadioError, StreamEvent, Tuned, Tuner};
 use lanradio_media::source::SourceError;
 use lanradio_sys::thread;
 use lanradio_wire::TrackId;
@@ -63,7 +65,7 @@ pub(super) fn encode(
     encoding: Encoding,
     to: &Sender<Encoded>,
 ) -> Sent {
-    let name = radio::shown(&item.path.to_string_lossy());
+    let name = shown(&item.path.to_string_lossy());
     let (label_to, labels) = bounded(1);
     let mut session = Session {
         item,

@@ -6,10 +6,9 @@
 use std::time::Duration;
 
 use super::playlists::text::Text;
+use crate::error::music::{CueError, MAX_CUE_TRACKS};
 use lanradio_media::tags::clean;
 
-/// A CD has up to 99 tracks, but sheets for audio books and DJ sets use three digits.
-const MAX_TRACKS: usize = 999;
 /// Times are given in minutes, seconds and CD sectors.
 const SECTORS_PER_SECOND: u32 = 75;
 
@@ -42,20 +41,6 @@ pub(super) struct Track {
     pub(super) end: Option<Duration>,
 }
 
-/// Why a cue sheet cannot be used.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub enum CueError {
-    /// The track with this number lacks a start, or starts before its predecessor.
-    #[error("track {0} needs a FILE and an INDEX 01 that is later than the previous track's")]
-    BadTrack(usize),
-    /// It has no tracks, or only data tracks.
-    #[error("it has no audio tracks")]
-    Empty,
-    /// It has too many tracks.
-    #[error("it has more than {MAX_TRACKS} tracks")]
-    TooLong,
-}
-
 /// A `TRACK` command and what follows it.
 #[derive(Default)]
 struct Draft {
@@ -81,7 +66,7 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Sheet, CueError> {
         let number = drafts.len();
         match (&command[..], drafts.last_mut()) {
             (b"FILE", _) => file = Some(file_name(&text.decode(value)).to_owned()),
-            (b"TRACK", _) if number == MAX_TRACKS => return Err(CueError::TooLong),
+            (b"TRACK", _) if number == MAX_CUE_TRACKS => return Err(CueError::TooLong),
             (b"TRACK", _) => {
                 let mut draft = Draft::default();
                 draft.track.number = number + 1;
@@ -219,7 +204,7 @@ mod tests {
             assert_eq!(parse(sheet.as_bytes()).unwrap_err(), CueError::BadTrack(2));
         }
         assert_eq!(parse(b"not a sheet").unwrap_err(), CueError::Empty);
-        let endless = "TRACK 01 AUDIO\n".repeat(MAX_TRACKS + 1);
+        let endless = "TRACK 01 AUDIO\n".repeat(MAX_CUE_TRACKS + 1);
         assert_eq!(parse(endless.as_bytes()).unwrap_err(), CueError::TooLong);
     }
 }

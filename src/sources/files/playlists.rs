@@ -13,6 +13,7 @@ mod xml;
 use std::path::Path;
 
 use super::names::{has_extension, has_scheme};
+pub use crate::error::music::PlaylistError;
 use text::Text;
 
 /// The format of a playlist.
@@ -41,17 +42,6 @@ pub struct Entry {
     pub artist: Option<String>,
     /// Locations to try if `location` fails. They may be entries in their own right, too.
     pub mirrors: Vec<Vec<u8>>,
-}
-
-/// Why a playlist cannot be used.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub enum PlaylistError {
-    /// It exceeds the caller's limit.
-    #[error("the playlist has more than {0} entries; use a shorter one")]
-    TooLong(usize),
-    /// The root element of its format is missing.
-    #[error("this is not an XSPF, ASX or WPL playlist; export it again, or as M3U")]
-    Malformed,
 }
 
 impl Kind {

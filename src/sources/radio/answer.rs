@@ -5,10 +5,10 @@
 use std::io::Read;
 use std::path::Path;
 
-use super::address::Address;
 use super::connection::{Client, Connection, Extent};
 use super::error::RadioError;
 use super::socket::ANSWER_TIMEOUT;
+use crate::address::Address;
 use crate::sources::files::playlists::{self, Kind};
 use lanradio_sys::clock::Clock;
 

@@ -4,7 +4,6 @@ use std::io::{self, BufReader, Cursor, ErrorKind, Read};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::address::Address;
 use super::cookies::Cookies;
 use super::error::RadioError;
 use super::http::{Body, Head};
@@ -13,6 +12,7 @@ use super::proxy::Proxies;
 use super::reach::Reach;
 use super::socket::{self, Socket, USER_AGENT};
 use super::title;
+use crate::address::Address;
 use lanradio_media::tags::Tags;
 
 /// The same limit as in browsers.

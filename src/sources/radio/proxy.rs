@@ -2,8 +2,8 @@
 
 use std::net::IpAddr;
 
-use super::address::Address;
 use super::error::RadioError;
+use crate::address::Address;
 
 /// The variables for each scheme, in order of precedence.
 const FOR_HTTP: [&str; 4] = ["http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"];

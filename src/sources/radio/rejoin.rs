@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::address::Address;
 use super::answer::{Answer, fetch};
 use super::connection::{Client, Connection, Extent};
 use super::error::RadioError;
 use super::history::History;
 use super::mirrors::race;
+use crate::address::Address;
 
 /// Short enough to try several mirrors with the audio that is still buffered after a stall.
 const HEAD_START: Duration = Duration::from_millis(400);

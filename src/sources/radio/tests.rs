@@ -10,6 +10,7 @@ use std::sync::Arc;
 use crossbeam_channel::{Receiver, unbounded};
 
 use super::*;
+use crate::address::shown;
 use crate::sources::item::Item;
 use lanradio_sys::thread;
 

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
-use super::address::Address;
 use super::answer::{Answer, Entry, Hls, MAX_MIRRORS, fetch};
 use super::connection::{Client, Extent};
 use super::error::RadioError;
@@ -14,6 +13,7 @@ use super::proxy::Proxies;
 use super::reach::Reach;
 use super::rejoin::Link;
 use super::stream::{Listener, Route, Stream};
+use crate::address::Address;
 
 /// The maximum number of playlists that one address may lead to.
 const MAX_LISTS: usize = 8;

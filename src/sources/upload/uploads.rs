@@ -4,7 +4,7 @@ use serde::Serialize;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::spool::Spool;
-use crate::server::news::as_text;
+use crate::api::fields::as_text;
 use lanradio_core::station::queue;
 use lanradio_wire::TrackId;
 

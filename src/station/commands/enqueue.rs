@@ -4,11 +4,11 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::client::site as client;
+use crate::client::site::ask_and_parse as ask;
 use crate::console::{Console, title_of};
 use crate::error::AppError;
 use crate::network::session::Session;
-use crate::runtime::commands::send::Place;
+use crate::station::participant::Place;
 use lanradio_sys::random;
 use lanradio_sys::terminal::sanitize;
 
@@ -62,28 +62,6 @@ pub(crate) fn undo(session: &mut Session, console: &mut dyn Console) -> Result<(
     let added = post(session, "undo", json!({}))?;
     report("put back", &added, console);
     Ok(())
-}
-
-/// Asks any node of the site, and parses its answer.
-///
-/// # Errors
-/// If no node is running, the request is refused, or the answer cannot be parsed.
-pub(crate) fn ask<T: serde::de::DeserializeOwned>(
-    session: &mut Session,
-    path: &str,
-    body: Option<Value>,
-) -> Result<T, AppError> {
-    let bytes = client::ask(session, path, body)?.ok_or_else(|| {
-        AppError::Refused(
-            "no computer runs lanradio here; start one with lanradio listen --library FOLDER"
-                .into(),
-        )
-    })?;
-    serde_json::from_slice(&bytes).map_err(|error| {
-        AppError::Refused(format!(
-            "the answer cannot be read ({error}); update lanradio on all computers"
-        ))
-    })
 }
 
 fn post(session: &mut Session, command: &str, mut body: Value) -> Result<Added, AppError> {

@@ -9,13 +9,14 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::leader::{QUEUE, Unanswered, ask_leader, parse, verbatim};
+use crate::client::leader::QUEUE;
+use crate::client::leader::{Unanswered, ask_leader, parse, verbatim};
 use crate::console::{Console, title_of};
 use crate::error::AppError;
 use crate::monitor::health_details::of_length;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
-use crate::server::news::Queue;
+use crate::station::news::Queue;
 use crate::station::songs::SongState;
 use lanradio_sys::random;
 use lanradio_sys::sockets::Join;

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::leader::Unanswered;
 use super::queue::{ask, get};
 use crate::api::error::RequestError;
+use crate::client::leader::Unanswered;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{NodeStatus, StationStatus};

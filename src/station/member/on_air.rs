@@ -3,7 +3,7 @@
 //! A frame comes from the player if it has one, and otherwise from the plan.
 
 use super::Member;
-use crate::outlets::on_air::SILENT_PACKET;
+use crate::station::request::SILENT_PACKET;
 use crate::station::request::{GetOnAir, OnAir};
 use lanradio_core::station::timeline::KEPT_FRAMES;
 use lanradio_media::mixer::Desk;

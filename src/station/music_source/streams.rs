@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
+use crate::address::shown;
 use crate::api::error::RequestError;
 use crate::sources::item::Item;
-use crate::sources::radio::{Reach, shown};
+use crate::sources::radio::Reach;
 use lanradio_core::station::queue::{Label, SourceId};
 
 /// An address that has arrived over the network.

@@ -10,8 +10,8 @@ use crossbeam_channel::{Receiver, TryRecvError};
 
 use super::MusicSource;
 use super::scheduling::MINUTE;
+use crate::api::fields::ms_of;
 use crate::library::service::Input;
-use crate::server::news::ms_of;
 use crate::sources::item::Item;
 use crate::sources::song_list::{Found, Songs};
 use crate::sources::upload::spool::{MAX_SPOOL_BYTES, MAX_SPOOLS, Spool};

@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use super::{Participant, Phase, Role};
 use crate::console::{Kind, Status, title_of};
-use crate::events::StatsState;
 use crate::monitor::health_details::clock;
 use crate::monitor::listener_health::{audience, silenced, trouble};
+use crate::monitor::stats::StatsState;
 use crate::monitor::status::Unavailable;
 use crate::notice::{Notice, Stats};
 use crate::output::device::feed::InStep;
-use crate::station::listing::unavailable;
 use lanradio_core::playout::Statistics;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::FRAME;
@@ -126,7 +125,7 @@ impl Participant {
         if node.followed_term().is_some() && !node.plan().has_whole_queue() {
             return;
         }
-        let now = unavailable(node);
+        let now = Unavailable::of(node);
         let before = std::mem::replace(&mut self.reported.unavailable, now);
         let is_on_air = node.followed_term().is_some();
         let has_warned = self.reported.has_warned_of_unavailable;

@@ -3,29 +3,26 @@
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::HeaderMap;
-use futures_util::future::join;
 use serde::Deserialize;
-use serde_json::json;
 
-use crate::announce::request::CancelClips;
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
+use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::client::Client;
-use crate::api::http::response::{HttpResult, json};
+use crate::api::http::response::HttpResult;
+use crate::api::http::response::json;
+use crate::api::volume;
 use crate::station::request::{ChangeQueue, ChangeVolume};
 use crate::station::songs::track_id;
-use lanradio_sys::random;
+use crate::station::volumes;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::ids::FRAME_MICROS;
-use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
 
-/// The largest body of a command.
-pub(crate) const MAX_BYTES: usize = 1_024;
 /// The furthest seek: a year, as on the command line and in MPD. Nodes drop commands that go far beyond it.
 const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
 /// The names of the commands.
-pub(crate) const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
+pub(super) const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
 
 /// The JSON body of a command.
 #[derive(Debug, Default, Deserialize)]
@@ -47,19 +44,20 @@ struct CommandBody {
 }
 
 /// `POST /api/v1/{command}`.
-pub(crate) async fn command(
+pub(super) async fn command(
     client: Client,
     Path(name): Path<String>,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    let given: CommandBody = arguments(&client, &headers, body, MAX_BYTES).await?;
-    let number = number(given.id.as_deref())?;
+    let given: CommandBody = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
+    let number = command_number(given.id.as_deref())?;
     if name != "volume" {
         let change = change(&name, &given).map_err(RequestError::Invalid)?;
         return client.call_for_json(ChangeQueue { number, change }).await;
     }
-    let change = volume(given.percent, given.by, given.muted).map_err(RequestError::Invalid)?;
+    let change =
+        volume::change(given.percent, given.by, given.muted).map_err(RequestError::Invalid)?;
     match (given.all, given.room) {
         (false, room) => {
             client
@@ -73,78 +71,12 @@ pub(crate) async fn command(
         (true, None) => {
             let timeout = client.shared.limits.command;
             Ok(json(
-                &client
-                    .node()
-                    .change_all_volumes(number, change, client.from, timeout)
-                    .await?,
+                &volumes::change_all(&client.node(), number, change, client.from, timeout).await?,
             ))
         }
         (true, Some(_)) => Err(RequestError::Invalid(
             "volume takes either room or all, not both".into(),
         )),
-    }
-}
-
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-struct CancelArguments {
-    id: Option<String>,
-    announcement: Option<String>,
-}
-
-/// `POST /api/v1/announce/cancel`.
-pub(crate) async fn cancel(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
-    let CancelArguments { id, announcement } =
-        arguments(&client, &headers, body, MAX_BYTES).await?;
-    let number = number(id.as_deref())?;
-    let only = match announcement.as_deref().map(track_id) {
-        Some(None) => {
-            return Err(RequestError::Invalid(
-                "announcement must be an id from POST /api/v1/announce".into(),
-            ));
-        }
-        only => only.flatten(),
-    };
-    let node = client.node();
-    let timeout = client.shared.limits.command;
-    let in_stream = node.cancel_announcements(number, only, client.from, timeout);
-    let clips = node.call(CancelClips(only), client.from, timeout);
-    let cancelled = match join(in_stream, clips).await {
-        (Ok(count), Ok(clips)) => count + clips,
-        // There was only a clip to cancel.
-        (Err(error), Ok(clips)) if clips > 0 && error != RequestError::CannotCancel => clips,
-        (in_stream, _) => in_stream?,
-    };
-    Ok(json(&json!({ "done": true, "cancelled": cancelled })))
-}
-
-/// The change that a volume command's arguments ask for.
-pub(crate) fn volume(
-    percent: Option<u16>,
-    by: Option<i16>,
-    muted: Option<bool>,
-) -> Result<VolumeChange, String> {
-    let most = MAX_VOLUME;
-    match (percent, by, muted) {
-        (Some(percent), None, Some(true)) if percent <= most => Ok(VolumeChange::MutedAt(percent)),
-        (Some(percent), None, _) if percent <= most => Ok(VolumeChange::To(percent)),
-        (None, Some(by), None) if by.unsigned_abs() <= most => Ok(VolumeChange::By(by)),
-        (None, None, Some(is_muted)) => Ok(VolumeChange::Mute(is_muted)),
-        _ => Err(format!(
-            "volume needs one of these: percent (0 to {most}), by (a positive or negative step), or muted (true or false)"
-        )),
-    }
-}
-
-/// The number of a command with this `id`, or else a random one.
-pub(crate) fn number(id: Option<&str>) -> HttpResult<u64> {
-    match id {
-        Some(id) => u64::from_str_radix(id, 16).map_err(|_| {
-            RequestError::Invalid(
-                "id must be a random number of up to 16 hexadecimal digits".into(),
-            )
-        }),
-        None => random::node_id().map_err(|error| RequestError::System(error.to_string())),
     }
 }
 

@@ -13,7 +13,7 @@ use crate::station::request::GetCover;
 use crate::station::songs::track_id;
 
 /// A song's picture never changes, so browsers may cache it.
-pub(crate) async fn cover(client: Client, Path(song): Path<String>) -> HttpResult {
+pub(super) async fn cover(client: Client, Path(song): Path<String>) -> HttpResult {
     let why = "a song id has 32 hexadecimal digits; GET /api/v1/queue lists the ids";
     let song = track_id(&song).ok_or_else(|| RequestError::new(ErrorCode::NoArtwork, why))?;
     let picture = client.call(GetCover(song)).await?;

@@ -5,13 +5,14 @@ use axum::extract::Path;
 use axum::http::HeaderMap;
 use serde::Deserialize;
 
-use super::commands::{MAX_BYTES, number};
+use super::remote::forward_command;
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
+use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
 use crate::library::request::{Added, Choice, Enqueue, EnqueueAt, Undo, When};
-use crate::site::routes::{forward_command, station_name};
+use crate::site::routes::station_name;
 use crate::station::songs::track_id;
 use lanradio_catalog::{AlbumId, SongId};
 use lanradio_core::station::queue::EntryId;
@@ -43,13 +44,13 @@ struct UndoArguments {
 }
 
 /// `POST /api/v1/enqueue`.
-pub(crate) async fn here(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+pub(super) async fn here(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
     let given = arguments(&client, &headers, body, client.shared.limits.body_bytes).await?;
     Ok(json(&Added::from(client.call(to_request(given)?).await?)))
 }
 
 /// `POST /api/v1/stations/{station}/enqueue`.
-pub(crate) async fn at_station(
+pub(super) async fn at_station(
     client: Client,
     Path(station): Path<String>,
     headers: HeaderMap,
@@ -64,14 +65,14 @@ pub(crate) async fn at_station(
 }
 
 /// `POST /api/v1/undo`.
-pub(crate) async fn undo(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
-    let UndoArguments { id } = arguments(&client, &headers, body, MAX_BYTES).await?;
-    let number = number(id.as_deref())?;
+pub(super) async fn undo(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+    let UndoArguments { id } = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
+    let number = command_number(id.as_deref())?;
     Ok(json(&Added::from(client.call(Undo { number }).await?)))
 }
 
 /// `POST /api/v1/stations/{station}/undo`.
-pub(crate) async fn undo_at_station(
+pub(super) async fn undo_at_station(
     client: Client,
     Path(station): Path<String>,
     headers: HeaderMap,
@@ -109,7 +110,7 @@ fn to_request(given: Arguments) -> HttpResult<Enqueue> {
         shuffle: given.shuffle,
         repeat: given.repeat,
         guest: given.guest,
-        ..Enqueue::new(number(given.id.as_deref())?, choice)
+        ..Enqueue::new(command_number(given.id.as_deref())?, choice)
     })
 }
 

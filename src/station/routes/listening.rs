@@ -1,90 +1,18 @@
-//! Listening over HTTP.
-//!
-//! Any media player can open the Ogg stream, which runs a few seconds behind. The web page plays in sync: it fetches packets ahead of
-//! time and reads the station clock.
+//! The routes by which the web page plays in sync: it fetches packets ahead of time, and reads the station clock.
 
-use std::convert::Infallible;
-
-use axum::body::Body;
 use axum::extract::Query;
-use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::api::error::RequestError;
 use crate::api::http::client::Client;
-use crate::api::http::response::{BLOCKS, HttpResult, content, json};
-use crate::outlets::on_air::OggStream;
+use crate::api::http::response::{BLOCKS, HttpResult, NO_STORE, content, json};
 use crate::station::request::GetOnAir;
 use lanradio_wire::{Slot, StationId};
 
-/// The path of the stream.
-pub(crate) const STREAM: &str = "/stream.opus";
-/// The length that is reported to clients that need one: two years at 128 kbit/s.
-const NOMINAL_LENGTH: u64 = 1 << 40;
-/// These user agents send `bytes=0-` to learn whether they can seek. Given a 206 response, they would seek to the last Ogg page.
-const SEEKING_AGENTS: [&str; 6] = ["Lavf", "VLC", "mpv", "GStreamer", "Chrome", "Firefox"];
-const NO_STORE: [(header::HeaderName, &str); 1] = [(header::CACHE_CONTROL, "no-store")];
-/// A browser opens the stream in a player page of its own, which is subject to this response's policy and loads the stream again.
-const MEDIA_POLICY: [(header::HeaderName, &str); 1] = [(
-    header::CONTENT_SECURITY_POLICY,
-    "default-src 'none'; media-src 'self'; frame-ancestors 'none'",
-)];
-
-/// `GET /stream.opus`.
-pub(crate) async fn stream(client: Client, headers: HeaderMap) -> Response {
-    let range = range_of(&headers);
-    let length = range.map_or(u64::MAX, |(first, last)| last - first + 1);
-    let state = (
-        OggStream::new(client.shared.node.clone(), client.from),
-        length,
-    );
-    let pages = futures_util::stream::unfold(state, async |(mut stream, left)| {
-        let mut pages = if left > 0 {
-            stream.next_pages().await?
-        } else {
-            return None;
-        };
-        pages.truncate(usize::try_from(left).unwrap_or(usize::MAX));
-        let left = left - pages.len() as u64;
-        Some((Ok::<_, Infallible>(pages), (stream, left)))
-    });
-    let body = (MEDIA_POLICY, content("audio/ogg", Body::from_stream(pages)));
-    let Some((first, last)) = range else {
-        return (NO_STORE, [("icy-name", "lanradio")], body).into_response();
-    };
-    let part = [
-        (
-            header::CONTENT_RANGE,
-            format!("bytes {first}-{last}/{NOMINAL_LENGTH}"),
-        ),
-        (header::CONTENT_LENGTH, length.to_string()),
-        (header::ACCEPT_RANGES, "bytes".into()),
-    ];
-    (StatusCode::PARTIAL_CONTENT, NO_STORE, part, body).into_response()
-}
-
-/// The first and the last byte of the range, for a client that plays only with status 206. Safari asks for two bytes, and then for the
-/// rest.
-fn range_of(headers: &HeaderMap) -> Option<(u64, u64)> {
-    let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
-    let (first, last) = text(header::RANGE)?
-        .strip_prefix("bytes=")?
-        .split_once('-')?;
-    let agent = text(header::USER_AGENT).unwrap_or_default();
-    let wants_radio = headers.contains_key("icy-metadata") && !agent.contains("AppleCoreMedia")
-        || SEEKING_AGENTS.iter().any(|name| agent.contains(name));
-    let last = if last.is_empty() && !wants_radio {
-        u64::MAX
-    } else {
-        last.parse().ok()?
-    };
-    Some((first.parse().ok()?, last.min(NOMINAL_LENGTH - 1))).filter(|(first, last)| first <= last)
-}
-
 /// `GET /api/v1/time`.
-pub(crate) async fn time(client: Client) -> HttpResult {
+pub(super) async fn time(client: Client) -> HttpResult {
     let on_air = client
         .call(GetOnAir::default())
         .await?
@@ -94,14 +22,14 @@ pub(crate) async fn time(client: Client) -> HttpResult {
 }
 
 #[derive(Deserialize)]
-pub(crate) struct SoundQuery {
+pub(super) struct SoundQuery {
     station: Option<String>,
     from: Option<u64>,
 }
 
 /// `GET /api/v1/sound?station=ID&from=SLOT`. The response is big-endian: station (u32), plan (u32), first slot (u64), and then each packet
 /// prefixed with its length (u16).
-pub(crate) async fn sound(client: Client, Query(query): Query<SoundQuery>) -> HttpResult {
+pub(super) async fn sound(client: Client, Query(query): Query<SoundQuery>) -> HttpResult {
     let station = query
         .station
         .and_then(|id| u32::from_str_radix(&id, 16).ok())

@@ -22,22 +22,22 @@ use lanradio_core::station::replication::PlanRequest;
 use lanradio_wire::PlanDigest;
 
 #[derive(Deserialize)]
-pub(crate) struct StatusQuery {
+pub(super) struct StatusQuery {
     limit: Option<usize>,
 }
 
 #[derive(Deserialize)]
-pub(crate) struct DismissQuery {
+pub(super) struct DismissQuery {
     name: Option<String>,
 }
 
 #[derive(Deserialize)]
-pub(crate) struct PlanQuery {
+pub(super) struct PlanQuery {
     queue: Option<String>,
 }
 
 /// `GET /status`.
-pub(crate) async fn status(
+pub(super) async fn status(
     client: Client,
     Query(StatusQuery { limit }): Query<StatusQuery>,
 ) -> HttpResult {
@@ -45,40 +45,40 @@ pub(crate) async fn status(
 }
 
 /// `GET /programme`.
-pub(crate) async fn programme(client: Client) -> HttpResult {
+pub(super) async fn programme(client: Client) -> HttpResult {
     Ok(long_json(client.call(GetProgramme).await?).await)
 }
 
 /// `GET /api/v1/queue`.
-pub(crate) async fn queue(client: Client, Query(selection): Query<Selection>) -> HttpResult {
+pub(super) async fn queue(client: Client, Query(selection): Query<Selection>) -> HttpResult {
     let queue = client.call(GetQueue).await?;
     Ok(long_json(queue.to_json(&selection, queue.at)).await)
 }
 
 /// `GET /api/v1/rooms`.
-pub(crate) async fn rooms(client: Client) -> HttpResult {
+pub(super) async fn rooms(client: Client) -> HttpResult {
     client.call_for_json(GetRooms).await
 }
 
 /// `GET /metrics`.
-pub(crate) async fn metrics(client: Client) -> HttpResult {
+pub(super) async fn metrics(client: Client) -> HttpResult {
     Ok(content(metrics::KIND, client.call(GetMetrics).await?))
 }
 
 /// `POST /stop`.
-pub(crate) async fn stop(client: Client) -> HttpResult {
+pub(super) async fn stop(client: Client) -> HttpResult {
     client.call(Stop).await?;
     Ok(json(&json!({ "stopped": true })))
 }
 
 /// `POST /dismiss`.
-pub(crate) async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
+pub(super) async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
     let names = client.call(Dismiss(query.name)).await?;
     Ok(json(&json!({ "dismissed": names })))
 }
 
 /// `GET /plan/{digest}`.
-pub(crate) async fn plan(
+pub(super) async fn plan(
     client: Client,
     Path(digest): Path<String>,
     Query(query): Query<PlanQuery>,
@@ -97,7 +97,7 @@ pub(crate) async fn plan(
 }
 
 /// `POST /queue` and `POST /programme`.
-pub(crate) async fn propose(client: Client, format: ProposalFormat, body: Body) -> HttpResult {
+pub(super) async fn propose(client: Client, format: ProposalFormat, body: Body) -> HttpResult {
     let limits = client.shared.limits;
     let error = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await {
         Ok(Ok(bytes)) => {

@@ -13,15 +13,17 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::client::Client;
 use crate::api::http::response::{BLOCKS, HttpResult, content};
-use crate::server::web::POLL_INTERVAL;
 use crate::station::request::{FrameRun, GetFile, GetFrames, TrackFile};
 use crate::station::songs::track_id;
 use lanradio_media::ogg_export::OggOpus;
 use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
 
+/// The interval at which a growing track is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
 #[derive(Deserialize)]
-pub(crate) struct TrackQuery {
+pub(super) struct TrackQuery {
     #[serde(default)]
     from: u64,
     /// If present, only the frames that exist now are sent, without waiting for more.
@@ -29,7 +31,7 @@ pub(crate) struct TrackQuery {
 }
 
 /// `GET /tracks/{id}` and `GET /tracks/{id}.opus`.
-pub(crate) async fn track(
+pub(super) async fn track(
     client: Client,
     Path(name): Path<String>,
     query: Result<Query<TrackQuery>, QueryRejection>,

@@ -1,4 +1,4 @@
-//! Upload of songs and announcements: the request body is written to a file as it arrives.
+//! Upload of songs and other sounds: the request body is written to a file as it arrives.
 //!
 //! A client that lacks permission or sends too much is refused before it has sent everything. Disk writes can be slow and this thread
 //! serves other clients too, so they run on the runtime's blocking threads.
@@ -16,17 +16,16 @@ use serde::Deserialize;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::mpsc::Receiver;
 
-use crate::announce::request::AddClip;
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
+use crate::api::http::body::check_upload;
 use crate::api::http::client::Client;
-use crate::api::http::response::{HttpResult, content, json, refused};
-use crate::server::web::{Limits, guard};
+use crate::api::http::limits::Limits;
+use crate::api::http::response::{HttpResult, content, refused};
 use crate::sources::upload::spool::{Spool, SpoolError};
 use crate::sources::upload::uploads::{Place, Progress, Upload};
-use crate::station::request::{AddUpload, MayAnnounce, MayUpload};
+use crate::station::request::{AddUpload, MayUpload};
 use crate::station::songs::track_id;
-use lanradio_core::clips::Address;
 use lanradio_core::station::queue::{self, EntryId};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::clip;
@@ -44,16 +43,14 @@ const DRAIN_BYTES: usize = 64 << 20;
 /// The query parameters of an upload.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct UploadQuery {
+pub(super) struct UploadQuery {
     name: String,
     next: Option<String>,
     before: Option<String>,
-    chime: Option<String>,
-    everywhere: Option<String>,
 }
 
 /// `POST /api/v1/songs?name=NAME`, or `PUT` with the name at the end of the path.
-pub(crate) async fn upload(
+pub(super) async fn upload(
     client: Client,
     name: Option<Path<String>>,
     Query(query): Query<UploadQuery>,
@@ -63,11 +60,7 @@ pub(crate) async fn upload(
     let name = name.map_or_else(|| query.name.clone(), |Path(name)| name);
     let mut pieces = body.into_data_stream();
     let progress = match place_of(&query) {
-        Ok(place) => {
-            client
-                .accept_upload(&name, place, None, &headers, &mut pieces)
-                .await
-        }
+        Ok(place) => accept(&client, &name, place, &headers, &mut pieces).await,
         Err(error) => Err(error),
     };
     match progress {
@@ -76,37 +69,20 @@ pub(crate) async fn upload(
     }
 }
 
-/// `POST /api/v1/announce`, or `PUT`. Responds as soon as the station or the chosen rooms have the announcement.
-pub(crate) async fn announce(
-    client: Client,
-    Query(query): Query<UploadQuery>,
-    Query(parameters): Query<Vec<(String, String)>>,
-    headers: HeaderMap,
-    body: Body,
-) -> Response {
-    let place = Place::Over {
-        chimes: is_on(query.chime.as_deref()),
-    };
-    let mut pieces = body.into_data_stream();
-    let progress = match address_of(&query, parameters) {
-        Ok(address) => {
-            client
-                .accept_upload("the announcement", place, address, &headers, &mut pieces)
-                .await
-        }
-        Err(error) => Err(error),
-    };
-    match progress {
-        Ok(mut progress) => match progress.recv().await {
-            Some(Progress::Failed { error }) => refused(ErrorCode::UploadRefused, &error),
-            Some(accepted) => json(&accepted),
-            None => refused(
-                ErrorCode::Unavailable,
-                "the announcement was not played; try again",
-            ),
-        },
-        Err(error) => refuse(error, &headers, pieces).await,
-    }
+/// Receives a song, and hands it to the node. Returns the receiver of its progress.
+async fn accept(
+    client: &Client,
+    name: &str,
+    place: Place,
+    headers: &HeaderMap,
+    pieces: &mut BodyDataStream,
+) -> HttpResult<Receiver<Progress>> {
+    let (file, permit) = client
+        .spool(client.call(MayUpload), u64::MAX, headers, pieces)
+        .await?;
+    let (upload, progress) = Upload::new(file, (name_of(name), place), permit);
+    client.call(AddUpload(Box::new(upload))).await?;
+    Ok(progress)
 }
 
 /// Responds with a refusal, after draining what the client is still sending.
@@ -137,23 +113,6 @@ pub(crate) fn is_on(value: Option<&str>) -> bool {
     value.is_some_and(|value| !["0", "false", "no", "off"].contains(&&*value.to_lowercase()))
 }
 
-/// The chosen rooms; `None` for an announcement in the stream. `room` may be repeated, so it is read from all `parameters`.
-fn address_of(
-    query: &UploadQuery,
-    parameters: Vec<(String, String)>,
-) -> HttpResult<Option<Address>> {
-    let rooms = parameters.into_iter().filter(|(key, _)| key == "room");
-    let rooms: Vec<String> = rooms.map(|(_, name)| name).collect();
-    match (rooms.is_empty(), is_on(query.everywhere.as_deref())) {
-        (true, false) => Ok(None),
-        (true, true) => Ok(Some(Address::Everywhere)),
-        (false, false) => Ok(Some(Address::Rooms(rooms))),
-        (false, true) => Err(RequestError::Invalid(
-            "give either room or everywhere, not both".into(),
-        )),
-    }
-}
-
 fn place_of(query: &UploadQuery) -> HttpResult<Place> {
     let before = query.before.as_deref().map(track_id);
     match (&query.next, before) {
@@ -175,31 +134,6 @@ pub(crate) fn name_of(name: &str) -> String {
 }
 
 impl Client {
-    /// Receives a song or an announcement, and hands it to the node. Returns the receiver of its progress.
-    async fn accept_upload(
-        &self,
-        name: &str,
-        place: Place,
-        address: Option<Address>,
-        headers: &HeaderMap,
-        pieces: &mut BodyDataStream,
-    ) -> HttpResult<Receiver<Progress>> {
-        let may_upload = async {
-            match place {
-                Place::Over { .. } => self.call(MayAnnounce).await,
-                _ => self.call(MayUpload).await,
-            }
-        };
-        let (file, permit) = self.spool(may_upload, u64::MAX, headers, pieces).await?;
-        let (upload, progress) = Upload::new(file, (name_of(name), place), permit);
-        let upload = Box::new(upload);
-        match address {
-            Some(address) => self.call(AddClip { upload, address }).await?,
-            None => self.call(AddUpload(upload)).await?,
-        }
-        Ok(progress)
-    }
-
     /// Receives a file of up to `max_bytes`, if `may_upload` succeeds. It counts as an upload until the permit is dropped.
     pub(crate) async fn spool(
         &self,
@@ -208,7 +142,7 @@ impl Client {
         headers: &HeaderMap,
         pieces: &mut BodyDataStream,
     ) -> HttpResult<(Spool, OwnedSemaphorePermit)> {
-        guard::check_upload(headers)?;
+        check_upload(headers)?;
         let may_upload = may_upload.await;
         let uploads = Arc::clone(&self.shared.uploads);
         let Ok(permit) = uploads.try_acquire_owned() else {

@@ -10,11 +10,11 @@ use jiff::Timestamp;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 
+use crate::client::leader::parse;
 use crate::client::site::{ask_among, find_nodes, no_node};
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::Session;
-use crate::station::commands::leader::parse;
 use crate::timetable::arguments::Arguments;
 use crate::timetable::report::{Done, Report};
 use crate::timetable::request::MAX_SOUND_FILE_BYTES;

@@ -9,10 +9,10 @@ use serde_json::json;
 use super::work;
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
+use crate::api::http::body::command_number;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
 use crate::api::request::Done;
-use crate::station::routes::commands::number;
 use crate::timetable::arguments::{Arguments, Words, first_zone, invalid, unadopted_zone, zone};
 use crate::timetable::request::{GetTimetable, SetTime, Trial, TryRule};
 use crate::timetable::warnings;
@@ -25,7 +25,7 @@ const ALARM_SOUND: &str = "siren";
 const ALARM_VOLUME: u16 = 100;
 
 /// `POST /api/v1/schedule/{command}`.
-pub(crate) async fn command(
+pub(super) async fn command(
     client: Client,
     Path(name): Path<String>,
     headers: HeaderMap,
@@ -47,7 +47,7 @@ pub(crate) async fn command(
 }
 
 /// `POST /api/v1/alarm`.
-pub(crate) async fn alarm(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+pub(super) async fn alarm(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
     let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
     let alarm = Edit::Alarm(Some(Alarm {
         sound: given.sound.unwrap_or_else(|| ALARM_SOUND.into()),
@@ -58,14 +58,14 @@ pub(crate) async fn alarm(client: Client, headers: HeaderMap, body: Body) -> Htt
 }
 
 /// `POST /api/v1/alarm/clear`.
-pub(crate) async fn clear_alarm(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+pub(super) async fn clear_alarm(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
     let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
     work::edit(&client, given.id.as_deref(), Edit::Alarm(None), Vec::new()).await
 }
 
 async fn try_rule(client: &Client, given: &Arguments) -> HttpResult {
     let request = TryRule {
-        number: number(given.id.as_deref())?,
+        number: command_number(given.id.as_deref())?,
         rule: rule_id("try", given)?,
     };
     Ok(match client.call(request).await? {

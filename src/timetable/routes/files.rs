@@ -8,10 +8,10 @@ use axum::response::IntoResponse;
 use super::work::{self, off_thread};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
+use crate::api::http::body::check_upload;
 use crate::api::http::body::{Unread, read};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, content};
-use crate::server::web::guard;
 use crate::station::routes::upload::is_on;
 use crate::timetable::arguments::{first_zone, invalid, unadopted_zone};
 use crate::timetable::warnings;
@@ -23,7 +23,7 @@ use lanradio_timetable::{DayType, Edit, SpecialDay, ics};
 struct Parameters(Vec<(String, String)>);
 
 /// `GET /api/v1/schedule/export`.
-pub(crate) async fn export(client: Client) -> HttpResult {
+pub(super) async fn export(client: Client) -> HttpResult {
     let (table, _) = work::table(&client).await?;
     let file = off_thread(move || spreadsheet::write(&table.rules)).await?;
     let name = HeaderValue::from_static("attachment; filename=\"timetable.csv\"");
@@ -32,7 +32,7 @@ pub(crate) async fn export(client: Client) -> HttpResult {
 }
 
 /// `POST /api/v1/schedule/import`.
-pub(crate) async fn import(
+pub(super) async fn import(
     client: Client,
     Query(parameters): Query<Vec<(String, String)>>,
     headers: HeaderMap,
@@ -43,7 +43,7 @@ pub(crate) async fn import(
 }
 
 /// `POST /api/v1/schedule/holidays`.
-pub(crate) async fn holidays(
+pub(super) async fn holidays(
     client: Client,
     Query(parameters): Query<Vec<(String, String)>>,
     headers: HeaderMap,
@@ -105,7 +105,7 @@ async fn receive(
     limit_bytes: usize,
 ) -> HttpResult<Vec<u8>> {
     let file = tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await;
-    guard::check_upload(headers)?;
+    check_upload(headers)?;
     match file {
         Ok(Ok(file)) => {
             // The node checks the edit too, but refusing here avoids parsing a guest's file.

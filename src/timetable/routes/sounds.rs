@@ -29,7 +29,7 @@ struct SoundQuery {
     replace: Option<String>,
 }
 
-pub(crate) fn routes() -> Router {
+pub(super) fn routes() -> Router {
     Router::new()
         .route("/api/v1/schedule/sounds", post(upload).put(upload))
         .route("/api/v1/schedule/sounds/{id}", get(copy))

@@ -9,9 +9,9 @@ use serde::Serialize;
 use tokio::sync::Semaphore;
 
 use crate::api::error::RequestError;
+use crate::api::http::body::command_number;
 use crate::api::http::client::Client;
 use crate::api::http::response::json;
-use crate::station::routes::commands::number;
 use crate::timetable::report::{Done, Event};
 use crate::timetable::request::{EditTimetable, GetTimetable};
 use crate::timetable::situation::{Confirmed, zone_of};
@@ -22,7 +22,7 @@ use lanradio_timetable::{Edit, Rule, Timetable};
 static WORKERS: Semaphore = Semaphore::const_new(2);
 
 /// The kind of an edit, which determines the warnings that apply to it.
-pub(crate) enum Concern {
+pub(super) enum Concern {
     Rules,
     Days(Option<lanradio_timetable::DayType>),
     Alarm,
@@ -30,20 +30,20 @@ pub(crate) enum Concern {
 }
 
 /// The timetable, and today's date if the time is trusted.
-pub(crate) async fn table(client: &Client) -> Result<(Arc<Timetable>, Option<Date>), RequestError> {
+pub(super) async fn table(client: &Client) -> Result<(Arc<Timetable>, Option<Date>), RequestError> {
     let (table, now) = client.call(GetTimetable).await?;
     let today = now.map(|now| zone_of(&table).to_datetime(now).date());
     Ok((table, today))
 }
 
 /// Makes the edit with this `id`, once, and answers when the site has confirmed it. `notes` come before the other warnings.
-pub(crate) async fn edit(
+pub(super) async fn edit(
     client: &Client,
     id: Option<&str>,
     edit: Edit,
     notes: Vec<String>,
 ) -> Result<Response, RequestError> {
-    let number = number(id)?;
+    let number = command_number(id)?;
     let concern = Concern::of(&edit);
     let edit = Box::new(edit);
     let confirmed = client.call(EditTimetable { number, edit }).await?;
@@ -62,7 +62,7 @@ pub(crate) async fn edit(
 }
 
 /// Runs `work` on a blocking thread, as soon as `WORKERS` has a permit.
-pub(crate) async fn off_thread<T: Send + 'static>(
+pub(super) async fn off_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RequestError> {
     let permit = WORKERS.acquire().await;
@@ -74,7 +74,7 @@ pub(crate) async fn off_thread<T: Send + 'static>(
         .map_err(|_| RequestError::Internal("a thread has failed"))
 }
 
-pub(crate) async fn json_off_thread<T: Serialize>(
+pub(super) async fn json_off_thread<T: Serialize>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<Response, RequestError> {
     off_thread(move || json(&work())).await

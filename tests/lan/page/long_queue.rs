@@ -4,14 +4,14 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use lanradio::api::access::Role;
-use lanradio::api::handle::NodeHandle;
 use lanradio::api::request::Done;
+use lanradio::api::role::Me;
 use lanradio::event_loop::EventLoop;
 use lanradio::monitor::status::Reason;
-use lanradio::server::news::{News, Queue};
+use lanradio::server::backend::Backend;
 use lanradio::server::web::{HttpServer, Limits};
-use lanradio::site::request::Me;
 use lanradio::site::request::SiteCall;
+use lanradio::station::news::{News, Queue};
 use lanradio::station::request::StationCall;
 use lanradio::station::songs::{Song, SongState};
 use lanradio::wire::TrackId;
@@ -52,7 +52,7 @@ fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
         ..Queue::default()
     });
     let waiter = Waiter::new().unwrap();
-    let (node, requests) = NodeHandle::new(waiter.waker());
+    let (node, requests) = Backend::new(waiter.waker());
     node.news.write(News {
         queue: Arc::clone(&queue),
         rooms: Arc::default(),

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
+use crate::notice::DeviceNews;
 use crate::output::device::clock::Learned;
 use crate::output::device::feed::DeviceFeed;
 
@@ -25,17 +26,6 @@ pub(super) enum Report {
     Released,
     /// The thread has ended.
     Stopped,
-}
-
-/// A change of the device that is reported to users and scripts, as the `device` event.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DeviceNews {
-    /// `opened`, `lost` or `waiting`.
-    pub state: &'static str,
-    /// The device's name.
-    pub name: String,
-    /// What went wrong, if anything. For an opened device, it is the reason why it stands in for the default one.
-    pub reason: Option<String>,
 }
 
 /// The state that the listener's thread shares with the watcher.

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use crossbeam_channel::Sender;
 
-use super::link::{DeviceNews, Report, Shared, WAITING};
+use super::link::{Report, Shared, WAITING};
 use super::remembered::RateSaver;
 use crate::debug;
+use crate::notice::DeviceNews;
 use crate::output::device::feed::DeviceFeed;
 use crate::output::device::selection::{Selected, Substitution};
 use crate::output::device::sound::{self, DeviceChoice};

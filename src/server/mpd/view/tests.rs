@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::super::database::tests::catalog;
 use super::*;
 use crate::monitor::status::Role;
-use crate::server::news::Rooms;
+use crate::station::news::Rooms;
 use lanradio_core::station::queue::SourceId;
 use lanradio_wire::command::Repeat;
 

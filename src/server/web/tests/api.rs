@@ -158,7 +158,7 @@ fn cancel_says_why_it_fails() {
 #[test]
 fn who_watches_is_told_what_changes() {
     let waiter = Waiter::new().unwrap();
-    let (node, _questions) = NodeHandle::new(waiter.waker());
+    let (node, _questions) = Backend::new(waiter.waker());
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
     let server = HttpServer::start(
         &EventLoop::start().unwrap(),

@@ -70,7 +70,7 @@ fn a_head_without_end_is_refused() {
 fn who_asks_by_ipv4_is_known_by_that_address_where_ipv6_listens() {
     let waiter = Waiter::new().unwrap();
     let any = "[::]:0".parse().unwrap();
-    let (node, requests) = NodeHandle::new(waiter.waker());
+    let (node, requests) = Backend::new(waiter.waker());
     let server = HttpServer::start(&EventLoop::start().unwrap(), any, node, SHORT).unwrap();
     let at = SocketAddr::from(([127, 0, 0, 1], server.local_addr().port()));
     let mut stream = TcpStream::connect(at).unwrap();
@@ -85,7 +85,7 @@ fn who_asks_by_ipv4_is_known_by_that_address_where_ipv6_listens() {
 fn an_address_that_is_taken_is_named() {
     let server = serve(SHORT, never_respond());
     let waiter = Waiter::new().unwrap();
-    let (node, _questions) = NodeHandle::new(waiter.waker());
+    let (node, _questions) = Backend::new(waiter.waker());
     let error = HttpServer::start(
         &EventLoop::start().unwrap(),
         server.local_addr(),

@@ -7,7 +7,7 @@ use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
 
-use super::error::MusicError;
+use crate::error::music::MusicError;
 use crate::sources::item::Item;
 
 /// The capacity of the queue.

@@ -12,9 +12,9 @@ use std::path::{Path, PathBuf};
 use encoding_rs::Encoding;
 use percent_encoding::percent_decode_str;
 
-use super::error::MusicError;
 use super::listings::{Listings, Step, TAIL_NAMES};
 use super::words::{lacks_scheme, path_of_file_url, percent_decoded};
+use crate::error::music::MusicError;
 use crate::sources::files::names::{has_scheme, in_home};
 use crate::sources::files::playlists::Entry;
 use crate::sources::item::Item;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use percent_encoding::percent_decode_str;
 
-use super::error::MusicError;
+use crate::error::music::MusicError;
 use crate::sources::files::names::{has_scheme, in_home};
 use crate::sources::radio::address_of;
 use lanradio_sys::system::files::path_of;

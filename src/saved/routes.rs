@@ -1,26 +1,27 @@
 //! The routes of the saved playlists and radios.
 
-use axum::Router;
 use axum::body::Body;
 use axum::extract::{Path, Query};
 use axum::http::HeaderMap;
 use axum::routing::{get, post};
+use axum::{Extension, Router};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::station_name;
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::body;
+use crate::api::http::body::command_number;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
 use crate::api::request::Done;
 use crate::library::request::Choice;
 use crate::library::routes::{Paging, song_json};
+use crate::library::service::SiteLibrary;
 use crate::site::request::{EditSite, ForwardQuery, GetSaved};
+use crate::site::routes::station_name;
 use crate::sources::radio::Reach;
 use crate::station::request::GetQueue;
-use crate::station::routes::commands::number;
 use crate::station::songs::{Selection, SongState};
 use lanradio_catalog::{AlbumId, SongId};
 use lanradio_core::site::{Edit, MAX_PLAYLIST_SONGS, Saved, SavedEdit};
@@ -82,6 +83,7 @@ pub(crate) fn routes() -> Router {
 
 async fn playlists(
     client: Client,
+    Extension(library): Extension<SiteLibrary>,
     Query(named): Query<Named>,
     Query(paging): Query<Paging>,
 ) -> HttpResult {
@@ -96,7 +98,7 @@ async fn playlists(
     let playlist = saved
         .playlist(&name)
         .ok_or(RequestError::NoSuchPlaylist(name))?;
-    let catalog = client.shared.node.library.catalog();
+    let catalog = library.catalog();
     let ids = playlist.songs.iter().copied().map(SongId);
     let mut page = paging.page("songs", ids, |id| {
         catalog
@@ -122,6 +124,7 @@ async fn radios(client: Client) -> HttpResult {
 
 async fn change_playlist(
     client: Client,
+    Extension(library): Extension<SiteLibrary>,
     Path(command): Path<String>,
     headers: HeaderMap,
     body: Body,
@@ -136,9 +139,9 @@ async fn change_playlist(
     let mut details = json!({});
     let edit = match command.as_str() {
         "save" | "add" => {
-            let (songs, skipped) = chosen_songs(&client, given).await?;
+            let (songs, skipped) = chosen_songs(&client, &library, given).await?;
             details = json!({ "added": songs.len(), "skipped": skipped });
-            let catalog = client.shared.node.library.catalog();
+            let catalog = library.catalog();
             if let Some(first) = songs.first().and_then(|id| catalog.song(*id)) {
                 details["title"] = json!(first.title());
                 details["artist"] = json!(first.artist());
@@ -207,12 +210,16 @@ async fn arguments(
         .name
         .take()
         .ok_or_else(|| RequestError::Invalid("give the name of the playlist or radio".into()))?;
-    let number = number(given.id.as_deref())?;
+    let number = command_number(given.id.as_deref())?;
     Ok((number, name, given))
 }
 
 /// The songs that a command names, and how many of the queue's are left out.
-async fn chosen_songs(client: &Client, given: Arguments) -> HttpResult<(Vec<SongId>, usize)> {
+async fn chosen_songs(
+    client: &Client,
+    library: &SiteLibrary,
+    given: Arguments,
+) -> HttpResult<(Vec<SongId>, usize)> {
     let choices = [
         given.songs.map(Choice::Songs),
         given.album.map(Choice::Album),
@@ -224,7 +231,7 @@ async fn chosen_songs(client: &Client, given: Arguments) -> HttpResult<(Vec<Song
     match (choices.next(), choices.next(), given.queue) {
         (Some(Choice::Songs(songs)), None, false) if songs.is_empty() => Ok((songs, 0)),
         (Some(choice), None, false) => {
-            let songs = choice.songs(&client.shared.node.library.catalog(), &Saved::default());
+            let songs = choice.songs(&library.catalog(), &Saved::default());
             Ok((songs?, 0))
         }
         (None, _, true) => match upcoming(queue_of(client, given.station).await?) {

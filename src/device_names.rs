@@ -94,7 +94,7 @@ impl OutputDevice {
 
     /// Whether both entries lead to the same output of a card. Only hardware entries use the hardware's numbers: `hdmi:CARD=PCH,DEV=0` is
     /// `hw:CARD=PCH,DEV=3`. Outputs are therefore distinguished by description, and by number only if two have the same description.
-    pub(super) fn is_same_output(&self, other: &OutputDevice) -> bool {
+    pub(crate) fn is_same_output(&self, other: &OutputDevice) -> bool {
         let own = self.address();
         let others = other.address();
         let are_hardware = own.is_hardware() && others.is_hardware();
@@ -294,4 +294,4 @@ impl fmt::Display for DeviceList {
 }
 
 #[cfg(test)]
-pub(super) mod tests;
+pub(crate) mod tests;

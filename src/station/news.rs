@@ -9,15 +9,15 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 use tokio::sync::watch;
 
+use crate::api::fields::as_text;
 use crate::api::json_list::JsonList;
 use crate::monitor::status::{Delivery, Role, Unavailable};
 use crate::site::report::Report;
-pub(crate) use crate::station::songs::as_text;
 use crate::station::songs::{Selection, SongState, Songs};
 use lanradio_sys::wait::Waker;
+use lanradio_wire::NodeId;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FRAME_MICROS, NodeId};
 
 /// The document of `GET /api/v1/queue`, shared by the server and the commands. Fields that another release lacks have their defaults.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -206,11 +206,6 @@ impl Watcher {
             }
         }
     }
-}
-
-/// The duration of `frames` in milliseconds, as the API reports it.
-pub(crate) fn ms_of(frames: u64) -> u64 {
-    frames.saturating_mul(FRAME_MICROS) / 1_000
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ fn listed(table: &[(&str, &str)]) -> Vec<OutputDevice> {
 }
 
 /// What is listed on a Raspberry Pi with HDMI, the headphone jack, a loopback card and a USB DAC.
-pub(in crate::output::device) fn raspberry_pi() -> Vec<OutputDevice> {
+pub(crate) fn raspberry_pi() -> Vec<OutputDevice> {
     let cards = [
         ("vc4hdmi0", "vc4-hdmi-0, MAI PCM i2s-hifi-0"),
         ("Headphones", "bcm2835 Headphones, bcm2835 Headphones"),

@@ -10,6 +10,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_decode_str, percent_encode};
 use unicode_normalization::UnicodeNormalization;
 
+use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;
 
 /// The characters that a request line cannot contain. `%` is absent, so existing escapes are kept.
@@ -21,7 +22,7 @@ const MAX_HOST_BYTES: usize = 255;
 
 /// An absolute HTTP or HTTPS address. It has no `Debug` or `Display`, because it may hold a password.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) struct Address {
+pub(crate) struct Address {
     is_secure: bool,
     /// `user:password`, with its percent escapes.
     login: Option<String>,
@@ -34,14 +35,14 @@ pub(super) struct Address {
 
 impl Address {
     /// Parses an absolute address. `None` if it is malformed or has another scheme.
-    pub(super) fn parse(address: &str) -> Option<Address> {
+    pub(crate) fn parse(address: &str) -> Option<Address> {
         Address::absolute(&escape(address.as_bytes())?)
     }
 
     /// Resolves a redirect or a playlist entry against this address (RFC 3986, section 5.2).
     ///
     /// The login is kept only for the same server. `None` for any scheme but HTTP and HTTPS, so the result is never a local file.
-    pub(super) fn join(&self, reference: &[u8]) -> Option<Address> {
+    pub(crate) fn join(&self, reference: &[u8]) -> Option<Address> {
         let reference = escape(reference)?;
         let mut joined = if reference.starts_with("//") {
             Address::absolute(&format!("{}:{reference}", self.scheme()))?
@@ -67,35 +68,35 @@ impl Address {
         Some(joined)
     }
 
-    pub(super) fn is_secure(&self) -> bool {
+    pub(crate) fn is_secure(&self) -> bool {
         self.is_secure
     }
 
-    pub(super) fn host(&self) -> &str {
+    pub(crate) fn host(&self) -> &str {
         &self.host
     }
 
-    pub(super) fn port(&self) -> u16 {
+    pub(crate) fn port(&self) -> u16 {
         self.port
     }
 
     /// The path and the query, for a request line.
-    pub(super) fn target(&self) -> &str {
+    pub(crate) fn target(&self) -> &str {
         &self.target
     }
 
-    pub(super) fn path(&self) -> &str {
+    pub(crate) fn path(&self) -> &str {
         self.target.split('?').next().unwrap_or_default()
     }
 
     /// The path up to and including its last slash.
-    pub(super) fn folder(&self) -> &str {
+    pub(crate) fn folder(&self) -> &str {
         let path = self.path();
         &path[..path.rfind('/').map_or(0, |slash| slash + 1)]
     }
 
     /// The host, and the port unless it is the default: the value of a Host header.
-    pub(super) fn authority(&self) -> String {
+    pub(crate) fn authority(&self) -> String {
         match (self.is_secure, self.port) {
             (false, 80) | (true, 443) => self.host.clone(),
             _ => self.server(),
@@ -103,17 +104,17 @@ impl Address {
     }
 
     /// The host and the port.
-    pub(super) fn server(&self) -> String {
+    pub(crate) fn server(&self) -> String {
         format!("{}:{}", self.host, self.port)
     }
 
     /// The scheme and the authority.
-    pub(super) fn origin(&self) -> String {
+    pub(crate) fn origin(&self) -> String {
         format!("{}://{}", self.scheme(), self.authority())
     }
 
     /// The whole address, including its login.
-    pub(super) fn with_login(&self) -> String {
+    pub(crate) fn with_login(&self) -> String {
         let login = self.login.as_ref().map(|login| format!("{login}@"));
         let scheme = self.scheme();
         let login = login.unwrap_or_default();
@@ -121,7 +122,7 @@ impl Address {
     }
 
     /// The value of an Authorization header, if the address has a login (RFC 7617).
-    pub(super) fn authorization(&self) -> Option<String> {
+    pub(crate) fn authorization(&self) -> Option<String> {
         let login = self.login.as_ref()?;
         let mut decoded: Vec<u8> = percent_decode(login.as_bytes()).collect();
         if !login.contains(':') {
@@ -131,7 +132,7 @@ impl Address {
     }
 
     /// The address for messages and titles: without scheme, login and query.
-    pub(super) fn shown(&self) -> String {
+    pub(crate) fn shown(&self) -> String {
         let path = Some(self.path()).filter(|path| *path != "/");
         let path = percent_decode_str(path.unwrap_or_default()).decode_utf8_lossy();
         sanitize(&format!("{}{path}", self.authority()))
@@ -231,6 +232,23 @@ fn ascii_host(host: &str) -> Option<String> {
     let host = labels.collect::<Option<Vec<_>>>()?.join(".");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
     host.chars().all(is_allowed).then_some(host)
+}
+
+/// An address as others may see it: without password and query.
+pub(crate) fn shown(address: &str) -> String {
+    if let Some(address) = Address::parse(address) {
+        return address.shown();
+    }
+    // An unescaped `/`, `?` or `#` in the password makes an address invalid, so only the last `@` is sure to end the password.
+    let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
+    let rest = rest.rsplit('@').next().unwrap_or_default();
+    sanitize(rest.split(['?', '#']).next().unwrap_or_default())
+}
+
+/// A shell command that plays an address through ffmpeg.
+pub(crate) fn pipe_of(address: &str) -> String {
+    let quoted = console::quoted(address);
+    format!("ffmpeg -nostdin -v error -i {quoted} -f wav - | lanradio send -")
 }
 
 #[cfg(test)]

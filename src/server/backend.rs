@@ -1,0 +1,33 @@
+//! Everything of a node that its servers use.
+
+use crossbeam_channel::Receiver;
+
+use crate::api::calls::Envelope;
+use crate::api::handle::NodeHandle;
+use crate::library::service::SiteLibrary;
+use crate::station::news::NewsBoard;
+use lanradio_sys::wait::Waker;
+
+/// The servers' links to one node. Clones share them.
+#[derive(Clone, Debug)]
+pub struct Backend {
+    /// Takes requests to the node's thread.
+    pub node: NodeHandle,
+    /// Change notifications.
+    pub news: NewsBoard,
+    /// The site's music.
+    pub library: SiteLibrary,
+}
+
+impl Backend {
+    /// Creates a backend without a library, and the receiver of its requests. `waker` fires for each request and each new subscriber.
+    pub fn new(waker: Waker) -> (Backend, Receiver<Envelope>) {
+        let (node, requests) = NodeHandle::new(waker.clone());
+        let backend = Backend {
+            node,
+            news: NewsBoard::new(waker),
+            library: SiteLibrary::default(),
+        };
+        (backend, requests)
+    }
+}

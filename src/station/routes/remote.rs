@@ -1,0 +1,59 @@
+//! The routes that reach any station through this node.
+
+use axum::body::Body;
+use axum::extract::{Path, RawQuery};
+use axum::http::HeaderMap;
+
+use super::commands;
+use crate::api::error::RequestError;
+use crate::api::http::body::{MAX_COMMAND_BYTES, json_body};
+use crate::api::http::client::Client;
+use crate::api::http::response::{HttpResult, JSON, content};
+use crate::site::request::{ForwardCommand, ForwardQuery};
+use crate::site::routes::station_name;
+
+/// `GET /api/v1/stations/{station}/queue`.
+pub(super) async fn queue(
+    client: Client,
+    Path(station): Path<String>,
+    RawQuery(query): RawQuery,
+) -> HttpResult {
+    let request = ForwardQuery {
+        station: station_name(station),
+        path: format!("/api/v1/queue?{}", query.unwrap_or_default()),
+    };
+    Ok(content(JSON, client.call(request).await?))
+}
+
+/// `POST /api/v1/stations/{station}/{command}`.
+pub(super) async fn command(
+    client: Client,
+    Path((station, name)): Path<(String, String)>,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
+    // The other node trusts this one as a member, so only these commands may be forwarded.
+    if !commands::COMMANDS.split(", ").any(|known| known == name) {
+        return Err(RequestError::Invalid(format!(
+            "unknown command; the commands are {}",
+            commands::COMMANDS
+        )));
+    }
+    forward_command(&client, station, &name, &headers, body).await
+}
+
+/// Passes a command to a node of the station that the path names.
+pub(super) async fn forward_command(
+    client: &Client,
+    station: String,
+    command: &str,
+    headers: &HeaderMap,
+    body: Body,
+) -> HttpResult {
+    let request = ForwardCommand {
+        station: station_name(station),
+        path: format!("/api/v1/{command}"),
+        body: json_body(client, headers, body, MAX_COMMAND_BYTES).await?,
+    };
+    Ok(content(JSON, client.call(request).await?))
+}
