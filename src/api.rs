@@ -5,6 +5,7 @@
 pub mod access;
 pub mod calls;
 pub mod code;
+pub(crate) mod endpoint;
 pub mod error;
 pub(crate) mod fields;
 pub mod handle;

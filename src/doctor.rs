@@ -23,6 +23,7 @@ mod timetable;
 
 use std::time::Duration;
 
+use crate::client::Client;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::{CommonConfig, Session};
@@ -61,8 +62,9 @@ pub fn run(
             is_playing_here = probe.has_listener_at(session.sockets.local_addr().ip());
             rooms.report(&mut findings);
             network::judge(&probe, &rooms, &session, &mut findings);
-            site::judge(&mut session, &mut findings);
-            timetable::judge(&mut session, &mut findings);
+            let client = &mut Client::new(&mut session, console);
+site::judge(client, &mut findings);
+            timetable::judge(client, &mut findings);
         }
         Err(AppError::Interface(_)) => {} // already reported by `computer::interfaces`
         Err(AppError::Sockets(error)) => findings.problem(

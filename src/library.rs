@@ -3,6 +3,7 @@
 //! The index itself is `lanradio_catalog`. `docs/library.md` describes the feature, and `docs/library-protocol.md` its replication.
 
 pub(crate) mod commands;
+pub(crate) mod documents;
 pub mod offer;
 pub mod request;
 pub(crate) mod routes;

@@ -10,12 +10,12 @@ use axum::response::Response;
 use axum::routing::post;
 use axum::{Extension, Router};
 use futures_util::future::join;
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc::Receiver;
 
 use super::request::{AddClip, CancelClips};
 use crate::api::code::ErrorCode;
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::handle::NodeHandle;
 use crate::api::http::body::{MAX_COMMAND_BYTES, arguments, command_number};
@@ -33,11 +33,15 @@ use lanradio_wire::command::{Change, Refusal};
 /// How long a node may take to fetch the plan.
 const PLAN_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Cancels one announcement, or all.
+pub(crate) const CANCEL: Endpoint<CancelBody, Cancelled> =
+    Endpoint::new(Form::Command, "/api/v1/announce/cancel", Timeout::Ordinary);
+
 /// The routes of announcements.
 pub(crate) fn routes() -> Router {
     Router::new()
         .route("/api/v1/announce", post(announce).put(announce))
-        .route("/api/v1/announce/cancel", post(cancel))
+        .route(&CANCEL.path, post(cancel))
 }
 
 /// The query parameters of an announcement, except `room`.
@@ -110,11 +114,21 @@ fn address_of(
     }
 }
 
-#[derive(Debug, Default, Deserialize)]
+/// The body of [`CANCEL`].
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct CancelArguments {
-    id: Option<String>,
-    announcement: Option<String>,
+pub(crate) struct CancelBody {
+    pub(crate) id: Option<String>,
+    pub(crate) announcement: Option<String>,
+}
+
+/// The response of [`CANCEL`].
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Cancelled {
+    /// The number of announcements.
+    pub(crate) cancelled: usize,
+    /// Always true.
+    done: bool,
 }
 
 /// `POST /api/v1/announce/cancel`.
@@ -124,7 +138,7 @@ async fn cancel(
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    let CancelArguments { id, announcement } =
+    let CancelBody { id, announcement } =
         arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
     let number = command_number(id.as_deref())?;
     let only = match announcement.as_deref().map(track_id) {
@@ -145,7 +159,10 @@ async fn cancel(
         (Err(error), Ok(clips)) if clips > 0 && error != RequestError::CannotCancel => clips,
         (in_stream, _) => in_stream?,
     };
-    Ok(json(&json!({ "done": true, "cancelled": cancelled })))
+    Ok(json(&Cancelled {
+        cancelled,
+        done: true,
+    }))
 }
 
 /// Cancels one announcement in the station's stream, or all that are playing or waiting, and returns how many it has cancelled.

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
 use super::access::{Permission, Scope};
@@ -86,7 +86,7 @@ impl PreparedResponse {
 }
 
 /// The response to a command that has been carried out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Done {
     /// Always true.
     done: bool,
@@ -105,6 +105,16 @@ impl Done {
         applied: None,
         stored: None,
     };
+
+    /// Whether this was an edit of the site, and every room that it concerns has applied it.
+    pub fn is_applied(self) -> bool {
+        self.applied == Some(true)
+    }
+
+    /// Whether this was an edit of the site, and a resident's disk has it.
+    pub fn is_stored(self) -> bool {
+        self.stored == Some(true)
+    }
 }
 
 impl From<Confirmation> for Done {

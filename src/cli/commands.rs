@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::args::{
     Command, CommonArgs, EncoderArgs, LibraryCommand, ListenArgs, LoudnessArgs, RemoteArgs,
-    ResidentArgs, SendArgs,
+    ResidentArgs, SendArgs, StatusArgs,
 };
 use super::conflicts::buffer_limits;
 use super::music::{self, fallback, find_music, shuffled_if};
@@ -14,6 +14,7 @@ use super::values::{self, Buffer};
 use super::{qr, saved, site, timetable};
 use crate::announce::commands as announce;
 use crate::api::remotes::{Control, Remotes, ServerAt};
+use crate::client::Client;
 use crate::console::Console;
 use crate::discovery::{describe, stations};
 use crate::doctor::{self, devices};
@@ -23,6 +24,7 @@ use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::Passphrase;
 use crate::library::commands as library;
 use crate::library::offer::{LibraryOptions, Offer};
+use crate::library::routes::SearchQuery;
 use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::{Station, Target};
@@ -161,12 +163,10 @@ pub(super) fn run(
                 (None, false) => Place::End,
             };
             if let (Some(words), []) = (&args.find, &args.files[..]) {
-                return enqueue::find(
-                    &mut connect(console)?,
-                    words,
-                    (!args.now).then_some(place),
-                    console,
-                );
+                let place = (!args.now).then_some(place);
+                return with_client(console, connect, |client| {
+                    enqueue::find(client, words, place)
+                });
             }
             let extras = Extras {
                 items: find_music(&args.files, console)?,
@@ -206,80 +206,57 @@ pub(super) fn run(
             let (room, change) = values::room_volume(&args.words).map_err(AppError::Refused)?;
             print(&rooms::volume(config, &target()?, room, change, console)?)
         }
-        Command::Rooms(args) => match site::room_edit(args).map_err(AppError::Refused)? {
-            Some((command, arguments)) => {
-                site_commands::edit(&mut connect(console)?, command, arguments, console)
+        Command::Rooms(args) => with_client(console, connect, |client| {
+            match site::room_edit(args).map_err(AppError::Refused)? {
+                Some((command, body)) => site_commands::edit(client, command, &body),
+                None => {
+                    let (text, verdict) =
+                        site_commands::rooms(client, args.json, args.expect.unwrap_or_default())?;
+                    print(&text).and(verdict)
+                }
             }
-            None => {
-                let expected = args.expect.unwrap_or_default();
-                let (text, verdict) =
-                    site_commands::rooms(&mut connect(console)?, args.json, expected, console)?;
-                print(&text).and(verdict)
-            }
-        },
-        Command::Tune(args) => {
-            site_commands::tune(&mut connect(console)?, &args.room, &args.to, console)
-        }
+        }),
+        Command::Tune(args) => with_client(console, connect, |client| {
+            site_commands::tune(client, &args.room, &args.to)
+        }),
         Command::Site(args) => print(&site::run(args, connect, console)?),
         Command::Schedule(args) => {
             let task = timetable::schedule_task(args, source).map_err(AppError::Refused)?;
-            print(&run_task(task, &mut connect(console)?, console)?)
+            with_client(console, connect, |client| print(&run_task(task, client)?))
         }
         Command::Alarm(args) => {
             let task = timetable::alarm_task(args, source).map_err(AppError::Refused)?;
-            print(&run_task(task, &mut connect(console)?, console)?)
+            with_client(console, connect, |client| print(&run_task(task, client)?))
         }
         Command::Search(args) => {
-            let page = (args.offset, args.limit);
-            print(&library::search(
-                &mut connect(console)?,
-                &args.words.join(" "),
-                page,
-                args.json,
-                console,
-            )?)
+            let query = SearchQuery {
+                q: args.words.join(" "),
+                offset: Some(args.offset as usize),
+                limit: Some(args.limit.into()),
+            };
+            with_client(console, connect, |client| {
+                print(&library::search(client, &query, args.json)?)
+            })
         }
-        Command::Library(args) => match args.what {
-            None => print(&library::show(&mut connect(console)?, args.json)?),
-            Some(what) => library::rescan(&mut connect(console)?, what == LibraryCommand::Forget),
-        },
+        Command::Library(args) => with_client(console, connect, |client| match args.what {
+            None => print(&library::show(client, args.json)?),
+            Some(what) => library::rescan(client, what == LibraryCommand::Forget),
+        }),
         Command::Playlist(args) => {
             let action = saved::playlist_action(args).map_err(AppError::Refused)?;
-            print(&saved::run(
-                action,
-                &args.saved,
-                source,
-                &mut connect(console)?,
-                console,
-            )?)
+            with_client(console, connect, |client| {
+                print(&saved::run(action, &args.saved, source, client)?)
+            })
         }
         Command::Radio(args) => {
             let action = saved::radio_action(args).map_err(AppError::Refused)?;
-            print(&saved::run(
-                action,
-                &args.saved,
-                source,
-                &mut connect(console)?,
-                console,
-            )?)
+            with_client(console, connect, |client| {
+                print(&saved::run(action, &args.saved, source, client)?)
+            })
         }
-        Command::Undo(_) => enqueue::undo(&mut connect(console)?, console),
+        Command::Undo(_) => with_client(console, connect, enqueue::undo),
         Command::Status(args) => {
-            let form = match (args.json, verbose) {
-                (true, _) => Form::Json,
-                (false, true) => Form::AllFigures,
-                (false, false) => Form::Table,
-            };
-            let mut session = connect(console)?;
-            let status = Status::for_form(&mut session, form, console);
-            if matches!(status, Err(AppError::NoStation { .. })) {
-                print(&idle_status(&mut session, args.json))?;
-            }
-            let Some(status) = status? else {
-                return Ok(());
-            };
-            print(&with_timetable(&mut session, status.text(form), args.json))?;
-            status.expect(args.expect.unwrap_or_default())
+            with_client(console, connect, |client| status(client, args, verbose))
         }
         Command::Doctor(args) => {
             let findings = doctor::run(config, &target()?, &args.output, args.duration, console)?;
@@ -319,6 +296,33 @@ pub(super) fn run(
             None => Ok(()),
         },
     }
+}
+
+/// Runs a command that asks a node.
+fn with_client(
+    console: &mut dyn Console,
+    connect: impl FnOnce(&mut dyn Console) -> Result<Session, AppError>,
+    command: impl FnOnce(&mut Client<'_>) -> Result<(), AppError>,
+) -> Result<(), AppError> {
+    let mut session = connect(console)?;
+    command(&mut Client::new(&mut session, console))
+}
+
+fn status(client: &mut Client<'_>, args: &StatusArgs, verbose: bool) -> Result<(), AppError> {
+    let form = match (args.json, verbose) {
+        (true, _) => Form::Json,
+        (false, true) => Form::AllFigures,
+        (false, false) => Form::Table,
+    };
+    let status = Status::for_form(client, form);
+    if matches!(status, Err(AppError::NoStation { .. })) {
+        print(&idle_status(client, args.json))?;
+    }
+    let Some(status) = status? else {
+        return Ok(());
+    };
+    print(&with_timetable(client, status.text(form), args.json))?;
+    status.expect(args.expect.unwrap_or_default())
 }
 
 /// Determines the command's station and keys. The keys are derived here, before any audio buffers are allocated.

@@ -2,27 +2,27 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
-
 use super::args::{PlaylistArgs, PlaylistCommand, RadioArgs, RadioCommand, SavedArgs};
 use super::settings::Source;
-use crate::console::Console;
+use crate::api::endpoint::Endpoint;
+use crate::client::Client;
 use crate::error::AppError;
-use crate::network::session::Session;
+use crate::library::request::{Choice, EnqueueBody, When};
 use crate::saved::commands as saved;
+use crate::saved::documents::Edited;
+use crate::saved::routes::{EDIT_PLAYLIST, EDIT_RADIO, SavedBody};
 use crate::sources::radio::Reach;
 use crate::station::commands::enqueue;
 
 /// What a command line asks for.
-#[derive(Debug, PartialEq)]
 pub(super) enum Action {
     ListPlaylists,
     ListRadios,
     Show(String),
-    /// A command of the API, and the arguments of each call.
-    Edit(&'static str, Vec<Value>),
+    /// A command of the API, and the body of each call.
+    Edit(Endpoint<SavedBody, Edited>, Vec<SavedBody>),
     /// The body of `enqueue`, without `when`.
-    Play(Value),
+    Play(EnqueueBody),
 }
 
 /// Translates the arguments of `playlist` into an action. The error is a usage message.
@@ -33,19 +33,27 @@ pub(super) fn playlist_action(args: &PlaylistArgs) -> Result<Action, String> {
         (_, None) => return Err("give the name of a playlist".into()),
         (what, Some(name)) => (what, name),
     };
-    let edit = |command, arguments| Action::Edit(command, vec![arguments]);
+    let edit = |command, body| Action::Edit(EDIT_PLAYLIST.command(command), vec![body]);
     let songs = || match args.values.join(" ") {
-        words if words.is_empty() => json!({ "name": name, "queue": true }),
-        words => json!({ "name": name, "find": words }),
+        words if words.is_empty() => SavedBody {
+            queue: true,
+            ..named(name)
+        },
+        words => SavedBody {
+            find: Some(words),
+            ..named(name)
+        },
     };
     Ok(match (what, &args.values[..]) {
         (List | Show, []) => Action::Show(name.clone()),
-        (Play, []) => Action::Play(
-            json!({ "playlist": name, "shuffle": args.shuffle, "repeat": args.r#loop }),
-        ),
-        (Save, _) => edit("playlists/save", songs()),
-        (Add, _) => edit("playlists/add", songs()),
-        (Remove | Delete, []) => edit("playlists/delete", json!({ "name": name })),
+        (Play, []) => Action::Play(EnqueueBody {
+            shuffle: args.shuffle,
+            repeat: args.r#loop,
+            ..Choice::Playlist(name.clone()).into()
+        }),
+        (Save, _) => edit("save", songs()),
+        (Add, _) => edit("add", songs()),
+        (Remove | Delete, []) => edit("delete", named(name)),
         (Remove | Delete, numbers) => {
             let positions = numbers.iter().map(|number| position(number));
             // The last one goes first, so that the others keep their positions.
@@ -53,19 +61,29 @@ pub(super) fn playlist_action(args: &PlaylistArgs) -> Result<Action, String> {
                 .collect::<Result<BTreeSet<_>, _>>()?
                 .into_iter()
                 .rev();
-            let each = positions.map(|position| json!({ "name": name, "position": position }));
-            Action::Edit("playlists/remove", each.collect())
+            let each = positions.map(|position| SavedBody {
+                position: Some(position),
+                ..named(name)
+            });
+            Action::Edit(EDIT_PLAYLIST.command("remove"), each.collect())
         }
         (Move, [from, to]) => edit(
-            "playlists/move",
-            json!({ "name": name, "position": position(from)?, "to": position(to)? }),
+            "move",
+            SavedBody {
+                position: Some(position(from)?),
+                to: Some(position(to)?),
+                ..named(name)
+            },
         ),
         (Move, _) => {
             return Err("move takes a playlist's name, a song's number, and its new number".into());
         }
         (Rename, [new_name]) => edit(
-            "playlists/rename",
-            json!({ "name": name, "new_name": new_name }),
+            "rename",
+            SavedBody {
+                new_name: Some(new_name.clone()),
+                ..named(name)
+            },
         ),
         (Rename, _) => {
             return Err(
@@ -87,12 +105,16 @@ pub(super) fn radio_action(args: &RadioArgs) -> Result<Action, String> {
         (List, Some(_), _) => return Err("list takes no name".into()),
         (Add, Some(name), Some(address)) => {
             Reach::default().check(address.trim()).map_err(|error| error.to_string())?;
-            Action::Edit("radios/save", vec![json!({ "name": name, "address": address })])
+            let body = SavedBody {
+                address: Some(address.clone()),
+                ..named(name)
+            };
+            Action::Edit(EDIT_RADIO.command("save"), vec![body])
         }
         (Add, ..) => return Err("give a name and an address, as in lanradio radio add Jazz https://example.org/jazz.mp3".into()),
-        (Remove, Some(name), None) => Action::Edit("radios/delete", vec![json!({ "name": name })]),
-        (Play, Some(name), None) if name.contains("://") => Action::Play(json!({ "address": name })),
-        (Play, Some(name), None) => Action::Play(json!({ "radio": name })),
+        (Remove, Some(name), None) => Action::Edit(EDIT_RADIO.command("delete"), vec![named(name)]),
+        (Play, Some(name), None) if name.contains("://") => Action::Play(Choice::Address(name.clone()).into()),
+        (Play, Some(name), None) => Action::Play(Choice::Radio(name.clone()).into()),
         (Remove | Play, ..) => return Err("give the name of one radio; put a name with spaces in quotes".into()),
     })
 }
@@ -102,25 +124,31 @@ pub(super) fn run(
     action: Action,
     args: &SavedArgs,
     source: &dyn Fn(&str) -> Source,
-    session: &mut Session,
-    console: &mut dyn Console,
+    client: &mut Client<'_>,
 ) -> Result<String, AppError> {
     match action {
-        Action::ListPlaylists => saved::playlists(session, args.json),
-        Action::ListRadios => saved::radios(session, args.json),
-        Action::Show(name) => saved::show(session, &name, args.json),
-        Action::Edit(command, each) => {
-            saved::edit(session, command, each, console).map(|()| String::new())
+        Action::ListPlaylists => saved::playlists(client, args.json),
+        Action::ListRadios => saved::radios(client, args.json),
+        Action::Show(name) => saved::show(client, &name, args.json),
+        Action::Edit(endpoint, bodies) => {
+            saved::edit(client, &endpoint, bodies).map(|()| String::new())
         }
         Action::Play(mut body) => {
-            body["when"] = json!(match (args.next, args.end) {
-                (true, true) if source("end") > source("next") => "end",
-                (true, _) => "next",
-                (false, true) => "end",
-                (false, false) => "now",
+            body.when = Some(match (args.next, args.end) {
+                (true, true) if source("end") > source("next") => When::End,
+                (true, _) => When::Next,
+                (false, true) => When::End,
+                (false, false) => When::Now,
             });
-            enqueue::run(session, body, console).map(|()| String::new())
+            enqueue::run(client, &body).map(|()| String::new())
         }
+    }
+}
+
+fn named(name: &str) -> SavedBody {
+    SavedBody {
+        name: Some(name.into()),
+        ..SavedBody::default()
     }
 }
 

@@ -2,27 +2,30 @@
 
 use std::path::Path;
 
-use serde_json::{Value, json};
-
 use super::args::{RoomsArgs, RoomsCommand, SiteArgs, SiteCommand};
 use super::values;
+use crate::client::Client;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::Session;
 use crate::site::commands::{self, local};
+use crate::site::routes::SiteBody;
 use lanradio_core::site::MAX_WISH_LIMIT;
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::Channel;
 
-/// A command of the site's API, and its arguments.
-type Edit = (&'static str, Value);
+/// A command of the site's API, and its body.
+type Edit = (&'static str, SiteBody);
 
 /// The edit that `rooms` requests, or `None` if it only lists the rooms. The error is a usage message.
 pub(super) fn room_edit(args: &RoomsArgs) -> Result<Option<Edit>, String> {
     let Some(what) = args.what else {
         return Ok(None);
     };
-    let room = &args.room;
+    let body = SiteBody {
+        room: args.room.clone(),
+        ..SiteBody::default()
+    };
     let value = |example: &str| {
         args.value
             .as_deref()
@@ -31,20 +34,32 @@ pub(super) fn room_edit(args: &RoomsArgs) -> Result<Option<Edit>, String> {
     Ok(Some(match what {
         RoomsCommand::Rename => (
             "rename",
-            json!({ "room": room, "name": optional_name(value("Kitchen")?)? }),
+            SiteBody {
+                name: optional_name(value("Kitchen")?)?,
+                ..body
+            },
         ),
         RoomsCommand::Delay => {
             let delay_ms = values::delay_us(value("30ms")?)? as f64 / 1e3;
-            ("delay", json!({ "room": room, "delay_ms": delay_ms }))
+            (
+                "delay",
+                SiteBody {
+                    delay_ms: Some(delay_ms),
+                    ..body
+                },
+            )
         }
         RoomsCommand::Channel => (
             "channel",
-            json!({ "room": room, "channel": value("left")?.parse::<Channel>()? }),
+            SiteBody {
+                channel: Some(value("left")?.parse::<Channel>()?),
+                ..body
+            },
         ),
         RoomsCommand::Remove if args.value.is_some() => {
             return Err("remove takes one room; put a name with spaces in quotes".into());
         }
-        RoomsCommand::Remove => ("remove", json!({ "room": room })),
+        RoomsCommand::Remove => ("remove", body),
     }))
 }
 
@@ -55,34 +70,40 @@ pub(super) fn site_edit(args: &SiteArgs) -> Result<Option<Edit>, String> {
         text.as_deref()
             .ok_or_else(|| format!("give a value, such as {example}"))
     };
-    Ok(Some(match args.what {
+    let mut body = SiteBody::default();
+    let command = match args.what {
         SiteCommand::Reset if text.is_some() => return Err("reset takes no value".into()),
         SiteCommand::Export | SiteCommand::Import | SiteCommand::Reset => return Ok(None),
-        SiteCommand::Name => (
-            "name",
-            json!({ "name": optional_name(value("\"Café Nord\"")?)? }),
-        ),
+        SiteCommand::Name => {
+            body.name = optional_name(value("\"Café Nord\"")?)?;
+            "name"
+        }
         SiteCommand::MaxVolume => {
             let percent = values::volume(value("80")?)?;
-            (
-                "max-volume",
-                json!({ "percent": (percent < MAX_VOLUME).then_some(percent) }),
-            )
+            body.percent = (percent < MAX_VOLUME).then_some(percent);
+            "max-volume"
         }
-        SiteCommand::Guests => match value("on")?.to_lowercase().as_str() {
-            "on" | "yes" | "true" => ("guests", json!({ "on": true })),
-            "off" | "no" | "false" => ("guests", json!({ "on": false })),
-            _ => return Err("guests takes on or off".into()),
-        },
-        SiteCommand::WishLimit => match value("3")?.parse::<u16>() {
-            Ok(limit @ 1..=MAX_WISH_LIMIT) => ("wish-limit", json!({ "limit": limit })),
-            _ => return Err(format!("use a limit from 1 to {MAX_WISH_LIMIT} wishes")),
-        },
-        SiteCommand::RemoveStation => (
-            "remove-station",
-            json!({ "station": values::station(value("jazz")?)? }),
-        ),
-    }))
+        SiteCommand::Guests => {
+            body.on = match value("on")?.to_lowercase().as_str() {
+                "on" | "yes" | "true" => Some(true),
+                "off" | "no" | "false" => Some(false),
+                _ => return Err("guests takes on or off".into()),
+            };
+            "guests"
+        }
+        SiteCommand::WishLimit => {
+            body.limit = match value("3")?.parse() {
+                Ok(limit @ 1..=MAX_WISH_LIMIT) => Some(limit),
+                _ => return Err(format!("use a limit from 1 to {MAX_WISH_LIMIT} wishes")),
+            };
+            "wish-limit"
+        }
+        SiteCommand::RemoveStation => {
+            body.station = Some(values::station(value("jazz")?)?);
+            "remove-station"
+        }
+    };
+    Ok(Some((command, body)))
 }
 
 /// Runs `site`, and returns what it prints. `connect` is not called for `reset`, which needs no network.
@@ -92,15 +113,16 @@ pub(super) fn run(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let file = args.value.as_ref().map(Path::new);
-    match (site_edit(args).map_err(AppError::Refused)?, args.what) {
-        (Some((command, arguments)), _) => {
-            commands::edit(&mut connect(console)?, command, arguments, console)?
-        }
-        (None, SiteCommand::Export) => {
-            return commands::export(&mut connect(console)?, file, console);
-        }
-        (None, SiteCommand::Import) => commands::import(&mut connect(console)?, file, console)?,
-        (None, _) => local::reset(console)?,
+    if args.what == SiteCommand::Reset {
+        return local::reset(console).map(|()| String::new());
+    }
+    let edit = site_edit(args).map_err(AppError::Refused)?;
+    let mut session = connect(console)?;
+    let client = &mut Client::new(&mut session, console);
+    match edit {
+        Some((command, body)) => commands::edit(client, command, &body)?,
+        None if args.what == SiteCommand::Export => return commands::export(client, file),
+        None => commands::import(client, file)?,
     }
     Ok(String::new())
 }

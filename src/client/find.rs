@@ -1,18 +1,33 @@
 //! The search for a node that a short command can ask.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::console::Console;
 use crate::network::session::Session;
+use lanradio_wire::at_port;
 use lanradio_wire::control::{Heartbeat, Hello, Message, State};
 use lanradio_wire::directory::Notice;
 use lanradio_wire::election::TakeoverReadiness;
+use lanradio_wire::site::Body;
 
 /// The interval at which the query is repeated, in case it was lost.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// Queries sent by multicast. Where multicast works, the regular heartbeats make more unnecessary. Unicast is repeated until the timeout.
 const MULTICAST_TRIES: u32 = 2;
+
+/// The most times that the query is sent. It is repeated because datagrams get lost.
+const MAX_QUERIES: u32 = 6;
+/// The interval between queries.
+const QUERY_INTERVAL: Duration = Duration::from_millis(100);
+/// How long to wait for other nodes after the first answer.
+const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
+/// A node that has been running this long knows all the others, and its document is up to date.
+const SETTLED_MS: u64 = 2_000;
+/// The most nodes that a request is tried on.
+const MAX_TRIED: usize = 4;
 
 /// Queries the leader. Returns its heartbeat and its address, or `None` if no leader answers within `timeout`.
 pub(crate) fn find_leader(
@@ -65,4 +80,55 @@ pub(crate) fn find_leader(
         });
     }
     answer
+}
+
+/// The HTTP addresses of some running nodes of the site, the best first.
+pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
+    let own = session.sockets.local_addr().ip();
+    let mut found = BTreeMap::new();
+    let mut has_enough = false;
+    for _ in 0..MAX_QUERIES {
+        // A node on this computer can answer before the call that sends the query has returned.
+        let asked_at = session.clock.now();
+        session.query_site();
+        let mut until = session.clock.now() + QUERY_INTERVAL;
+        while session.clock.now() < until && !session.signals.stop_asked() {
+            session.sockets.wait(&session.waiter, Some(until));
+            session.drain(|_| {});
+            while let Some(message) = session.site.poll() {
+                // Beacons that arrived before the query may come from nodes that have exited since.
+                if let Body::Beacon(beacon) = message.body
+                    && beacon.presence.http_port != 0
+                    && message.arrived >= asked_at
+                {
+                    let presence = beacon.presence;
+                    let at = message.from;
+                    // A node on this computer trusts its clients, and a speaker is less likely to exit than `add`.
+                    let rank = (
+                        !presence.is_host,
+                        beacon.age_ms >= SETTLED_MS,
+                        at.ip() == own,
+                        presence.speaker.is_some(),
+                        beacon.age_ms,
+                    );
+                    found.insert(at_port(at, presence.http_port), rank);
+                    // A host cannot answer everything, and the node that started it is about to reply too.
+                    if !presence.is_host {
+                        has_enough = true;
+                        until = until.min(message.arrived + STRAGGLER_TIMEOUT);
+                    }
+                }
+            }
+        }
+        if has_enough || session.signals.stop_asked() {
+            break;
+        }
+    }
+    let mut nodes: Vec<_> = found.into_iter().collect();
+    nodes.sort_by_key(|(_, rank)| Reverse(*rank));
+    nodes
+        .into_iter()
+        .map(|(addr, _)| addr)
+        .take(MAX_TRIED)
+        .collect()
 }

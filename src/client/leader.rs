@@ -1,134 +1,126 @@
-//! A short command's requests to the leader of its station.
+//! Requests to the leader of a command's station.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use serde::de::DeserializeOwned;
+use serde::Serialize;
 
-use super::find::find_leader;
-use super::site::find_nodes;
-use crate::api::json_list::MAX_LIST_BYTES;
-use crate::console::Console;
+use super::find::{find_leader, find_nodes};
+use super::{Client, ClientError, Recipient, Request, Response};
+use crate::api::endpoint::Endpoint;
 use crate::error::{AppError, BEHIND_BRIDGE};
-use crate::network::http_client::{self, FetchError, Home, Job};
-use crate::network::session::Session;
+use crate::network::http_client::{self, FetchError, Home};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 
 /// How long to wait for a station's heartbeat, and for its leader to serve a nonce.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(1);
-/// The timeout for a request. A command waits up to a second until a standby could take over with the changed queue.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
-/// The timeout for a response that lists the whole queue.
-const LIST_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a request is retried while the leader does not answer.
+const RETRY_PERIOD: Duration = Duration::from_secs(6);
 
 /// The paths used by commands that the first release already served.
 const FIRST_RELEASE_PATHS: [&str; 2] = ["/status", "/stop"];
-/// The path of the queue.
-pub(crate) const QUEUE: &str = "/api/v1/queue";
 /// The path that cancels announcements. Leaders of the first two releases respond to it with 404.
-pub(crate) const CANCEL: &str = "/api/v1/announce/cancel";
+const CANCEL: &str = "/api/v1/announce/cancel";
 
-/// Parses a leader's response.
-pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, AppError> {
-    serde_json::from_slice(body).map_err(|error| {
-        AppError::Refused(sanitize(&format!(
-            "cannot read the sender's response (does it run another release of lanradio?): {error}"
-        )))
-    })
-}
+impl Client<'_> {
+    /// Asks the leader once. Returns `None` if Ctrl-C came before a station was heard.
+    ///
+    /// # Errors
+    /// If no station is heard, or its leader refuses or does not answer.
+    pub(crate) fn ask_leader<I: Serialize, R>(
+        &mut self,
+        endpoint: Endpoint<I, R>,
+        input: &I,
+    ) -> Result<Option<Response<R>>, ClientError> {
+        self.send_to_leader(&Request::new(&endpoint, input, Vec::new())?)
+    }
 
-/// A leader's response as `--json` prints it.
-pub(crate) fn verbatim(body: &[u8]) -> String {
-    format!("{}\n", String::from_utf8_lossy(body))
-}
-
-/// Why a request to the leader failed.
-pub(crate) enum Unanswered {
-    /// The leader does not answer: a firewall blocks it, or it has just died.
-    Silent(String),
-    /// The leader does not understand the request (HTTP 400), as when it is too old to know one of the fields.
-    NotUnderstood(String),
-    /// Any other failure. A retry would not help.
-    For(AppError),
-}
-
-impl From<Unanswered> for AppError {
-    fn from(unanswered: Unanswered) -> AppError {
-        match unanswered {
-            Unanswered::Silent(text) | Unanswered::NotUnderstood(text) => AppError::Refused(text),
-            Unanswered::For(error) => error,
+    /// Asks the leader, and its successor if it has just died. Returns `None` if Ctrl-C came before a station was heard.
+    ///
+    /// # Errors
+    /// If no station is heard, its leader refuses, or no leader answers in time.
+    pub(crate) fn ask_station<I: Serialize, R>(
+        &mut self,
+        endpoint: Endpoint<I, R>,
+        input: &I,
+    ) -> Result<Option<Response<R>>, ClientError> {
+        let request = Request::new(&endpoint, input, Vec::new())?;
+        let until = self.session.clock.now() + RETRY_PERIOD;
+        loop {
+            match self.send_to_leader(&request) {
+                Err(ClientError::Silent(_)) if self.session.clock.now() < until => {}
+                result => return result,
+            }
         }
     }
-}
 
-/// Sends a request to the leader and returns the response body. Returns `None` if Ctrl-C came before a station was heard.
-pub(crate) fn ask_leader(
-    session: &mut Session,
-    path: &str,
-    body: Option<Vec<u8>>,
-    console: &mut dyn Console,
-) -> Result<Option<Vec<u8>>, Unanswered> {
-    let Some((beat, from)) = find_leader(session, DISCOVERY_TIMEOUT, console) else {
-        if session.signals.stop_asked() {
-            return Ok(None);
+    fn send_to_leader<R>(&mut self, request: &Request) -> Result<Option<Response<R>>, ClientError> {
+        let Some((beat, from)) = find_leader(self.session, DISCOVERY_TIMEOUT, self.console) else {
+            if self.session.signals.stop_asked() {
+                return Ok(None);
+            }
+            return Err(ClientError::Other(self.no_station()));
+        };
+        if beat.succession.is_bridged() {
+            return Err(ClientError::refused(BEHIND_BRIDGE));
         }
-        if let Some(stranger) = session.strangers.on_air {
-            if find_nodes(session).is_empty() {
-                return Err(Unanswered::For(AppError::Refused(stranger.sentence())));
+        let name = sanitize(&beat.name);
+        let port = beat.succession.http_port;
+        if port == 0 {
+            return Err(ClientError::refused(&format!(
+                "{name} is on air, but does not accept requests from other computers: restart it without --http"
+            )));
+        }
+        let response = self.send(request, at_port(from, port), Recipient::Leader);
+        response
+            .map(Some)
+            .map_err(|error| self.explain(error, request, &name))
+    }
+
+    /// The error of a command that has heard no leader. Warns of the stations that the user may have meant.
+    fn no_station(&mut self) -> AppError {
+        if let Some(stranger) = self.session.strangers.on_air {
+            if find_nodes(self.session).is_empty() {
+                return AppError::Refused(stranger.sentence());
             }
             // This computer's own site answers. The station is a neighbour's, or that of a box that has lost its key.
-            console.warn(&stranger.sentence());
+            self.console.warn(&stranger.sentence());
         }
-        if let Some(others) = session.other_stations() {
-            console.warn(&others);
+        if let Some(others) = self.session.other_stations() {
+            self.console.warn(&others);
         }
-        return Err(Unanswered::For(AppError::NoStation {
+        AppError::NoStation {
             timeout: DISCOVERY_TIMEOUT,
-            group: session.group,
-            interface: session.interface().to_string(),
-        }));
-    };
-    if beat.succession.is_bridged() {
-        return Err(Unanswered::For(AppError::Refused(BEHIND_BRIDGE.into())));
+            group: self.session.group,
+            interface: self.session.interface().to_string(),
+        }
     }
-    let port = beat.succession.http_port;
-    if port == 0 {
-        return Err(Unanswered::For(AppError::Refused(format!(
-            "{} is on air, but does not accept requests from other computers: restart it without --http",
-            sanitize(&beat.name)
-        ))));
-    }
-    let job = Job {
-        key: 0,
-        addr: at_port(from, port),
-        path: path.into(),
-        body,
-        limit_bytes: MAX_LIST_BYTES,
-        timeout: if ["/status", QUEUE].contains(&path) {
-            LIST_TIMEOUT
-        } else {
-            REQUEST_TIMEOUT
-        },
-    };
-    let path = path.split_once('?').map_or(path, |(path, _)| path);
-    session.fetch(&job)
-        .map(Some)
-        .map_err(|error| match error {
-            FetchError::Failed { addr, why, .. } => Unanswered::Silent(sanitize(&format!(
-                "{} is on air, but does not answer at {addr}: {why} (does a firewall there block TCP port {port}?)",
-                beat.name
+
+    /// Words the failure of a request to the leader called `name`.
+    fn explain(&self, error: FetchError, request: &Request, name: &str) -> ClientError {
+        let path = request.target.split('?').next().unwrap_or_default();
+        match error {
+            FetchError::Failed { addr, why, .. } => ClientError::Silent(sanitize(&format!(
+                "{name} is on air, but does not answer at {addr}: {why} (does a firewall there block TCP port {}?)",
+                addr.port()
             ))),
-            FetchError::Refused { status: 404, addr, .. } if path == CANCEL || lacks_path(addr, path, session.home()) => Unanswered::For(AppError::Refused(format!(
-                "{} runs an older lanradio that does not support this command; update it",
-                sanitize(&beat.name)
-            ))),
-            FetchError::Refused { status: 400, why, .. } => Unanswered::NotUnderstood(sanitize(&why)),
-            error if !FIRST_RELEASE_PATHS.contains(&path) => {
-                Unanswered::For(AppError::Refused(sanitize(error.why())))
+            FetchError::Refused {
+                status: 404, addr, ..
+            } if path == CANCEL || lacks_path(addr, path, self.session.home()) => {
+                ClientError::refused(&format!(
+                    "{name} runs an older lanradio that does not support this command; update it"
+                ))
             }
-            error => Unanswered::For(AppError::Refused(sanitize(&error.to_string()))),
-        })
+            FetchError::Refused {
+                status: 400, why, ..
+            } => ClientError::NotUnderstood(sanitize(&why)),
+            error if FIRST_RELEASE_PATHS.contains(&path) => {
+                ClientError::refused(&error.to_string())
+            }
+            error => ClientError::refused(error.why()),
+        }
+    }
 }
 
 /// Whether a 404 from `node` means that it lacks `path`, as opposed to a missing song, room or station.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::finding::Findings;
+use crate::client::Client;
 use crate::network::session::Session;
 use crate::site::commands;
 use lanradio_wire::directory::is_same_name;
@@ -34,8 +35,8 @@ pub(super) fn strangers(session: &Session, findings: &mut Findings) -> bool {
 }
 
 /// Reports who can change the site, and its offline rooms.
-pub(super) fn judge(session: &mut Session, findings: &mut Findings) {
-    match session.target.passphrase {
+pub(super) fn judge(client: &mut Client<'_>, findings: &mut Findings) {
+    match client.session.target.passphrase {
         Some(_) => findings.ok("site", "only computers with the passphrase can change the rooms and stations"),
         None => findings.note(
             "site",
@@ -44,7 +45,7 @@ pub(super) fn judge(session: &mut Session, findings: &mut Findings) {
         ),
     }
     // The network checks have already reported any node that does not answer.
-    let report = commands::fetch(session).ok().flatten().unwrap_or_default();
+    let report = commands::fetch(client).ok().flatten().unwrap_or_default();
     for room in &report.rooms {
         let offline = room.speakers.iter().filter(|speaker| !speaker.online);
         for speaker in offline {

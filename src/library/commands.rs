@@ -1,72 +1,32 @@
 //! The commands `search` and `library`, which ask any node of the site.
 
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde::Deserialize;
-use serde_json::{Value, json};
-
-use crate::client::site::ask_and_parse as ask;
-use crate::console::{Console, title_of};
+use super::documents::{Song, Source, Summary};
+use super::routes::{RESCAN, Rescan, SEARCH, SUMMARY, SearchQuery};
+use crate::client::Client;
+use crate::client::ClientError;
+use crate::console::title_of;
 use crate::error::AppError;
-use crate::network::session::Session;
 use lanradio_sys::terminal::sanitize;
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Found {
-    total: usize,
-    offset: usize,
-    songs: Vec<Song>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Song {
-    title: String,
-    artist: String,
-    album: String,
-    duration_ms: Option<u64>,
-    available: bool,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Summary {
-    songs: usize,
-    albums: usize,
-    artists: usize,
-    sources: Vec<Source>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Source {
-    computer: String,
-    folder: String,
-    songs: usize,
-    available: bool,
-    scanning: bool,
-}
 
 /// The text of `lanradio search`: one line for each song of a page.
 ///
 /// # Errors
 /// If no node answers.
 pub(crate) fn search(
-    session: &mut Session,
-    words: &str,
-    (offset, limit): (u32, u16),
+    client: &mut Client<'_>,
+    query: &SearchQuery,
     as_json: bool,
-    console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let words = utf8_percent_encode(words, NON_ALPHANUMERIC);
-    let path = format!("/api/v1/library/search?q={words}&offset={offset}&limit={limit}");
+    let response = client
+        .ask_site(SEARCH, query)
+        .map_err(with_library_advice)?;
     if as_json {
-        return Ok(format!("{}\n", ask::<Value>(session, &path, None)?));
+        return Ok(response.verbatim());
     }
-    let found: Found = ask(session, &path, None)?;
+    let found = response.parse()?;
     match found.offset + found.songs.len() {
-        _ if found.songs.is_empty() => console.note("no songs found"),
-        shown if shown < found.total => console.note(&format!(
+        _ if found.songs.is_empty() => client.console.note("no songs found"),
+        shown if shown < found.total => client.console.note(&format!(
             "{} songs found; add more words, or --offset {shown} for the next ones",
             found.total
         )),
@@ -79,12 +39,12 @@ pub(crate) fn search(
 ///
 /// # Errors
 /// If no node answers.
-pub(crate) fn show(session: &mut Session, as_json: bool) -> Result<String, AppError> {
-    let path = "/api/v1/library";
+pub(crate) fn show(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+    let response = client.ask_site(SUMMARY, &()).map_err(with_library_advice)?;
     Ok(if as_json {
-        format!("{}\n", ask::<Value>(session, path, None)?)
+        response.verbatim()
     } else {
-        ask::<Summary>(session, path, None)?.text()
+        response.parse()?.text()
     })
 }
 
@@ -92,13 +52,22 @@ pub(crate) fn show(session: &mut Session, as_json: bool) -> Result<String, AppEr
 ///
 /// # Errors
 /// If no node answers, or this computer is a guest.
-pub(crate) fn rescan(session: &mut Session, forget: bool) -> Result<(), AppError> {
-    ask::<Value>(
-        session,
-        "/api/v1/library/rescan",
-        Some(json!({ "forget": forget })),
-    )
-    .map(drop)
+pub(crate) fn rescan(client: &mut Client<'_>, forget: bool) -> Result<(), AppError> {
+    client
+        .ask_site(RESCAN, &Rescan { forget })
+        .map_err(with_library_advice)?;
+    Ok(())
+}
+
+/// The error of a command that needs the library. If no node is running, it explains how to start one that has music.
+pub(crate) fn with_library_advice(error: ClientError) -> AppError {
+    match error {
+        ClientError::NoNode(_) => AppError::Refused(
+            "no computer runs lanradio here; start one with lanradio listen --library FOLDER"
+                .into(),
+        ),
+        error => error.into(),
+    }
 }
 
 impl Song {

@@ -1,10 +1,11 @@
 //! Requests to play from the library, and their resolution to songs.
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
+use crate::api::endpoint::set_fields;
 use crate::api::error::RequestError;
 use crate::api::request::Request;
 use lanradio_catalog::{AlbumId, Catalog, Song, SongId, fold};
@@ -39,7 +40,7 @@ pub enum Choice {
 }
 
 /// Where the songs go in the queue.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum When {
     /// After the current song, which is then skipped.
@@ -79,6 +80,29 @@ impl Request for Enqueue {
     type Response = Enqueued;
     const PERMISSION: Permission = Permission::AddSongs;
     const SCOPE: Scope = Scope::Site;
+}
+
+/// The body of `enqueue`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct EnqueueBody {
+    pub(crate) id: Option<String>,
+    pub(crate) songs: Option<Vec<SongId>>,
+    pub(crate) album: Option<AlbumId>,
+    pub(crate) artist: Option<String>,
+    pub(crate) folder: Option<String>,
+    pub(crate) find: Option<String>,
+    pub(crate) playlist: Option<String>,
+    pub(crate) radio: Option<String>,
+    pub(crate) address: Option<String>,
+    pub(crate) when: Option<When>,
+    pub(crate) before: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) shuffle: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) repeat: bool,
+    /// Set by a node that passes on a guest's wish. A guest's own value is replaced.
+    pub(crate) guest: Option<u32>,
 }
 
 /// Adds music to the queue of any station, and starts that station if necessary.
@@ -127,12 +151,12 @@ pub struct Enqueued {
 pub struct Added {
     /// Always true.
     done: bool,
-    added: usize,
-    skipped: usize,
+    pub(crate) added: usize,
+    pub(crate) skipped: usize,
     /// The id of the first new entry.
     first: Option<String>,
-    title: String,
-    artist: String,
+    pub(crate) title: String,
+    pub(crate) artist: String,
 }
 
 impl Choice {
@@ -213,20 +237,34 @@ impl Enqueue {
 
     /// The JSON body with which this request is forwarded to a node of the station.
     pub(crate) fn to_json(&self) -> Value {
-        let mut body = json!(self.choice);
-        let (field, place) = match self.when {
-            When::Now => ("when", "now".into()),
-            When::Replace => ("when", "replace".into()),
-            When::Next => ("when", "next".into()),
-            When::End => ("when", "end".into()),
-            When::Wish => ("when", "wish".into()),
-            When::Before(entry) => ("before", entry.to_string()),
+        let mut body = EnqueueBody {
+            id: Some(format!("{:x}", self.number)),
+            shuffle: self.shuffle,
+            repeat: self.repeat,
+            guest: self.guest,
+            ..self.choice.clone().into()
         };
-        body[field] = json!(place);
-        body["id"] = json!(format!("{:x}", self.number));
-        body["shuffle"] = json!(self.shuffle);
-        body["repeat"] = json!(self.repeat);
-        body["guest"] = json!(self.guest);
+        match self.when {
+            When::Before(entry) => body.before = Some(entry.to_string()),
+            when => body.when = Some(when),
+        }
+        set_fields(&body).into()
+    }
+}
+
+impl From<Choice> for EnqueueBody {
+    fn from(choice: Choice) -> EnqueueBody {
+        let mut body = EnqueueBody::default();
+        match choice {
+            Choice::Songs(songs) => body.songs = Some(songs),
+            Choice::Album(album) => body.album = Some(album),
+            Choice::Artist(artist) => body.artist = Some(artist),
+            Choice::Folder(folder) => body.folder = Some(folder),
+            Choice::Find(find) => body.find = Some(find),
+            Choice::Playlist(playlist) => body.playlist = Some(playlist),
+            Choice::Radio(radio) => body.radio = Some(radio),
+            Choice::Address(address) => body.address = Some(address),
+        }
         body
     }
 }

@@ -11,18 +11,20 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use axum::routing::{get, post};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::documents::{Album, Artist, Folder, Found, Song, Source, Summary};
 use crate::api::code::ErrorCode;
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
-use crate::api::fields::ms_of;
 use crate::api::http::body;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, content, json, refused};
+use crate::api::request::Done;
 use crate::library::service::manifest::State as VolumeState;
 use crate::library::service::{Input, SiteLibrary};
-use lanradio_catalog::{Album, Artist, Catalog, Folder, Song, SongId};
+use lanradio_catalog::Catalog;
 
 /// The length of a page without `limit`.
 const DEFAULT_LIMIT: usize = 100;
@@ -35,6 +37,26 @@ const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 const NO_SONG: &str =
     "the library has no song with this id; GET /api/v1/library/search finds songs";
+
+/// The state of the library.
+pub(crate) const SUMMARY: Endpoint<(), Summary> =
+    Endpoint::new(Form::Get, "/api/v1/library", Timeout::Ordinary);
+/// Searches the library.
+pub(crate) const SEARCH: Endpoint<SearchQuery, Found> =
+    Endpoint::new(Form::Get, "/api/v1/library/search", Timeout::Ordinary);
+/// Makes all nodes rescan their folders.
+pub(crate) const RESCAN: Endpoint<Rescan, Done> =
+    Endpoint::new(Form::Json, "/api/v1/library/rescan", Timeout::Ordinary);
+
+/// The query of [`SEARCH`].
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct SearchQuery {
+    /// The words to search for.
+    #[serde(default)]
+    pub(crate) q: String,
+    pub(crate) offset: Option<usize>,
+    pub(crate) limit: Option<usize>,
+}
 
 /// The part of a list that a client wants.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
@@ -49,8 +71,8 @@ struct LocalLibrary(SiteLibrary);
 /// The routes for people and for other nodes.
 pub(crate) fn routes() -> Router {
     Router::new()
-        .route("/api/v1/library", get(summary))
-        .route("/api/v1/library/search", get(search))
+        .route(&SUMMARY.path, get(summary))
+        .route(&SEARCH.path, get(search))
         .route("/api/v1/library/songs", get(songs))
         .route("/api/v1/library/songs/{id}", get(song))
         .route("/api/v1/library/songs/{id}/cover", get(cover))
@@ -58,28 +80,8 @@ pub(crate) fn routes() -> Router {
         .route("/api/v1/library/albums/{id}", get(album))
         .route("/api/v1/library/artists", get(artists))
         .route("/api/v1/library/folders", get(folders))
-        .route("/api/v1/library/rescan", post(rescan))
+        .route(&RESCAN.path, post(rescan))
         .merge(nodes::routes())
-}
-
-/// A song, as every route shows it.
-pub(crate) fn song_json(song: Song<'_>) -> Value {
-    json!({
-        "id": song.id(),
-        "title": song.title(),
-        "artist": song.artist(),
-        "album": song.album(),
-        "album_artist": song.album_artist(),
-        "genre": song.genre(),
-        "date": song.date(),
-        "album_id": song.album_id(),
-        "disc": song.disc(),
-        "track": song.track(),
-        "duration_ms": (song.frames() > 0).then(|| ms_of(song.frames())),
-        "path": song.path(),
-        "cover": song.has_cover().then(|| cover_path(song.id())),
-        "available": song.is_available(),
-    })
 }
 
 impl Paging {
@@ -91,19 +93,20 @@ impl Paging {
         self.limit.unwrap_or(DEFAULT_LIMIT).min(MAX_LIMIT)
     }
 
+    /// The items of this page.
+    pub(crate) fn select<T>(self, items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
+        items.skip(self.offset()).take(self.limit())
+    }
+
     /// An object with this page of `items` as its field `name`, and with `offset` and `total`.
-    pub(crate) fn page<T>(
+    fn page<T, D: Serialize>(
         self,
         name: &str,
         items: impl ExactSizeIterator<Item = T>,
-        to_json: impl FnMut(T) -> Value,
+        to_document: impl FnMut(T) -> D,
     ) -> Value {
         let total = items.len();
-        let page: Value = items
-            .skip(self.offset())
-            .take(self.limit())
-            .map(to_json)
-            .collect();
+        let page: Vec<D> = self.select(items).map(to_document).collect();
         json!({ name: page, "offset": self.offset(), "total": total })
     }
 }
@@ -126,67 +129,70 @@ impl FromRequestParts<()> for LocalLibrary {
 #[derive(Deserialize)]
 struct Filter {
     #[serde(default)]
-    q: String,
-    #[serde(default)]
     path: String,
     artist: Option<String>,
 }
 
-#[derive(Default, Deserialize)]
-struct Rescan {
+/// The body of [`RESCAN`].
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Rescan {
     #[serde(default)]
-    forget: bool,
+    pub(crate) forget: bool,
 }
 
 async fn summary(LocalLibrary(library): LocalLibrary) -> Response {
     let snapshot = library.snapshot();
     let mut volumes: Vec<_> = snapshot.volumes.values().collect();
     volumes.sort_by_key(|(listing, _)| (&listing.computer, &listing.folder));
-    let sources = volumes.into_iter().map(|(listing, volume)| {
-        json!({
-            "computer": listing.computer,
-            "folder": listing.folder,
-            "songs": volume.len(),
-            "available": listing.is_offered(),
-            "scanning": listing.state == VolumeState::Scanning,
-        })
+    let sources = volumes.into_iter().map(|(listing, volume)| Source {
+        available: listing.is_offered(),
+        computer: listing.computer.clone(),
+        folder: listing.folder.clone(),
+        scanning: listing.state == VolumeState::Scanning,
+        songs: volume.len(),
     });
-    json(&json!({
-        "songs": snapshot.catalog.len(),
-        "albums": snapshot.catalog.albums().len(),
-        "artists": snapshot.catalog.artists().len(),
-        "unavailable": snapshot.unavailable,
-        "scanning": snapshot.is_scanning,
-        "sources": sources.collect::<Value>(),
-    }))
+    json(&Summary {
+        albums: snapshot.catalog.albums().len(),
+        artists: snapshot.catalog.artists().len(),
+        scanning: snapshot.is_scanning,
+        songs: snapshot.catalog.len(),
+        sources: sources.collect(),
+        unavailable: snapshot.unavailable,
+    })
 }
 
-async fn search(
-    LocalLibrary(library): LocalLibrary,
-    Query(paging): Query<Paging>,
-    filter: Query<Filter>,
-) -> Response {
+async fn search(LocalLibrary(library): LocalLibrary, Query(query): Query<SearchQuery>) -> Response {
+    let paging = Paging {
+        offset: query.offset,
+        limit: query.limit,
+    };
     let catalog = library.catalog();
-    let matches = catalog.search(&filter.q);
-    let mut page = paging.page("songs", matches.songs.into_iter(), song_json);
+    let matches = catalog.search(&query.q);
     let groups = if paging.offset() == 0 {
         SEARCH_GROUPS
     } else {
         0
     };
-    page["albums"] = matches
-        .albums
-        .into_iter()
-        .take(groups)
-        .map(album_json)
-        .collect();
-    page["artists"] = matches
-        .artists
-        .into_iter()
-        .take(groups)
-        .map(artist_json)
-        .collect();
-    json(&page)
+    json(&Found {
+        albums: matches
+            .albums
+            .into_iter()
+            .take(groups)
+            .map(Album::from)
+            .collect(),
+        artists: matches
+            .artists
+            .into_iter()
+            .take(groups)
+            .map(Artist::from)
+            .collect(),
+        offset: paging.offset(),
+        total: matches.songs.len(),
+        songs: paging
+            .select(matches.songs.into_iter())
+            .map(Song::from)
+            .collect(),
+    })
 }
 
 async fn songs(
@@ -198,7 +204,7 @@ async fn songs(
     match chosen_artist(&catalog, &filter) {
         Some(artist) => {
             let songs = artist.map_or_else(|| catalog.songs(), |artist| artist.songs());
-            json(&paging.page("songs", songs, song_json))
+            json(&paging.page("songs", songs, Song::from))
         }
         None => no_artist(),
     }
@@ -209,7 +215,7 @@ async fn song(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Re
     let song = id.parse().ok().and_then(|id| catalog.song(id));
     song.map_or_else(
         || refused(ErrorCode::NotInLibrary, NO_SONG),
-        |song| json(&song_json(song)),
+        |song| json(&Song::from(song)),
     )
 }
 
@@ -247,7 +253,7 @@ async fn albums(
     match chosen_artist(&catalog, &filter) {
         Some(artist) => {
             let albums = artist.map_or_else(|| catalog.albums(), |artist| artist.albums());
-            json(&paging.page("albums", albums, album_json))
+            json(&paging.page("albums", albums, Album::from))
         }
         None => no_artist(),
     }
@@ -263,13 +269,13 @@ async fn album(
         let why = "the library has no album with this id; GET /api/v1/library/albums lists them";
         return refused(ErrorCode::NotInLibrary, why);
     };
-    let mut page = paging.page("songs", album.songs(), song_json);
-    page["album"] = album_json(album);
+    let mut page = paging.page("songs", album.songs(), Song::from);
+    page["album"] = json!(Album::from(album));
     json(&page)
 }
 
 async fn artists(LocalLibrary(library): LocalLibrary, Query(paging): Query<Paging>) -> Response {
-    json(&paging.page("artists", library.catalog().artists(), artist_json))
+    json(&paging.page("artists", library.catalog().artists(), Artist::from))
 }
 
 /// The subfolders and the songs are one list, which is paged as a whole.
@@ -287,8 +293,9 @@ async fn folders(
     let songs = folder.songs().len();
     let shown = folders.saturating_sub(paging.offset()).min(paging.limit());
     let rest = folder.songs().skip(paging.offset().saturating_sub(folders));
-    let mut page = paging.page("folders", folder.folders(), folder_json);
-    page["songs"] = rest.take(paging.limit() - shown).map(song_json).collect();
+    let mut page = paging.page("folders", folder.folders(), Folder::from);
+    let rest: Vec<_> = rest.take(paging.limit() - shown).map(Song::from).collect();
+    page["songs"] = json!(rest);
     page["total"] = (folders + songs).into();
     json(&page)
 }
@@ -316,14 +323,17 @@ async fn rescan(LocalLibrary(library): LocalLibrary, client: Client, body: Body)
 
 fn start_rescan(library: &SiteLibrary, forgets: bool, spreads: bool) -> Response {
     if library.send(Input::Rescan { forgets, spreads }) {
-        json(&json!({ "done": true }))
+        json(&Done::PLAIN)
     } else {
         refused(ErrorCode::Busy, "the library is busy; try again")
     }
 }
 
 /// The artist that the client has asked for: `Some(None)` if it has named none, and `None` if there is no such artist.
-fn chosen_artist<'a>(catalog: &'a Catalog, filter: &Filter) -> Option<Option<Artist<'a>>> {
+fn chosen_artist<'a>(
+    catalog: &'a Catalog,
+    filter: &Filter,
+) -> Option<Option<lanradio_catalog::Artist<'a>>> {
     filter
         .artist
         .as_ref()
@@ -333,28 +343,4 @@ fn chosen_artist<'a>(catalog: &'a Catalog, filter: &Filter) -> Option<Option<Art
 fn no_artist() -> Response {
     let why = "the library has no such artist; GET /api/v1/library/artists lists them";
     refused(ErrorCode::NotInLibrary, why)
-}
-
-fn cover_path(song: SongId) -> String {
-    format!("/api/v1/library/songs/{song}/cover")
-}
-
-fn album_json(album: Album<'_>) -> Value {
-    json!({
-        "id": album.id(),
-        "title": album.title(),
-        "artist": album.artist(),
-        "date": album.date(),
-        "cover": album.cover().map(cover_path),
-        "available": album.is_available(),
-        "songs": album.songs().len(),
-    })
-}
-
-fn artist_json(artist: Artist<'_>) -> Value {
-    json!({ "name": artist.name(), "albums": artist.albums().len(), "songs": artist.songs().len() })
-}
-
-fn folder_json(folder: Folder<'_>) -> Value {
-    json!({ "name": folder.name(), "path": folder.path(), "songs": folder.all_songs().len() })
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use lanradio_core::playout::histogram::BURST_BUCKETS;
 use lanradio_core::station::{Node, delivery};
 use lanradio_sys::clock::{Clock, local_time};
@@ -13,6 +14,17 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::NodeId;
 use lanradio_wire::presence::Absence;
 use lanradio_wire::report::Report;
+
+/// The status of the station.
+pub(crate) const STATUS: Endpoint<StatusQuery, StationStatus> =
+    Endpoint::new(Form::Get, "/status", Timeout::Ordinary);
+
+/// The query of `GET /status`.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StatusQuery {
+    /// The most upcoming songs to list.
+    pub(crate) limit: Option<usize>,
+}
 
 /// What is on air, and the health of each node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

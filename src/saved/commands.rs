@@ -2,21 +2,20 @@
 
 use std::time::Duration;
 
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use super::documents::{Edited, PlaylistPage, PlaylistSong};
+use super::routes::{PLAYLISTS, PlaylistQuery, RADIOS, SavedBody, playlist_page};
 use crate::address::shown;
-use crate::client::leader::parse;
-use crate::client::site::{ask, no_node};
-use crate::console::{Console, title_of};
+use crate::api::endpoint::{Endpoint, UNNAMED};
+use crate::client::Client;
+use crate::console::title_of;
 use crate::error::AppError;
 use crate::monitor::health_details::of_length;
 use crate::monitor::table::columns;
-use crate::network::session::Session;
-use crate::site::commands::table::UNNAMED;
 use crate::site::commands::warn_unless_stored;
 use lanradio_core::site::MAX_PLAYLIST_SONGS;
-use lanradio_sys::random;
 use lanradio_sys::terminal::sanitize;
 
 /// The longest page of songs that a node returns.
@@ -26,140 +25,134 @@ const PAGE: usize = 1_000;
 ///
 /// # Errors
 /// If no node answers.
-pub(crate) fn playlists(session: &mut Session, as_json: bool) -> Result<String, AppError> {
-    let answer = request(session, "playlists", None)?;
-    let rows =
-        items(&answer["playlists"]).map(|one| [text(&one["name"]), one["songs"].to_string()]);
+pub(crate) fn playlists(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+    let response = client.ask_site(PLAYLISTS, &PlaylistQuery::default())?;
+    if as_json {
+        return Ok(response.verbatim());
+    }
+    let playlists = response.parse()?.playlists;
+    let rows = playlists
+        .iter()
+        .map(|one| [sanitize(&one.name), one.songs.to_string()]);
     let empty = "no playlists; save the queue with lanradio playlist save NAME";
-    Ok(list(
-        as_json.then_some(&answer),
-        ["playlist", "songs"],
-        rows,
-        empty,
-    ))
+    Ok(list(["playlist", "songs"], rows, empty))
 }
 
 /// Returns the output of `radio`. Only the JSON form includes the logins and tokens in the addresses.
 ///
 /// # Errors
 /// If no node answers.
-pub(crate) fn radios(session: &mut Session, as_json: bool) -> Result<String, AppError> {
-    let answer = request(session, "radios", None)?;
-    let rows =
-        items(&answer["radios"]).map(|one| [text(&one["name"]), shown(&text(&one["address"]))]);
+pub(crate) fn radios(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+    let response = client.ask_site(RADIOS, &())?;
+    if as_json {
+        return Ok(response.verbatim());
+    }
+    let rows = response.parse()?.radios.into_iter().map(|radio| {
+        let address = sanitize(&radio.address.unwrap_or_default());
+        [sanitize(&radio.name), shown(&address)]
+    });
     let empty = "no radios; save one with lanradio radio add NAME ADDRESS";
-    Ok(list(
-        as_json.then_some(&answer),
-        ["radio", "address"],
-        rows,
-        empty,
-    ))
+    Ok(list(["radio", "address"], rows, empty))
 }
 
 /// Returns the output of `playlist show`.
 ///
 /// # Errors
 /// If no node answers, or there is no such playlist.
-pub(crate) fn show(session: &mut Session, name: &str, as_json: bool) -> Result<String, AppError> {
-    let name = utf8_percent_encode(name, NON_ALPHANUMERIC);
-    let mut page = |offset| {
-        request(
-            session,
-            &format!("playlists?name={name}&offset={offset}&limit={PAGE}"),
-            None,
-        )
-    };
-    let first = page(0)?;
-    let total = first["total"]
-        .as_u64()
-        .unwrap_or_default()
-        .min(MAX_PLAYLIST_SONGS as u64);
-    let mut songs = Vec::from_iter(items(&first["songs"]).cloned());
-    for offset in (0..total).step_by(PAGE).skip(1) {
-        songs.extend(items(&page(offset)?["songs"]).cloned());
+pub(crate) fn show(client: &mut Client<'_>, name: &str, as_json: bool) -> Result<String, AppError> {
+    if as_json {
+        let PlaylistPage::<Value> { name, songs, .. } = whole_playlist(client, name)?;
+        let playlist = json!({ "name": name, "total": songs.len(), "songs": songs });
+        return Ok(format!("{playlist}\n"));
     }
-    let answer = json!({ "name": first["name"], "total": songs.len(), "songs": songs });
-    let rows = songs.iter().zip(1..).map(|(song, number): (_, usize)| {
-        let length = song["duration_ms"].as_u64().map(Duration::from_millis);
-        let title = title_of(&text(&song["title"]), &text(&song["artist"]));
-        let title = match (song["title"].is_string(), song["available"] == true) {
-            (false, _) => "(not in the library)".into(),
-            (true, false) => format!("{title} (unavailable)"),
-            (true, true) => title,
-        };
-        [
-            number.to_string(),
-            length.map(of_length).unwrap_or_default(),
-            title,
-        ]
-    });
-    Ok(list(
-        as_json.then_some(&answer),
-        ["", "length", "song"],
-        rows,
-        "this playlist is empty",
-    ))
+    let songs = whole_playlist(client, name)?.songs.into_iter();
+    let rows = songs.zip(1..).map(|(song, number)| row(number, &song));
+    Ok(list(["", "length", "song"], rows, "this playlist is empty"))
 }
 
-/// Sends commands such as `playlists/save`, in order. The queue that they may refer to is that of the session's station.
+/// Sends commands to one endpoint, in order. The queue that they may refer to is that of the command's station.
 ///
 /// # Errors
 /// If no node answers, or a command is refused.
 pub(crate) fn edit(
-    session: &mut Session,
-    command: &str,
-    each: Vec<Value>,
-    console: &mut dyn Console,
+    client: &mut Client<'_>,
+    endpoint: &Endpoint<SavedBody, Edited>,
+    bodies: Vec<SavedBody>,
 ) -> Result<(), AppError> {
-    let mut answer = Value::Null;
-    for mut arguments in each {
-        arguments["id"] = json!(format!("{:016x}", random::node_id()?));
-        if arguments["queue"] == true {
-            arguments["station"] = json!(session.target.station.name().unwrap_or(UNNAMED));
+    let mut last = None;
+    for mut body in bodies {
+        if body.queue {
+            body.station = Some(client.station().unwrap_or(UNNAMED).into());
         }
-        answer = request(session, command, Some(arguments))?;
+        last = Some(client.call(endpoint.clone(), &body)?);
     }
-    match answer["added"].as_u64() {
-        Some(1) => console.note(&format!(
-            "saved {}",
-            title_of(&text(&answer["title"]), &text(&answer["artist"]))
-        )),
-        Some(songs) => console.note(&format!("saved {songs} songs")),
-        None => {}
+    let Some(Edited { done, songs }) = last else {
+        return Ok(());
+    };
+    if let Some(songs) = songs {
+        let [title, artist] =
+            [songs.title, songs.artist].map(|text| sanitize(&text.unwrap_or_default()));
+        client.console.note(&match songs.added {
+            1 => format!("saved {}", title_of(&title, &artist)),
+            count => format!("saved {count} songs"),
+        });
+        if songs.skipped > 0 {
+            client.console.warn(&format!(
+                "left out {} of the queue's songs, because they are not in the library",
+                songs.skipped
+            ));
+        }
     }
-    if let Some(skipped @ 1..) = answer["skipped"].as_u64() {
-        console.warn(&format!(
-            "left out {skipped} of the queue's songs, because they are not in the library"
-        ));
-    }
-    warn_unless_stored(answer["stored"] == true, console);
+    warn_unless_stored(done.is_stored(), client.console);
     Ok(())
 }
 
-fn request(session: &mut Session, path: &str, body: Option<Value>) -> Result<Value, AppError> {
-    let answer = ask(session, &format!("/api/v1/{path}"), body)?;
-    parse(&answer.ok_or_else(|| no_node(session))?)
+/// Fetches all pages of a playlist, and joins them.
+fn whole_playlist<S: DeserializeOwned>(
+    client: &mut Client<'_>,
+    name: &str,
+) -> Result<PlaylistPage<S>, AppError> {
+    let mut page = |offset| {
+        let query = PlaylistQuery {
+            name: Some(name.into()),
+            offset: Some(offset),
+            limit: Some(PAGE),
+        };
+        client.call(playlist_page(), &query)
+    };
+    let mut whole = page(0)?;
+    for offset in (PAGE..whole.total.min(MAX_PLAYLIST_SONGS)).step_by(PAGE) {
+        whole.songs.extend(page(offset)?.songs);
+    }
+    Ok(whole)
 }
 
-/// Formats `json` if it is given, and otherwise a table, or the text `empty` if there are no rows.
+fn row(number: usize, song: &PlaylistSong) -> [String; 3] {
+    let PlaylistSong::InLibrary(song) = song else {
+        return [
+            number.to_string(),
+            String::new(),
+            "(not in the library)".into(),
+        ];
+    };
+    let length = song.duration_ms.map(Duration::from_millis).map(of_length);
+    let mut title = title_of(&sanitize(&song.title), &sanitize(&song.artist));
+    if !song.available {
+        title += " (unavailable)";
+    }
+    [number.to_string(), length.unwrap_or_default(), title]
+}
+
+/// Formats a table, or the text `empty` if there are no rows.
 fn list<const N: usize>(
-    json: Option<&Value>,
     heading: [&str; N],
     rows: impl Iterator<Item = [String; N]>,
     empty: &str,
 ) -> String {
     let rows = Vec::from_iter([heading.map(String::from)].into_iter().chain(rows));
-    match json {
-        Some(json) => format!("{json}\n"),
-        None if rows.len() == 1 => format!("{empty}\n"),
-        None => columns(&rows),
+    if rows.len() == 1 {
+        format!("{empty}\n")
+    } else {
+        columns(&rows)
     }
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
-}
-
-fn text(value: &Value) -> String {
-    sanitize(value.as_str().unwrap_or_default())
 }

@@ -6,49 +6,72 @@ use axum::http::HeaderMap;
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
+use super::documents::{
+    Edited, MissingSong, Playlist, PlaylistPage, PlaylistSong, Playlists, Radio, Radios, SongsAdded,
+};
 use crate::api::code::ErrorCode;
+use crate::api::endpoint::{Endpoint, Form, Timeout, set_fields};
 use crate::api::error::RequestError;
 use crate::api::http::body;
 use crate::api::http::body::command_number;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
-use crate::api::request::Done;
 use crate::library::request::Choice;
-use crate::library::routes::{Paging, song_json};
+use crate::library::routes::Paging;
 use crate::library::service::SiteLibrary;
 use crate::site::request::{EditSite, ForwardQuery, GetSaved};
 use crate::site::routes::station_name;
 use crate::sources::radio::Reach;
 use crate::station::request::GetQueue;
+use crate::station::routes::QUEUE;
 use crate::station::songs::{Selection, SongState};
 use lanradio_catalog::{AlbumId, SongId};
 use lanradio_core::site::{Edit, MAX_PLAYLIST_SONGS, Saved, SavedEdit};
 
-/// The arguments of all commands.
-#[derive(Debug, Default, Deserialize)]
+/// The saved playlists.
+pub(crate) const PLAYLISTS: Endpoint<PlaylistQuery, Playlists> =
+    Endpoint::new(Form::Get, "/api/v1/playlists", Timeout::Ordinary);
+/// The saved radios.
+pub(crate) const RADIOS: Endpoint<(), Radios> =
+    Endpoint::new(Form::Get, "/api/v1/radios", Timeout::Ordinary);
+/// Changes a playlist.
+pub(crate) const EDIT_PLAYLIST: Endpoint<SavedBody, Edited> = Endpoint::new(
+    Form::Command,
+    "/api/v1/playlists/{command}",
+    Timeout::Ordinary,
+);
+/// Changes a radio.
+pub(crate) const EDIT_RADIO: Endpoint<SavedBody, Edited> =
+    Endpoint::new(Form::Command, "/api/v1/radios/{command}", Timeout::Ordinary);
+
+/// The body of a command, with the arguments of all of them.
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct Arguments {
-    id: Option<String>,
-    name: Option<String>,
-    songs: Option<Vec<SongId>>,
-    album: Option<AlbumId>,
-    artist: Option<String>,
-    folder: Option<String>,
-    find: Option<String>,
-    queue: bool,
+pub(crate) struct SavedBody {
+    pub(crate) id: Option<String>,
+    pub(crate) name: Option<String>,
+    pub(crate) songs: Option<Vec<SongId>>,
+    pub(crate) album: Option<AlbumId>,
+    pub(crate) artist: Option<String>,
+    pub(crate) folder: Option<String>,
+    pub(crate) find: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) queue: bool,
     /// The station whose `queue` is meant.
-    station: Option<String>,
-    position: Option<usize>,
-    to: Option<usize>,
-    new_name: Option<String>,
-    address: Option<String>,
+    pub(crate) station: Option<String>,
+    pub(crate) position: Option<usize>,
+    pub(crate) to: Option<usize>,
+    pub(crate) new_name: Option<String>,
+    pub(crate) address: Option<String>,
 }
 
-#[derive(Deserialize)]
-struct Named {
-    name: Option<String>,
+/// The query of [`PLAYLISTS`]. With a name, the response is a [`PlaylistPage`].
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct PlaylistQuery {
+    pub(crate) name: Option<String>,
+    pub(crate) offset: Option<usize>,
+    pub(crate) limit: Option<usize>,
 }
 
 /// The fields of `GET /api/v1/queue` that saving a playlist needs.
@@ -63,63 +86,69 @@ struct Queued {
     library_id: Option<SongId>,
 }
 
-/// The response to a command for a playlist.
-#[derive(Serialize)]
-struct PlaylistEdited {
-    #[serde(flatten)]
-    done: Done,
-    /// For commands that add songs: how many, and which is the first.
-    #[serde(flatten)]
-    details: Value,
+/// [`PLAYLISTS`], as it responds to a query with a name.
+pub(crate) fn playlist_page<S>() -> Endpoint<PlaylistQuery, PlaylistPage<S>> {
+    PLAYLISTS.responding()
 }
 
+/// The routes of playlists and radios.
 pub(crate) fn routes() -> Router {
     Router::new()
-        .route("/api/v1/playlists", get(playlists))
-        .route("/api/v1/radios", get(radios))
-        .route("/api/v1/playlists/{command}", post(change_playlist))
-        .route("/api/v1/radios/{command}", post(change_radio))
+        .route(&PLAYLISTS.path, get(playlists))
+        .route(&RADIOS.path, get(radios))
+        .route(&EDIT_PLAYLIST.path, post(change_playlist))
+        .route(&EDIT_RADIO.path, post(change_radio))
 }
 
 async fn playlists(
     client: Client,
     Extension(library): Extension<SiteLibrary>,
-    Query(named): Query<Named>,
-    Query(paging): Query<Paging>,
+    Query(query): Query<PlaylistQuery>,
 ) -> HttpResult {
     let saved = client.call(GetSaved).await?;
-    let Some(name) = named.name else {
-        let all = saved
-            .playlists
-            .iter()
-            .map(|one| json!({ "name": one.name, "songs": one.songs.len() }));
-        return Ok(json(&json!({ "playlists": Value::from_iter(all) })));
+    let Some(name) = query.name else {
+        let all = saved.playlists.iter().map(|one| Playlist {
+            name: one.name.clone(),
+            songs: one.songs.len(),
+        });
+        return Ok(json(&Playlists {
+            playlists: all.collect(),
+        }));
     };
     let playlist = saved
         .playlist(&name)
         .ok_or(RequestError::NoSuchPlaylist(name))?;
     let catalog = library.catalog();
-    let ids = playlist.songs.iter().copied().map(SongId);
-    let mut page = paging.page("songs", ids, |id| {
-        catalog
-            .song(id)
-            .map_or_else(|| json!({ "id": id, "available": false }), song_json)
+    let paging = Paging {
+        offset: query.offset,
+        limit: query.limit,
+    };
+    let ids = paging.select(playlist.songs.iter().copied().map(SongId));
+    let songs = ids.map(|id| match catalog.song(id) {
+        Some(song) => PlaylistSong::InLibrary(Box::new(song.into())),
+        None => PlaylistSong::Missing(MissingSong {
+            available: false,
+            id,
+        }),
     });
-    page["name"] = json!(playlist.name);
-    Ok(json(&page))
+    Ok(json(&PlaylistPage {
+        name: playlist.name.clone(),
+        offset: paging.offset(),
+        songs: songs.collect(),
+        total: playlist.songs.len(),
+    }))
 }
 
 async fn radios(client: Client) -> HttpResult {
     let saved = client.call(GetSaved).await?;
     let is_staff = client.is_staff().await?;
-    let all = saved.radios.iter().map(|radio| {
-        if is_staff {
-            json!({ "name": radio.name, "address": radio.address })
-        } else {
-            json!({ "name": radio.name })
-        }
+    let all = saved.radios.iter().map(|radio| Radio {
+        address: is_staff.then(|| radio.address.clone()),
+        name: radio.name.clone(),
     });
-    Ok(json(&json!({ "radios": Value::from_iter(all) })))
+    Ok(json(&Radios {
+        radios: all.collect(),
+    }))
 }
 
 async fn change_playlist(
@@ -136,16 +165,18 @@ async fn change_playlist(
             .position
             .ok_or_else(|| needs("a position, counted from 0"))
     };
-    let mut details = json!({});
+    let mut added = None;
     let edit = match command.as_str() {
         "save" | "add" => {
             let (songs, skipped) = chosen_songs(&client, &library, given).await?;
-            details = json!({ "added": songs.len(), "skipped": skipped });
             let catalog = library.catalog();
-            if let Some(first) = songs.first().and_then(|id| catalog.song(*id)) {
-                details["title"] = json!(first.title());
-                details["artist"] = json!(first.artist());
-            }
+            let first = songs.first().and_then(|id| catalog.song(*id));
+            added = Some(SongsAdded {
+                added: songs.len(),
+                artist: first.map(|song| song.artist().into()),
+                skipped,
+                title: first.map(|song| song.title().into()),
+            });
             let songs = songs.into_iter().map(|id| id.0).collect();
             match command.as_str() {
                 "save" => SavedEdit::SavePlaylist(name, songs),
@@ -169,7 +200,7 @@ async fn change_playlist(
         }
     };
     let done = client.call(request(number, edit)).await?;
-    Ok(json(&PlaylistEdited { done, details }))
+    Ok(json(&Edited { done, songs: added }))
 }
 
 async fn change_radio(
@@ -203,8 +234,8 @@ async fn arguments(
     client: &Client,
     headers: &HeaderMap,
     body: Body,
-) -> HttpResult<(u64, String, Arguments)> {
-    let mut given: Arguments =
+) -> HttpResult<(u64, String, SavedBody)> {
+    let mut given: SavedBody =
         body::arguments(client, headers, body, client.shared.limits.body_bytes).await?;
     let name = given
         .name
@@ -218,7 +249,7 @@ async fn arguments(
 async fn chosen_songs(
     client: &Client,
     library: &SiteLibrary,
-    given: Arguments,
+    given: SavedBody,
 ) -> HttpResult<(Vec<SongId>, usize)> {
     let choices = [
         given.songs.map(Choice::Songs),
@@ -249,12 +280,11 @@ async fn chosen_songs(
 
 /// Just enough of a station's queue to notice that it is too long for a playlist.
 async fn queue_of(client: &Client, station: Option<String>) -> HttpResult<Queue> {
-    let around = MAX_PLAYLIST_SONGS + 1;
+    let selection = Selection {
+        around: Some(MAX_PLAYLIST_SONGS + 1),
+        ..Selection::default()
+    };
     let Some(station) = station else {
-        let selection = Selection {
-            around: Some(around),
-            ..Selection::default()
-        };
         let songs = client
             .call(GetQueue)
             .await?
@@ -271,7 +301,7 @@ async fn queue_of(client: &Client, station: Option<String>) -> HttpResult<Queue>
     };
     let request = ForwardQuery {
         station: station_name(station),
-        path: format!("/api/v1/queue?around={around}"),
+        path: QUEUE.with_query(&set_fields(&selection)),
     };
     serde_json::from_slice(&client.call(request).await?)
         .map_err(|_| RequestError::Internal("the other node's response cannot be read"))

@@ -6,58 +6,46 @@ pub(crate) mod table;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
-use std::time::Duration;
 
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::backup;
-use super::commands::table::{UNNAMED, table};
+use super::commands::table::table;
 use super::report::{Report, Room, Speaker};
-use crate::client::leader::{Unanswered, ask_leader, parse};
-use crate::client::site::{ask, ask_among, find_nodes, no_node};
+use super::routes::{EDIT, EXPORT, IMPORT, SITE, SiteBody};
+use crate::api::endpoint::{Timeout, UNNAMED};
+use crate::api::request::Done;
+use crate::client::Client;
+use crate::client::ClientError;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::monitor::status::StationStatus;
-use crate::network::session::Session;
+use crate::monitor::status::{STATUS, StatusQuery};
 use lanradio_core::site::OFF;
-use lanradio_sys::random;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
 
-const SITE: &str = "/api/v1/site";
-/// The timeout for a request whose answer the command can do without.
-const OPTIONAL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The largest backup that is read. Nodes accept it if it has at most 1 MiB without its white space.
 const MAX_BACKUP_BYTES: u64 = 8 << 20;
-
-/// A node's answer to an edit.
-#[derive(Deserialize)]
-struct Done {
-    applied: bool,
-    stored: bool,
-}
 
 /// Returns the output of `rooms`, and the result of checking that at least `expected` rooms are online.
 ///
 /// # Errors
 /// If a node was found but does not answer.
 pub(crate) fn rooms(
-    session: &mut Session,
+    client: &mut Client<'_>,
     as_json: bool,
     expected: usize,
-    console: &mut dyn Console,
 ) -> Result<(String, Result<(), AppError>), AppError> {
-    let known = fetch(session)?;
+    let known = fetch(client)?;
     let has_answer = known.is_some();
     let mut report = known.unwrap_or_default();
-    if !has_answer || report.has_only_released_nodes(session.target.station.name()) {
-        report.rooms.extend(released_rooms(session, console)?);
+    if !has_answer || report.has_only_released_nodes(client.station()) {
+        report.rooms.extend(released_rooms(client)?);
     }
-    if !has_answer && report.rooms.is_empty() && !session.site.strangers.is_empty() {
-        return Err(no_node(session));
+    if !has_answer && report.rooms.is_empty() && !client.session.site.strangers.is_empty() {
+        return Err(client.no_node().into());
     }
-    warn_of_strangers(session, console);
+    warn_of_strangers(client);
     let text = if as_json {
         format!("{}\n", json!(report))
     } else {
@@ -79,19 +67,14 @@ pub(crate) fn rooms(
 ///
 /// # Errors
 /// As for [`edit`].
-pub(crate) fn tune(
-    session: &mut Session,
-    room: &str,
-    word: &str,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
+pub(crate) fn tune(client: &mut Client<'_>, room: &str, word: &str) -> Result<(), AppError> {
+    let mut body = SiteBody {
+        room: Some(room.into()),
+        ..SiteBody::default()
+    };
     if is_same_name(word, OFF) {
-        return edit(
-            session,
-            "tune",
-            json!({ "room": room, "off": true }),
-            console,
-        );
+        body.off = true;
+        return edit(client, "tune", &body);
     }
     // `lanradio stations` shows an en dash.
     let name = if [UNNAMED, "–"].contains(&word) {
@@ -99,13 +82,9 @@ pub(crate) fn tune(
     } else {
         word.trim()
     };
-    edit(
-        session,
-        "tune",
-        json!({ "room": room, "station": name }),
-        console,
-    )?;
-    let stations = fetch(session).ok().flatten().unwrap_or_default().stations;
+    body.station = Some(name.into());
+    edit(client, "tune", &body)?;
+    let stations = fetch(client).ok().flatten().unwrap_or_default().stations;
     let on_air = stations.iter().filter(|station| station.on_air);
     let on_air: Vec<_> = on_air
         .map(|station| station.name.as_deref().unwrap_or_default())
@@ -125,7 +104,7 @@ pub(crate) fn tune(
             [] => String::new(),
             _ => format!("; on air: {}", names.join(", ")),
         };
-        console.note(&sanitize(&format!(
+        client.console.note(&sanitize(&format!(
             "that station is not on air, so {room} is silent until it starts or resumes{others}"
         )));
     }
@@ -137,49 +116,46 @@ pub(crate) fn tune(
 /// # Errors
 /// If no node is running, or the edit is refused.
 pub(crate) fn edit(
-    session: &mut Session,
+    client: &mut Client<'_>,
     command: &str,
-    mut arguments: Value,
-    console: &mut dyn Console,
+    body: &SiteBody,
 ) -> Result<(), AppError> {
-    arguments["id"] = json!(format!("{:016x}", random::node_id()?));
-    post(session, command, arguments, console).map(drop)
+    let done = client.call(EDIT.command(command), body)?;
+    warn_unless_applied(done, client.console);
+    Ok(())
 }
 
 /// The site as a running node sees it; `None` if there is none.
 ///
 /// # Errors
 /// If a node was found but does not answer.
-pub(crate) fn fetch(session: &mut Session) -> Result<Option<Report>, AppError> {
-    ask(session, SITE, None)?
-        .map(|body| parse(&body))
-        .transpose()
+pub(crate) fn fetch(client: &mut Client<'_>) -> Result<Option<Report>, AppError> {
+    match client.ask_site(SITE, &()) {
+        Err(ClientError::NoNode(_)) => Ok(None),
+        response => response?.parse().map(Some),
+    }
 }
 
 /// The site, if a node reports it promptly.
-pub(crate) fn try_fetch(session: &mut Session) -> Option<Report> {
-    let mut nodes = find_nodes(session);
-    let body = ask_among(session, &mut nodes, SITE, None, OPTIONAL_TIMEOUT).ok()??;
-    parse(&body).ok()
+pub(crate) fn try_fetch(client: &mut Client<'_>) -> Option<Report> {
+    client.call(SITE.within(Timeout::Optional), &()).ok()
 }
 
 /// Writes a backup to `file`, or returns it. If no node is running, it comes from this computer's disk.
 ///
 /// # Errors
 /// If there is no site to back up, or the file cannot be written.
-pub(crate) fn export(
-    session: &mut Session,
-    file: Option<&Path>,
-    console: &mut dyn Console,
-) -> Result<String, AppError> {
-    let text = match ask(session, &format!("{SITE}/export"), None)? {
-        Some(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
-        None => {
-            let document = local::read(console).ok_or_else(|| no_node(session))?;
-            console
+pub(crate) fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<String, AppError> {
+    let text = match client.ask_site(EXPORT, &()) {
+        Ok(response) => String::from_utf8_lossy(&response.into_bytes()).into_owned(),
+        Err(error @ ClientError::NoNode(_)) => {
+            let document = local::read(client.console).ok_or(error)?;
+            client
+                .console
                 .note("no lanradio is running, so this is the copy that this computer has stored");
             backup::write(&document)
         }
+        Err(error) => return Err(error.into()),
     };
     let Some(file) = file.filter(|file| file.as_os_str() != "-") else {
         return Ok(text);
@@ -199,11 +175,7 @@ pub(crate) fn export(
 ///
 /// # Errors
 /// If it is not a valid backup, or no node is running. Nothing has changed then.
-pub(crate) fn import(
-    session: &mut Session,
-    file: Option<&Path>,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
+pub(crate) fn import(client: &mut Client<'_>, file: Option<&Path>) -> Result<(), AppError> {
     let file = file.filter(|file| file.as_os_str() != "-");
     let name = file.map_or("standard input".into(), |file| file.display().to_string());
     let failed = |error: &dyn std::fmt::Display| {
@@ -223,7 +195,9 @@ pub(crate) fn import(
     let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
     backup::parse(text.as_bytes()).map_err(|error| failed(&error))?;
     let backup = serde_json::from_str(&text).map_err(|error| failed(&error))?;
-    warn_unless_stored(post(session, "import", backup, console)?.stored, console);
+    let done = client.call(IMPORT, &backup)?;
+    warn_unless_applied(done, client.console);
+    warn_unless_stored(done.is_stored(), client.console);
     Ok(())
 }
 
@@ -234,27 +208,19 @@ pub(crate) fn warn_unless_stored(is_stored: bool, console: &mut dyn Console) {
     }
 }
 
-fn post(
-    session: &mut Session,
-    command: &str,
-    body: Value,
-    console: &mut dyn Console,
-) -> Result<Done, AppError> {
-    let answer = ask(session, &format!("{SITE}/{command}"), Some(body))?;
-    let done: Done = parse(&answer.ok_or_else(|| no_node(session))?)?;
-    if !done.applied {
+fn warn_unless_applied(done: Done, console: &mut dyn Console) {
+    if !done.is_applied() {
         console.warn(
             "a room has not confirmed the change; a resident room applies it when it is back",
         );
     }
-    Ok(done)
 }
 
 /// The rooms of a station in which all nodes run an earlier release.
-fn released_rooms(session: &mut Session, console: &mut dyn Console) -> Result<Vec<Room>, AppError> {
-    let status: StationStatus = match ask_leader(session, "/status?limit=0", None, console) {
-        Ok(Some(body)) => parse(&body)?,
-        Ok(None) | Err(Unanswered::For(AppError::NoStation { .. })) => return Ok(Vec::new()),
+fn released_rooms(client: &mut Client<'_>) -> Result<Vec<Room>, AppError> {
+    let status = match client.ask_leader(STATUS, &StatusQuery { limit: Some(0) }) {
+        Ok(Some(response)) => response.parse()?,
+        Ok(None) | Err(ClientError::Other(AppError::NoStation { .. })) => return Ok(Vec::new()),
         Err(error) => return Err(error.into()),
     };
     let listeners = status
@@ -276,7 +242,7 @@ fn released_rooms(session: &mut Session, console: &mut dyn Console) -> Result<Ve
             id: node.id,
             name: sanitize(&node.name),
             online: true,
-            station: session.target.station.name().map(Into::into),
+            station: client.station().map(Into::into),
             volume_percent,
             muted,
             speakers: vec![speaker],
@@ -286,8 +252,8 @@ fn released_rooms(session: &mut Session, console: &mut dyn Console) -> Result<Ve
     Ok(rooms.collect())
 }
 
-fn warn_of_strangers(session: &Session, console: &mut dyn Console) {
-    for stranger in session.site.strangers.keys() {
-        console.warn(&stranger.sentence());
+fn warn_of_strangers(client: &mut Client<'_>) {
+    for stranger in client.session.site.strangers.keys() {
+        client.console.warn(&stranger.sentence());
     }
 }

@@ -5,54 +5,93 @@ use axum::body::Body;
 use axum::extract::Path;
 use axum::http::HeaderMap;
 use axum::routing::{get, post};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
+use crate::api::endpoint::{Endpoint, Form, Timeout, UNNAMED};
 use crate::api::error::RequestError;
 use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::body::{arguments, json_body};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, JSON, content};
+use crate::api::request::Done;
 use crate::api::role::GetRole;
-use crate::api::volume;
+use crate::api::volume::VolumeFields;
 use crate::site::backup;
+use crate::site::report::Report;
 use crate::site::request::{EditSite, ExportSite, GetSite};
 use lanradio_core::site::Edit;
+use lanradio_wire::room::VolumeChange;
 use lanradio_wire::site::Channel;
 
-/// What stands for the unnamed station, which a path cannot name otherwise.
-const UNNAMED: &str = "-";
 /// The largest backup, with full playlists and a full timetable.
 const MAX_BACKUP_BYTES: usize = 4 << 20;
 const COMMANDS: &str = "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, guests, wish-limit, import";
 
-/// The arguments of all commands.
-#[derive(Debug, Default, Deserialize)]
+/// The rooms and stations.
+pub(crate) const SITE: Endpoint<(), Report> =
+    Endpoint::new(Form::Get, "/api/v1/site", Timeout::Ordinary);
+/// A backup, as the text of its file.
+pub(crate) const EXPORT: Endpoint<(), String> =
+    Endpoint::new(Form::Get, "/api/v1/site/export", Timeout::Ordinary);
+/// Restores a backup.
+pub(crate) const IMPORT: Endpoint<serde_json::Value, Done> =
+    Endpoint::new(Form::Json, "/api/v1/site/import", Timeout::Ordinary);
+/// Edits the site.
+pub(crate) const EDIT: Endpoint<SiteBody, Done> =
+    Endpoint::new(Form::Command, "/api/v1/site/{command}", Timeout::Ordinary);
+
+/// The body of [`EDIT`], with the arguments of all commands.
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct Arguments {
-    id: Option<String>,
-    room: Option<String>,
+pub(crate) struct SiteBody {
+    pub(crate) id: Option<String>,
+    pub(crate) room: Option<String>,
     /// The station's name; empty for the unnamed one.
-    station: Option<String>,
-    off: bool,
-    all: bool,
-    name: Option<String>,
-    percent: Option<u16>,
-    by: Option<i16>,
-    muted: Option<bool>,
-    delay_ms: Option<f64>,
-    channel: Option<Channel>,
-    on: Option<bool>,
-    limit: Option<u16>,
+    pub(crate) station: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) off: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) all: bool,
+    pub(crate) name: Option<String>,
+    pub(crate) percent: Option<u16>,
+    pub(crate) by: Option<i16>,
+    pub(crate) muted: Option<bool>,
+    pub(crate) delay_ms: Option<f64>,
+    pub(crate) channel: Option<Channel>,
+    pub(crate) on: Option<bool>,
+    pub(crate) limit: Option<u16>,
+}
+
+impl SiteBody {
+    fn volume(&self) -> VolumeFields {
+        VolumeFields {
+            percent: self.percent,
+            by: self.by,
+            muted: self.muted,
+        }
+    }
+}
+
+impl From<VolumeChange> for SiteBody {
+    fn from(change: VolumeChange) -> SiteBody {
+        let VolumeFields { percent, by, muted } = change.into();
+        SiteBody {
+            percent,
+            by,
+            muted,
+            ..SiteBody::default()
+        }
+    }
 }
 
 /// The routes that show and edit the site.
 pub(crate) fn routes() -> Router {
     Router::new()
         .route("/api/v1/me", get(me))
-        .route("/api/v1/site", get(show))
-        .route("/api/v1/site/export", get(export))
-        .route("/api/v1/site/import", post(import))
-        .route("/api/v1/site/{command}", post(command))
+        .route(&SITE.path, get(show))
+        .route(&EXPORT.path, get(export))
+        .route(&IMPORT.path, post(import))
+        .route(&EDIT.path, post(command))
 }
 
 /// `GET /api/v1/me`.
@@ -92,7 +131,7 @@ async fn command(
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    let given: Arguments = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
+    let given: SiteBody = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
     let number = command_number(given.id.as_deref())?;
     let edit = edit(&name, given).map_err(RequestError::Invalid)?;
     client.call_for_json(EditSite { number, edit }).await
@@ -103,7 +142,7 @@ pub(crate) fn station_name(word: String) -> String {
     if word == UNNAMED { String::new() } else { word }
 }
 
-fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
+fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
     given.station = given.station.map(station_name);
     let needs = |what: &str| format!("{command} needs {what}");
     let room = || {
@@ -118,7 +157,7 @@ fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
         }
         "tune" => Edit::Tune(room()?, given.station),
         "volume" => {
-            let change = volume::change(given.percent, given.by, given.muted)?;
+            let change = given.volume().change()?;
             match (given.room, given.station, given.all) {
                 (Some(room), None, false) => Edit::Volume(room, change),
                 (None, station @ Some(_), false) | (None, station @ None, true) => {

@@ -181,14 +181,16 @@ impl fmt::Debug for Songs {
 }
 
 /// The query parameters that select a part of the queue. The default selects all of it.
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Selection {
     /// Only the current song, and this many upcoming and played songs each.
     pub around: Option<usize>,
     /// Only songs whose title, artist or album contain all of these words.
+    #[serde(skip_serializing_if = "String::is_empty")]
     pub find: String,
     /// The number of those songs to skip.
+    #[serde(skip_serializing_if = "is_zero")]
     pub offset: usize,
     /// The most songs to list.
     pub limit: Option<usize>,
@@ -198,6 +200,10 @@ pub struct Selection {
 pub(crate) fn track_id(text: &str) -> Option<TrackId> {
     let number = u128::from_str_radix(text, 16).ok()?;
     (text.len() == 32 && !text.starts_with('+')).then(|| TrackId(number.to_be_bytes()))
+}
+
+fn is_zero(number: &usize) -> bool {
+    *number == 0
 }
 
 fn id_from_text<'de, D: Deserializer<'de>>(from: D) -> Result<TrackId, D::Error> {

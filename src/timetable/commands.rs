@@ -1,7 +1,7 @@
 //! The commands `schedule` and `alarm`.
 
-mod client;
 pub(crate) mod days;
+mod requests;
 pub(crate) mod status;
 mod tables;
 
@@ -12,17 +12,20 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
 use super::arguments::{Arguments, zone};
-use super::commands::client::{Client, name_of, read, refusal};
 use super::report::{Done, Report};
-use crate::client::leader::{parse, verbatim};
-use crate::console::Console;
+use super::routes::{
+    ALARM, CLEAR_ALARM, COMMAND, EXPORT, FileQuery, IMPORT, LOG, Period, SCHEDULE,
+};
+use crate::client::Client;
 use crate::error::AppError;
-use crate::network::session::Session;
 use days::Day;
 use lanradio_media::text::as_text;
 use lanradio_sys::clock::zone_name;
 use lanradio_timetable::spreadsheet::{self, Defaults};
 use lanradio_wire::directory::is_same_name;
+use requests::{
+    discard_sounds, edit, name_of, now, read, refusal, report, upload_sound, warn_of_edit,
+};
 use tables::count;
 
 /// What a command line asks for.
@@ -82,22 +85,17 @@ pub(crate) enum Part {
 ///
 /// # Errors
 /// If no node answers, a file cannot be used, or the request is refused.
-pub(crate) fn run(
-    task: Task,
-    session: &mut Session,
-    console: &mut dyn Console,
-) -> Result<String, AppError> {
-    let client = &mut Client::new(session, console);
+pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppError> {
     let empty = Arguments::default();
     match task {
         Task::Show(part, as_json) => return show(client, part, as_json),
         Task::Log(as_json) => return log(client, as_json),
         Task::Export(file) => return export(client, file.as_deref()),
         Task::Add(arguments) => add(client, *arguments)?,
-        Task::Rules(command, rules) => client.edit(command, Arguments { rules, ..empty })?,
+        Task::Rules(command, rules) => edit(client, command, &Arguments { rules, ..empty })?,
         Task::Try(id) => {
             let rule = Some(id.clone());
-            let done = client.post("schedule/try", Arguments { rule, ..empty })?;
+            let done = client.call(COMMAND.command("try"), &Arguments { rule, ..empty })?;
             client.note(&match done.rooms.join(", ") {
                 rooms if rooms.is_empty() => format!("carried out rule {id}"),
                 rooms => format!("sent the bell of rule {id} to {rooms}"),
@@ -106,7 +104,7 @@ pub(crate) fn run(
         }
         Task::Zone(name) => {
             let zone = Some(name);
-            client.edit("zone", Arguments { zone, ..empty })?;
+            edit(client, "zone", &Arguments { zone, ..empty })?;
             return show(client, Part::Time, false);
         }
         Task::SetTime(time) => return set_time(client, time),
@@ -126,24 +124,24 @@ pub(crate) fn run(
         Task::StoreSound(file, replaced) => store_sound(client, &file, replaced)?,
         Task::RemoveSound(name) => {
             let name = Some(name);
-            client.edit("remove-sound", Arguments { name, ..empty })?;
+            edit(client, "remove-sound", &Arguments { name, ..empty })?;
         }
         Task::Alarm(sound, volume) => alarm(client, &sound, volume)?,
         Task::ClearAlarm => {
-            let done = client.post("alarm/clear", empty);
+            let done = client.call(CLEAR_ALARM, &empty);
             let done = done.map_err(|error| refusal(format!("cannot end the alarm: {error}")))?;
             client.note("the alarm is off");
-            client.warn_of_edit(&done);
+            warn_of_edit(client, &done);
         }
     }
     Ok(String::new())
 }
 
 fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, AppError> {
-    let body = client.get("schedule")?;
-    let report: Report = parse(&body)?;
+    let response = client.ask_site(SCHEDULE, &Period::default())?;
+    let report = response.parse()?;
     if as_json {
-        return Ok(verbatim(&body));
+        return Ok(response.verbatim());
     }
     if matches!(part, Part::All | Part::Time | Part::Sounds) {
         client.warn_of(&report.warnings);
@@ -162,24 +160,24 @@ fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, Ap
 }
 
 fn log(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
-    let body = client.get("schedule/log")?;
-    let log: tables::Log = parse(&body)?;
+    let response = client.ask_site(LOG, &())?;
+    let log = response.parse()?;
     if as_json {
-        return Ok(verbatim(&body));
+        return Ok(response.verbatim());
     }
     client.warn_of(&log.warnings);
     Ok(tables::log(&log))
 }
 
 fn add(client: &mut Client<'_>, mut arguments: Arguments) -> Result<(), AppError> {
-    let before = client.report()?;
+    let before = report(client)?;
     let mut stored = Vec::new();
     if let Some(word) = &arguments.announce {
         arguments.announce = Some(sound_name(client, &before, word, &mut stored)?);
     }
     arguments.zone = zone_name();
-    let done = client.post("schedule/add", arguments);
-    let done = done.inspect_err(|_| client.discard_sounds(stored))?;
+    let done = client.call(COMMAND.command("add"), &arguments);
+    let done = done.inspect_err(|_| discard_sounds(client, stored))?;
     let ids = done.rules.join(" and ");
     let what = match (done.added, done.rules.len()) {
         (0, _) => format!("the timetable already has this, as {ids}"),
@@ -197,30 +195,27 @@ fn import(
     replaces: bool,
 ) -> Result<(), AppError> {
     let bytes = read(file, spreadsheet::MAX_BYTES)?;
-    let before = client.report()?;
+    let before = report(client)?;
     let mut stored = Vec::new();
     let send = || {
         if let Some(word) = &defaults.sound {
             defaults.sound = Some(sound_name(client, &before, word, &mut stored)?);
         }
         for (name, path) in missing_sounds(&bytes, file, &defaults, &before)? {
-            stored.push(client.store_sound(&path, &name, false)?);
+            stored.push(upload_sound(client, &path, &name, false)?);
         }
-        let zone = zone_name();
-        let query = [
-            ("days", defaults.days.as_deref()),
-            ("announce", defaults.sound.as_deref()),
-            ("zone", zone.as_deref()),
-            ("replace", replaces.then_some("1")),
-        ];
-        let query = query
-            .into_iter()
-            .filter_map(|(key, value)| Some((key, value?)));
-        let rooms = defaults.rooms.iter().map(|room| ("room", room.as_str()));
-        client.send_file::<Done>("import", &Vec::from_iter(query.chain(rooms)), bytes)
+        let query = FileQuery {
+            days: defaults.days,
+            announce: defaults.sound,
+            room: defaults.rooms,
+            zone: zone_name(),
+            replace: replaces,
+            ..FileQuery::default()
+        };
+        client.upload(IMPORT, &query, bytes)
     };
     let done = send().map_err(|error| {
-        client.discard_sounds(stored);
+        discard_sounds(client, stored);
         refusal(format!("cannot import {}: {error}", file.display()))
     })?;
     let parts = [
@@ -276,9 +271,9 @@ fn report_added(client: &mut Client<'_>, what: &str, before: &Report, done: &Don
     let next = done.next.as_ref().map(tables::due);
     client.note(&format!("{what}{}", next.unwrap_or_default()));
     let Some(name) = &done.zone else {
-        return client.warn_of_edit(done);
+        return warn_of_edit(client, done);
     };
-    let now = client.now();
+    let now = now(client);
     let offset = |name: &str| zone(name).ok().map(|zone| zone.to_offset(now));
     match zone_name() {
         Some(own) if offset(&own) != offset(name) => client.warn_of(&[format!(
@@ -289,11 +284,11 @@ fn report_added(client: &mut Client<'_>, what: &str, before: &Report, done: &Don
         )),
         _ => {}
     }
-    client.warn_of_edit(done);
+    warn_of_edit(client, done);
 }
 
 fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<String, AppError> {
-    let bytes = client.get("schedule/export")?;
+    let bytes = client.ask_site(EXPORT, &())?.into_bytes();
     let Some(file) = file.filter(|file| file.as_os_str() != "-") else {
         return Ok(String::from_utf8_lossy(&bytes).into_owned());
     };
@@ -306,19 +301,19 @@ fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<String, AppErr
 
 fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, AppError> {
     // This also waits for a node that has just started, which would make the time late.
-    let site_zone = client.report()?.zone.and_then(|name| zone(&name).ok());
+    let site_zone = report(client)?.zone.and_then(|name| zone(&name).ok());
     let time = match local {
         Some(local) => site_zone
             .unwrap_or_else(TimeZone::system)
             .to_timestamp(local)
             .map_err(|_| refusal("that time is out of range; give the current date and time"))?,
-        None => client.now(),
+        None => now(client),
     };
     let arguments = Arguments {
         unix_ms: Some(time.as_millisecond()),
         ..Arguments::default()
     };
-    client.post("schedule/time", arguments)?;
+    client.call(COMMAND.command("time"), &arguments)?;
     show(client, Part::Time, false)
 }
 
@@ -328,14 +323,19 @@ fn store_sound(
     replaced: Option<String>,
 ) -> Result<(), AppError> {
     if let Some(name) = &replaced
-        && !has_sound(&client.report()?, name)
+        && !has_sound(&report(client)?, name)
     {
         return Err(refusal(format!(
             "the site has no sound named {name}; lanradio schedule sound lists the sounds"
         )));
     }
     let replaces = replaced.is_some();
-    let name = client.store_sound(file, &replaced.unwrap_or_else(|| name_of(file)), replaces)?;
+    let name = upload_sound(
+        client,
+        file,
+        &replaced.unwrap_or_else(|| name_of(file)),
+        replaces,
+    )?;
     client.note(&format!("stored the sound {name}"));
     Ok(())
 }
@@ -343,13 +343,11 @@ fn store_sound(
 fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(), AppError> {
     let sound = match Path::new(word) {
         file if file.is_file() => {
-            client
-                .store_sound(file, &name_of(file), false)
-                .map_err(|error| {
-                    refusal(format!(
-                        "the alarm is NOT on (lanradio alarm siren needs no file): {error}"
-                    ))
-                })?
+            upload_sound(client, file, &name_of(file), false).map_err(|error| {
+                refusal(format!(
+                    "the alarm is NOT on (lanradio alarm siren needs no file): {error}"
+                ))
+            })?
         }
         _ => word.into(),
     };
@@ -358,10 +356,10 @@ fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(),
         volume,
         ..Arguments::default()
     };
-    let done = client.post("alarm", arguments);
+    let done = client.call(ALARM, &arguments);
     let done = done.map_err(|error| refusal(format!("cannot start the alarm: {error}")))?;
     client.note("the alarm is on; end it with lanradio alarm --clear");
-    client.warn_of_edit(&done);
+    warn_of_edit(client, &done);
     Ok(())
 }
 
@@ -381,7 +379,7 @@ fn sound_name(
         });
     }
     let wanted = name_of(file);
-    let name = client.store_sound(file, &name_of(file), false)?;
+    let name = upload_sound(client, file, &name_of(file), false)?;
     if !has_sound(site, &name) {
         stored.push(name.clone());
     }

@@ -296,3 +296,28 @@ fn sounds(table: &Timetable) -> Vec<Sound> {
     });
     built_in.chain(stored).collect()
 }
+
+/// The document of `GET /api/v1/schedule/log`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Log {
+    pub(crate) bells: Vec<Bell>,
+    pub(crate) warnings: Vec<String>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Bell {
+    pub(crate) at: String,
+    pub(crate) sound: String,
+    pub(crate) label: Option<String>,
+    pub(crate) rooms: Vec<Outcome>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Outcome {
+    pub(crate) name: String,
+    pub(crate) outcome: String,
+    pub(crate) reason: Option<String>,
+}

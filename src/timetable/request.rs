@@ -162,7 +162,7 @@ impl Request for AddSound {
 }
 
 /// The response to [`AddSound`].
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, serde::Deserialize)]
 pub struct AddedSound {
     /// The name under which the timetable lists the sound.
     pub name: String,

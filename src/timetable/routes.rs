@@ -9,44 +9,69 @@ use axum::Router;
 use axum::extract::Query;
 use axum::routing::{get, post};
 use jiff::civil::Date;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::http::client::Client;
 use crate::api::http::response::HttpResult;
+use crate::timetable::arguments::Arguments;
 use crate::timetable::arguments::invalid;
+use crate::timetable::report::{Done, Log};
 use crate::timetable::report::{MAX_DAYS, Report};
 use crate::timetable::request::{GetLog, GetOwnLog, GetSituation};
+pub(crate) use files::FileQuery;
+pub(crate) use sounds::{SOUNDS, SoundQuery};
 use work::json_off_thread;
 
 /// How many bells the log lists by default, and at most.
 const LOG_BELLS: usize = 100;
 const MAX_LOG_BELLS: usize = 1_000;
 
+/// The timetable, with the events of some days.
+pub(crate) const SCHEDULE: Endpoint<Period, Report> =
+    Endpoint::new(Form::Get, "/api/v1/schedule", Timeout::Slow);
+/// The latest bells of all rooms.
+pub(crate) const LOG: Endpoint<(), Log> =
+    Endpoint::new(Form::Get, "/api/v1/schedule/log", Timeout::Slow);
+/// The rules as a spreadsheet.
+pub(crate) const EXPORT: Endpoint<(), String> =
+    Endpoint::new(Form::Get, "/api/v1/schedule/export", Timeout::Slow);
+/// Adds the rules of a spreadsheet.
+pub(crate) const IMPORT: Endpoint<FileQuery, Done> =
+    Endpoint::new(Form::Upload, "/api/v1/schedule/import", Timeout::Upload);
+/// Adds the days of an ICS file.
+pub(crate) const HOLIDAYS: Endpoint<FileQuery, Done> =
+    Endpoint::new(Form::Upload, "/api/v1/schedule/holidays", Timeout::Upload);
+/// Edits the timetable.
+pub(crate) const COMMAND: Endpoint<Arguments, Done> =
+    Endpoint::new(Form::Command, "/api/v1/schedule/{command}", Timeout::Slow);
+/// Starts the alarm.
+pub(crate) const ALARM: Endpoint<Arguments, Done> =
+    Endpoint::new(Form::Command, "/api/v1/alarm", Timeout::Slow);
+/// Ends the alarm.
+pub(crate) const CLEAR_ALARM: Endpoint<Arguments, Done> =
+    Endpoint::new(Form::Command, "/api/v1/alarm/clear", Timeout::Slow);
+
 /// The routes for people and for other nodes.
 pub(crate) fn routes() -> Router {
     Router::new()
-        .route("/api/v1/schedule", get(show))
-        .route("/api/v1/schedule/log", get(log))
+        .route(&SCHEDULE.path, get(show))
+        .route(&LOG.path, get(log))
         .route("/api/v1/schedule/log/own", get(own_log))
-        .route("/api/v1/schedule/export", get(files::export))
-        .route(
-            "/api/v1/schedule/import",
-            post(files::import).put(files::import),
-        )
-        .route(
-            "/api/v1/schedule/holidays",
-            post(files::holidays).put(files::holidays),
-        )
-        .route("/api/v1/schedule/{command}", post(commands::command))
-        .route("/api/v1/alarm", post(commands::alarm))
-        .route("/api/v1/alarm/clear", post(commands::clear_alarm))
+        .route(&EXPORT.path, get(files::export))
+        .route(&IMPORT.path, post(files::import).put(files::import))
+        .route(&HOLIDAYS.path, post(files::holidays).put(files::holidays))
+        .route(&COMMAND.path, post(commands::command))
+        .route(&ALARM.path, post(commands::alarm))
+        .route(&CLEAR_ALARM.path, post(commands::clear_alarm))
         .merge(sounds::routes())
 }
 
-#[derive(Deserialize)]
-struct Period {
-    from: Option<Date>,
-    days: Option<u8>,
+/// The query of [`SCHEDULE`].
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Period {
+    pub(crate) from: Option<Date>,
+    pub(crate) days: Option<u8>,
 }
 
 #[derive(Deserialize)]

@@ -1,16 +1,12 @@
 //! The command that cancels both kinds of announcement: those in a station's stream, and clips for chosen rooms.
 
-use serde::Deserialize;
-use serde_json::json;
-
 use super::link::Link;
-use crate::client::leader::CANCEL;
-use crate::client::leader::parse;
+use crate::announce::routes::{CANCEL, CancelBody};
+use crate::client::Client;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
-use crate::station::commands::queue::ask;
 use lanradio_core::clips::Output;
 use lanradio_sys::random;
 use lanradio_sys::sockets::Join;
@@ -24,14 +20,11 @@ pub(crate) fn cancel(
     target: &Target,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    #[derive(Deserialize)]
-    struct Done {
-        cancelled: usize,
-    }
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let count = match ask(&mut session, CANCEL, Some(json!({})), console) {
+    let count = match Client::new(&mut session, console).ask_station(CANCEL, &CancelBody::default())
+    {
         Ok(None) => return Ok(()),
-        Ok(Some(body)) => parse::<Done>(&body)?.cancelled,
+        Ok(Some(response)) => response.parse()?.cancelled,
         // A leader also cancels clips. Clips can play without a leader, or with one of an earlier release, so try them here.
         Err(error) => match cancel_clips(&mut session, console)? {
             0 => return Err(error.into()),

@@ -1,12 +1,11 @@
 //! Formatting of a site's rooms as a table.
 
+use crate::api::endpoint::UNNAMED;
 use crate::console::title_of;
 use crate::monitor::table::columns;
 use crate::site::report::{Report, Room, Speaker};
 use lanradio_sys::terminal::sanitize;
 
-/// What stands for the unnamed station in the table and on the command line.
-pub(crate) const UNNAMED: &str = "-";
 /// The number of digits of an id that are shown. Commands accept this prefix in place of the whole id.
 const ID_DIGITS: usize = 8;
 

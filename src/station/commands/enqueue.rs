@@ -1,36 +1,26 @@
 //! The commands that play from the library.
 
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde::Deserialize;
-use serde_json::{Value, json};
-
-use crate::client::site::ask_and_parse as ask;
-use crate::console::{Console, title_of};
+use crate::client::Client;
+use crate::console::title_of;
 use crate::error::AppError;
-use crate::network::session::Session;
+use crate::library::commands::with_library_advice;
+use crate::library::request::{Added, Choice, EnqueueBody, When};
 use crate::station::participant::Place;
-use lanradio_sys::random;
+use crate::station::routes::{ENQUEUE_AT, QUEUE_AT, UNDO_AT, UndoBody};
+use crate::station::songs::Selection;
 use lanradio_sys::terminal::sanitize;
 
-#[derive(Deserialize)]
-struct Added {
-    added: usize,
-    skipped: usize,
-    title: String,
-    artist: String,
-}
-
-/// Sends `body` to the `enqueue` route of the session's station, and reports what was added.
+/// Adds music to the command's station, and reports what was added.
 ///
 /// # Errors
 /// If no node is running, or the request is refused.
-pub(crate) fn run(
-    session: &mut Session,
-    body: Value,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
-    let added = post(session, "enqueue", body)?;
-    report("added", &added, console);
+pub(crate) fn run(client: &mut Client<'_>, body: &EnqueueBody) -> Result<(), AppError> {
+    let response = client.ask_site(ENQUEUE_AT.station(client.station()), body);
+    report(
+        client,
+        "added",
+        &response.map_err(with_library_advice)?.parse()?,
+    );
     Ok(())
 }
 
@@ -39,58 +29,58 @@ pub(crate) fn run(
 /// # Errors
 /// If no node is running, or the request is refused.
 pub(crate) fn find(
-    session: &mut Session,
+    client: &mut Client<'_>,
     words: &str,
     place: Option<Place>,
-    console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let (field, value) = match place {
-        None => ("when", json!("now")),
-        Some(Place::Next) => ("when", json!("next")),
-        Some(Place::End) => ("when", json!("end")),
-        Some(Place::Before(song)) => ("before", json!(song.to_string())),
-        Some(Place::At(number)) => ("before", song_at(session, number)),
-    };
-    run(session, json!({ "find": words, field: value }), console)
+    let mut body = EnqueueBody::from(Choice::Find(words.into()));
+    match place {
+        None => body.when = Some(When::Now),
+        Some(Place::Next) => body.when = Some(When::Next),
+        Some(Place::End) => body.when = Some(When::End),
+        Some(Place::Before(song)) => body.before = Some(song.to_string()),
+        Some(Place::At(number)) => body.before = song_at(client, number),
+    }
+    run(client, &body)
 }
 
 /// `lanradio undo`.
 ///
 /// # Errors
 /// If no node is running, or the request is refused.
-pub(crate) fn undo(session: &mut Session, console: &mut dyn Console) -> Result<(), AppError> {
-    let added = post(session, "undo", json!({}))?;
-    report("put back", &added, console);
+pub(crate) fn undo(client: &mut Client<'_>) -> Result<(), AppError> {
+    let response = client.ask_site(UNDO_AT.station(client.station()), &UndoBody::default());
+    report(
+        client,
+        "put back",
+        &response.map_err(with_library_advice)?.parse()?,
+    );
     Ok(())
 }
 
-fn post(session: &mut Session, command: &str, mut body: Value) -> Result<Added, AppError> {
-    body["id"] = json!(format!("{:x}", random::node_id()?));
-    ask(session, &route(session, command), Some(body))
+/// The id of the song with this number in `lanradio queue`; `None` if the queue is shorter, or nothing is on air.
+fn song_at(client: &mut Client<'_>, number: usize) -> Option<String> {
+    let selection = Selection {
+        offset: number.saturating_sub(1),
+        limit: Some(1),
+        ..Selection::default()
+    };
+    let queue = client
+        .call(QUEUE_AT.station(client.station()), &selection)
+        .ok()?;
+    queue.songs.first().map(|song| song.id.to_string())
 }
 
-/// The id of the song with this number in `lanradio queue`; null if the queue is shorter, or nothing is on air.
-fn song_at(session: &mut Session, number: usize) -> Value {
-    let query = format!("queue?offset={}&limit=1", number.saturating_sub(1));
-    let queue: Value = ask(session, &route(session, &query), None).unwrap_or_default();
-    queue["songs"][0]["id"].clone()
-}
-
-fn route(session: &Session, rest: &str) -> String {
-    let station = session.target.station.name().unwrap_or("-");
-    format!(
-        "/api/v1/stations/{}/{rest}",
-        utf8_percent_encode(station, NON_ALPHANUMERIC)
-    )
-}
-
-fn report(verb: &str, added: &Added, console: &mut dyn Console) {
+fn report(client: &mut Client<'_>, verb: &str, added: &Added) {
     let first = sanitize(&title_of(&added.title, &added.artist));
-    console.note(&match added.added {
+    client.console.note(&match added.added {
         1 => format!("{verb} {first}"),
         count => format!("{verb} {count} songs, starting with {first}"),
     });
     if added.skipped > 0 {
-        console.warn(&format!("left out {} that cannot play at the moment; lanradio library shows which folders are away", added.skipped));
+        client.console.warn(&format!(
+            "left out {} that cannot play at the moment; lanradio library shows which folders are away",
+            added.skipped
+        ));
     }
 }

@@ -1,14 +1,15 @@
-//! The `status`, `dismiss` and `stop` commands, and the request to the leader that they share.
+//! The `status`, `dismiss` and `stop` commands.
 
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-
-use crate::client::leader::{ask_leader, parse, verbatim};
+use crate::api::endpoint::Timeout;
+use crate::client::Client;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{Missing, NodeStatus, StationStatus};
+use crate::monitor::status::{STATUS, StatusQuery};
 use crate::monitor::table::{TITLES, table};
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
+use crate::station::routes::{DISMISS, DismissQuery, STOP};
 use lanradio_sys::sockets::Join;
 
 /// The output format of `status`.
@@ -32,7 +33,8 @@ pub fn status(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut session = Session::begin(config, &Target::default(), Join::CONTROL, console)?;
-    let status = Status::for_form(&mut session, form, console)?;
+    let client = &mut Client::new(&mut session, console);
+    let status = Status::for_form(client, form)?;
     Ok(status.map(|status| status.text(form)).unwrap_or_default())
 }
 
@@ -54,25 +56,26 @@ impl Status {
         console: &mut dyn Console,
     ) -> Result<Option<Status>, AppError> {
         let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-        Status::for_form(&mut session, Form::Json, console)
+        let client = &mut Client::new(&mut session, console);
+        Status::for_form(client, Form::Json)
     }
 
     /// Fetches the status with only as many upcoming songs as `form` shows.
     pub(crate) fn for_form(
-        session: &mut Session,
+        client: &mut Client<'_>,
         form: Form,
-        console: &mut dyn Console,
     ) -> Result<Option<Status>, AppError> {
-        let path = match form {
-            Form::Table => format!("/status?limit={TITLES}"),
-            Form::AllFigures | Form::Json => "/status".into(),
+        let (limit, timeout) = match form {
+            Form::Table => (Some(TITLES), Timeout::Ordinary),
+            Form::AllFigures | Form::Json => (None, Timeout::List),
         };
-        let Some(body) = ask_leader(session, &path, None, console)? else {
+        let Some(response) = client.ask_leader(STATUS.within(timeout), &StatusQuery { limit })?
+        else {
             return Ok(None);
         };
         Ok(Some(Status {
-            station: parse(&body)?,
-            json: verbatim(&body),
+            station: response.parse()?,
+            json: response.verbatim(),
         }))
     }
 
@@ -117,9 +120,11 @@ pub fn dismiss(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let query = name.map(|name| format!("?name={}", utf8_percent_encode(name, NON_ALPHANUMERIC)));
-    let path = format!("/dismiss{}", query.unwrap_or_default());
-    if ask_leader(&mut session, &path, Some(Vec::new()), console)?.is_some() {
+    let client = &mut Client::new(&mut session, console);
+    let query = DismissQuery {
+        name: name.map(Into::into),
+    };
+    if client.ask_leader(DISMISS, &query)?.is_some() {
         console.note(
             &name.map_or("cleared the list of missing listeners".into(), |name| {
                 format!("removed {name} from the list of missing listeners")
@@ -147,7 +152,8 @@ pub fn stop_at(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    if ask_leader(&mut session, "/stop", Some(Vec::new()), console)?.is_some() {
+    let client = &mut Client::new(&mut session, console);
+    if client.ask_leader(STOP, &())?.is_some() {
         console.note("stopped the music in every room of the station");
     }
     Ok(())

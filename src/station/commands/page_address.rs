@@ -1,25 +1,19 @@
 //! Lookup of the web page's address for the `qr` command.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
-use super::queue::get;
-use crate::client::site::find_nodes;
+use crate::client::Client;
+use crate::client::ClientError;
+use crate::client::find::find_nodes;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::http_client::Job;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::station::news::Rooms;
+use crate::station::routes::ROOMS;
 use lanradio_sys::sockets::{Join, ports};
 use lanradio_wire::at_port;
 use lanradio_wire::keys::Password;
-
-const ROOMS: &str = "/api/v1/rooms";
-/// How long a node may take to answer before the next one is asked.
-const NODE_TIMEOUT: Duration = Duration::from_millis(500);
-/// The longest answer: a thousand rooms.
-const MAX_BYTES: usize = 512 << 10;
 
 /// Finds the web page of this computer if it runs a node, or else the leader's. With nothing on air, any node of the site will do. Returns
 /// `None` if Ctrl-C came first.
@@ -32,6 +26,7 @@ pub fn find(
     console: &mut dyn Console,
 ) -> Result<Option<String>, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let client = &mut Client::new(&mut session, console);
     // The key goes into the URL's fragment, which browsers do not send to the server.
     let password = target
         .passphrase
@@ -41,20 +36,20 @@ pub fn find(
         .map(|password| format!("/#key={password}"))
         .unwrap_or_default();
     let url = |page: SocketAddr| format!("http://{page}{key}");
-    if let Some(page) = of_this_computer(&session) {
+    if let Some(page) = of_this_computer(client) {
         return Ok(Some(url(page)));
     }
-    let rooms = match get(&mut session, ROOMS, console) {
-        Ok(Some(rooms)) => rooms,
+    let rooms = match client.ask_station(ROOMS, &()) {
+        Ok(Some(response)) => response.parse()?,
         Ok(None) => return Ok(None),
-        Err(error @ AppError::NoStation { .. }) => {
-            return match of_any_node(&mut session) {
+        Err(ClientError::Other(error @ AppError::NoStation { .. })) => {
+            return match of_any_node(client) {
                 Some(page) => Ok(Some(url(page))),
-                None if session.signals.stop_asked() => Ok(None),
+                None if client.session.signals.stop_asked() => Ok(None),
                 None => Err(error),
             };
         }
-        Err(error) => return Err(error),
+        Err(error) => return Err(error.into()),
     };
     let none =
         "the sender has no web page that other devices can open (see lanradio help send, --page)";
@@ -66,14 +61,15 @@ pub fn find(
 }
 
 /// Probes this computer's own address on the ports that the station's nodes may use. Most of them are closed.
-fn of_this_computer(session: &Session) -> Option<SocketAddr> {
-    let own = session.sockets.local_addr();
-    ports::of_nodes(session.group.port()).find_map(|port| page_at(at_port(own, port), session))
+fn of_this_computer(client: &Client<'_>) -> Option<SocketAddr> {
+    let own = client.session.sockets.local_addr();
+    ports::of_nodes(client.session.group.port())
+        .find_map(|port| page_at(at_port(own, port), client))
 }
 
-fn of_any_node(session: &mut Session) -> Option<SocketAddr> {
-    let mut nodes = find_nodes(session).into_iter();
-    nodes.find_map(|node| page_at(node, session).filter(|page| is_reachable(*page, node)))
+fn of_any_node(client: &mut Client<'_>) -> Option<SocketAddr> {
+    let mut nodes = find_nodes(client.session).into_iter();
+    nodes.find_map(|node| page_at(node, client).filter(|page| is_reachable(*page, node)))
 }
 
 /// False if `node` is another computer, and serves its page on its loopback interface.
@@ -81,17 +77,8 @@ fn is_reachable(page: SocketAddr, node: SocketAddr) -> bool {
     !page.ip().is_loopback() || node.ip().is_loopback()
 }
 
-fn page_at(addr: SocketAddr, session: &Session) -> Option<SocketAddr> {
-    let job = Job {
-        key: 0,
-        addr,
-        path: ROOMS.into(),
-        body: None,
-        limit_bytes: MAX_BYTES,
-        timeout: NODE_TIMEOUT,
-    };
-    let answer = session.fetch(&job);
-    page_of(&serde_json::from_slice(&answer.ok()?).ok()?)
+fn page_at(addr: SocketAddr, client: &Client<'_>) -> Option<SocketAddr> {
+    page_of(&client.probe(addr, ROOMS, &())?)
 }
 
 /// The page of the node that answered.

@@ -6,26 +6,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
-
-use crate::client::leader::QUEUE;
-use crate::client::leader::{Unanswered, ask_leader, parse, verbatim};
+use crate::api::endpoint::Timeout;
+use crate::client::Client;
 use crate::console::{Console, title_of};
 use crate::error::AppError;
 use crate::monitor::health_details::of_length;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::station::news::Queue;
+use crate::station::routes::{COMMAND, CommandBody, QUEUE};
+use crate::station::songs::Selection;
 use crate::station::songs::SongState;
-use lanradio_sys::random;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::Repeat;
 
-/// How long a command is retried while the leader does not answer.
-const RETRY_PERIOD: Duration = Duration::from_secs(6);
 /// The number of songs that one request fetches to translate numbers into ids.
 const WINDOW: usize = 200;
 
@@ -66,13 +62,15 @@ pub fn show(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let Some(body) = ask(&mut session, QUEUE, None, console)? else {
+    let client = &mut Client::new(&mut session, console);
+    let Some(response) = client.ask_station(QUEUE.within(Timeout::List), &Selection::default())?
+    else {
         return Ok(String::new());
     };
     if as_json {
-        Ok(verbatim(&body))
+        Ok(response.verbatim())
     } else {
-        Ok(listing(&parse(&body)?))
+        Ok(listing(&response.parse()?))
     }
 }
 
@@ -87,56 +85,27 @@ pub fn change(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let client = &mut Client::new(&mut session, console);
     let mut songs = Numbers::default();
     for number in wish.numbers() {
         if songs.lacks(number) {
-            let path = format!("{QUEUE}?offset={}&limit={WINDOW}", number.saturating_sub(1));
-            let Some(queue) = get(&mut session, &path, console)? else {
+            let window = Selection {
+                offset: number.saturating_sub(1),
+                limit: Some(WINDOW),
+                ..Selection::default()
+            };
+            let Some(response) = client.ask_station(QUEUE, &window)? else {
                 return Ok(());
             };
-            songs.learn(&queue);
+            songs.learn(&response.parse()?);
         }
     }
-    for (name, arguments) in commands(wish, &songs)? {
-        let path = format!("/api/v1/{name}");
-        if ask(&mut session, &path, Some(arguments), console)?.is_none() {
+    for (name, body) in commands(wish, &songs)? {
+        if client.ask_station(COMMAND.command(name), &body)?.is_none() {
             return Ok(());
         }
     }
     Ok(())
-}
-
-/// Fetches a document from the leader; none if Ctrl-C came first.
-pub(crate) fn get<T: DeserializeOwned>(
-    session: &mut Session,
-    path: &str,
-    console: &mut dyn Console,
-) -> Result<Option<T>, AppError> {
-    ask(session, path, None, console)?
-        .map(|body| parse(&body))
-        .transpose()
-}
-
-/// Sends a GET request, or a command with these arguments, and retries while the leader is silent. None if Ctrl-C came first.
-pub(crate) fn ask(
-    session: &mut Session,
-    path: &str,
-    mut arguments: Option<Value>,
-    console: &mut dyn Console,
-) -> Result<Option<Vec<u8>>, Unanswered> {
-    if let Some(arguments) = &mut arguments {
-        let id = random::node_id().map_err(|error| Unanswered::For(error.into()))?;
-        arguments["id"] = json!(format!("{id:016x}"));
-    }
-    let body = arguments.map(|arguments| arguments.to_string().into_bytes());
-    let until = session.clock.now() + RETRY_PERIOD;
-    loop {
-        match ask_leader(session, path, body.clone(), console) {
-            // The leader may have just died, so look for its successor.
-            Err(Unanswered::Silent(_)) if session.clock.now() < until => {}
-            answer => return answer,
-        }
-    }
 }
 
 impl Wish {
@@ -174,8 +143,8 @@ impl Numbers {
     }
 }
 
-/// The names and arguments of the API commands that carry out `wish`.
-fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, Value)>, AppError> {
+/// The names and bodies of the API commands that carry out `wish`.
+fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, CommandBody)>, AppError> {
     let song = |number: usize| {
         songs
             .ids
@@ -189,27 +158,54 @@ fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, Value)>, 
                 AppError::Refused(text)
             })
     };
+    let about = |song| CommandBody {
+        song: Some(song),
+        ..CommandBody::default()
+    };
+    let empty = CommandBody::default();
     Ok(match wish {
-        Wish::Plain(name) => vec![(*name, json!({}))],
-        Wish::Play(number) => vec![("play", json!({ "song": song(*number)? }))],
-        Wish::Seek(SeekTo::At(ms)) => vec![("seek", json!({ "to_ms": ms }))],
-        Wish::Seek(SeekTo::By(ms)) => vec![("seek", json!({ "by_ms": ms }))],
+        Wish::Plain(name) => vec![(*name, empty)],
+        Wish::Play(number) => vec![("play", about(song(*number)?))],
+        Wish::Seek(SeekTo::At(ms)) => vec![(
+            "seek",
+            CommandBody {
+                to_ms: Some(*ms),
+                ..empty
+            },
+        )],
+        Wish::Seek(SeekTo::By(ms)) => vec![(
+            "seek",
+            CommandBody {
+                by_ms: Some(*ms),
+                ..empty
+            },
+        )],
         Wish::Remove(_) => {
             // Remove the last song first, so that no song starts to play only to be removed a moment later.
             let songs = wish.numbers().into_iter().rev().map(song);
             let songs = songs.collect::<Result<Vec<_>, _>>()?.into_iter();
-            songs
-                .map(|song| ("remove", json!({ "song": song })))
-                .collect()
+            songs.map(|song| ("remove", about(song))).collect()
         }
         Wish::Move(from, to) => {
             song(*to)?;
             // Taking the song out of its position moves the later ones up by one.
             let before = if to > from { to + 1 } else { *to };
             let before = song(before).ok();
-            vec![("move", json!({ "song": song(*from)?, "before": before }))]
+            vec![(
+                "move",
+                CommandBody {
+                    before,
+                    ..about(song(*from)?)
+                },
+            )]
         }
-        Wish::Repeat(mode) => vec![("repeat", json!({ "mode": mode }))],
+        Wish::Repeat(mode) => vec![(
+            "repeat",
+            CommandBody {
+                mode: Some((*mode).into()),
+                ..empty
+            },
+        )],
     })
 }
 
@@ -252,7 +248,18 @@ fn listing(queue: &Queue) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
+    use crate::api::endpoint::set_fields;
+
+    /// The commands as they are sent.
+    fn sent(commands: &[(&str, CommandBody)]) -> Value {
+        commands
+            .iter()
+            .map(|(name, body)| json!([name, set_fields(body)]))
+            .collect()
+    }
 
     fn id(number: usize) -> String {
         format!("{number:032x}")
@@ -286,7 +293,7 @@ mod tests {
             [true, false, true, false]
         );
         let play = commands(&Wish::Play(99_999), &numbers).unwrap();
-        assert_eq!(play, [("play", json!({ "song": id(7) }))]);
+        assert_eq!(sent(&play), json!([["play", { "song": id(7) }]]));
     }
 
     #[test]
@@ -300,7 +307,7 @@ mod tests {
 
     #[test]
     fn songs_are_named_by_their_ids() {
-        let arguments = |wish: &Wish| commands(wish, &songs(4)).map(|commands| json!(commands));
+        let arguments = |wish: &Wish| commands(wish, &songs(4)).map(|commands| sent(&commands));
         let table = [
             (Wish::Play(2), json!([["play", { "song": id(2) }]])),
             (
@@ -311,10 +318,7 @@ mod tests {
                 Wish::Move(1, 3),
                 json!([["move", { "song": id(1), "before": id(4) }]]),
             ),
-            (
-                Wish::Move(1, 4),
-                json!([["move", { "song": id(1), "before": null }]]),
-            ),
+            (Wish::Move(1, 4), json!([["move", { "song": id(1) }]])),
             (
                 Wish::Move(4, 2),
                 json!([["move", { "song": id(4), "before": id(2) }]]),

@@ -2,18 +2,19 @@
 
 use std::time::Duration;
 
-use serde_json::{Value, json};
-
-use super::queue::{ask, get};
 use crate::api::error::RequestError;
-use crate::client::leader::Unanswered;
+use crate::client::Client;
+use crate::client::ClientError;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{NodeStatus, StationStatus};
+use crate::monitor::status::{STATUS, StatusQuery};
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::site;
 use crate::site::report::{Report, Room};
+use crate::site::routes::SiteBody;
+use crate::station::routes::{COMMAND, CommandBody};
 use lanradio_core::site::has_id;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
@@ -24,7 +25,6 @@ use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, together};
 const VOLUME_REPORT_TIMEOUT: Duration = Duration::from_millis(1_200);
 /// The interval between status requests during that time.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-const VOLUME: &str = "/api/v1/volume";
 
 /// Changes the volume of a room, or lists it if there is no `change`. Without a name, this applies to all rooms of the station, which keep
 /// their proportions. Rooms that are not in a station on air are reached through the site.
@@ -39,11 +39,12 @@ pub fn volume(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let text = list_or_change(&mut session, room, change, console)?;
+    let client = &mut Client::new(&mut session, console);
+    let text = list_or_change(client, room, change)?;
     if let Some(VolumeChange::To(percent @ 1..)) = change
-        && let Some(report) = site::commands::try_fetch(&mut session)
+        && let Some(report) = site::commands::try_fetch(client)
     {
-        let rooms = addressed(&report, room, session.target.station.name());
+        let rooms = addressed(&report, room, client.station());
         if let Some(warning) = limit_warning(&rooms, percent) {
             console.warn(&warning);
         }
@@ -52,28 +53,27 @@ pub fn volume(
 }
 
 fn list_or_change(
-    session: &mut Session,
+    client: &mut Client<'_>,
     room: Option<&str>,
     change: Option<VolumeChange>,
-    console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let began = session.clock.now();
+    let began = client.session.clock.now();
     let rooms = loop {
-        let status = match get(session, "/status?limit=0", console) {
-            Ok(Some(status)) => status,
+        let status = match client.ask_station(STATUS, &StatusQuery { limit: Some(0) }) {
+            Ok(Some(response)) => response.parse()?,
             Ok(None) => return Ok(String::new()),
-            Err(error @ AppError::NoStation { .. }) => {
-                return in_site(session, room, change, console).unwrap_or(Err(error));
+            Err(ClientError::Other(error @ AppError::NoStation { .. })) => {
+                return in_site(client, room, change).unwrap_or(Err(error));
             }
-            Err(error) => return Err(error),
+            Err(error) => return Err(error.into()),
         };
-        let now = session.clock.now();
+        let now = client.session.clock.now();
         match rooms(&status, room) {
             Ok(rooms) => break rooms,
-            Err(error) => match room.and_then(|_| in_site(session, room, change, console)) {
+            Err(error) => match room.and_then(|_| in_site(client, room, change)) {
                 Some(outcome) => return outcome,
                 None if now.since(began) < VOLUME_REPORT_TIMEOUT => {
-                    session.wait(now + POLL_INTERVAL, false)
+                    client.session.wait(now + POLL_INTERVAL, false)
                 }
                 None => return Err(error),
             },
@@ -83,19 +83,21 @@ fn list_or_change(
         return Ok(listing(&rooms));
     };
     if room.is_none() {
-        let mut body = to_json(change);
-        body["all"] = json!(true);
-        match ask(session, VOLUME, Some(body), console) {
+        let body = CommandBody {
+            all: true,
+            ..change.into()
+        };
+        match client.ask_station(COMMAND.command("volume"), &body) {
             // A released leader changes only one room per request.
-            Err(Unanswered::NotUnderstood(_)) => {}
+            Err(ClientError::NotUnderstood(_)) => {}
             result => return Ok(result.map(|_| String::new())?),
         }
     }
     let mut outcome = Ok(String::new());
     for (id, mut body) in changes(&rooms, change) {
-        body["room"] = json!(id);
+        body.room = Some(id);
         // Continue after a failure, so that one unresponsive room does not block the others.
-        let result = ask(session, VOLUME, Some(body), console);
+        let result = client.ask_station(COMMAND.command("volume"), &body);
         outcome = outcome.and(result.map(|_| String::new()));
     }
     Ok(outcome?)
@@ -103,13 +105,12 @@ fn list_or_change(
 
 /// Lists or changes the volume through the site instead of a leader; `None` if the site has no such room.
 fn in_site(
-    session: &mut Session,
+    client: &mut Client<'_>,
     room: Option<&str>,
     change: Option<VolumeChange>,
-    console: &mut dyn Console,
 ) -> Option<Result<String, AppError>> {
-    let report = site::commands::fetch(session).ok()??;
-    let station = session.target.station.name().map(str::to_owned);
+    let report = site::commands::fetch(client).ok()??;
+    let station = client.station().map(str::to_owned);
     let is_for_all = is_for_all(&report, station.as_deref());
     let lines: Vec<_> = addressed(&report, room, station.as_deref())
         .iter()
@@ -124,13 +125,13 @@ fn in_site(
     let Some(change) = change else {
         return Some(Ok(lines.concat()));
     };
-    let mut arguments = to_json(change);
+    let mut body = SiteBody::from(change);
     match room {
-        Some(room) => arguments["room"] = json!(room),
-        None if is_for_all => arguments["all"] = json!(true),
-        None => arguments["station"] = json!(station.unwrap_or_default()),
+        Some(room) => body.room = Some(room.into()),
+        None if is_for_all => body.all = true,
+        None => body.station = Some(station.unwrap_or_default()),
     }
-    Some(site::commands::edit(session, "volume", arguments, console).map(|()| String::new()))
+    Some(site::commands::edit(client, "volume", &body).map(|()| String::new()))
 }
 
 /// Whether a command applies to every room: it names no station, and nothing is on air.
@@ -197,8 +198,8 @@ fn rooms(status: &StationStatus, wanted: Option<&str>) -> Result<Vec<NodeStatus>
     Ok(found)
 }
 
-/// The id of each room, with the arguments of its volume command.
-fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, Value)> {
+/// The id of each room, with the body of its volume command.
+fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, CommandBody)> {
     let volume = |room: &NodeStatus| {
         let percent = room.volume_percent.unwrap_or_default();
         Volume {
@@ -209,16 +210,7 @@ fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, Value)> {
     let volumes: Vec<Volume> = rooms.iter().map(volume).collect();
     let changes = together(&volumes, change).into_iter();
     let ids = rooms.iter().map(|room| room.id.clone());
-    ids.zip(changes.map(to_json)).collect()
-}
-
-fn to_json(change: VolumeChange) -> Value {
-    match change {
-        VolumeChange::To(percent) => json!({ "percent": percent }),
-        VolumeChange::MutedAt(percent) => json!({ "percent": percent, "muted": true }),
-        VolumeChange::By(by) => json!({ "by": by }),
-        VolumeChange::Mute(is_muted) => json!({ "muted": is_muted }),
-    }
+    ids.zip(changes.map(CommandBody::from)).collect()
 }
 
 fn listing(rooms: &[NodeStatus]) -> String {
@@ -239,7 +231,10 @@ fn line(name: &str, percent: Option<u16>, is_muted: bool) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
+    use crate::api::endpoint::set_fields;
 
     fn status() -> StationStatus {
         serde_json::from_value(json!({ "nodes": [
@@ -256,7 +251,9 @@ mod tests {
         assert_eq!(listing(&all), "Kitchen: 80 %\nbar: 40 %, muted\n");
         let percent = |change| {
             let changes = changes(&all, change).into_iter();
-            changes.map(|(_, body)| body).collect::<Vec<_>>()
+            changes
+                .map(|(_, body)| Value::from(set_fields(&body)))
+                .collect::<Vec<_>>()
         };
         let to_half = [
             json!({ "percent": 40 }),
@@ -269,7 +266,7 @@ mod tests {
         );
         let kitchen = rooms(&status(), Some("kitchen")).unwrap();
         assert_eq!(
-            changes(&kitchen, VolumeChange::To(10))[0].1,
+            Value::from(set_fields(&changes(&kitchen, VolumeChange::To(10))[0].1)),
             json!({ "percent": 10 })
         );
         let error = rooms(&status(), Some("sender")).unwrap_err().to_string();

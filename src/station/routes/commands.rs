@@ -3,7 +3,7 @@
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::HeaderMap;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
@@ -11,13 +11,14 @@ use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::client::Client;
 use crate::api::http::response::HttpResult;
 use crate::api::http::response::json;
-use crate::api::volume;
+use crate::api::volume::VolumeFields;
 use crate::station::request::{ChangeQueue, ChangeVolume};
 use crate::station::songs::track_id;
 use crate::station::volumes;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::ids::FRAME_MICROS;
+use lanradio_wire::room::VolumeChange;
 
 /// The furthest seek: a year, as on the command line and in MPD. Nodes drop commands that go far beyond it.
 const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
@@ -25,22 +26,45 @@ const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
 pub(super) const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
 
 /// The JSON body of a command.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct CommandBody {
+pub(crate) struct CommandBody {
     /// Identifies the command across retries: up to 16 hexadecimal digits.
-    id: Option<String>,
-    song: Option<String>,
-    before: Option<String>,
-    to_ms: Option<u64>,
-    by_ms: Option<i64>,
-    mode: Option<String>,
-    room: Option<String>,
+    pub(crate) id: Option<String>,
+    pub(crate) song: Option<String>,
+    pub(crate) before: Option<String>,
+    pub(crate) to_ms: Option<u64>,
+    pub(crate) by_ms: Option<i64>,
+    pub(crate) mode: Option<String>,
+    pub(crate) room: Option<String>,
     /// The volume of all rooms together, instead of one `room`.
-    all: bool,
-    percent: Option<u16>,
-    by: Option<i16>,
-    muted: Option<bool>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) all: bool,
+    pub(crate) percent: Option<u16>,
+    pub(crate) by: Option<i16>,
+    pub(crate) muted: Option<bool>,
+}
+
+impl CommandBody {
+    fn volume(&self) -> VolumeFields {
+        VolumeFields {
+            percent: self.percent,
+            by: self.by,
+            muted: self.muted,
+        }
+    }
+}
+
+impl From<VolumeChange> for CommandBody {
+    fn from(change: VolumeChange) -> CommandBody {
+        let VolumeFields { percent, by, muted } = change.into();
+        CommandBody {
+            percent,
+            by,
+            muted,
+            ..CommandBody::default()
+        }
+    }
 }
 
 /// `POST /api/v1/{command}`.
@@ -56,8 +80,7 @@ pub(super) async fn command(
         let change = change(&name, &given).map_err(RequestError::Invalid)?;
         return client.call_for_json(ChangeQueue { number, change }).await;
     }
-    let change =
-        volume::change(given.percent, given.by, given.muted).map_err(RequestError::Invalid)?;
+    let change = given.volume().change().map_err(RequestError::Invalid)?;
     match (given.all, given.room) {
         (false, room) => {
             client

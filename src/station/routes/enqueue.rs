@@ -3,7 +3,7 @@
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::HeaderMap;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::remote::forward_command;
 use crate::api::error::RequestError;
@@ -11,36 +11,17 @@ use crate::api::http::body::arguments;
 use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
+use crate::library::request::EnqueueBody;
 use crate::library::request::{Added, Choice, Enqueue, EnqueueAt, Undo, When};
 use crate::site::routes::station_name;
 use crate::station::songs::track_id;
-use lanradio_catalog::{AlbumId, SongId};
 use lanradio_core::station::queue::EntryId;
 
-#[derive(Debug, Default, Deserialize)]
+/// The body of `undo`.
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct Arguments {
-    id: Option<String>,
-    songs: Option<Vec<SongId>>,
-    album: Option<AlbumId>,
-    artist: Option<String>,
-    folder: Option<String>,
-    find: Option<String>,
-    playlist: Option<String>,
-    radio: Option<String>,
-    address: Option<String>,
-    when: Option<When>,
-    before: Option<String>,
-    shuffle: bool,
-    repeat: bool,
-    /// Set by a node that passes on a guest's wish. A guest's own value is replaced.
-    guest: Option<u32>,
-}
-
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-struct UndoArguments {
-    id: Option<String>,
+pub(crate) struct UndoBody {
+    pub(crate) id: Option<String>,
 }
 
 /// `POST /api/v1/enqueue`.
@@ -66,7 +47,7 @@ pub(super) async fn at_station(
 
 /// `POST /api/v1/undo`.
 pub(super) async fn undo(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
-    let UndoArguments { id } = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
+    let UndoBody { id } = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
     let number = command_number(id.as_deref())?;
     Ok(json(&Added::from(client.call(Undo { number }).await?)))
 }
@@ -81,7 +62,7 @@ pub(super) async fn undo_at_station(
     forward_command(&client, station, "undo", &headers, body).await
 }
 
-fn to_request(given: Arguments) -> HttpResult<Enqueue> {
+fn to_request(given: EnqueueBody) -> HttpResult<Enqueue> {
     let invalid = |why: &str| Err(RequestError::Invalid(why.into()));
     let choices = [
         given.songs.map(Choice::Songs),
@@ -117,6 +98,7 @@ fn to_request(given: Arguments) -> HttpResult<Enqueue> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use lanradio_catalog::{AlbumId, SongId};
 
     fn parse(body: &[u8]) -> Result<Enqueue, String> {
         let given = serde_json::from_slice(body).map_err(|error| error.to_string())?;

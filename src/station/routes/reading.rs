@@ -4,15 +4,16 @@ use std::sync::atomic::Ordering;
 
 use axum::body::Body;
 use axum::extract::{Path, Query};
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::body::{self, Unread};
 use crate::api::http::client::Client;
-use crate::api::http::response::{BLOCKS, HttpResult, content, json, long_json};
+use crate::api::http::response::json;
+use crate::api::http::response::{BLOCKS, HttpResult, content, long_json};
 use crate::monitor::metrics;
+use crate::monitor::status::StatusQuery;
 use crate::station::request::{
     Dismiss, GetMetrics, GetPlan, GetProgramme, GetQueue, GetRooms, GetStatus, Propose, Stop,
 };
@@ -21,19 +22,33 @@ use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_wire::PlanDigest;
 
-#[derive(Deserialize)]
-pub(super) struct StatusQuery {
-    limit: Option<usize>,
-}
-
-#[derive(Deserialize)]
-pub(super) struct DismissQuery {
-    name: Option<String>,
+/// The query of `POST /dismiss`.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct DismissQuery {
+    pub(crate) name: Option<String>,
 }
 
 #[derive(Deserialize)]
 pub(super) struct PlanQuery {
     queue: Option<String>,
+}
+
+/// The response to `POST /stop`.
+#[derive(Serialize)]
+pub(crate) struct Stopped {
+    stopped: bool,
+}
+
+/// The response to `POST /dismiss`.
+#[derive(Serialize)]
+pub(crate) struct Dismissed {
+    dismissed: Vec<String>,
+}
+
+/// The response to a proposal.
+#[derive(Serialize)]
+struct Accepted {
+    accepted: bool,
 }
 
 /// `GET /status`.
@@ -68,13 +83,13 @@ pub(super) async fn metrics(client: Client) -> HttpResult {
 /// `POST /stop`.
 pub(super) async fn stop(client: Client) -> HttpResult {
     client.call(Stop).await?;
-    Ok(json(&json!({ "stopped": true })))
+    Ok(json(&Stopped { stopped: true }))
 }
 
 /// `POST /dismiss`.
 pub(super) async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
     let names = client.call(Dismiss(query.name)).await?;
-    Ok(json(&json!({ "dismissed": names })))
+    Ok(json(&Dismissed { dismissed: names }))
 }
 
 /// `GET /plan/{digest}`.
@@ -102,7 +117,7 @@ pub(super) async fn propose(client: Client, format: ProposalFormat, body: Body) 
     let error = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await {
         Ok(Ok(bytes)) => {
             client.call(Propose { format, bytes }).await?;
-            return Ok(json(&json!({ "accepted": true })));
+            return Ok(json(&Accepted { accepted: true }));
         }
         Ok(Err(Unread::TooLong)) => {
             let most = limits.body_bytes;

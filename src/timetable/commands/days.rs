@@ -5,11 +5,12 @@ use std::str::FromStr;
 
 use jiff::civil::Date;
 
-use super::client::{Client, read, refusal};
+use super::requests::{edit, read, refusal, report, warn_of_edit};
 use super::tables::{self, count};
+use crate::client::Client;
 use crate::error::AppError;
 use crate::timetable::arguments::{Arguments, Words};
-use crate::timetable::report::Done;
+use crate::timetable::routes::{FileQuery, HOLIDAYS};
 use lanradio_timetable::{Refusal, ics, parse_date};
 
 /// A day, by the site's clock.
@@ -47,7 +48,7 @@ pub(super) fn assign(
         label,
         ..Arguments::default()
     };
-    client.edit("day", arguments)?;
+    edit(client, "day", &arguments)?;
     client.note(&note);
     Ok(())
 }
@@ -60,7 +61,7 @@ pub(super) fn unassign(client: &mut Client<'_>, all: Vec<String>) -> Result<(), 
             days: Some(Words::One(days)),
             ..Arguments::default()
         };
-        client.edit("remove-day", arguments)?;
+        edit(client, "remove-day", &arguments)?;
         client.note(&note);
     }
     Ok(())
@@ -72,13 +73,16 @@ pub(super) fn holidays(
     file: &Path,
     day_type: Option<&str>,
 ) -> Result<(), AppError> {
-    let query = Vec::from_iter(day_type.map(|name| ("type", name)));
-    let done = client.send_file::<Done>("holidays", &query, read(file, ics::MAX_BYTES)?);
+    let query = FileQuery {
+        r#type: day_type.map(Into::into),
+        ..FileQuery::default()
+    };
+    let done = client.upload(HOLIDAYS, &query, read(file, ics::MAX_BYTES)?);
     let done =
         done.map_err(|error| refusal(format!("cannot import {}: {error}", file.display())))?;
     let days = count(done.added, "special day");
     client.note(&format!("added {days}; lanradio schedule day lists them"));
-    client.warn_of_edit(&done);
+    warn_of_edit(client, &done);
     Ok(())
 }
 
@@ -90,7 +94,7 @@ pub(super) fn silence(client: &mut Client<'_>, day: Day, is_on: bool) -> Result<
         on: Some(is_on),
         ..Arguments::default()
     };
-    client.edit("silence", arguments)?;
+    edit(client, "silence", &arguments)?;
     let date = tables::date(date);
     let note = if is_on {
         format!("no bells ring on {date}; --undo restores them")
@@ -112,8 +116,8 @@ fn with_dates(client: &mut Client<'_>, words: Vec<String>) -> Result<Vec<String>
 
 fn date_of(client: &mut Client<'_>, day: Day) -> Result<Date, AppError> {
     let date = match day {
-        Day::Today => client.report()?.today,
-        Day::Tomorrow => client.report()?.today.and_then(|date| date.tomorrow().ok()),
+        Day::Today => report(client)?.today,
+        Day::Tomorrow => report(client)?.today.and_then(|date| date.tomorrow().ok()),
         Day::On(date) => Some(date),
     };
     date.ok_or_else(|| {

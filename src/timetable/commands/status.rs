@@ -3,14 +3,14 @@
 use serde_json::json;
 
 use super::tables;
-use crate::network::session::Session;
+use crate::client::Client;
 use crate::site::commands::table::table;
 use crate::site::commands::{fetch, try_fetch};
 use crate::timetable::report::Summary;
 
 /// Returns the output of `status` while nothing is on air: the rooms, and the state of the timetable. It may be empty.
-pub(crate) fn idle_status(session: &mut Session, as_json: bool) -> String {
-    let report = fetch(session).ok().flatten().unwrap_or_default();
+pub(crate) fn idle_status(client: &mut Client<'_>, as_json: bool) -> String {
+    let report = fetch(client).ok().flatten().unwrap_or_default();
     if as_json {
         if report.timetable.is_in_use() {
             format!("{}\n", json!({ "timetable": report.timetable }))
@@ -25,8 +25,8 @@ pub(crate) fn idle_status(session: &mut Session, as_json: bool) -> String {
 }
 
 /// Adds the state of the timetable to a station's status, if the site uses one.
-pub(crate) fn with_timetable(session: &mut Session, status: String, as_json: bool) -> String {
-    let Some(summary) = try_fetch(session)
+pub(crate) fn with_timetable(client: &mut Client<'_>, status: String, as_json: bool) -> String {
+    let Some(summary) = try_fetch(client)
         .map(|report| report.timetable)
         .filter(Summary::is_in_use)
     else {

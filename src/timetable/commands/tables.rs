@@ -3,41 +3,16 @@
 use std::collections::BTreeMap;
 
 use jiff::civil::{Date, DateTime};
-use serde::Deserialize;
 
 use crate::monitor::table::columns;
 use crate::timetable::clock_words::origin;
+use crate::timetable::report::Log;
 use crate::timetable::report::{Alarm, Day, Edge, Event, Report, Rule, Summary};
 use crate::timetable::warnings::NO_CLOCK;
 use lanradio_sys::terminal::sanitize;
 
 /// The most events of today that are listed.
 const MAX_EVENTS: usize = 60;
-
-/// The document of `GET /api/v1/schedule/log`.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-pub(super) struct Log {
-    bells: Vec<Bell>,
-    pub(super) warnings: Vec<String>,
-}
-
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-struct Bell {
-    at: String,
-    sound: String,
-    label: Option<String>,
-    rooms: Vec<Outcome>,
-}
-
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-struct Outcome {
-    name: String,
-    outcome: String,
-    reason: Option<String>,
-}
 
 /// The lines about the timetable in the output of `status`; empty while all is well.
 pub(crate) fn status(summary: &Summary) -> String {

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::extract::Query;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::IntoResponse;
+use serde::Serialize;
 
 use super::work::{self, off_thread};
 use crate::api::code::ErrorCode;
@@ -19,8 +20,22 @@ use lanradio_media::text::as_text;
 use lanradio_timetable::spreadsheet::{self, Defaults};
 use lanradio_timetable::{DayType, Edit, SpecialDay, ics};
 
-/// The query of a request, in which a name may be repeated.
-struct Parameters(Vec<(String, String)>);
+/// The query of an import. A spreadsheet's rules get `days`, `announce` and `room` where they have none of their own.
+#[derive(Default, Serialize)]
+pub(crate) struct FileQuery {
+    pub(crate) id: Option<String>,
+    pub(crate) days: Option<String>,
+    pub(crate) announce: Option<String>,
+    /// This parameter may be repeated.
+    pub(crate) room: Vec<String>,
+    /// The client's time zone.
+    pub(crate) zone: Option<String>,
+    /// Whether to remove the rules that the spreadsheet lacks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) replace: bool,
+    /// The day type for the events of an ICS file.
+    pub(crate) r#type: Option<String>,
+}
 
 /// `GET /api/v1/schedule/export`.
 pub(super) async fn export(client: Client) -> HttpResult {
@@ -39,7 +54,7 @@ pub(super) async fn import(
     body: Body,
 ) -> HttpResult {
     let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await?;
-    add_rules(&client, file, &Parameters(parameters)).await
+    add_rules(&client, file, &FileQuery::of(&parameters)).await
 }
 
 /// `POST /api/v1/schedule/holidays`.
@@ -50,17 +65,17 @@ pub(super) async fn holidays(
     body: Body,
 ) -> HttpResult {
     let file = receive(&client, &headers, body, ics::MAX_BYTES).await?;
-    assign_days(&client, file, &Parameters(parameters)).await
+    assign_days(&client, file, &FileQuery::of(&parameters)).await
 }
 
-async fn add_rules(client: &Client, file: Vec<u8>, given: &Parameters) -> HttpResult {
+async fn add_rules(client: &Client, file: Vec<u8>, given: &FileQuery) -> HttpResult {
     let defaults = Defaults {
-        days: given.get("days").map(Into::into),
-        sound: given.get("announce").map(Into::into),
-        rooms: given.all("room").map(Into::into).collect(),
+        days: given.days.clone(),
+        sound: given.announce.clone(),
+        rooms: given.room.clone(),
     };
     let (table, _) = work::table(client).await?;
-    let zone_warning = unadopted_zone(&table, given.get("zone"));
+    let zone_warning = unadopted_zone(&table, given.zone.as_deref());
     let sheet = off_thread(move || {
         let sheet = spreadsheet::read(&file, as_text, &defaults)?;
         for (line, rule) in &sheet.rules {
@@ -73,14 +88,14 @@ async fn add_rules(client: &Client, file: Vec<u8>, given: &Parameters) -> HttpRe
     sheet.warnings.extend(zone_warning);
     let edit = Edit::AddRules {
         rules: sheet.rules.into_iter().map(|(_, rule)| rule).collect(),
-        replaces: given.is_on("replace"),
-        zone: Some(first_zone(given.get("zone"))),
+        replaces: given.replace,
+        zone: Some(first_zone(given.zone.as_deref())),
     };
-    work::edit(client, given.get("id"), edit, sheet.warnings).await
+    work::edit(client, given.id.as_deref(), edit, sheet.warnings).await
 }
 
-async fn assign_days(client: &Client, file: Vec<u8>, given: &Parameters) -> HttpResult {
-    let day_type: DayType = given.get("type").unwrap_or("holiday").parse()?;
+async fn assign_days(client: &Client, file: Vec<u8>, given: &FileQuery) -> HttpResult {
+    let day_type: DayType = given.r#type.as_deref().unwrap_or("holiday").parse()?;
     let (table, today) = work::table(client).await?;
     let mut read = off_thread(move || ics::read(&file, as_text, &day_type, today)).await??;
     // Somebody may have corrected these days since the last import.
@@ -94,7 +109,7 @@ async fn assign_days(client: &Client, file: Vec<u8>, given: &Parameters) -> Http
     let kept = Vec::from_iter(read.days.extract_if(.., has_other_type));
     read.warnings.extend(warnings::of_kept_days(&kept));
     let edit = Edit::AssignDays(read.days);
-    work::edit(client, given.get("id"), edit, read.warnings).await
+    work::edit(client, given.id.as_deref(), edit, read.warnings).await
 }
 
 /// Reads a file of up to `limit_bytes`. Refuses clients that are not staff, and requests that a plain HTML form could have sent.
@@ -125,22 +140,22 @@ async fn receive(
     }
 }
 
-impl Parameters {
-    fn all(&self, name: &str) -> impl Iterator<Item = &str> {
-        let named = self.0.iter().filter(move |(key, _)| key == name);
-        named
-            .map(|(_, value)| value.as_str())
-            .filter(|value| !value.is_empty())
-    }
-
-    fn get(&self, name: &str) -> Option<&str> {
-        self.all(name).next()
-    }
-
-    /// Whether a switch is present, and not set to a word for off.
-    fn is_on(&self, name: &str) -> bool {
-        self.0
-            .iter()
-            .any(|(key, value)| key == name && is_on(Some(value)))
+impl FileQuery {
+    /// Reads the parameters of a request. Empty ones count as absent, except for the switch `replace`.
+    fn of(parameters: &[(String, String)]) -> FileQuery {
+        let all = |name: &'static str| {
+            let named = parameters.iter().filter(move |(key, _)| key == name);
+            named.map(|(_, value)| value)
+        };
+        let filled = |name| all(name).filter(|value| !value.is_empty()).cloned();
+        FileQuery {
+            id: filled("id").next(),
+            days: filled("days").next(),
+            announce: filled("announce").next(),
+            room: filled("room").collect(),
+            zone: filled("zone").next(),
+            replace: all("replace").any(|value| is_on(Some(value))),
+            r#type: filled("type").next(),
+        }
     }
 }

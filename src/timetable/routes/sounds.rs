@@ -8,9 +8,10 @@ use axum::extract::{Path, Query};
 use axum::http::HeaderMap;
 use axum::response::Response;
 use axum::routing::{get, post};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::api::code::ErrorCode;
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::client::Client;
 use crate::api::http::response::{BLOCKS, HttpResult, content, json};
@@ -22,16 +23,21 @@ use crate::timetable::request::{
 /// The timeout for storing a sound. It allows a small computer to encode a minute of sound, and another node to copy it.
 const STORE_TIMEOUT: Duration = Duration::from_secs(60);
 
-#[derive(Default, Deserialize)]
+/// Stores a sound.
+pub(crate) const SOUNDS: Endpoint<SoundQuery, AddedSound> =
+    Endpoint::new(Form::Upload, "/api/v1/schedule/sounds", Timeout::Upload);
+
+/// The query of [`SOUNDS`].
+#[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-struct SoundQuery {
-    name: String,
-    replace: Option<String>,
+pub(crate) struct SoundQuery {
+    pub(crate) name: String,
+    pub(crate) replace: Option<String>,
 }
 
 pub(super) fn routes() -> Router {
     Router::new()
-        .route("/api/v1/schedule/sounds", post(upload).put(upload))
+        .route(&SOUNDS.path, post(upload).put(upload))
         .route("/api/v1/schedule/sounds/{id}", get(copy))
 }
 

@@ -1,0 +1,83 @@
+//! The responses of the routes for playlists and radios, which the commands read too.
+
+use serde::{Deserialize, Serialize};
+
+use crate::api::request::Done;
+use crate::library::documents::Song;
+use lanradio_catalog::SongId;
+
+/// All playlists.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Playlists {
+    pub(crate) playlists: Vec<Playlist>,
+}
+
+/// A playlist, with the number of its songs.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Playlist {
+    pub(crate) name: String,
+    pub(crate) songs: usize,
+}
+
+/// One page of a playlist's songs. A command that passes them on unchanged reads them as plain JSON.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct PlaylistPage<S = PlaylistSong> {
+    pub(crate) name: String,
+    pub(crate) offset: usize,
+    pub(crate) songs: Vec<S>,
+    pub(crate) total: usize,
+}
+
+/// A song of a playlist.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(crate) enum PlaylistSong {
+    Missing(MissingSong),
+    InLibrary(Box<Song>),
+}
+
+/// A song that has left the library. It has no other fields.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct MissingSong {
+    /// Always false.
+    pub(crate) available: bool,
+    pub(crate) id: SongId,
+}
+
+/// All radios.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Radios {
+    pub(crate) radios: Vec<Radio>,
+}
+
+/// A saved radio.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Radio {
+    /// Only staff see it, because it may contain a password.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) address: Option<String>,
+    pub(crate) name: String,
+}
+
+/// The response to a command for a playlist or a radio.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Edited {
+    #[serde(flatten)]
+    pub(crate) done: Done,
+    /// Only for commands that add songs.
+    #[serde(flatten)]
+    pub(crate) songs: Option<SongsAdded>,
+}
+
+/// How many songs a command has added to a playlist, and which is the first.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct SongsAdded {
+    pub(crate) added: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) artist: Option<String>,
+    /// The number of the queue's songs that are not in the library.
+    pub(crate) skipped: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) title: Option<String>,
+}
