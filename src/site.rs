@@ -7,3 +7,4 @@ pub(crate) mod commands;
 pub mod report;
 pub mod request;
 pub(crate) mod routes;
+pub mod settings;

@@ -6,13 +6,14 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use lanradio_core::site::room_settings::{CHANNEL, DELAY};
 use lanradio_core::site::{
     Config, Contents, Edit, Flags, Output, Site, SpeakerConfig, Write, backup,
 };
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::site::{
-    BUCKETS, Beacon, Body, Channel, Field, Key, Packet, ReleasedRoom, Route, SiteId, SpeakerId,
-    Stamp, Storage, Value, clip, resume, time,
+    BUCKETS, Beacon, Body, Field, Key, Packet, ReleasedRoom, Route, SiteId, SpeakerId, Stamp,
+    Storage, Value, clip, resume, time,
 };
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
@@ -130,8 +131,8 @@ impl Node {
             2 => Edit::Volumes(None, VolumeChange::To(u16::from(which) * 9)),
             3 => Edit::Volumes(name, VolumeChange::Mute(true)),
             4 => Edit::Rename("bar".into(), name),
-            5 => Edit::Delay(room, -1),
-            6 => Edit::Channel(room, Channel::Left),
+            5 => Edit::Set(room, &DELAY, Value::Number(-1)),
+            6 => Edit::Set(room, &CHANNEL, Value::Text("left".into())),
             7 => Edit::Remove(room),
             8 => Edit::RemoveStation(room),
             9 => Edit::SiteName(name),

@@ -19,13 +19,13 @@ use std::time::Duration;
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, Parser, Subcommand};
 
+use super::room_settings::RoomFlags;
 use super::values;
 use crate::output::writer::OutputConfig;
 use crate::station::commands::queue::Wish;
 pub use common::{Color, CommonArgs};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;
-use lanradio_wire::site::Channel;
 pub use library::{LibraryArgs, LibraryCommand, OfferArgs, SearchArgs};
 pub use maintenance::{DismissArgs, DoctorArgs, KeyArgs, KeyCommand};
 pub use queue::{MoveArgs, PlayArgs, RemoveArgs, RepeatArgs, RepeatMode, SeekArgs, VolumeArgs};
@@ -263,14 +263,9 @@ pub struct ListenArgs {
     /// Volume, 0 to 200 percent; 100 leaves the level unchanged. Without this flag, the last volume is restored.
     #[arg(long, env = "LANRADIO_VOLUME", value_name = "PERCENT", default_value = "100", value_parser = values::volume)]
     pub volume: u16,
-    /// Play this much later than the other rooms, or earlier (-20ms) to compensate for an amplifier's latency.
-    ///
-    /// The maximum is 5s. A negative delay must leave at least 40ms of the buffer.
-    #[arg(long, env = "LANRADIO_DELAY", value_name = "DURATION", value_parser = values::delay_us, allow_hyphen_values = true)]
-    pub delay: Option<i64>,
-    /// Play only one channel, or both as mono. Two listeners with the same --name, left and right, are a stereo pair.
-    #[arg(long, env = "LANRADIO_CHANNEL", value_name = "stereo|mono|left|right", value_parser = str::parse::<Channel>, hide_short_help = true)]
-    pub channel: Option<Channel>,
+    /// The room settings that it fixes.
+    #[command(flatten)]
+    pub room: RoomFlags,
     /// Exit when the music ends, instead of waiting for more.
     #[arg(long, env = "LANRADIO_ONCE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub once: bool,

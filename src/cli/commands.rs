@@ -184,8 +184,7 @@ pub(super) fn run(
         Command::Listen(args) => {
             let room = room(&args.remotes, source("volume") > Source::Default);
             let site = SiteOptions {
-                delay_us: args.delay,
-                channel: args.channel,
+                room: args.room.0.clone(),
                 library: LibraryOptions::Own(Offer {
                     folders: music::library_folders(&args.offer.library, console)?,
                     ..Offer::default()
@@ -442,7 +441,7 @@ fn listen_config(args: &ListenArgs) -> ListenConfig {
                 BufferChoice::Auto { min, max }
             }
         },
-        delay_us: args.delay.unwrap_or_default(),
+        delay_us: args.room.0.delay_us(),
         standby: !args.no_standby,
         priority: args.priority,
         cache_bytes: args.cache,

@@ -221,7 +221,8 @@ pub(super) fn check_buffer(
         Command::Listen(args) => args,
         _ => return Ok(()),
     };
-    if let (Some(Buffer::Fixed(buffer)), Some(delay_us)) = (args.common.buffer, args.delay)
+    let delay_us = args.room.0.delay_us();
+    if let Some(Buffer::Fixed(buffer)) = args.common.buffer
         && (buffer.as_micros() as i64).saturating_add(delay_us) < LEAST_WAIT.as_micros() as i64
     {
         return refuse(

@@ -10,6 +10,7 @@ mod live_line;
 mod mirror;
 mod music;
 mod qr;
+mod room_settings;
 mod saved;
 mod screen;
 mod settings;

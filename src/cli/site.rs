@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use super::args::{RoomsArgs, RoomsCommand, SiteArgs, SiteCommand};
+use super::room_settings;
 use super::values;
 use crate::client::Client;
 use crate::console::Console;
@@ -10,9 +11,9 @@ use crate::error::AppError;
 use crate::network::session::Session;
 use crate::site::commands::{self, local};
 use crate::site::routes::SiteBody;
+use crate::site::settings::to_json;
 use lanradio_core::site::MAX_WISH_LIMIT;
 use lanradio_wire::room::MAX_VOLUME;
-use lanradio_wire::site::Channel;
 
 /// A command of the site's API, and its body.
 type Edit = (&'static str, SiteBody);
@@ -39,23 +40,13 @@ pub(super) fn room_edit(args: &RoomsArgs) -> Result<Option<Edit>, String> {
                 ..body
             },
         ),
-        RoomsCommand::Delay => {
-            let delay_ms = values::delay_us(value("30ms")?)? as f64 / 1e3;
-            (
-                "delay",
-                SiteBody {
-                    delay_ms: Some(delay_ms),
-                    ..body
-                },
-            )
+        RoomsCommand::Set(setting) => {
+            let value = room_settings::parse(setting, value(setting.example)?)?;
+            let settings = [(setting.field.into(), to_json(setting, &value))]
+                .into_iter()
+                .collect();
+            (setting.name(), SiteBody { settings, ..body })
         }
-        RoomsCommand::Channel => (
-            "channel",
-            SiteBody {
-                channel: Some(value("left")?.parse::<Channel>()?),
-                ..body
-            },
-        ),
         RoomsCommand::Remove if args.value.is_some() => {
             return Err("remove takes one room; put a name with spaces in quotes".into());
         }

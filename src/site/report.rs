@@ -6,13 +6,15 @@ use std::net::{IpAddr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
+use super::settings::SettingFields;
 use crate::version::EARLY_RELEASES;
+use lanradio_core::site::room_settings::ROOM_SETTINGS;
 use lanradio_core::site::{self, Kind, Member, Site, View};
 use lanradio_core::station::directory::Directory;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
-use lanradio_wire::site::{Channel, Playback};
+use lanradio_wire::site::Playback;
 use timetable::Summary;
 
 /// The site as one node sees it.
@@ -123,10 +125,9 @@ pub struct Speaker {
     pub muted: bool,
     /// The limit for its volume.
     pub max_volume_percent: u16,
-    /// How much later it plays than the others.
-    pub delay_ms: f64,
-    /// The part of the stereo signal that it plays.
-    pub channel: Channel,
+    /// Its room settings, such as `delay_ms` and `channel`.
+    #[serde(flatten)]
+    pub settings: SettingFields,
     /// The names of the settings that are fixed by its command-line flags.
     pub fixed: Vec<String>,
 }
@@ -265,12 +266,12 @@ impl Speaker {
     fn new(member: &Member, own: IpAddr) -> Speaker {
         let speaker = member.speaker;
         let fixed = member.speaker.fixed;
-        let fixed = [
-            ("name", fixed.name),
-            ("station", fixed.station),
-            ("delay", fixed.delay),
-            ("channel", fixed.channel),
-        ];
+        let settings = ROOM_SETTINGS
+            .iter()
+            .map(|setting| (setting.name(), member.fixed.get(setting).is_some()));
+        let fixed = [("name", fixed.name), ("station", fixed.station)]
+            .into_iter()
+            .chain(settings);
         Speaker {
             id: speaker.id.to_string(),
             online: member.is_online(),
@@ -285,10 +286,8 @@ impl Speaker {
             volume_percent: percent(member),
             muted: speaker.volume.is_muted,
             max_volume_percent: speaker.max_volume,
-            delay_ms: speaker.delay_us as f64 / 1e3,
-            channel: speaker.channel,
+            settings: SettingFields(member.values.clone()),
             fixed: fixed
-                .into_iter()
                 .filter(|(_, is_fixed)| *is_fixed)
                 .map(|(name, _)| name.into())
                 .collect(),

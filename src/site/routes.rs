@@ -19,13 +19,13 @@ use crate::api::volume::VolumeFields;
 use crate::site::backup;
 use crate::site::report::Report;
 use crate::site::request::{EditSite, ExportSite, GetSite};
+use crate::site::settings;
 use lanradio_core::site::Edit;
+use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting};
 use lanradio_wire::room::VolumeChange;
-use lanradio_wire::site::Channel;
 
 /// The largest backup, with full playlists and a full timetable.
 const MAX_BACKUP_BYTES: usize = 4 << 20;
-const COMMANDS: &str = "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, guests, wish-limit, import";
 
 /// The rooms and stations.
 pub(crate) const SITE: Endpoint<(), Report> =
@@ -42,7 +42,7 @@ pub(crate) const EDIT: Endpoint<SiteBody, Done> =
 
 /// The body of [`EDIT`], with the arguments of all commands.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 pub(crate) struct SiteBody {
     pub(crate) id: Option<String>,
     pub(crate) room: Option<String>,
@@ -56,13 +56,30 @@ pub(crate) struct SiteBody {
     pub(crate) percent: Option<u16>,
     pub(crate) by: Option<i16>,
     pub(crate) muted: Option<bool>,
-    pub(crate) delay_ms: Option<f64>,
-    pub(crate) channel: Option<Channel>,
     pub(crate) on: Option<bool>,
     pub(crate) limit: Option<u16>,
+    /// The fields of the room settings, such as `delay_ms`. Any other field is refused.
+    #[serde(flatten)]
+    pub(crate) settings: serde_json::Map<String, serde_json::Value>,
 }
 
 impl SiteBody {
+    /// Refuses unknown fields, and room settings of the wrong type.
+    fn check_settings(&self) -> Result<(), String> {
+        for (field, json) in &self.settings {
+            let Some(setting) = ROOM_SETTINGS.iter().find(|setting| setting.field == field) else {
+                return Err(format!("unknown field `{field}`"));
+            };
+            if !json.is_null() && settings::from_json(setting, json).is_none() {
+                return Err(format!(
+                    "invalid value for {field}; use {}",
+                    setting.range()
+                ));
+            }
+        }
+        Ok(())
+    }
+
     fn volume(&self) -> VolumeFields {
         VolumeFields {
             percent: self.percent,
@@ -143,6 +160,7 @@ pub(crate) fn station_name(word: String) -> String {
 }
 
 fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
+    given.check_settings()?;
     given.station = given.station.map(station_name);
     let needs = |what: &str| format!("{command} needs {what}");
     let room = || {
@@ -167,29 +185,37 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
             }
         }
         "rename" => Edit::Rename(room()?, given.name),
-        "delay" => {
-            let delay_ms = given.delay_ms.ok_or_else(|| needs("delay_ms"))?;
-            Edit::Delay(room()?, (delay_ms * 1e3).round() as i64)
-        }
-        "channel" => Edit::Channel(
-            room()?,
-            given
-                .channel
-                .ok_or_else(|| needs("a channel: stereo, mono, left or right"))?,
-        ),
         "remove" => Edit::Remove(room()?),
         "remove-station" => Edit::RemoveStation(given.station.ok_or_else(|| needs("a station"))?),
         "name" => Edit::SiteName(given.name),
         "max-volume" => Edit::MaxVolume(given.percent),
         "guests" => Edit::Guests(given.on.ok_or_else(|| needs("on: true or false"))?),
         "wish-limit" => Edit::WishLimit(given.limit.ok_or_else(|| needs("a limit"))?),
-        _ => return Err(format!("unknown command; the commands are {COMMANDS}")),
+        _ => {
+            let setting = RoomSetting::named(command).ok_or_else(unknown_command)?;
+            let value = given
+                .settings
+                .get(setting.field)
+                .and_then(|json| settings::from_json(setting, json));
+            let value = value.ok_or_else(|| needs(&settings::expected(setting)))?;
+            Edit::Set(room()?, setting, value)
+        }
     })
+}
+
+fn unknown_command() -> String {
+    let names: Vec<_> = ROOM_SETTINGS.iter().map(|setting| setting.name()).collect();
+    format!(
+        "unknown command; the commands are tune, volume, rename, {}, remove, remove-station, name, max-volume, guests, wish-limit, import",
+        names.join(", ")
+    )
 }
 
 #[cfg(test)]
 mod tests {
+    use lanradio_core::site::room_settings::{CHANNEL, DELAY};
     use lanradio_wire::room::VolumeChange::{By, To};
+    use lanradio_wire::site::Value;
 
     use super::*;
 
@@ -228,16 +254,27 @@ mod tests {
             (
                 "delay",
                 r#"{"room":"bar","delay_ms":-20.5}"#,
-                Ok(Edit::Delay(bar(), -20_500)),
+                Ok(Edit::Set(bar(), &DELAY, Value::Number(-20_500))),
             ),
             (
                 "channel",
                 r#"{"room":"bar","channel":"left"}"#,
-                Ok(Edit::Channel(bar(), Channel::Left)),
+                Ok(Edit::Set(bar(), &CHANNEL, Value::Text("left".into()))),
             ),
             ("guests", r#"{"on":true}"#, Ok(Edit::Guests(true))),
             ("guests", "{}", Err("needs on")),
             ("wish-limit", r#"{"limit":5}"#, Ok(Edit::WishLimit(5))),
+            (
+                "channel",
+                r#"{"room":"bar","channel":"up"}"#,
+                Err("stereo, mono, left or right"),
+            ),
+            ("delay", r#"{"room":"bar"}"#, Err("needs delay_ms")),
+            (
+                "remove",
+                r#"{"room":"bar","colour":1}"#,
+                Err("unknown field `colour`"),
+            ),
             ("paint", "{}", Err("commands are tune")),
         ];
         for (command, body, expected) in table {

@@ -6,6 +6,7 @@
 //!
 //! * `document`, `schema`, `edits`, `visitors`: the replicated data, its meaning, and the changes that people make
 //! * `authoring`, `stamps`: which of two edits wins; `membership`, `joining`: the site's id; `merges`: what a merge has overruled
+//! * [`room_settings`]: the table of each speaker's settings
 //! * `saved`, `records`: playlists and radios, and how they are spread over fields
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge
 //! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `journal`, [`framing`]: the copy on disk
@@ -26,6 +27,7 @@ mod neighbours;
 mod pending;
 mod records;
 mod refusal;
+pub mod room_settings;
 mod saved;
 mod schema;
 mod speaker;

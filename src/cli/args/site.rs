@@ -1,11 +1,14 @@
 //! The commands `rooms`, `tune` and `site`, and the flags of a resident node.
 
 use std::ffi::OsString;
+use std::sync::LazyLock;
 
+use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 
 use super::common::CommonArgs;
 use crate::cli::values;
+use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting};
 use lanradio_wire::site::time::Source;
 
 /// The flags that make `send` or `listen` a permanent part of the building.
@@ -82,16 +85,38 @@ pub struct RoomsArgs {
 }
 
 /// What `rooms` changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoomsCommand {
-    /// Name a room. Speakers with the same name form one room; "" restores the host name.
+    /// Names a room.
     Rename,
-    /// Play later than the other rooms (30ms), or earlier (-20ms).
-    Delay,
-    /// Play stereo, mono, left or right.
-    Channel,
-    /// Take a room that is offline off the list.
+    /// Changes a room setting.
+    Set(&'static RoomSetting),
+    /// Removes a room.
     Remove,
+}
+
+impl ValueEnum for RoomsCommand {
+    fn value_variants<'a>() -> &'a [RoomsCommand] {
+        static ALL: LazyLock<Vec<RoomsCommand>> = LazyLock::new(|| {
+            let mut all = vec![RoomsCommand::Rename];
+            all.extend(ROOM_SETTINGS.iter().copied().map(RoomsCommand::Set));
+            all.push(RoomsCommand::Remove);
+            all
+        });
+        &ALL
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        let (name, help) = match self {
+            RoomsCommand::Rename => (
+                "rename",
+                "Name a room. Speakers with the same name form one room; \"\" restores the host name",
+            ),
+            RoomsCommand::Set(setting) => (setting.name(), setting.action_help),
+            RoomsCommand::Remove => ("remove", "Take a room that is offline off the list"),
+        };
+        Some(PossibleValue::new(name).help(help))
+    }
 }
 
 /// `lanradio tune`.

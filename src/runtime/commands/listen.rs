@@ -15,7 +15,9 @@ use crate::runtime::driver::{DEFAULT_BUFFER, Driver, NodeConfig, SiteOptions, Sp
 use crate::sources::encoder::Encoding;
 use crate::station::participant::{Role, Sources};
 use lanradio_core::playout::player::{BufferChoice, Config};
+use lanradio_core::site::room_settings::{DELAY, RoomValues};
 use lanradio_wire::room::MAX_VOLUME;
+use lanradio_wire::site::Value;
 
 /// The remedy for a missing device.
 const NO_DEVICE: &str = "choose another device with --output; `lanradio devices` lists them";
@@ -70,9 +72,13 @@ pub fn in_room(
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
+    let mut flags = RoomValues::default();
+    if config.delay_us != 0 {
+        flags = flags.with(&DELAY, Value::Number(config.delay_us));
+    }
     let site = SiteOptions {
         max_volume: (room.most < MAX_VOLUME).then_some(room.most),
-        delay_us: (config.delay_us != 0).then_some(config.delay_us),
+        room: flags,
         ..SiteOptions::default()
     };
     in_site(config, target, room, site, remotes, console)

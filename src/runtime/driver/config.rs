@@ -11,10 +11,10 @@ use crate::network::target::Station;
 use crate::station::member::{Member, MemberConfig, Network};
 use lanradio_core::engine;
 use lanradio_core::playout::player;
+use lanradio_core::site::room_settings::RoomValues;
 use lanradio_core::station::node;
 use lanradio_sys::{host, random};
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::Channel;
 use lanradio_wire::site::time::Source;
 
 /// The buffer of a station that a node without `--buffer` founds for an upload.
@@ -66,10 +66,8 @@ pub(crate) struct SiteOptions {
     pub(crate) clock: Option<Source>,
     /// `--max-volume`, if it was given.
     pub(crate) max_volume: Option<u16>,
-    /// `--delay`.
-    pub(crate) delay_us: Option<i64>,
-    /// `--channel`.
-    pub(crate) channel: Option<Channel>,
+    /// The flags of the room settings, such as `--delay`.
+    pub(crate) room: RoomValues,
     /// What it offers to the library.
     pub(crate) library: LibraryOptions,
     /// `--allow-private-addresses`.

@@ -64,8 +64,7 @@ pub(super) fn join(
             host: host::name(),
             name: name.map(host::node_name),
             station: station.or((!can_move).then_some("")).map(host::node_name),
-            delay_us: options.delay_us,
-            channel: options.channel,
+            room: options.room.clone(),
             max_volume: options.max_volume,
         },
         speaker: speaker.map(|speaker| SpeakerConfig {

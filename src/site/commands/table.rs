@@ -4,22 +4,27 @@ use crate::api::endpoint::UNNAMED;
 use crate::console::title_of;
 use crate::monitor::table::columns;
 use crate::site::report::{Report, Room, Speaker};
+use crate::site::settings::to_text;
+use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting};
 use lanradio_sys::terminal::sanitize;
 
 /// The number of digits of an id that are shown. Commands accept this prefix in place of the whole id.
 const ID_DIGITS: usize = 8;
+
+/// The cells of a speaker: three before its room settings, and three after them.
+type Row = [String; ROOM_SETTINGS.len() + 6];
 
 /// One line for each speaker, and then one for each station.
 pub(crate) fn table(report: &Report) -> String {
     if report.rooms.is_empty() {
         return "no rooms; run lanradio listen on a computer with speakers\n".into();
     }
-    let mut rows = vec![
-        [
-            "room", "station", "volume", "channel", "delay", "id", "version", "state",
-        ]
-        .map(String::from),
-    ];
+    let names = setting_columns().map(RoomSetting::name);
+    let heading = ["room", "station", "volume"]
+        .into_iter()
+        .chain(names)
+        .chain(["id", "version", "state"]);
+    let mut rows = vec![to_row(heading.map(String::from))];
     for room in &report.rooms {
         rows.extend(room.speakers.iter().map(|speaker| row(room, speaker)));
     }
@@ -30,7 +35,12 @@ pub(crate) fn table(report: &Report) -> String {
     name.collect::<String>() + &columns(&rows) + &stations(report)
 }
 
-fn row(room: &Room, speaker: &Speaker) -> [String; 8] {
+/// The room settings, in the order of their columns.
+fn setting_columns() -> impl Iterator<Item = &'static RoomSetting> {
+    ROOM_SETTINGS.iter().copied().rev()
+}
+
+fn row(room: &Room, speaker: &Speaker) -> Row {
     let volume = match (speaker.muted, speaker.volume_percent) {
         (true, _) => "muted".into(),
         (false, Some(percent)) => format!("{percent} %"),
@@ -46,16 +56,19 @@ fn row(room: &Room, speaker: &Speaker) -> [String; 8] {
     } else {
         room.station.as_deref().unwrap_or(UNNAMED)
     };
-    [
-        sanitize(&room.name),
-        sanitize(station),
-        volume,
-        speaker.channel.as_str().into(),
-        format!("{} ms", speaker.delay_ms),
+    let values = &speaker.settings.0;
+    let mut cells = vec![sanitize(&room.name), sanitize(station), volume];
+    cells.extend(setting_columns().map(|setting| to_text(setting, &values.or_default(setting))));
+    cells.extend([
         sanitize(&speaker.id).chars().take(ID_DIGITS).collect(),
         sanitize(speaker.version.as_deref().unwrap_or("?")),
         state,
-    ]
+    ]);
+    to_row(cells.into_iter())
+}
+
+fn to_row(mut cells: impl Iterator<Item = String>) -> Row {
+    std::array::from_fn(|_| cells.next().unwrap_or_default())
 }
 
 /// The table of stations. It is left out if the unnamed station is the only one, because `status` shows that in more detail.

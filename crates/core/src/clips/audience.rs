@@ -173,6 +173,8 @@ mod tests {
 
     fn member(name: &str, id: u64) -> Member {
         Member {
+            values: Default::default(),
+            fixed: Default::default(),
             version: None,
             name: name.into(),
             speaker: Speaker {

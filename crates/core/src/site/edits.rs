@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::document::{self, Changes, Document, ESSENTIAL, TIMETABLE_TABLES};
 use super::refusal::Refusal;
+use super::room_settings::RoomSetting;
 use super::saved::{self, Saved, SavedEdit};
 use super::schema::{
     self, MAX_WISH_LIMIT, OFF, RoomTunings, Row, Tuning, checked_name, number, text,
@@ -14,7 +15,7 @@ use crate::station::room::{self, balance::Weights};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
-use lanradio_wire::site::{Channel, Key, MAX_DELAY_US, Playback, Value};
+use lanradio_wire::site::{Key, Playback, Value};
 
 /// A change of the site. Rooms are given by name or id.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,10 +28,8 @@ pub enum Edit {
     Volumes(Option<String>, VolumeChange),
     /// Names a room or a speaker. `None` restores its host name.
     Rename(String, Option<String>),
-    /// Sets the delay of a room or a speaker, in microseconds.
-    Delay(String, i64),
-    /// Sets the channel of a room or a speaker.
-    Channel(String, Channel),
+    /// Changes a room setting of a room or a speaker.
+    Set(String, &'static RoomSetting, Value),
     /// Removes a room or a speaker that is offline.
     Remove(String),
     /// Removes a station that is not in use.
@@ -95,8 +94,7 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
         Edit::Volume(room, change) => editor.change_room_volume(&room, change)?,
         Edit::Volumes(station, change) => editor.change_volumes(station.as_deref(), change)?,
         Edit::Rename(room, name) => editor.rename(&room, name.as_deref())?,
-        Edit::Delay(room, delay_us) => editor.set_delay(&room, delay_us)?,
-        Edit::Channel(room, channel) => editor.set_channel(&room, channel)?,
+        Edit::Set(room, setting, value) => editor.set_room_setting(&room, setting, &value)?,
         Edit::Remove(room) => editor.remove(&room)?,
         Edit::RemoveStation(name) => editor.remove_station(&name)?,
         Edit::SiteName(name) => editor.set_setting(
@@ -295,20 +293,17 @@ impl<'a> Editor<'a> {
         self.row(member).value(schema::STATION) == station.as_ref()
     }
 
-    fn set_delay(&mut self, room: &str, delay_us: i64) -> Result<(), Refusal> {
-        if !(-MAX_DELAY_US..=MAX_DELAY_US).contains(&delay_us) {
-            return Err(Refusal::Invalid("use a delay from -5 s to 5 s".into()));
-        }
-        for member in self.view.find(room)? {
-            check_free(member, member.speaker.fixed.delay, "--delay")?;
-            self.set(member, [(schema::DELAY, Some(Value::Number(delay_us)))])?;
-        }
-        Ok(())
-    }
-
-    fn set_channel(&mut self, room: &str, channel: Channel) -> Result<(), Refusal> {
+    fn set_room_setting(
+        &mut self,
+        room: &str,
+        setting: &RoomSetting,
+        value: &Value,
+    ) -> Result<(), Refusal> {
+        let value = setting
+            .accept(value)
+            .ok_or_else(|| Refusal::Invalid(format!("use {}", setting.range())))?;
         let members = self.view.find(room)?;
-        if members.len() > 1 && matches!(channel, Channel::Left | Channel::Right) {
+        if members.len() > 1 && setting.is_for_one_speaker(&value) {
             let ids = members
                 .iter()
                 .map(|member| member.speaker.id.to_string())
@@ -319,8 +314,8 @@ impl<'a> Editor<'a> {
             });
         }
         for member in members {
-            check_free(member, member.speaker.fixed.channel, "--channel")?;
-            self.set(member, [(schema::CHANNEL, Some(text(channel.as_str())))])?;
+            check_free(member, member.fixed.get(setting).is_some(), setting.flag)?;
+            self.set(member, [(setting.column, Some(value.clone()))])?;
         }
         Ok(())
     }

@@ -3,8 +3,9 @@
 use super::TIMETABLE_TABLES;
 use super::membership::is_site_wide;
 use super::records::VERSION;
+use super::room_settings::ROOM_SETTINGS;
 use super::saved::Saved;
-use super::schema::{CHANNEL, DELAY, MUTED, NAME, SPEAKERS, STATION, VOLUME};
+use super::schema::{MUTED, NAME, SPEAKERS, STATION, VOLUME};
 use lanradio_wire::site::{Field, Key, Value};
 
 /// A value that a merge has changed.
@@ -35,7 +36,12 @@ impl Replacement {
 /// Whether people edit this field, as opposed to the nodes' own bookkeeping.
 fn is_edited(key: &Key) -> bool {
     match key.table.as_str() {
-        SPEAKERS => [NAME, STATION, VOLUME, MUTED, DELAY, CHANNEL].contains(&key.column.as_str()),
+        SPEAKERS => {
+            [NAME, STATION, VOLUME, MUTED].contains(&key.column.as_str())
+                || ROOM_SETTINGS
+                    .iter()
+                    .any(|setting| setting.column == key.column)
+        }
         _ if Saved::has_key(key) => key.column == VERSION,
         table => TIMETABLE_TABLES.contains(&table),
     }

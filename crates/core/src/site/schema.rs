@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 
 use super::document::{Changes, Document};
 use super::refusal::Refusal;
+use super::room_settings::{CHANNEL, DELAY, ROOM_SETTINGS, RoomSetting, RoomValues};
 use lanradio_wire::NodeId;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
-use lanradio_wire::site::{
-    self, Channel, Fixed, Key, MAX_DELAY_US, Speaker, SpeakerId, Stamp, Value,
-};
+use lanradio_wire::site::{self, Fixed, Key, Speaker, SpeakerId, Stamp, Value};
 
 /// One row for each speaker, by its id.
 pub(super) const SPEAKERS: &str = "speakers";
@@ -31,8 +30,6 @@ pub(super) const VOLUME: &str = "volume";
 pub(super) const MUTED: &str = "muted";
 /// The speaker's weight in the balance between rooms. It is valid while it has the same stamp as the volume.
 pub(super) const WEIGHT: &str = "weight";
-pub(super) const DELAY: &str = "delay_us";
-pub(super) const CHANNEL: &str = "channel";
 pub(super) const MAX: &str = "max_volume";
 pub(super) const GUESTS: &str = "guests";
 pub(super) const WISH_LIMIT: &str = "wish_limit";
@@ -46,8 +43,6 @@ const RESIDENT: &str = "resident";
 const HOST: &str = "host";
 const FIXED_NAME: &str = "fixed_name";
 const FIXED_STATION: &str = "fixed_station";
-const FIXED_DELAY: &str = "fixed_delay_us";
-const FIXED_CHANNEL: &str = "fixed_channel";
 const FIXED_MAX: &str = "fixed_max_volume";
 
 /// The value of the column `station` for a room that is off.
@@ -84,10 +79,8 @@ pub struct Flags {
     pub name: Option<String>,
     /// `--station`, or the station of a sender; empty for the unnamed one.
     pub station: Option<String>,
-    /// `--delay`.
-    pub delay_us: Option<i64>,
-    /// `--channel`.
-    pub channel: Option<Channel>,
+    /// The flags of the room settings, such as `--delay`.
+    pub room: RoomValues,
     /// `--max-volume`.
     pub max_volume: Option<u16>,
 }
@@ -113,6 +106,8 @@ pub struct Settings {
     pub tuning: Tuning,
     /// Its id, volume, delay and channel.
     pub speaker: Speaker,
+    /// Its room settings, including those that `speaker` has no field for.
+    pub room: RoomValues,
 }
 
 /// What each room of resident speakers was last tuned to, by its name in lower case.
@@ -203,6 +198,13 @@ impl<'a> Row<'a> {
             Some(station) => Some(Tuning::Station(station.clone())),
             None => self.tuning(name, rooms),
         };
+        let room = RoomValues::from_fn(|setting| {
+            flags
+                .room
+                .get(setting)
+                .cloned()
+                .or_else(|| self.chosen(setting))
+        });
         let speaker = Speaker {
             id: self.id,
             is_id_doubtful: false,
@@ -212,19 +214,20 @@ impl<'a> Row<'a> {
                 ..volume
             },
             max_volume,
-            delay_us: flags.delay_us.or(self.delay_us(DELAY)).unwrap_or(0),
-            channel: flags.channel.or(self.channel(CHANNEL)).unwrap_or_default(),
+            delay_us: room.delay_us(),
+            channel: room.channel(),
             fixed: Fixed {
                 name: flags.name.is_some(),
                 station: flags.station.is_some(),
-                delay: flags.delay_us.is_some(),
-                channel: flags.channel.is_some(),
+                delay: flags.room.get(&DELAY).is_some(),
+                channel: flags.room.get(&CHANNEL).is_some(),
             },
         };
         Settings {
             name: name.unwrap_or(&flags.host).into(),
             tuning: tuning.unwrap_or_default(),
             speaker,
+            room,
         }
     }
 
@@ -252,26 +255,36 @@ impl<'a> Row<'a> {
             host: self.name(HOST).unwrap_or_default().into(),
             name: self.name(FIXED_NAME).map(Into::into),
             station: self.name(FIXED_STATION).map(Into::into),
-            delay_us: self.delay_us(FIXED_DELAY),
-            channel: self.channel(FIXED_CHANNEL),
+            room: RoomValues::from_fn(|setting| self.fixed(setting)),
             max_volume: self.percent(FIXED_MAX),
         }
     }
 
     /// The changes that record a resident speaker's flags.
     pub(super) fn record_flags(&self, flags: &Flags) -> Changes {
-        self.differences([
+        let mut changes = self.differences([
             (RESIDENT, Some(Value::Flag(true))),
             (HOST, Some(text(&flags.host))),
             (FIXED_NAME, flags.name.as_deref().map(text)),
             (FIXED_STATION, flags.station.as_deref().map(text)),
-            (FIXED_DELAY, flags.delay_us.map(Value::Number)),
-            (
-                FIXED_CHANNEL,
-                flags.channel.map(|channel| text(channel.as_str())),
-            ),
-            (FIXED_MAX, flags.max_volume.map(number)),
-        ])
+        ]);
+        for setting in ROOM_SETTINGS {
+            changes.extend(
+                self.differences([(&setting.fixed_column(), flags.room.get(setting).cloned())]),
+            );
+        }
+        changes.extend(self.differences([(FIXED_MAX, flags.max_volume.map(number))]));
+        changes
+    }
+
+    /// The value that the site has chosen for a room setting.
+    pub(super) fn chosen(&self, setting: &RoomSetting) -> Option<Value> {
+        setting.accept(self.value(setting.column)?)
+    }
+
+    /// The flag that a resident speaker has recorded for a room setting.
+    pub(super) fn fixed(&self, setting: &RoomSetting) -> Option<Value> {
+        setting.accept(self.value(&setting.fixed_column())?)
     }
 
     /// The changes that record a volume.
@@ -316,14 +329,6 @@ impl<'a> Row<'a> {
         self.text(column).filter(|text| is_name(text))
     }
 
-    fn delay_us(&self, column: &str) -> Option<i64> {
-        as_number(self.value(column)).filter(|us| (-MAX_DELAY_US..=MAX_DELAY_US).contains(us))
-    }
-
-    fn channel(&self, column: &str) -> Option<Channel> {
-        self.text(column)?.parse().ok()
-    }
-
     fn percent(&self, column: &str) -> Option<u16> {
         as_percent(self.value(column))
     }
@@ -350,15 +355,12 @@ pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
     let is_valid = match key.column.as_str() {
         NAME | STATION | HOST | FIXED_NAME | FIXED_STATION => as_text(value).is_some_and(is_name),
         VOLUME | WEIGHT | MAX | FIXED_MAX => as_percent(value).is_some(),
-        DELAY | FIXED_DELAY => {
-            as_number(value).is_some_and(|us| (-MAX_DELAY_US..=MAX_DELAY_US).contains(&us))
-        }
-        CHANNEL | FIXED_CHANNEL => {
-            as_text(value).is_some_and(|text| text.parse::<Channel>().is_ok())
-        }
         WISH_LIMIT => as_wish_limit(value).is_some(),
         MUTED | RESIDENT | GUESTS => matches!(value, Some(Value::Flag(_))),
-        _ => true,
+        column => ROOM_SETTINGS
+            .iter()
+            .filter(|setting| column == setting.column || column == setting.fixed_column())
+            .all(|setting| value.and_then(|value| setting.accept(value)).is_some()),
     };
     let is_speaker_id = |row: &str| {
         row.parse::<SpeakerId>()

@@ -5,11 +5,14 @@ use std::net::SocketAddr;
 
 use super::document::Document;
 use super::refusal::Refusal;
+use super::room_settings::{RoomSetting, RoomValues};
 use super::schema::{self, RoomTunings, Row, Tuning};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
-use lanradio_wire::site::{Channel, Fixed, Playback, Presence, ReleasedRoom, Speaker, SpeakerId};
+use lanradio_wire::site::{
+    Channel, Fixed, Playback, Presence, ReleasedRoom, Speaker, SpeakerId, Value,
+};
 
 /// The shortest prefix that may stand for an id.
 const SHORT_ID: usize = 4;
@@ -47,6 +50,10 @@ pub struct Member {
     pub name: String,
     /// Its id and settings.
     pub speaker: Speaker,
+    /// Its room settings.
+    pub values: RoomValues,
+    /// The room settings that its own flags have fixed.
+    pub fixed: RoomValues,
     /// Its station: empty for the unnamed one, and `None` if it is off.
     pub station: Option<String>,
     /// What kind of node it is.
@@ -105,7 +112,7 @@ impl View {
         let released = released.map(|(room, station)| Member::released(room, station));
         let running = nodes
             .iter()
-            .filter_map(|(node, presence)| Member::running(*node, presence));
+            .filter_map(|(node, presence)| Member::running(*node, presence, document));
         let members: BTreeMap<SpeakerId, Member> = offline
             .chain(released)
             .chain(running)
@@ -220,10 +227,28 @@ impl Member {
         has_id(&self.speaker.id.to_string(), text)
     }
 
-    fn running(node: Running, presence: &Presence) -> Option<Member> {
+    fn running(node: Running, presence: &Presence, document: &Document) -> Option<Member> {
+        let speaker = presence.speaker?;
+        let row = || {
+            if presence.is_resident {
+                Row::of_resident(document, speaker.id)
+            } else {
+                Row::of_visitor(document, speaker.id, node.process)
+            }
+        };
+        let (values, fixed) = room_values(|setting| match setting.in_beacon {
+            Some(read) => Some(read(&speaker)),
+            None => {
+                let row = row();
+                let fixed = row.fixed(setting).map(|value| (value, true));
+                fixed.or_else(|| Some((row.chosen(setting)?, false)))
+            }
+        });
         Some(Member {
             name: presence.name.clone(),
-            speaker: presence.speaker?,
+            speaker,
+            values,
+            fixed,
             station: presence.station.clone(),
             kind: if presence.is_resident {
                 Kind::Resident
@@ -236,10 +261,13 @@ impl Member {
     }
 
     fn offline(row: &Row<'_>, tunings: &RoomTunings) -> Member {
-        let settings = row.settings(&row.flags(), row.volume(FULL_VOLUME), tunings);
+        let flags = row.flags();
+        let settings = row.settings(&flags, row.volume(FULL_VOLUME), tunings);
         Member {
             name: settings.name,
             speaker: settings.speaker,
+            values: settings.room,
+            fixed: flags.room,
             station: match settings.tuning {
                 Tuning::Automatic => Some(String::new()),
                 Tuning::Station(name) => Some(name),
@@ -267,9 +295,12 @@ impl Member {
                 channel: true,
             },
         };
+        let (values, fixed) = room_values(|setting| Some(setting.in_beacon?(&speaker)));
         Member {
             name: room.name.clone(),
             speaker,
+            values,
+            fixed,
             station: Some(station.into()),
             kind: Kind::Released {
                 has_volume: room.volume.is_some(),
@@ -283,6 +314,15 @@ impl Member {
 /// Whether `text` is `id`, or a long enough prefix of it.
 pub fn has_id(id: &str, text: &str) -> bool {
     text.len() >= SHORT_ID && id.starts_with(&text.to_lowercase())
+}
+
+/// A member's `values` and `fixed`. `read` gives a setting's value, and whether it is fixed.
+fn room_values(read: impl Fn(&RoomSetting) -> Option<(Value, bool)>) -> (RoomValues, RoomValues) {
+    let values = RoomValues::from_fn(|setting| read(setting).map(|(value, _)| value));
+    let fixed = RoomValues::from_fn(|setting| {
+        read(setting).and_then(|(value, is_fixed)| is_fixed.then_some(value))
+    });
+    (values, fixed)
 }
 
 fn rooms(members: impl Iterator<Item = Member>) -> Vec<Room> {

@@ -1,7 +1,9 @@
 //! What a site costs: traffic, wake-ups and disk wear. With `--nocapture`, the tests print the figures.
 
 use lanradio_core::site::Edit;
+use lanradio_core::site::room_settings::DELAY;
 use lanradio_wire::room::VolumeChange;
+use lanradio_wire::site::Value;
 
 use super::network::Reach;
 use super::world::{MS, SECOND, World};
@@ -83,7 +85,7 @@ fn idle_traffic_without_broadcast_grows_with_the_number_of_nodes() {
 fn node_that_has_missed_an_edit_is_not_flooded_with_offers() {
     let mut world = settled(size(30, 100), false, Reach::Broadcast);
     world.network.apart.insert(1);
-    world.edit(0, Edit::Delay("classroom 0".into(), 9));
+    world.edit(0, Edit::Set("classroom 0".into(), &DELAY, Value::Number(9)));
     world.network.apart.clear();
     world.counts.clear();
     // Its beacon with the old digest reaches all the others at once.

@@ -1,7 +1,9 @@
 //! Edits across partitions, from nodes that are behind, and on bad disks and networks.
 
+use lanradio_core::site::room_settings::DELAY;
 use lanradio_core::site::{Confirmation, Edit, Tuning, backup};
 use lanradio_wire::room::{Volume, VolumeChange};
+use lanradio_wire::site::Value;
 
 use super::disk::{Disk, Health};
 use super::network::Reach;
@@ -29,7 +31,7 @@ fn edits_on_both_sides_of_a_partition_all_survive() {
     world.edit(0, volume("yard", VolumeChange::To(30)));
     world.edit(1, Edit::Tune("yard".into(), Some("jazz".into())));
     world.edit(2, volume("yard", VolumeChange::Mute(true)));
-    world.edit(3, Edit::Delay("yard".into(), 9));
+    world.edit(3, Edit::Set("yard".into(), &DELAY, Value::Number(9)));
     world.edit(3, Edit::SiteName(Some("school".into())));
     heal(&mut world);
     let (settings, percent, is_muted) = (world.settings(2), 30, true);
@@ -58,10 +60,13 @@ fn edit_of_a_node_that_has_missed_earlier_ones_still_wins() {
         }
         world.network.apart.insert(1);
         for delay_us in 1..5 {
-            world.edit(0, Edit::Delay("yard".into(), delay_us));
+            world.edit(0, Edit::Set("yard".into(), &DELAY, Value::Number(delay_us)));
         }
         world.network.apart.clear();
-        assert_eq!(world.edit(1, Edit::Delay("yard".into(), 9)), CONFIRMED);
+        assert_eq!(
+            world.edit(1, Edit::Set("yard".into(), &DELAY, Value::Number(9))),
+            CONFIRMED
+        );
         world.run(10 * SECOND);
         assert_eq!(world.seen(0, 2).unwrap().speaker.delay_us, 9);
     }
@@ -84,7 +89,7 @@ fn edit_of_a_node_that_has_not_heard_the_others_yet_still_wins() {
 fn simultaneous_edits_of_one_field_end_with_one_of_them() {
     let mut world = World::of(&["bar", "hall", "yard"]);
     for editor in 0..2 {
-        let edit = Edit::Delay("yard".into(), editor as i64 + 1);
+        let edit = Edit::Set("yard".into(), &DELAY, Value::Number(editor as i64 + 1));
         world.submit(editor, edit).unwrap();
     }
     world.wait(SECOND, |w| w.done.len() == 2 && w.has_converged());
@@ -97,13 +102,13 @@ fn first_edits_of_a_returning_visitor_on_both_sides_of_a_partition_survive() {
     let guest = world.add("guest", false);
     world.start(guest);
     world.run(SECOND);
-    world.edit(0, Edit::Delay("guest".into(), 1));
+    world.edit(0, Edit::Set("guest".into(), &DELAY, Value::Number(1)));
     world.edit(0, Edit::Tune("guest".into(), None));
     world.stop(guest);
     world.start(guest);
     world.run(SECOND);
     world.network.apart.insert(0);
-    world.edit(0, Edit::Delay("guest".into(), 2));
+    world.edit(0, Edit::Set("guest".into(), &DELAY, Value::Number(2)));
     world.edit(1, Edit::Tune("guest".into(), Some("jazz".into())));
     heal(&mut world);
     let settings = world.settings(guest);
@@ -152,10 +157,12 @@ fn edit_is_applied_and_reported_as_not_stored_while_the_disk_fails_or_hangs() {
     for health in [Health::Failing, Health::Hanging] {
         let mut world = World::of(&["bar"]);
         world.hosts[0].disk.health = health;
-        let confirmation = world.edit(0, Edit::Delay("bar".into(), 9));
+        let confirmation = world.edit(0, Edit::Set("bar".into(), &DELAY, Value::Number(9)));
         assert!(confirmation.is_applied && !confirmation.is_stored);
         world.run(100 * SECOND);
-        let ticket = world.submit(0, Edit::Delay("bar".into(), 10)).unwrap();
+        let ticket = world
+            .submit(0, Edit::Set("bar".into(), &DELAY, Value::Number(10)))
+            .unwrap();
         assert!(world.done.contains_key(&ticket), "it waits for the disk");
         world.hosts[0].disk.health = Health::Good;
         world.run(32 * SECOND);
@@ -186,7 +193,7 @@ fn message_to_all_reaches_nodes_that_have_only_just_been_found_by_unicast() {
     let mut world = World::of(&["bar", "hall", "yard"]);
     (world.hosts.iter_mut()).for_each(|host| host.reach = Reach::Unicast);
     world.reboot(&[0, 1, 2]);
-    (world.submit(0, Edit::Delay("bar".into(), 9))).unwrap();
+    (world.submit(0, Edit::Set("bar".into(), &DELAY, Value::Number(9)))).unwrap();
     world.run(world.network.max_delay_us);
     assert!(world.has_converged());
 }

@@ -1,5 +1,6 @@
 //! Documents that are large, full or forged.
 
+use lanradio_core::site::room_settings::DELAY;
 use lanradio_core::site::{Changes, Edit, FULL_AT, MAX_FIELDS, Refusal};
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{Body, Field, Key, SpeakerId, Stamp, Value};
@@ -55,7 +56,7 @@ fn fresh_box_gets_a_full_document_within_seconds() {
 #[test]
 fn two_full_sides_converge_at_the_limit_and_keep_their_rooms() {
     let mut world = World::of(&["bar", "hall"]);
-    world.edit(0, Edit::Delay("hall".into(), 5));
+    world.edit(0, Edit::Set("hall".into(), &DELAY, Value::Number(5)));
     world.network.apart.insert(0);
     fill(&mut world, 0, "playlists");
     fill(&mut world, 1, "radios");
@@ -64,7 +65,11 @@ fn two_full_sides_converge_at_the_limit_and_keep_their_rooms() {
     assert_eq!(field_count(&world, 0), MAX_FIELDS);
     let refusal = world.submit(0, Edit::SiteName(Some("school".into())));
     assert_eq!(refusal, Err(Refusal::Full));
-    assert!(world.edit(0, Edit::Delay("hall".into(), 9)).is_stored);
+    assert!(
+        world
+            .edit(0, Edit::Set("hall".into(), &DELAY, Value::Number(9)))
+            .is_stored
+    );
     world.reboot(&[1]);
     assert_eq!(world.site(1).view().rooms.len(), 2);
     assert_eq!(world.settings(1).speaker.delay_us, 9);
@@ -78,7 +83,7 @@ fn years_of_guests_do_not_fill_the_document() {
         world.hosts[guest].speaker.id = SpeakerId(world.random.bits());
         world.start(guest);
         world.run(10 * MS);
-        world.edit(0, Edit::Delay("guest".into(), 9));
+        world.edit(0, Edit::Set("guest".into(), &DELAY, Value::Number(9)));
         assert_eq!(world.settings(guest).speaker.delay_us, 9);
         world.stop(guest);
         world.run(10 * MS);
@@ -93,9 +98,9 @@ fn forged_stamp_freezes_at_most_its_own_field() {
         let mut world = World::of(&["bar", "hall"]);
         forge(&mut world, "delay_us", counter, Value::Number(1));
         for delay_us in [3, 2] {
-            world.edit(0, Edit::Delay("hall".into(), delay_us));
+            world.edit(0, Edit::Set("hall".into(), &DELAY, Value::Number(delay_us)));
             assert_eq!(world.settings(1).speaker.delay_us, delay_us);
-            let result = world.submit(1, Edit::Delay("bar".into(), delay_us));
+            let result = world.submit(1, Edit::Set("bar".into(), &DELAY, Value::Number(delay_us)));
             world.run(SECOND);
             match counter {
                 u64::MAX => assert_eq!(result, Err(Refusal::Full)),

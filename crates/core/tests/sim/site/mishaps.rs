@@ -1,5 +1,6 @@
 //! Which edits survive a long separation, a wrong clock, or the arrival of a box from another site.
 
+use lanradio_core::site::room_settings::DELAY;
 use lanradio_core::site::{Edit, Replacement};
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::site::Value;
@@ -41,7 +42,7 @@ fn heal(world: &mut World) {
 }
 
 fn delay(us: i64) -> Edit {
-    Edit::Delay("hall".into(), us)
+    Edit::Set("hall".into(), &DELAY, Value::Number(us))
 }
 
 /// What a node has reported of merges: each column, with its values before and after.
@@ -150,7 +151,7 @@ fn new_box_keeps_its_own_settings_and_overrules_none_of_the_site() {
         Edit::SiteName(Some("test".into())),
         Edit::MaxVolume(Some(5)),
         Edit::Guests(true),
-        Edit::Delay("gym".into(), 7),
+        Edit::Set("gym".into(), &DELAY, Value::Number(7)),
     ] {
         world.edit(new, edit);
     }

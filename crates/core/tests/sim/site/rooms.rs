@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use lanradio_core::site::room_settings::{CHANNEL, DELAY, RoomValues};
 use lanradio_core::site::{Activity, Edit, Refusal, Tuning};
 use lanradio_wire::room::VolumeChange;
+use lanradio_wire::site::Value;
 use lanradio_wire::site::{Channel, Playback};
 
 use super::world::{MS, SECOND, World};
@@ -251,8 +253,8 @@ fn flags_beat_the_site_and_the_site_counts_again_without_them() {
     let id = world.id(0);
     let edits = [
         Edit::Rename(id.clone(), Some("bar".into())),
-        Edit::Delay(id.clone(), 5_000),
-        Edit::Channel(id.clone(), Channel::Left),
+        Edit::Set(id.clone(), &DELAY, Value::Number(5_000)),
+        Edit::Set(id.clone(), &CHANNEL, Value::Text("left".into())),
         tune(&id, "jazz"),
     ];
     for edit in edits.iter().cloned().chain([volume(&id, 90)]) {
@@ -261,7 +263,10 @@ fn flags_beat_the_site_and_the_site_counts_again_without_them() {
     let (plain, by_site) = (world.hosts[0].flags.clone(), world.settings(0).clone());
     let flags = &mut world.hosts[0].flags;
     (flags.name, flags.station) = (Some("yard".into()), Some("rock".into()));
-    (flags.delay_us, flags.channel, flags.max_volume) = (Some(7), Some(Channel::Mono), Some(40));
+    flags.room = RoomValues::default()
+        .with(&DELAY, Value::Number(7))
+        .with(&CHANNEL, Value::Text("mono".into()));
+    flags.max_volume = Some(40);
     world.reboot(&[0, 1]);
     let own = world.settings(0).speaker;
     assert_eq!(

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lanradio_core::site::room_settings::DELAY;
 use lanradio_core::site::{Document, Edit, Member, Settings, Tuning};
 use lanradio_wire::NodeId;
 use lanradio_wire::room::VolumeChange;
+use lanradio_wire::site::Value;
 use lanradio_wire::site::{Field, Key};
 
 use super::disk::Health;
@@ -61,7 +63,7 @@ impl Setting {
     fn edit(&self, id: String) -> Edit {
         match self {
             Setting::Volume(percent) => Edit::Volume(id, VolumeChange::To(*percent)),
-            Setting::Delay(us) => Edit::Delay(id, *us),
+            Setting::Delay(us) => Edit::Set(id, &DELAY, Value::Number(*us)),
             Setting::Station(name) => Edit::Tune(id, Some(name.clone())),
         }
     }

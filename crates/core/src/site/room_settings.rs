@@ -1,0 +1,251 @@
+//! The table of room settings.
+//!
+//! A row is all that a setting needs to get a flag of `listen`, an action of `lanradio rooms`, a command of the API, a field in the site's
+//! report, and its columns in the document.
+//!
+//! A room's name, station, volume and volume limit are not rows, because each has rules of its own: names group speakers, for example.
+
+use std::collections::BTreeMap;
+
+use lanradio_wire::site::{Channel, MAX_DELAY_US, Speaker, Value};
+
+/// All room settings, in the order of the help.
+pub const ROOM_SETTINGS: &[&RoomSetting] = &[&DELAY, &CHANNEL];
+
+/// How much later a speaker plays than the others.
+pub const DELAY: RoomSetting = RoomSetting {
+    flag: "--delay",
+    field: "delay_ms",
+    column: "delay_us",
+    kind: SettingKind::Offset {
+        max_us: MAX_DELAY_US,
+    },
+    flag_help: "Play this much later than the other rooms, or earlier (-20ms) to compensate for an amplifier's latency.\n\n\
+                The maximum is 5s. A negative delay must leave at least 40ms of the buffer.",
+    is_in_short_help: true,
+    action_help: "Play later than the other rooms (30ms), or earlier (-20ms)",
+    example: "30ms",
+    in_beacon: Some(|speaker| (Value::Number(speaker.delay_us), speaker.fixed.delay)),
+};
+
+/// The part of the stereo signal that a speaker plays.
+pub const CHANNEL: RoomSetting = RoomSetting {
+    flag: "--channel",
+    field: "channel",
+    column: "channel",
+    kind: SettingKind::Choice {
+        words: &["stereo", "mono", "left", "right"],
+        for_one_speaker: &["left", "right"],
+    },
+    flag_help: "Play only one channel, or both as mono. Two listeners with the same --name, left and right, are a stereo pair.",
+    is_in_short_help: false,
+    action_help: "Play stereo, mono, left or right",
+    example: "left",
+    in_beacon: Some(|speaker| {
+        (
+            Value::Text(speaker.channel.as_str().into()),
+            speaker.fixed.channel,
+        )
+    }),
+};
+
+/// A setting that each speaker has. The site can change it, unless the speaker's own flag has fixed it.
+#[derive(Debug)]
+pub struct RoomSetting {
+    /// The flag of `listen`. Without its dashes, it is the setting's name.
+    pub flag: &'static str,
+    /// The name of the value in JSON.
+    pub field: &'static str,
+    /// Its column in the speaker's row.
+    pub(super) column: &'static str,
+    /// The values that it takes.
+    pub kind: SettingKind,
+    /// The flag's help. The short help shows only the first paragraph.
+    pub flag_help: &'static str,
+    /// Whether `listen -h` shows the flag.
+    pub is_in_short_help: bool,
+    /// The help of its action in `lanradio rooms`.
+    pub action_help: &'static str,
+    /// A value, as a user would type it.
+    pub example: &'static str,
+    /// `None` for a new setting, because the beacon's `Speaker` is a released format that cannot gain a field.
+    pub(super) in_beacon: Option<BeaconReader>,
+}
+
+/// Reads a setting from a running speaker's beacon: its value, and whether a flag has fixed it.
+type BeaconReader = fn(&Speaker) -> (Value, bool);
+
+/// The type and the range of a setting.
+#[derive(Clone, Copy, Debug)]
+pub enum SettingKind {
+    /// A signed time, stored in microseconds. The default is zero.
+    Offset {
+        /// The limit in either direction.
+        max_us: i64,
+    },
+    /// One of a few words.
+    Choice {
+        /// The words, in lower case. The first is the default.
+        words: &'static [&'static str],
+        /// The words that make no sense for all speakers of a room together.
+        for_one_speaker: &'static [&'static str],
+    },
+}
+
+/// Values for some or all room settings.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RoomValues(BTreeMap<&'static str, Value>);
+
+impl RoomSetting {
+    /// The setting with this name.
+    pub fn named(name: &str) -> Option<&'static RoomSetting> {
+        ROOM_SETTINGS
+            .iter()
+            .copied()
+            .find(|setting| setting.name() == name)
+    }
+
+    /// Its name in `lanradio rooms` and in the API.
+    pub fn name(&self) -> &'static str {
+        self.flag.trim_start_matches('-')
+    }
+
+    /// The value in its usual spelling; `None` if it has the wrong type or is out of range.
+    pub fn accept(&self, value: &Value) -> Option<Value> {
+        match (self.kind, value) {
+            (SettingKind::Offset { max_us }, Value::Number(us)) => {
+                (-max_us..=max_us).contains(us).then(|| value.clone())
+            }
+            (SettingKind::Choice { words, .. }, Value::Text(text)) => {
+                let word = words.iter().find(|word| word.eq_ignore_ascii_case(text))?;
+                Some(Value::Text((*word).into()))
+            }
+            _ => None,
+        }
+    }
+
+    /// The valid values, in words.
+    pub fn range(&self) -> String {
+        match self.kind {
+            SettingKind::Offset { max_us } => {
+                let max_s = max_us as f64 / 1e6;
+                format!("a {} from -{max_s} s to {max_s} s", self.name())
+            }
+            SettingKind::Choice { words, .. } => match words {
+                [others @ .., last] if !others.is_empty() => {
+                    format!("{} or {last}", others.join(", "))
+                }
+                _ => words.concat(),
+            },
+        }
+    }
+
+    /// Whether `value` can be given to only one speaker at a time.
+    pub(super) fn is_for_one_speaker(&self, value: &Value) -> bool {
+        match (self.kind, value) {
+            (
+                SettingKind::Choice {
+                    for_one_speaker, ..
+                },
+                Value::Text(word),
+            ) => for_one_speaker.contains(&word.as_str()),
+            _ => false,
+        }
+    }
+
+    /// The column in which a resident speaker records its flag, so that it can be shown while it is offline.
+    pub(super) fn fixed_column(&self) -> String {
+        format!("fixed_{}", self.column)
+    }
+
+    fn default_value(&self) -> Value {
+        match self.kind {
+            SettingKind::Offset { .. } => Value::Number(0),
+            SettingKind::Choice { words, .. } => Value::Text(words[0].into()),
+        }
+    }
+}
+
+impl PartialEq for RoomSetting {
+    fn eq(&self, other: &RoomSetting) -> bool {
+        self.flag == other.flag
+    }
+}
+
+impl Eq for RoomSetting {}
+
+impl RoomValues {
+    /// The values that `value_of` has for the settings of the table.
+    pub fn from_fn(mut value_of: impl FnMut(&'static RoomSetting) -> Option<Value>) -> RoomValues {
+        let values = ROOM_SETTINGS
+            .iter()
+            .filter_map(|setting| Some((setting.flag, value_of(setting)?)));
+        RoomValues(values.collect())
+    }
+
+    /// These values, and one more.
+    #[must_use]
+    pub fn with(mut self, setting: &RoomSetting, value: Value) -> RoomValues {
+        self.0.insert(setting.flag, value);
+        self
+    }
+
+    /// The setting's value, if there is one.
+    pub fn get(&self, setting: &RoomSetting) -> Option<&Value> {
+        self.0.get(setting.flag)
+    }
+
+    /// The setting's value, or else its default.
+    pub fn or_default(&self, setting: &RoomSetting) -> Value {
+        self.get(setting)
+            .cloned()
+            .unwrap_or_else(|| setting.default_value())
+    }
+
+    /// The value of [`DELAY`].
+    pub fn delay_us(&self) -> i64 {
+        match self.get(&DELAY) {
+            Some(Value::Number(us)) => *us,
+            _ => 0,
+        }
+    }
+
+    /// The value of [`CHANNEL`].
+    pub fn channel(&self) -> Channel {
+        match self.get(&CHANNEL) {
+            Some(Value::Text(word)) => word.parse().unwrap_or_default(),
+            _ => Channel::default(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn released_settings_keep_their_columns_and_ranges() {
+        assert_eq!(
+            [DELAY.fixed_column(), CHANNEL.fixed_column()],
+            ["fixed_delay_us", "fixed_channel"]
+        );
+        assert_eq!(DELAY.range(), "a delay from -5 s to 5 s");
+        assert_eq!(CHANNEL.range(), "stereo, mono, left or right");
+        assert_eq!(DELAY.accept(&Value::Number(MAX_DELAY_US + 1)), None);
+        assert_eq!(CHANNEL.accept(&Value::Number(0)), None);
+        for channel in [
+            Channel::Stereo,
+            Channel::Mono,
+            Channel::Left,
+            Channel::Right,
+        ] {
+            let value = CHANNEL
+                .accept(&Value::Text(channel.as_str().to_uppercase()))
+                .unwrap();
+            assert_eq!(
+                RoomValues::default().with(&CHANNEL, value).channel(),
+                channel
+            );
+        }
+    }
+}

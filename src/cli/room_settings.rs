@@ -1,0 +1,65 @@
+//! The flags and values of the room settings, which follow from `lanradio_core::site::room_settings`.
+
+use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
+
+use super::values;
+use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting, RoomValues, SettingKind};
+use lanradio_wire::site::Value;
+
+/// The flags of `listen` that fix room settings, such as `--delay`.
+#[derive(Debug)]
+pub struct RoomFlags(pub RoomValues);
+
+/// Parses a value as a user types it. The error is a usage message.
+pub(super) fn parse(setting: &RoomSetting, text: &str) -> Result<Value, String> {
+    let value = match setting.kind {
+        SettingKind::Offset { .. } => Value::Number(values::delay_us(text)?),
+        SettingKind::Choice { .. } => Value::Text(text.into()),
+    };
+    setting
+        .accept(&value)
+        .ok_or_else(|| format!("use {}", setting.range()))
+}
+
+fn flag(setting: &'static RoomSetting) -> Arg {
+    let name = setting.name();
+    let help = setting.flag_help;
+    let summary = help.split_once("\n\n").map(|(summary, _)| summary);
+    let flag = Arg::new(name.replace('-', "_"))
+        .long(name)
+        .env(format!(
+            "LANRADIO_{}",
+            name.to_uppercase().replace('-', "_")
+        ))
+        .value_parser(move |text: &str| parse(setting, text))
+        .help(summary.unwrap_or(help).trim_end_matches('.'))
+        .long_help(summary.map(|_| help))
+        .hide_short_help(!setting.is_in_short_help);
+    match setting.kind {
+        SettingKind::Offset { .. } => flag.value_name("DURATION").allow_hyphen_values(true),
+        SettingKind::Choice { words, .. } => flag.value_name(words.join("|")),
+    }
+}
+
+impl Args for RoomFlags {
+    fn augment_args(command: Command) -> Command {
+        command.args(ROOM_SETTINGS.iter().copied().map(flag))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        RoomFlags::augment_args(command)
+    }
+}
+
+impl FromArgMatches for RoomFlags {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<RoomFlags, Error> {
+        Ok(RoomFlags(RoomValues::from_fn(|setting| {
+            matches.get_one(&setting.name().replace('-', "_")).cloned()
+        })))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
+        *self = RoomFlags::from_arg_matches(matches)?;
+        Ok(())
+    }
+}

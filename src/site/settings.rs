@@ -1,0 +1,68 @@
+//! Room settings in JSON and in tables. `lanradio_core::site::room_settings` lists them.
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::{Map, Value as Json};
+
+use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting, RoomValues, SettingKind};
+use lanradio_wire::site::Value;
+
+/// The fields that a speaker's room settings add to its report. A missing or unknown value reads as the default.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct SettingFields(pub RoomValues);
+
+/// A value as the API gives it. Times are in milliseconds.
+pub(crate) fn to_json(setting: &RoomSetting, value: &Value) -> Json {
+    match (setting.kind, value) {
+        (SettingKind::Offset { .. }, Value::Number(us)) => (*us as f64 / 1e3).into(),
+        (_, Value::Number(number)) => (*number).into(),
+        (_, Value::Text(text)) => text.as_str().into(),
+        (_, Value::Flag(flag)) => (*flag).into(),
+    }
+}
+
+/// The reverse of [`to_json`]; `None` if `json` has the wrong type. The range of a number is checked by the edit.
+pub(crate) fn from_json(setting: &RoomSetting, json: &Json) -> Option<Value> {
+    match setting.kind {
+        SettingKind::Offset { .. } => Some(Value::Number((json.as_f64()? * 1e3).round() as i64)),
+        SettingKind::Choice { words, .. } => {
+            let word = json.as_str().filter(|word| words.contains(word))?;
+            Some(Value::Text(word.into()))
+        }
+    }
+}
+
+/// What the API's command for a setting needs, for the error of a request that lacks it.
+pub(crate) fn expected(setting: &RoomSetting) -> String {
+    match setting.kind {
+        SettingKind::Offset { .. } => setting.field.into(),
+        SettingKind::Choice { .. } => format!("a {}: {}", setting.field, setting.range()),
+    }
+}
+
+/// A value as `lanradio rooms` shows it.
+pub(crate) fn to_text(setting: &RoomSetting, value: &Value) -> String {
+    match (setting.kind, value) {
+        (SettingKind::Offset { .. }, Value::Number(us)) => format!("{} ms", *us as f64 / 1e3),
+        (_, Value::Text(text)) => text.clone(),
+        _ => to_json(setting, value).to_string(),
+    }
+}
+
+impl Serialize for SettingFields {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_map(
+            ROOM_SETTINGS
+                .iter()
+                .map(|setting| (setting.field, to_json(setting, &self.0.or_default(setting)))),
+        )
+    }
+}
+
+impl<'de> Deserialize<'de> for SettingFields {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<SettingFields, D::Error> {
+        let fields = Map::deserialize(from)?;
+        Ok(SettingFields(RoomValues::from_fn(|setting| {
+            from_json(setting, fields.get(setting.field)?)
+        })))
+    }
+}
