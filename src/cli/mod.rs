@@ -10,7 +10,7 @@ mod live_line;
 mod mirror;
 mod music;
 mod qr;
-pub mod qr_code;
+mod room_settings;
 mod saved;
 mod screen;
 mod settings;

@@ -7,10 +7,11 @@ use crossbeam_channel::{Receiver, bounded, never};
 
 use super::offer::LibraryOptions;
 use super::service::replica::Beacon;
-use super::service::{self, Config, Input, Keeper, Network, ReadCopy, SiteLibrary};
+use super::service::{self, Config, Input, Keeper, Network, SiteLibrary};
 use crate::error::AppError;
 use crate::network::http_client::Home;
 use crate::network::session::Session;
+use crate::resident::holdings::Holdings;
 use crate::storage::{SharedFolder, StorageError};
 use lanradio_core::site::Site;
 use lanradio_wire::time::Instant;
@@ -20,16 +21,6 @@ use lanradio_wire::{NodeId, at_port};
 const COPIES_EVERY: Duration = Duration::from_secs(1);
 /// How long a resident that exits waits for its library to be written.
 const LAST_WRITE_WITHIN: Duration = Duration::from_secs(1);
-
-/// The whole songs that a node has cached, each identified by its location.
-pub(crate) trait Copies {
-    fn in_memory(&self) -> BTreeSet<u64>;
-    /// A value that changes with [`Copies::on_disk`], and is cheaper to compute.
-    fn disk_state(&self) -> Option<(usize, u64)>;
-    fn on_disk(&self) -> Vec<u64>;
-    /// The copy of a song: from memory, or else from the resident's `folder`.
-    fn open(&self, location: u64, folder: Option<SharedFolder>) -> Option<ReadCopy>;
-}
 
 /// What the link reports.
 pub(crate) enum Output {
@@ -137,7 +128,7 @@ impl LibraryLink {
         &mut self,
         site: &Site,
         home: Home,
-        copies: &impl Copies,
+        copies: &Holdings<'_>,
         now: Instant,
     ) {
         if !self.is_own {
@@ -215,7 +206,7 @@ impl LibraryLink {
     }
 
     /// Tells the library which songs this node has cached, as long as some volume is offline.
-    fn describe_copies(&mut self, copies: &impl Copies, now: Instant) {
+    fn describe_copies(&mut self, copies: &Holdings<'_>, now: Instant) {
         if now < self.copies_at {
             return;
         }

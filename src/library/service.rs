@@ -31,12 +31,12 @@ use tokio::sync::{Semaphore, oneshot, watch};
 use super::scan::{Root, Scan};
 use crate::key::passphrase::Passphrase;
 use crate::network::http_client::Home;
+use crate::resident::holdings::ReadCopy;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
 use crate::storage::{SharedFolder, StorageError};
 pub(crate) use keeper::Keeper;
 use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeId};
-use lanradio_core::resume::stored_song::StoredSong;
 use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
@@ -109,9 +109,6 @@ pub(crate) enum Output {
     /// Answer with the copy of the song at this location, or drop the sender if there is none.
     Copy(u64, Sender<ReadCopy>),
 }
-
-/// Produces a cached song. It may block.
-pub(crate) type ReadCopy = Box<dyn FnOnce() -> Option<StoredSong> + Send>;
 
 /// This node's address, and those of its peers.
 #[derive(Clone, Debug)]

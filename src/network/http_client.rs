@@ -261,6 +261,21 @@ pub fn nonce(home: Home, addr: SocketAddr, timeout: Duration) -> Result<u128, Fe
 }
 
 impl Job {
+    /// The error for a response with this status and body.
+    pub(crate) fn refused(&self, status: u16, body: &[u8]) -> FetchError {
+        let (code, why) = match serde_json::from_slice(body) {
+            Ok(ErrorBody { error, code }) => (serde_json::from_value(code).ok(), error),
+            Err(_) => (None, "no reason given".into()),
+        };
+        FetchError::Refused {
+            addr: self.addr,
+            path: self.path.clone(),
+            status,
+            code,
+            why,
+        }
+    }
+
     pub(crate) fn failed(&self, why: String) -> FetchError {
         FetchError::Failed {
             addr: self.addr,
@@ -306,17 +321,7 @@ fn exchange(
         let reader = response.body_mut().as_reader();
         // A partial body fails to parse below, which gives the default reason.
         let _ = reader.take(MAX_REFUSAL_BYTES).read_to_string(&mut text);
-        let (code, why) = match serde_json::from_str(&text) {
-            Ok(ErrorBody { error, code }) => (serde_json::from_value(code).ok(), error),
-            Err(_) => (None, "no reason given".into()),
-        };
-        return Err(FetchError::Refused {
-            addr: job.addr,
-            path: job.path.clone(),
-            status,
-            code,
-            why,
-        });
+        return Err(job.refused(status, text.as_bytes()));
     }
     let tag = response
         .headers()

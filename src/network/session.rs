@@ -37,8 +37,6 @@ pub use platform::{Clocks, Platform, Route};
 use searching::Searching;
 use site::SiteInbox;
 use starting::{Network, Start};
-#[cfg(test)]
-pub(crate) use strangers::Mismatch;
 pub(crate) use strangers::Stranger;
 use strangers::Strangers;
 #[doc(hidden)]

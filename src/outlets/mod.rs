@@ -3,3 +3,4 @@
 pub mod icecast;
 pub mod on_air;
 pub(crate) mod relays;
+pub(crate) mod routes;

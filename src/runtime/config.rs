@@ -5,9 +5,9 @@ use std::time::Duration;
 use crate::api::remotes::Remotes;
 use crate::library::offer::LibraryOptions;
 use lanradio_core::playout::player;
+use lanradio_core::site::room_settings::RoomValues;
 use lanradio_sys::host;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::Channel;
 use lanradio_wire::site::time::Source;
 
 /// The buffer of a station that a node without `--buffer` founds for an upload.
@@ -59,10 +59,8 @@ pub(crate) struct SiteOptions {
     pub(crate) clock: Option<Source>,
     /// `--max-volume`, if it was given.
     pub(crate) max_volume: Option<u16>,
-    /// `--delay`.
-    pub(crate) delay_us: Option<i64>,
-    /// `--channel`.
-    pub(crate) channel: Option<Channel>,
+    /// The flags of the room settings, such as `--delay`.
+    pub(crate) room: RoomValues,
     /// What it offers to the library.
     pub(crate) library: LibraryOptions,
     /// `--allow-private-addresses`.

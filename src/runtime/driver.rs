@@ -21,8 +21,8 @@ use crate::outlets::icecast::Mount;
 use crate::outlets::relays::Relays;
 use crate::output::loudspeaker::Loudspeaker;
 use crate::output::speaker::Speaker;
-use crate::server::publisher::Publisher;
 use crate::station::participant::{Role, Sources};
+use crate::station::publisher::Publisher;
 use crate::storage::identity::Label;
 use crate::storage::threads::DiskThreads;
 use crate::storage::{Folder, Storage, slots};
@@ -94,7 +94,7 @@ impl<'a> Driver<'a> {
             fetchers: fetchers::Fetchers::default(),
             hosts: hosts::Hosts::default(),
             offers: offers::Offers::default(),
-            relays: Relays::new(servers.event_loop.clone(), servers.handle.clone()),
+            relays: Relays::new(servers.event_loop.clone(), servers.handle.node.clone()),
             keys: None,
             servers,
         };
@@ -249,7 +249,7 @@ impl<'a> Driver<'a> {
                 Output::Host(station, call) => {
                     self.hosts.handle_call(&station, call, &self.services)
                 }
-                Output::AdmitsGuests(admits) => self.servers.handle.set_admits_guests(admits),
+                Output::AdmitsGuests(admits) => self.servers.handle.node.set_admits_guests(admits),
                 Output::ReleasePorts => self.servers.release_ports(),
                 Output::Rejoin => {
                     let moved = session.rejoin(self.console);

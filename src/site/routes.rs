@@ -1,70 +1,138 @@
-//! The routes of the site, and those that reach another station through this node.
+//! The routes of the site.
 
-pub(crate) mod saved;
-
+use axum::Router;
 use axum::body::Body;
-use axum::extract::{Path, RawQuery};
+use axum::extract::Path;
 use axum::http::HeaderMap;
-use serde::Deserialize;
+use axum::routing::{get, post};
+use serde::{Deserialize, Serialize};
 
+use crate::api::endpoint::{Endpoint, Form, Timeout, UNNAMED};
 use crate::api::error::RequestError;
+use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::body::{arguments, json_body};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, JSON, content};
+use crate::api::request::Done;
+use crate::api::role::GetRole;
+use crate::api::volume::VolumeFields;
 use crate::site::backup;
-use crate::site::request::{EditSite, ExportSite, ForwardCommand, ForwardQuery, GetRole, GetSite};
-use crate::station::routes::commands::{self, MAX_BYTES};
+use crate::site::report::Report;
+use crate::site::request::{EditSite, ExportSite, GetSite};
+use crate::site::settings;
 use lanradio_core::site::Edit;
-use lanradio_wire::site::Channel;
+use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting};
+use lanradio_wire::room::VolumeChange;
 
-/// What stands for the unnamed station, which a path cannot name otherwise.
-const UNNAMED: &str = "-";
 /// The largest backup, with full playlists and a full timetable.
 const MAX_BACKUP_BYTES: usize = 4 << 20;
-const COMMANDS: &str = "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, guests, wish-limit, import";
 
-/// The arguments of all commands.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-struct Arguments {
-    id: Option<String>,
-    room: Option<String>,
+/// The rooms and stations.
+pub(crate) const SITE: Endpoint<(), Report> =
+    Endpoint::new(Form::Get, "/api/v1/site", Timeout::Ordinary);
+/// A backup, as the text of its file.
+pub(crate) const EXPORT: Endpoint<(), String> =
+    Endpoint::new(Form::Get, "/api/v1/site/export", Timeout::Ordinary);
+/// Restores a backup.
+pub(crate) const IMPORT: Endpoint<serde_json::Value, Done> =
+    Endpoint::new(Form::Json, "/api/v1/site/import", Timeout::Ordinary);
+/// Edits the site.
+pub(crate) const EDIT: Endpoint<SiteBody, Done> =
+    Endpoint::new(Form::Command, "/api/v1/site/{command}", Timeout::Ordinary);
+
+/// The body of [`EDIT`], with the arguments of all commands.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct SiteBody {
+    pub(crate) id: Option<String>,
+    pub(crate) room: Option<String>,
     /// The station's name; empty for the unnamed one.
-    station: Option<String>,
-    off: bool,
-    all: bool,
-    name: Option<String>,
-    percent: Option<u16>,
-    by: Option<i16>,
-    muted: Option<bool>,
-    delay_ms: Option<f64>,
-    channel: Option<Channel>,
-    on: Option<bool>,
-    limit: Option<u16>,
+    pub(crate) station: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) off: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) all: bool,
+    pub(crate) name: Option<String>,
+    pub(crate) percent: Option<u16>,
+    pub(crate) by: Option<i16>,
+    pub(crate) muted: Option<bool>,
+    pub(crate) on: Option<bool>,
+    pub(crate) limit: Option<u16>,
+    /// The fields of the room settings, such as `delay_ms`. Any other field is refused.
+    #[serde(flatten)]
+    pub(crate) settings: serde_json::Map<String, serde_json::Value>,
+}
+
+impl SiteBody {
+    /// Refuses unknown fields, and room settings of the wrong type.
+    fn check_settings(&self) -> Result<(), String> {
+        for (field, json) in &self.settings {
+            let Some(setting) = ROOM_SETTINGS.iter().find(|setting| setting.field == field) else {
+                return Err(format!("unknown field `{field}`"));
+            };
+            if !json.is_null() && settings::from_json(setting, json).is_none() {
+                return Err(format!(
+                    "invalid value for {field}; use {}",
+                    setting.range()
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    fn volume(&self) -> VolumeFields {
+        VolumeFields {
+            percent: self.percent,
+            by: self.by,
+            muted: self.muted,
+        }
+    }
+}
+
+impl From<VolumeChange> for SiteBody {
+    fn from(change: VolumeChange) -> SiteBody {
+        let VolumeFields { percent, by, muted } = change.into();
+        SiteBody {
+            percent,
+            by,
+            muted,
+            ..SiteBody::default()
+        }
+    }
+}
+
+/// The routes that show and edit the site.
+pub(crate) fn routes() -> Router {
+    Router::new()
+        .route("/api/v1/me", get(me))
+        .route(&SITE.path, get(show))
+        .route(&EXPORT.path, get(export))
+        .route(&IMPORT.path, post(import))
+        .route(&EDIT.path, post(command))
 }
 
 /// `GET /api/v1/me`.
-pub(crate) async fn me(client: Client) -> HttpResult {
+async fn me(client: Client) -> HttpResult {
     client.call_for_json(GetRole).await
 }
 
 /// `GET /api/v1/site`.
-pub(crate) async fn show(client: Client) -> HttpResult {
+async fn show(client: Client) -> HttpResult {
     client.call_for_json(GetSite).await
 }
 
 /// `GET /api/v1/site/export`.
-pub(crate) async fn export(client: Client) -> HttpResult {
+async fn export(client: Client) -> HttpResult {
     let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
     client.require_staff(why).await?;
     Ok(content(JSON, client.call(ExportSite).await?))
 }
 
 /// `POST /api/v1/site/import`.
-pub(crate) async fn import(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+async fn import(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
     let bytes = json_body(&client, &headers, body, MAX_BACKUP_BYTES).await?;
     let values = backup::parse(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))?;
-    let number = commands::number(None)?;
+    let number = command_number(None)?;
     client
         .call_for_json(EditSite {
             number,
@@ -74,62 +142,16 @@ pub(crate) async fn import(client: Client, headers: HeaderMap, body: Body) -> Ht
 }
 
 /// `POST /api/v1/site/{command}`.
-pub(crate) async fn command(
+async fn command(
     client: Client,
     Path(name): Path<String>,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    let given: Arguments = arguments(&client, &headers, body, MAX_BYTES).await?;
-    let number = commands::number(given.id.as_deref())?;
+    let given: SiteBody = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
+    let number = command_number(given.id.as_deref())?;
     let edit = edit(&name, given).map_err(RequestError::Invalid)?;
     client.call_for_json(EditSite { number, edit }).await
-}
-
-/// `GET /api/v1/stations/{station}/queue`.
-pub(crate) async fn queue(
-    client: Client,
-    Path(station): Path<String>,
-    RawQuery(query): RawQuery,
-) -> HttpResult {
-    let request = ForwardQuery {
-        station: station_name(station),
-        path: format!("/api/v1/queue?{}", query.unwrap_or_default()),
-    };
-    Ok(content(JSON, client.call(request).await?))
-}
-
-/// `POST /api/v1/stations/{station}/{command}`.
-pub(crate) async fn station_command(
-    client: Client,
-    Path((station, name)): Path<(String, String)>,
-    headers: HeaderMap,
-    body: Body,
-) -> HttpResult {
-    // The other node trusts this one as a member, so only these commands may be forwarded.
-    if !commands::COMMANDS.split(", ").any(|known| known == name) {
-        return Err(RequestError::Invalid(format!(
-            "unknown command; the commands are {}",
-            commands::COMMANDS
-        )));
-    }
-    forward_command(&client, station, &name, &headers, body).await
-}
-
-/// Passes a command to a node of the station that the path names.
-pub(crate) async fn forward_command(
-    client: &Client,
-    station: String,
-    command: &str,
-    headers: &HeaderMap,
-    body: Body,
-) -> HttpResult {
-    let request = ForwardCommand {
-        station: station_name(station),
-        path: format!("/api/v1/{command}"),
-        body: json_body(client, headers, body, MAX_BYTES).await?,
-    };
-    Ok(content(JSON, client.call(request).await?))
 }
 
 /// Translates a station's name in a request, in which `-` means the unnamed one.
@@ -137,7 +159,8 @@ pub(crate) fn station_name(word: String) -> String {
     if word == UNNAMED { String::new() } else { word }
 }
 
-fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
+fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
+    given.check_settings()?;
     given.station = given.station.map(station_name);
     let needs = |what: &str| format!("{command} needs {what}");
     let room = || {
@@ -152,7 +175,7 @@ fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
         }
         "tune" => Edit::Tune(room()?, given.station),
         "volume" => {
-            let change = commands::volume(given.percent, given.by, given.muted)?;
+            let change = given.volume().change()?;
             match (given.room, given.station, given.all) {
                 (Some(room), None, false) => Edit::Volume(room, change),
                 (None, station @ Some(_), false) | (None, station @ None, true) => {
@@ -162,29 +185,37 @@ fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
             }
         }
         "rename" => Edit::Rename(room()?, given.name),
-        "delay" => {
-            let delay_ms = given.delay_ms.ok_or_else(|| needs("delay_ms"))?;
-            Edit::Delay(room()?, (delay_ms * 1e3).round() as i64)
-        }
-        "channel" => Edit::Channel(
-            room()?,
-            given
-                .channel
-                .ok_or_else(|| needs("a channel: stereo, mono, left or right"))?,
-        ),
         "remove" => Edit::Remove(room()?),
         "remove-station" => Edit::RemoveStation(given.station.ok_or_else(|| needs("a station"))?),
         "name" => Edit::SiteName(given.name),
         "max-volume" => Edit::MaxVolume(given.percent),
         "guests" => Edit::Guests(given.on.ok_or_else(|| needs("on: true or false"))?),
         "wish-limit" => Edit::WishLimit(given.limit.ok_or_else(|| needs("a limit"))?),
-        _ => return Err(format!("unknown command; the commands are {COMMANDS}")),
+        _ => {
+            let setting = RoomSetting::named(command).ok_or_else(unknown_command)?;
+            let value = given
+                .settings
+                .get(setting.field)
+                .and_then(|json| settings::from_json(setting, json));
+            let value = value.ok_or_else(|| needs(&settings::expected(setting)))?;
+            Edit::Set(room()?, setting, value)
+        }
     })
+}
+
+fn unknown_command() -> String {
+    let names: Vec<_> = ROOM_SETTINGS.iter().map(|setting| setting.name()).collect();
+    format!(
+        "unknown command; the commands are tune, volume, rename, {}, remove, remove-station, name, max-volume, guests, wish-limit, import",
+        names.join(", ")
+    )
 }
 
 #[cfg(test)]
 mod tests {
+    use lanradio_core::site::room_settings::{CHANNEL, DELAY};
     use lanradio_wire::room::VolumeChange::{By, To};
+    use lanradio_wire::site::Value;
 
     use super::*;
 
@@ -223,16 +254,27 @@ mod tests {
             (
                 "delay",
                 r#"{"room":"bar","delay_ms":-20.5}"#,
-                Ok(Edit::Delay(bar(), -20_500)),
+                Ok(Edit::Set(bar(), &DELAY, Value::Number(-20_500))),
             ),
             (
                 "channel",
                 r#"{"room":"bar","channel":"left"}"#,
-                Ok(Edit::Channel(bar(), Channel::Left)),
+                Ok(Edit::Set(bar(), &CHANNEL, Value::Text("left".into()))),
             ),
             ("guests", r#"{"on":true}"#, Ok(Edit::Guests(true))),
             ("guests", "{}", Err("needs on")),
             ("wish-limit", r#"{"limit":5}"#, Ok(Edit::WishLimit(5))),
+            (
+                "channel",
+                r#"{"room":"bar","channel":"up"}"#,
+                Err("stereo, mono, left or right"),
+            ),
+            ("delay", r#"{"room":"bar"}"#, Err("needs delay_ms")),
+            (
+                "remove",
+                r#"{"room":"bar","colour":1}"#,
+                Err("unknown field `colour`"),
+            ),
             ("paint", "{}", Err("commands are tune")),
         ];
         for (command, body, expected) in table {

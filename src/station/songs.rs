@@ -1,12 +1,13 @@
 //! The songs of the queue as the API lists them, and the selection of a part of a long queue.
 
-use std::fmt::{self, Display};
+use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use serde::de::Error;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::api::fields::as_text;
 use crate::monitor::status::Reason;
 use lanradio_catalog::SongId;
 use lanradio_core::station::queue::SourceId;
@@ -180,14 +181,16 @@ impl fmt::Debug for Songs {
 }
 
 /// The query parameters that select a part of the queue. The default selects all of it.
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Selection {
     /// Only the current song, and this many upcoming and played songs each.
     pub around: Option<usize>,
     /// Only songs whose title, artist or album contain all of these words.
+    #[serde(skip_serializing_if = "String::is_empty")]
     pub find: String,
     /// The number of those songs to skip.
+    #[serde(skip_serializing_if = "is_zero")]
     pub offset: usize,
     /// The most songs to list.
     pub limit: Option<usize>,
@@ -199,9 +202,8 @@ pub(crate) fn track_id(text: &str) -> Option<TrackId> {
     (text.len() == 32 && !text.starts_with('+')).then(|| TrackId(number.to_be_bytes()))
 }
 
-/// Serialises an id as a string.
-pub(crate) fn as_text<S: Serializer>(id: &impl Display, to: S) -> Result<S::Ok, S::Error> {
-    to.collect_str(id)
+fn is_zero(number: &usize) -> bool {
+    *number == 0
 }
 
 fn id_from_text<'de, D: Deserializer<'de>>(from: D) -> Result<TrackId, D::Error> {

@@ -39,7 +39,7 @@ pub(crate) struct ServerState {
 }
 
 /// What a request to another node is for. Requests with different purposes do not wait for each other.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Purpose {
     /// The station's queue and frames.
     Copy,

@@ -245,8 +245,7 @@ fn new_site(
             host,
             name: session.config.name.as_deref().map(host::node_name),
             station: station.map(host::node_name),
-            delay_us: options.delay_us,
-            channel: options.channel,
+            room: options.room.clone(),
             max_volume: options.max_volume,
         },
         speaker: config.speaker.as_ref().map(|speaker| SpeakerConfig {

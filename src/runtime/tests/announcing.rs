@@ -1,10 +1,11 @@
 //! Announcements, and what `announce` and `add` say when nobody hears them.
 
+use super::Flags;
 use super::{Id, World, flags, no_standby, track_id};
-use crate::network::session::{Mismatch, Stranger};
 use crate::sources::upload::uploads;
 use crate::station::participant::Place;
 use lanradio_wire::command::Change;
+use lanradio_wire::keys::{Key, Keyring};
 
 const OVER: uploads::Place = uploads::Place::Over { chimes: false };
 
@@ -82,17 +83,18 @@ fn add_succeeds_promptly_when_the_only_room_leads() {
 #[test]
 fn announce_names_another_passphrase_as_the_reason() {
     let mut world = World::new();
-    let announcer = world.announce(1);
-    let network = &mut world[announcer].member().network;
-    network.has_passphrase = true;
-    network.stranger = Some(Stranger {
-        at: [10, 0, 0, 9].into(),
-        mismatch: Mismatch::HasOtherKey,
-    });
+    let locked = |key| Flags {
+        passphrase: Some(Keyring::from(Key::new([key; 32])).into()),
+        ..no_standby()
+    };
+    world.disk.put("a", 60);
+    world.send("neighbour", &["a"], &locked(1));
+    world.run(2.0);
+    let announcer = world.announce_with(1, &locked(2));
     let error = world.wait_failure(announcer);
     assert!(
         error.contains("no room has heard")
-            && error.contains("10.0.0.9 has a different passphrase"),
+            && error.contains("10.0.0.1 has a different passphrase"),
         "{error}"
     );
 }

@@ -2,10 +2,16 @@
 
 use std::time::Duration;
 
+use super::site_library::FOLDER;
 use super::storage::Card;
-use crate::api::remotes::Control;
+use super::world::WallClock;
+use crate::api::remotes::{Control, Remotes};
+use crate::key::passphrase::Passphrase;
+use crate::library::offer::{LibraryOptions, Offer};
+use crate::runtime::config::{NodeConfig, SiteOptions, SpeakerOptions};
 use crate::sources::encoder::Encoding;
-use lanradio_core::playout::player::BufferChoice;
+use lanradio_core::playout::player::{self, BufferChoice};
+use lanradio_wire::room::Volume;
 
 /// The flags of a command.
 pub(super) struct Flags {
@@ -26,6 +32,49 @@ pub(super) struct Flags {
     pub(super) disk_cache_bytes: Option<u64>,
     /// `--library`.
     pub(super) keeps_running: bool,
+    pub(super) passphrase: Option<Passphrase>,
+    /// The system clock of its computer.
+    pub(super) clock: WallClock,
+    /// The network that its computer is plugged into.
+    pub(super) network: usize,
+}
+
+impl Flags {
+    /// The settings of a node with these flags, which has a loudspeaker if it `listens`.
+    pub(super) fn node_config(&self, listens: bool) -> NodeConfig {
+        NodeConfig {
+            standby: self.standby,
+            priority: self.priority,
+            cache_bytes: self.cache_bytes,
+            remotes: Remotes {
+                control: self.control,
+                levels: self.encoding.levels,
+                ..Remotes::default()
+            },
+            buffer: self.buffer,
+            player: listens.then(|| player::Config {
+                buffer: self.listener_buffer,
+                ..player::Config::default()
+            }),
+            site: SiteOptions {
+                is_resident: self.card.is_some(),
+                disk_cache_bytes: self.disk_cache_bytes,
+                library: LibraryOptions::Own(Offer {
+                    folders: Vec::from_iter(self.keeps_running.then(|| FOLDER.into())),
+                    ..Offer::default()
+                }),
+                ..SiteOptions::default()
+            },
+            speaker: listens.then(|| SpeakerOptions {
+                output: "default".into(),
+                volume: Volume {
+                    percent: 100,
+                    is_muted: false,
+                },
+                is_volume_fixed: false,
+            }),
+        }
+    }
 }
 
 impl Default for Flags {
@@ -44,6 +93,9 @@ impl Default for Flags {
             card: None,
             disk_cache_bytes: None,
             keeps_running: false,
+            passphrase: None,
+            clock: WallClock::NTP,
+            network: 0,
         }
     }
 }

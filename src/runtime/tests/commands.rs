@@ -144,11 +144,7 @@ fn space_pauses_and_the_live_lines_say_so() {
     for (title, paused) in [("paused: a", true), ("a", false)] {
         world.run(3.0);
         let now = world.now;
-        world[room]
-            .participant
-            .as_mut()
-            .unwrap()
-            .handle_key(' ', now);
+        world[room].participant().handle_key(' ', now);
         world.run(3.0);
         for id in [room, sender] {
             assert_eq!(world[id].status.0, title);

@@ -11,7 +11,6 @@ mod listing;
 mod live;
 mod picks;
 mod radio;
-mod residence;
 mod resuming;
 mod site_library;
 mod song_cache;
@@ -27,19 +26,21 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
+use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
 use crate::api::json_list::JsonList;
-use crate::api::request::{Call, Request};
+use crate::api::request::{Call, Done, Request};
+use crate::site::request::EditSite;
 use crate::sources::song_list::Songs;
 use crate::sources::upload::spool::Spool;
 use crate::sources::upload::uploads::{self as upload, Upload};
 use crate::sources::workers::Workers;
 use crate::station::announcement::Announcement;
 use crate::station::participant::{Place, Role, Sources};
-use crate::station::request::StationCall;
 use crate::station::request::{AddUpload, ChangeQueue, GetQueue, GetStatus, Stop};
 use crate::station::songs::Selection;
 use command_flags::Flags;
+use lanradio_core::site;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::Change;
 use world::{Host, Id, World};
@@ -103,6 +104,10 @@ impl World {
 
     /// `lanradio announce`, with a recording of this length.
     fn announce(&mut self, seconds: u64) -> Id {
+        self.announce_with(seconds, &no_standby())
+    }
+
+    fn announce_with(&mut self, seconds: u64, given: &Flags) -> Id {
         self.disk.put("voice", seconds);
         let voice =
             self.disk
@@ -110,7 +115,7 @@ impl World {
         let id = TrackId(u128::from(self.random.bits()).to_be_bytes());
         let mut sources = self.music(&[""; 0], false, &flags());
         sources.announcement = Some(Announcement::new(id, voice.unwrap(), None));
-        self.start("announcer", &no_standby(), Role::Announce, sources)
+        self.start("announcer", given, Role::Announce, sources)
     }
 
     /// Uploads a recording of this length, or a file that is not audio, and runs until the response ends.
@@ -169,7 +174,7 @@ impl World {
     #[track_caller]
     fn ask<R: Request>(&mut self, id: Id, request: R) -> Result<R::Response, RequestError>
     where
-        StationCall: From<Call<R>>,
+        AnyCall: From<Call<R>>,
     {
         self.ask_from(self[id].addr, id, request)
     }
@@ -178,6 +183,12 @@ impl World {
     fn change(&mut self, id: Id, change: Change) {
         let number = self.random.bits();
         self.ask(id, ChangeQueue { number, change }).unwrap();
+    }
+
+    #[track_caller]
+    fn edit_site(&mut self, id: Id, edit: site::Edit) -> Result<Done, RequestError> {
+        let number = self.random.bits();
+        self.ask(id, EditSite { number, edit })
     }
 
     #[track_caller]
@@ -272,6 +283,12 @@ impl Host {
         warnings
             .map(|warning| warning["text"].as_str().unwrap())
             .collect()
+    }
+
+    /// How many warnings it has given about its disk.
+    fn disk_warnings(&self) -> usize {
+        let is_about_disk = |text: &&str| text.contains("disk") || text.contains("newer lanradio");
+        self.warnings().into_iter().filter(is_about_disk).count()
     }
 
     /// The number of songs of which it has reported a complete copy.

@@ -13,7 +13,7 @@ use crate::api::error::RequestError;
 use crate::library::request::{Choice, Enqueue, When};
 use crate::station::participant::Role;
 use crate::station::request::Stop;
-use lanradio_core::site::Radio;
+use lanradio_core::site::{Edit, SavedEdit};
 use lanradio_wire::command::Change;
 
 const SONGS: [&str; 6] = ["a", "b", "c", "x", "y", "z"];
@@ -53,10 +53,10 @@ fn everything(number: u64) -> Enqueue {
 
 /// Saves a radio, and returns the request that plays it now.
 fn save_radio(world: &mut World) -> Enqueue {
-    world.offers.saved.radios = vec![Radio {
-        name: "Jazz".into(),
-        address: JAZZ.into(),
-    }];
+    let save = SavedEdit::SaveRadio("Jazz".into(), JAZZ.into());
+    world
+        .edit_site(world.running()[0], Edit::Saved(save))
+        .unwrap();
     Enqueue {
         when: When::Now,
         ..Enqueue::new(world.random.bits(), Choice::Radio("Jazz".into()))
@@ -272,7 +272,7 @@ fn a_pick_that_cannot_be_opened_is_tried_again_and_founds_no_further_station() {
     world.pick(bar, &["a", "b"], When::End);
     world.run(60.0);
     assert_eq!(world[hall].events("on_air").len(), 2);
-    assert!(!world[bar].participant.as_ref().unwrap().has_music_to_come());
+    assert!(!world[bar].participant().has_music_to_come());
 }
 
 #[test]
@@ -315,20 +315,14 @@ fn a_sender_with_a_library_and_a_host_outlast_their_stations() {
             None => world.start("host", &flags(), Role::Library, world.sources(&flags())),
         };
         world.run(10.0);
-        let has_music = |world: &World| {
-            world[node]
-                .participant
-                .as_ref()
-                .unwrap()
-                .has_music_to_come()
-        };
-        assert!(!has_music(&world));
+        let has_music = |world: &mut World| world[node].participant().has_music_to_come();
+        assert!(!has_music(&mut world));
         world.pick(node, &["x", "a"], When::Now);
         world.run(3.0);
-        assert!(has_music(&world));
+        assert!(has_music(&mut world));
         world.ask(node, Stop).unwrap();
         world.run(10.0);
-        assert!(!has_music(&world));
+        assert!(!has_music(&mut world));
         world.pick(bar, &["y"], When::End);
         world.run(2.0);
         assert_eq!(world.titles(node), ["y*"]);

@@ -432,7 +432,7 @@ fn queue_without_songs_is_kept_and_continues_with_a_sender_that_boots_later() {
     world.send("sender", &SONGS, &looped());
     world.run(10.0);
     assert_eq!(world[room].songs(), ["b"]);
-    assert!(world[room].residence.errors.is_empty());
+    assert_eq!(world[room].disk_warnings(), 0);
 }
 
 #[test]

@@ -5,28 +5,23 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::{Id, World};
+use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
-use crate::api::request::{Call, PendingResponse, Reply, Request};
-use crate::library::request::PickCall;
+use crate::api::request::{Call, PendingResponse, Request};
 use crate::library::request::{Choice, Enqueue, Enqueued, Undo, When};
-use crate::sources::radio::Reach;
 use crate::sources::song_list::{Found, Songs};
 use crate::sources::workers::Workers;
-use crate::station::music_source::Terms;
 use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeBuilder, VolumeId};
-use lanradio_core::site::Saved;
 use lanradio_core::station::queue::SourceId;
 
 /// The folder that a node offers.
 pub(super) const FOLDER: &str = "/music";
-pub(super) const WISH_LIMIT: u16 = 2;
 
-/// What the nodes offer, and what the site has saved.
+/// What the nodes offer.
 #[derive(Default)]
 pub(super) struct Offers {
     /// Each with its node, and whether it is available.
     volumes: Vec<(Id, Arc<Volume>, bool)>,
-    pub(super) saved: Saved,
 }
 
 impl World {
@@ -110,26 +105,16 @@ impl World {
         self.wait_response(answer)
     }
 
-    /// Makes a request without running the world.
+    /// Makes a request from the node's own computer, without running the world.
     pub(super) fn submit<R: Request>(
         &mut self,
         node: Id,
         request: R,
     ) -> PendingResponse<R::Response>
     where
-        PickCall: From<Call<R>>,
+        AnyCall: From<Call<R>>,
     {
-        let (reply, answer) = Reply::channel();
-        let (saved, now) = (self.offers.saved.clone(), self.now);
-        let terms = Terms {
-            saved: &saved,
-            wish_limit: WISH_LIMIT,
-            reach: Reach::from_network(false, false),
-        };
-        let participant = self[node].participant.as_mut().unwrap();
-        participant.handle_pick_request(Call { request, reply }.into(), &terms, now);
-        self.wake(node);
-        answer
+        self.call(self[node].addr, node, request)
     }
 
     /// The source and the length that a sender would find.

@@ -273,6 +273,6 @@ fn cache_that_holds_no_song_is_reported_once_unless_it_is_off() {
     });
     world.send("sender", &songs, &looped());
     world.run(20.0);
-    let warnings = rooms.map(|room| world[room].residence.errors.len());
+    let warnings = rooms.map(|room| world[room].disk_warnings());
     assert_eq!(warnings, [0, 1, 0]);
 }

@@ -1,13 +1,17 @@
 //! A resident's disk in memory, which can be slow, fail, and lose power in the middle of a write.
 
 use std::cell::{RefCell, RefMut};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::io::ErrorKind;
 use std::rc::Rc;
+use std::time::Duration;
 
-use crate::resident::disk::{Disk, Listed};
-use crate::storage::{Format, StorageError};
-use lanradio_wire::site::{Field, Key};
+use super::world::Ether;
+use crate::storage::disk::{Disk, Listed};
+use crate::storage::{Executor, Format, Job, StorageError, Worker};
+use lanradio_core::station::random::Random;
+use lanradio_sys::thread::ThreadError;
+use lanradio_wire::time::Instant;
 
 const BLOCK_BYTES: usize = 4_096;
 
@@ -30,8 +34,8 @@ pub(super) enum Fault {
 pub(super) struct Contents {
     /// The format version and the bytes of each file.
     pub(super) files: BTreeMap<String, (u32, Vec<u8>)>,
-    /// The site's document.
-    pub(super) document: BTreeMap<Key, Field>,
+    /// Identifies the computer that it belongs to.
+    serial_number: Option<u64>,
     pub(super) fault: Fault,
     /// The power fails during the next write. This number decides how far that gets.
     pub(super) tears_at: Option<usize>,
@@ -51,6 +55,11 @@ impl Card {
         files
             .map(|file| format!("{folder}/{}", file.name))
             .collect()
+    }
+
+    /// The serial number of its computer, which is `new` for a card that has never been used.
+    pub(super) fn serial_number(&self, new: u64) -> u64 {
+        *self.contents().serial_number.get_or_insert(new)
     }
 
     fn check_writable(&self, name: &str, format: Format) -> Result<(), StorageError> {
@@ -83,14 +92,13 @@ impl Disk for Card {
         if contents.fault == Fault::Full {
             return Err(failure(name, ErrorKind::StorageFull));
         }
-        match name.starts_with("songs/") {
-            true => contents.songs_written += 1,
-            false => {
-                contents.queue_bytes += bytes.len().next_multiple_of(BLOCK_BYTES) + BLOCK_BYTES
-            }
+        if name.starts_with("songs/") {
+            contents.songs_written += 1;
+        } else if name.starts_with("queues/") {
+            contents.queue_bytes += bytes.len().next_multiple_of(BLOCK_BYTES) + BLOCK_BYTES;
         }
         let (name, bytes) = match contents.tears_at {
-            Some(at) => (format!("{name}.new"), &bytes[..at % bytes.len()]),
+            Some(at) => (format!("{name}.new"), &bytes[..at % bytes.len().max(1)]),
             None => (name.into(), bytes),
         };
         contents.files.insert(name, (format.version, bytes.into()));
@@ -106,7 +114,9 @@ impl Disk for Card {
         let (_, file) = file.ok_or_else(|| failure(name, ErrorKind::NotFound))?;
         let first_block = file.len() / BLOCK_BYTES;
         let (end, is_full) = (file.len() + bytes.len(), contents.fault == Fault::Full);
-        contents.queue_bytes += (end.div_ceil(BLOCK_BYTES) - first_block) * BLOCK_BYTES;
+        if name.starts_with("queues/") {
+            contents.queue_bytes += (end.div_ceil(BLOCK_BYTES) - first_block) * BLOCK_BYTES;
+        }
         let written = contents.tears_at.or(is_full.then_some(bytes.len() / 2));
         file.extend(&bytes[..written.map_or(bytes.len(), |at| at % bytes.len())]);
         // The file's length may reach the disk before its data.
@@ -143,6 +153,113 @@ impl Disk for Card {
 
     fn damaged(&self, name: &str) -> StorageError {
         StorageError::Damaged(name.into())
+    }
+}
+
+/// Runs the disk jobs of one process, each of which takes a random time. Clones share their lanes.
+#[derive(Clone)]
+pub(super) struct Controller {
+    card: Card,
+    ether: Rc<Ether>,
+    lanes: Rc<RefCell<Vec<Lane>>>,
+    random: Rc<RefCell<Random>>,
+}
+
+#[derive(Default)]
+struct Lane {
+    /// Each job with the time at which it ends.
+    jobs: VecDeque<(Instant, Job)>,
+    /// The jobs that have ended, and that nobody has waited for yet.
+    ended: usize,
+}
+
+struct LaneWorker {
+    controller: Controller,
+    index: usize,
+}
+
+impl Controller {
+    pub(super) fn new(card: Card, ether: Rc<Ether>, seed: u64) -> Controller {
+        Controller {
+            card,
+            ether,
+            lanes: Rc::default(),
+            random: Rc::new(RefCell::new(Random::new(seed))),
+        }
+    }
+
+    /// When the next job ends.
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        let lanes = self.lanes.borrow();
+        let ends = lanes.iter().filter_map(|lane| Some(lane.jobs.front()?.0));
+        ends.min().filter(|_| !self.hangs())
+    }
+
+    /// Runs the jobs that end by now, and returns whether there were any.
+    pub(super) fn run_due_jobs(&self) -> bool {
+        let now = self.ether.now();
+        let is_due = self.poll_timeout().is_some_and(|at| at <= now);
+        for lane in self.lanes.borrow_mut().iter_mut().filter(|_| is_due) {
+            while lane.jobs.front().is_some_and(|(at, _)| *at <= now) {
+                lane.run_next(&self.card);
+            }
+        }
+        is_due
+    }
+
+    /// The power fails during the oldest job of each lane, and the others never begin.
+    pub(super) fn cut_power(&self) {
+        for mut lane in self.lanes.take().into_iter().filter(|_| !self.hangs()) {
+            self.card.contents().tears_at = Some(self.random.borrow_mut().bits() as usize);
+            lane.run_next(&self.card);
+        }
+        self.card.contents().tears_at = None;
+    }
+
+    fn hangs(&self) -> bool {
+        self.card.contents().fault == Fault::Hangs
+    }
+}
+
+impl Lane {
+    fn run_next(&mut self, card: &Card) {
+        if let Some((_, job)) = self.jobs.pop_front() {
+            job(card);
+            self.ended += 1;
+        }
+    }
+}
+
+impl Executor for Controller {
+    fn start(&self, _: &str) -> Result<Box<dyn Worker>, ThreadError> {
+        let mut lanes = self.lanes.borrow_mut();
+        lanes.push(Lane::default());
+        Ok(Box::new(LaneWorker {
+            controller: self.clone(),
+            index: lanes.len() - 1,
+        }))
+    }
+}
+
+impl Worker for LaneWorker {
+    fn submit(&mut self, job: Job) -> bool {
+        let now = self.controller.ether.now();
+        let jobs = &mut self.controller.lanes.borrow_mut()[self.index].jobs;
+        let begins = jobs.back().map_or(now, |(at, _)| now.max(*at));
+        let takes = Duration::from_millis(1 + self.controller.random.borrow_mut().bits() % 40);
+        jobs.push_back((begins + takes, job));
+        true
+    }
+
+    /// A caller that blocks gets its result without any time passing, unless the disk hangs.
+    fn wait(&mut self, timeout: Duration) -> bool {
+        let lane = &mut self.controller.lanes.borrow_mut()[self.index];
+        if lane.ended == 0 && !timeout.is_zero() && !self.controller.hangs() {
+            lane.run_next(&self.controller.card);
+        }
+        let has_ended = lane.ended > 0;
+        lane.ended -= usize::from(has_ended);
+        has_ended
     }
 }
 

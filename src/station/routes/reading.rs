@@ -4,15 +4,16 @@ use std::sync::atomic::Ordering;
 
 use axum::body::Body;
 use axum::extract::{Path, Query};
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::body::{self, Unread};
 use crate::api::http::client::Client;
-use crate::api::http::response::{BLOCKS, HttpResult, content, json, long_json};
+use crate::api::http::response::json;
+use crate::api::http::response::{BLOCKS, HttpResult, content, long_json};
 use crate::monitor::metrics;
+use crate::monitor::status::StatusQuery;
 use crate::station::request::{
     Dismiss, GetMetrics, GetPlan, GetProgramme, GetQueue, GetRooms, GetStatus, Propose, Stop,
 };
@@ -21,23 +22,37 @@ use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_wire::PlanDigest;
 
-#[derive(Deserialize)]
-pub(crate) struct StatusQuery {
-    limit: Option<usize>,
-}
-
-#[derive(Deserialize)]
+/// The query of `POST /dismiss`.
+#[derive(Serialize, Deserialize)]
 pub(crate) struct DismissQuery {
-    name: Option<String>,
+    pub(crate) name: Option<String>,
 }
 
 #[derive(Deserialize)]
-pub(crate) struct PlanQuery {
+pub(super) struct PlanQuery {
     queue: Option<String>,
 }
 
+/// The response to `POST /stop`.
+#[derive(Serialize)]
+pub(crate) struct Stopped {
+    stopped: bool,
+}
+
+/// The response to `POST /dismiss`.
+#[derive(Serialize)]
+pub(crate) struct Dismissed {
+    dismissed: Vec<String>,
+}
+
+/// The response to a proposal.
+#[derive(Serialize)]
+struct Accepted {
+    accepted: bool,
+}
+
 /// `GET /status`.
-pub(crate) async fn status(
+pub(super) async fn status(
     client: Client,
     Query(StatusQuery { limit }): Query<StatusQuery>,
 ) -> HttpResult {
@@ -45,40 +60,40 @@ pub(crate) async fn status(
 }
 
 /// `GET /programme`.
-pub(crate) async fn programme(client: Client) -> HttpResult {
+pub(super) async fn programme(client: Client) -> HttpResult {
     Ok(long_json(client.call(GetProgramme).await?).await)
 }
 
 /// `GET /api/v1/queue`.
-pub(crate) async fn queue(client: Client, Query(selection): Query<Selection>) -> HttpResult {
+pub(super) async fn queue(client: Client, Query(selection): Query<Selection>) -> HttpResult {
     let queue = client.call(GetQueue).await?;
     Ok(long_json(queue.to_json(&selection, queue.at)).await)
 }
 
 /// `GET /api/v1/rooms`.
-pub(crate) async fn rooms(client: Client) -> HttpResult {
+pub(super) async fn rooms(client: Client) -> HttpResult {
     client.call_for_json(GetRooms).await
 }
 
 /// `GET /metrics`.
-pub(crate) async fn metrics(client: Client) -> HttpResult {
+pub(super) async fn metrics(client: Client) -> HttpResult {
     Ok(content(metrics::KIND, client.call(GetMetrics).await?))
 }
 
 /// `POST /stop`.
-pub(crate) async fn stop(client: Client) -> HttpResult {
+pub(super) async fn stop(client: Client) -> HttpResult {
     client.call(Stop).await?;
-    Ok(json(&json!({ "stopped": true })))
+    Ok(json(&Stopped { stopped: true }))
 }
 
 /// `POST /dismiss`.
-pub(crate) async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
+pub(super) async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
     let names = client.call(Dismiss(query.name)).await?;
-    Ok(json(&json!({ "dismissed": names })))
+    Ok(json(&Dismissed { dismissed: names }))
 }
 
 /// `GET /plan/{digest}`.
-pub(crate) async fn plan(
+pub(super) async fn plan(
     client: Client,
     Path(digest): Path<String>,
     Query(query): Query<PlanQuery>,
@@ -97,12 +112,12 @@ pub(crate) async fn plan(
 }
 
 /// `POST /queue` and `POST /programme`.
-pub(crate) async fn propose(client: Client, format: ProposalFormat, body: Body) -> HttpResult {
+pub(super) async fn propose(client: Client, format: ProposalFormat, body: Body) -> HttpResult {
     let limits = client.shared.limits;
     let error = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await {
         Ok(Ok(bytes)) => {
             client.call(Propose { format, bytes }).await?;
-            return Ok(json(&json!({ "accepted": true })));
+            return Ok(json(&Accepted { accepted: true }));
         }
         Ok(Err(Unread::TooLong)) => {
             let most = limits.body_bytes;

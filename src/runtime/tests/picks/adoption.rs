@@ -36,7 +36,7 @@ fn picks_play_on_without_a_gap_when_their_owner_dies_or_leaves() {
             false => world[bar].is_stopping = true,
         }
         world.run(10.0);
-        assert!(world[bar].participant.is_none());
+        assert!(!world[bar].is_running());
         assert_eq!(world.queue(hall)["unavailable"]["songs"], 0);
         world.run(225.0);
         assert_unbroken(&world, hall, &files, 4);
@@ -143,7 +143,7 @@ fn a_saved_radio_continues_when_the_node_that_fetched_it_is_gone() {
             silence < Duration::from_secs(1),
             "{leads} {is_killed}: {silence:?}"
         );
-        assert!(is_playing(&world, hall, JAZZ) && world[bar].participant.is_none());
+        assert!(is_playing(&world, hall, JAZZ) && !world[bar].is_running());
         assert_eq!(world[hall].events("off_air").len(), 0);
     }
 }

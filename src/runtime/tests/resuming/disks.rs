@@ -80,10 +80,7 @@ fn damaged_queue_is_reported_and_replaced_and_a_newer_one_is_left_alone() {
         .insert(name.clone(), newer.clone());
     let rooms = [cafe.boot(0), cafe.boot(1)];
     cafe.assert_silent(rooms[0]);
-    assert_eq!(
-        rooms.map(|room| cafe.world[room].residence.errors.len()),
-        [1, 1]
-    );
+    assert_eq!(rooms.map(|room| cafe.world[room].disk_warnings()), [1, 1]);
     cafe.sender = cafe.world.send("sender", &["d"], &flags());
     cafe.world.run(5.0);
     assert_eq!(

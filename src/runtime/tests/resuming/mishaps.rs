@@ -1,6 +1,7 @@
 //! Long separations, and power cuts after which the boxes have different queues.
 
 use super::*;
+use lanradio_wire::site::time::Source;
 
 const HOUR_S: f64 = 3_600.0;
 /// Two sides are one station by then.
@@ -187,7 +188,7 @@ fn stored_version_decides_a_tie_without_a_trusted_time() {
     building.cut_off();
     building.reboot_stray();
     for id in building.rooms {
-        building.world[id].residence.has_time = false;
+        building.world[id].services().session.system.clock.source = Source::Untrusted;
     }
     building.world.run(400.0);
     building.change(STRAY, Change::Play, "b");

@@ -6,8 +6,8 @@ use crossbeam_channel::{Receiver, TryRecvError};
 
 use super::Sounds;
 use crate::api::error::RequestError;
+use crate::api::fields::ms_of;
 use crate::api::request::{Call, Reply};
-use crate::server::news::ms_of;
 use crate::timetable::request::{AddSound, AddedSound};
 use lanradio_core::site::Site;
 use lanradio_timetable::sounds::Recording;

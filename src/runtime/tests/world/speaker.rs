@@ -1,0 +1,185 @@
+//! A loudspeaker that records what it is given, and built-in sounds that need no encoder.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crossbeam_channel::Receiver;
+
+use crate::error::AppError;
+use crate::notice::Notice;
+use crate::output::speaker::{ClipPlayer, Speaker, SpeakerState};
+use crate::runtime::tests::disk::Frame;
+use crate::sources::upload::spool::Spool;
+use crate::station::request::SILENT_PACKET;
+use crate::timetable::service::SoundEncoder;
+use crate::timetable::sounds::Packets;
+use crate::timetable::sounds::built_in::BuiltIn;
+use lanradio_core::playout::station_selector::StationSelector;
+use lanradio_core::playout::{external_rtp, player};
+use lanradio_sys::thread::ThreadError;
+use lanradio_timetable::alarm::Repeats;
+use lanradio_timetable::sounds::Recording;
+use lanradio_wire::TrackId;
+use lanradio_wire::room::Volume;
+use lanradio_wire::site::Channel;
+use lanradio_wire::site::clip::Sound;
+use lanradio_wire::time::{ClockMap, Instant};
+
+/// What a speaker has been given since its host last looked, and its state.
+#[derive(Default)]
+pub(super) struct Played {
+    /// `None` is concealment or a mix.
+    pub(super) frames: Vec<Option<Frame>>,
+    /// The start of each clip or bell.
+    pub(super) clips: Vec<Instant>,
+    pub(super) sounds_alarm: bool,
+    is_silenced: bool,
+    /// The clips that have packets, but no start yet.
+    loaded: Vec<TrackId>,
+}
+
+pub(super) struct RecordingSpeaker(pub(super) Rc<RefCell<Played>>);
+
+impl Speaker for RecordingSpeaker {
+    fn play(&mut self, decision: &player::Output, selector: &mut StationSelector, _: Instant) {
+        let frame = match decision {
+            player::Output::Play { index } => selector
+                .player()
+                .unwrap()
+                .payload(*index)
+                .and_then(Frame::parse),
+            player::Output::Conceal { .. } => None,
+            _ => return,
+        };
+        let mut played = self.0.borrow_mut();
+        if !played.is_silenced {
+            played.frames.push(frame);
+        }
+    }
+
+    fn play_foreign(
+        &mut self,
+        _: external_rtp::Output,
+        _: &mut StationSelector,
+        _: Instant,
+    ) -> Result<(), AppError> {
+        Ok(())
+    }
+
+    fn follow(&mut self, _: &mut StationSelector) {}
+
+    fn fill(&mut self, _: Instant) {}
+
+    fn poll_timeout(&self) -> Option<Instant> {
+        None
+    }
+
+    fn set_volume(&mut self, _: Volume) {}
+
+    fn set_channel(&mut self, _: Channel) {}
+
+    fn realign(&mut self) {}
+
+    fn state(&self) -> SpeakerState {
+        SpeakerState::default()
+    }
+
+    fn is_closed(&self) -> bool {
+        false
+    }
+
+    fn poll_notice(&mut self) -> Option<Notice> {
+        None
+    }
+
+    fn poll_warnings(&mut self, _: Option<&player::Player>) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn leave(&mut self) {}
+
+    fn restart(&mut self) -> Result<(), AppError> {
+        Ok(())
+    }
+
+    fn finish(self: Box<Self>) -> (bool, Option<String>) {
+        (false, None)
+    }
+}
+
+impl ClipPlayer for RecordingSpeaker {
+    fn lead(&self) -> Duration {
+        Duration::from_millis(120)
+    }
+
+    fn readiness(&self) -> Sound {
+        Sound::Ready
+    }
+
+    fn prepare(&mut self) {}
+
+    fn extend_clip(&mut self, id: TrackId, _: Vec<Vec<u8>>) {
+        let loaded = &mut self.0.borrow_mut().loaded;
+        if !loaded.contains(&id) {
+            loaded.push(id);
+        }
+    }
+
+    fn schedule_clip(&mut self, id: TrackId, clock: ClockMap, _: Option<u64>) {
+        let played = &mut *self.0.borrow_mut();
+        if played.loaded.extract_if(.., |known| *known == id).count() > 0 {
+            played.clips.push(clock.local(0));
+        }
+    }
+
+    fn stop_clip(&mut self, _: TrackId) {}
+
+    fn silence_for_alarm(&mut self, _: Instant) {
+        self.0.borrow_mut().is_silenced = true;
+    }
+
+    fn sound_alarm(&mut self, _: &Packets, _: Repeats, _: u16) {
+        self.0.borrow_mut().sounds_alarm = true;
+    }
+
+    fn end_alarm(&mut self) {
+        let mut played = self.0.borrow_mut();
+        played.is_silenced = false;
+        played.sounds_alarm = false;
+    }
+}
+
+/// Every built-in sound is three seconds of silence, and ready at once.
+pub(super) struct SilentSounds(Packets);
+
+impl SilentSounds {
+    pub(super) fn new() -> SilentSounds {
+        SilentSounds(Arc::new(vec![SILENT_PACKET.to_vec(); 150]))
+    }
+}
+
+impl SoundEncoder for SilentSounds {
+    fn prepare(&mut self, _: &str) -> Result<(), ThreadError> {
+        Ok(())
+    }
+
+    fn built_in(&self, name: &str) -> Option<Packets> {
+        BuiltIn::exists(name).then(|| Arc::clone(&self.0))
+    }
+
+    /// The recording has one packet for each byte of the file.
+    fn encode(
+        &self,
+        file: Spool,
+        _: String,
+    ) -> Result<Receiver<Result<Recording, String>>, ThreadError> {
+        let bytes = std::fs::read(file.path()).unwrap();
+        let origin = std::array::from_fn(|at| blake3::hash(&bytes).as_bytes()[at]);
+        let recording = Recording::new(origin, &vec![SILENT_PACKET.to_vec(); bytes.len()]);
+        let (to, result) = crossbeam_channel::bounded(1);
+        to.send(Ok(recording.unwrap())).unwrap();
+        Ok(result)
+    }
+}

@@ -1,0 +1,158 @@
+//! The `playlist` and `radio` commands: their requests and their output.
+
+use std::time::Duration;
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::documents::{Edited, PlaylistPage, PlaylistSong};
+use super::routes::{PLAYLISTS, PlaylistQuery, RADIOS, SavedBody, playlist_page};
+use crate::address::shown;
+use crate::api::endpoint::{Endpoint, UNNAMED};
+use crate::client::Client;
+use crate::console::title_of;
+use crate::error::AppError;
+use crate::monitor::health_details::of_length;
+use crate::monitor::table::columns;
+use crate::site::commands::warn_unless_stored;
+use lanradio_core::site::MAX_PLAYLIST_SONGS;
+use lanradio_sys::terminal::sanitize;
+
+/// The longest page of songs that a node returns.
+const PAGE: usize = 1_000;
+
+/// Returns the output of `playlist`.
+///
+/// # Errors
+/// If no node answers.
+pub(crate) fn playlists(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+    let response = client.ask_site(PLAYLISTS, &PlaylistQuery::default())?;
+    if as_json {
+        return Ok(response.verbatim());
+    }
+    let playlists = response.parse()?.playlists;
+    let rows = playlists
+        .iter()
+        .map(|one| [sanitize(&one.name), one.songs.to_string()]);
+    let empty = "no playlists; save the queue with lanradio playlist save NAME";
+    Ok(list(["playlist", "songs"], rows, empty))
+}
+
+/// Returns the output of `radio`. Only the JSON form includes the logins and tokens in the addresses.
+///
+/// # Errors
+/// If no node answers.
+pub(crate) fn radios(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+    let response = client.ask_site(RADIOS, &())?;
+    if as_json {
+        return Ok(response.verbatim());
+    }
+    let rows = response.parse()?.radios.into_iter().map(|radio| {
+        let address = sanitize(&radio.address.unwrap_or_default());
+        [sanitize(&radio.name), shown(&address)]
+    });
+    let empty = "no radios; save one with lanradio radio add NAME ADDRESS";
+    Ok(list(["radio", "address"], rows, empty))
+}
+
+/// Returns the output of `playlist show`.
+///
+/// # Errors
+/// If no node answers, or there is no such playlist.
+pub(crate) fn show(client: &mut Client<'_>, name: &str, as_json: bool) -> Result<String, AppError> {
+    if as_json {
+        let PlaylistPage::<Value> { name, songs, .. } = whole_playlist(client, name)?;
+        let playlist = json!({ "name": name, "total": songs.len(), "songs": songs });
+        return Ok(format!("{playlist}\n"));
+    }
+    let songs = whole_playlist(client, name)?.songs.into_iter();
+    let rows = songs.zip(1..).map(|(song, number)| row(number, &song));
+    Ok(list(["", "length", "song"], rows, "this playlist is empty"))
+}
+
+/// Sends commands to one endpoint, in order. The queue that they may refer to is that of the command's station.
+///
+/// # Errors
+/// If no node answers, or a command is refused.
+pub(crate) fn edit(
+    client: &mut Client<'_>,
+    endpoint: &Endpoint<SavedBody, Edited>,
+    bodies: Vec<SavedBody>,
+) -> Result<(), AppError> {
+    let mut last = None;
+    for mut body in bodies {
+        if body.queue {
+            body.station = Some(client.station().unwrap_or(UNNAMED).into());
+        }
+        last = Some(client.call(endpoint.clone(), &body)?);
+    }
+    let Some(Edited { done, songs }) = last else {
+        return Ok(());
+    };
+    if let Some(songs) = songs {
+        let [title, artist] =
+            [songs.title, songs.artist].map(|text| sanitize(&text.unwrap_or_default()));
+        client.console.note(&match songs.added {
+            1 => format!("saved {}", title_of(&title, &artist)),
+            count => format!("saved {count} songs"),
+        });
+        if songs.skipped > 0 {
+            client.console.warn(&format!(
+                "left out {} of the queue's songs, because they are not in the library",
+                songs.skipped
+            ));
+        }
+    }
+    warn_unless_stored(done.is_stored(), client.console);
+    Ok(())
+}
+
+/// Fetches all pages of a playlist, and joins them.
+fn whole_playlist<S: DeserializeOwned>(
+    client: &mut Client<'_>,
+    name: &str,
+) -> Result<PlaylistPage<S>, AppError> {
+    let mut page = |offset| {
+        let query = PlaylistQuery {
+            name: Some(name.into()),
+            offset: Some(offset),
+            limit: Some(PAGE),
+        };
+        client.call(playlist_page(), &query)
+    };
+    let mut whole = page(0)?;
+    for offset in (PAGE..whole.total.min(MAX_PLAYLIST_SONGS)).step_by(PAGE) {
+        whole.songs.extend(page(offset)?.songs);
+    }
+    Ok(whole)
+}
+
+fn row(number: usize, song: &PlaylistSong) -> [String; 3] {
+    let PlaylistSong::InLibrary(song) = song else {
+        return [
+            number.to_string(),
+            String::new(),
+            "(not in the library)".into(),
+        ];
+    };
+    let length = song.duration_ms.map(Duration::from_millis).map(of_length);
+    let mut title = title_of(&sanitize(&song.title), &sanitize(&song.artist));
+    if !song.available {
+        title += " (unavailable)";
+    }
+    [number.to_string(), length.unwrap_or_default(), title]
+}
+
+/// Formats a table, or the text `empty` if there are no rows.
+fn list<const N: usize>(
+    heading: [&str; N],
+    rows: impl Iterator<Item = [String; N]>,
+    empty: &str,
+) -> String {
+    let rows = Vec::from_iter([heading.map(String::from)].into_iter().chain(rows));
+    if rows.len() == 1 {
+        format!("{empty}\n")
+    } else {
+        columns(&rows)
+    }
+}
