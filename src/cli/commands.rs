@@ -1,19 +1,23 @@
-//! Dispatch from a parsed command line to the function and configuration of each command.
+//! The list of commands, with their help texts, and the dispatch to the function of each.
 
 use std::io::{IsTerminal, Write};
-use std::time::Duration;
+
+use clap::{Parser, Subcommand};
 
 use super::args::{
-    Command, CommonArgs, EncoderArgs, LibraryCommand, ListenArgs, LoudnessArgs, RemoteArgs,
-    ResidentArgs, SendArgs, StatusArgs,
+    AddArgs, AnnounceArgs, BridgeArgs, CommonArgs, DevicesArgs, DismissArgs, DoctorArgs, KeyArgs,
+    LibraryArgs, LibraryCommand, ListArgs, ListenArgs, MoveArgs, PlainArgs, PlayArgs, RelayArgs,
+    RemoveArgs, RepeatArgs, RepeatMode, SdpArgs, SearchArgs, SeekArgs, SendArgs, StatusArgs,
+    VolumeArgs, examples, sounds,
 };
-use super::conflicts::buffer_limits;
-use super::music::{self, fallback, find_music, shuffled_if};
+use super::node::{self, common_config};
+use super::saved::{PlaylistArgs, RadioArgs};
 use super::settings::Source;
-use super::values::{self, Buffer};
+use super::site::{RoomsArgs, SiteArgs, TuneArgs};
+use super::timetable::{AlarmArgs, ScheduleArgs};
+use super::values;
 use super::{qr, saved, site, timetable};
 use crate::announce::commands as announce;
-use crate::api::remotes::{Control, Remotes, ServerAt};
 use crate::client::Client;
 use crate::console::Console;
 use crate::discovery::{describe, stations};
@@ -23,30 +27,218 @@ use crate::key::command;
 use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::Passphrase;
 use crate::library::commands as library;
-use crate::library::offer::{LibraryOptions, Offer};
 use crate::library::routes::SearchQuery;
 use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::{Station, Target};
-use crate::runtime::commands::listen::{ListenConfig, Room};
-use crate::runtime::commands::send::{Extras, Input, Options, Place, SendConfig, Speech};
+use crate::runtime::commands::send::Place;
 use crate::runtime::commands::{bridge, relay};
-use crate::runtime::commands::{listen, send};
-use crate::runtime::driver::SiteOptions;
 use crate::site::commands as site_commands;
-use crate::sources::encoder::Encoding;
-use crate::sources::voice::Voice;
 use crate::station::commands::leader::{Form, Status};
+use crate::station::commands::queue::Wish;
 use crate::station::commands::{enqueue, leader, page_address, queue, rooms};
 use crate::timetable::commands::run as run_task;
 use crate::timetable::commands::status::{idle_status, with_timetable};
-use lanradio_core::playout::player::BufferChoice;
-use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::standard_error;
 
-/// The station's buffer, unless the first sender chooses another.
-const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
+/// A radio station on the local network that nobody can knock off the air.
+#[derive(Debug, Parser)]
+#[command(name = "lanradio", version = crate::version::VERSION, before_help = examples::EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
+pub struct Cli {
+    /// What to do.
+    #[command(subcommand)]
+    pub command: Command,
+}
+
+/// The commands.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Play music to everybody on this network.
+    ///
+    /// If something is already on air, your music is queued after it.
+    #[command(before_help = examples::SEND_EXAMPLES)]
+    Send(SendArgs),
+    /// Add music to the queue, then exit.
+    ///
+    /// Exits once another computer has copied the music. If nothing is on air, the waiting listeners start playing it.
+    #[command(before_help = examples::ADD_EXAMPLES)]
+    Add(AddArgs),
+    /// Play what is on air, in sync with the other rooms.
+    ///
+    /// Waits for music and plays it until you press Ctrl-C. If the sender drops out, this computer can take over. Also plays Opus over RTP
+    /// from ffmpeg or GStreamer.
+    #[command(before_help = examples::LISTEN_EXAMPLES)]
+    Listen(ListenArgs),
+    /// Play an announcement over the music, in every room.
+    #[command(before_help = sounds::ANNOUNCE_EXAMPLES)]
+    Announce(AnnounceArgs),
+    /// Show the current song, the listeners and their health.
+    ///
+    /// A ! marks listeners that hear gaps or no sound at all. The statistics below them show why; -v shows them for every listener. They
+    /// count 20 ms frames since that listener started. Repaired: lost in transit but replaced in time, so the loss was inaudible. Late:
+    /// arrived too late to play; a longer --buffer helps. Lost: never arrived; check Wi-Fi, cables and switches. Gaps: heard as silence.
+    #[command(before_help = examples::STATUS_EXAMPLES)]
+    Status(StatusArgs),
+    /// Stop a station's music in all its rooms.
+    Stop(PlainArgs),
+    /// List the current and upcoming songs, with their numbers.
+    Queue(ListArgs),
+    /// Skip to the next song.
+    Next(PlainArgs),
+    /// Go back to the previous song.
+    #[command(visible_alias = "previous")]
+    Prev(PlainArgs),
+    /// Pause a station's music in all its rooms.
+    Pause(PlainArgs),
+    /// Resume after a pause, or play a song from the queue.
+    Play(PlayArgs),
+    /// Pause or resume the music.
+    Toggle(PlainArgs),
+    /// Jump to a position in the current song: 1:30, +30 or -10 (seconds).
+    Seek(SeekArgs),
+    /// Remove songs from the queue.
+    Remove(RemoveArgs),
+    /// Move a song to another position in the queue.
+    Move(MoveArgs),
+    /// Search the library for songs.
+    #[command(before_help = examples::SEARCH_EXAMPLES)]
+    Search(SearchArgs),
+    /// List the library's folders, or check them for changes now.
+    #[command(before_help = examples::LIBRARY_EXAMPLES)]
+    Library(LibraryArgs),
+    /// List, save, edit or play the building's playlists.
+    #[command(before_help = examples::PLAYLIST_EXAMPLES)]
+    Playlist(PlaylistArgs),
+    /// List, save or play the building's internet radios.
+    #[command(before_help = examples::RADIO_EXAMPLES)]
+    Radio(RadioArgs),
+    /// Show or change the volume of each room.
+    #[command(before_help = examples::VOLUME_EXAMPLES)]
+    Volume(VolumeArgs),
+    /// List the rooms, or change one's name, delay or channel.
+    #[command(before_help = examples::ROOMS_EXAMPLES)]
+    Rooms(RoomsArgs),
+    /// Move a room to another station, or turn it off.
+    #[command(before_help = examples::TUNE_EXAMPLES)]
+    Tune(TuneArgs),
+    /// Back up, restore or reset the building's rooms and settings.
+    #[command(before_help = examples::SITE_EXAMPLES)]
+    Site(SiteArgs),
+    /// Show or change the timetable: bells, opening hours and holidays.
+    ///
+    /// A rule's days are mon-fri, sat,sun, daily, 2027-12-24 or 2027-12-01..2027-12-24. Its times are 08:00, 08:00-23:00, or 10:00-18:00
+    /// every 20m. A rule runs on normal days, unless it has a date or begins with a day type, as in 'short 08:00' or 'any daily 08:00'.
+    #[command(before_help = timetable::SCHEDULE_EXAMPLES)]
+    Schedule(ScheduleArgs),
+    /// Repeat an alarm sound in every room, until it is cleared.
+    ///
+    /// The alarm silences everything else, and also sounds in rooms that are muted or off. It is not a certified safety system.
+    #[command(before_help = timetable::ALARM_EXAMPLES)]
+    Alarm(AlarmArgs),
+    /// Show the address of the web page that controls the music, as a QR code.
+    Qr(PlainArgs),
+    /// Empty the queue; the current song plays to its end.
+    Clear(PlainArgs),
+    /// Put back the songs of the latest clear or remove.
+    Undo(PlainArgs),
+    /// Shuffle the upcoming songs.
+    Shuffle(PlainArgs),
+    /// Repeat the queue or the current song.
+    Repeat(RepeatArgs),
+    /// Print an SDP file that lets VLC, ffplay and other players tune in.
+    #[command(before_help = examples::SDP_EXAMPLES)]
+    Sdp(SdpArgs),
+    /// Send the station to an Icecast server, for listeners anywhere.
+    ///
+    /// If this computer drops out, another one takes over the relay. Ctrl-C ends the relay.
+    Relay(RelayArgs),
+    /// Forward the station to a second network.
+    Bridge(BridgeArgs),
+    /// List sound devices and networks; a star marks the defaults.
+    Devices(DevicesArgs),
+    /// List the stations that are on air on this network.
+    Stations(ListArgs),
+    /// Create, show or enter the passphrase that keeps strangers out.
+    ///
+    /// Every command then uses the passphrase. Computers without it can only listen. The words come from the Electronic Frontier
+    /// Foundation's list (eff.org/dice, CC BY 3.0 US).
+    #[command(before_help = examples::KEY_EXAMPLES)]
+    Key(KeyArgs),
+    /// Find out why there is no sound, or why the sound has gaps.
+    ///
+    /// Checks this computer, and its connection to every other computer that runs lanradio. Exits with code 0 if it finds no problem.
+    Doctor(DoctorArgs),
+    /// Stop showing a listener as missing.
+    Dismiss(DismissArgs),
+}
+
+impl Command {
+    /// The flags that all commands have.
+    pub fn common(&self) -> &CommonArgs {
+        match self {
+            Command::Send(args) => &args.common,
+            Command::Add(args) => &args.common,
+            Command::Announce(args) => &args.common,
+            Command::Relay(args) => &args.common,
+            Command::Bridge(args) => &args.common,
+            Command::Listen(args) => &args.common,
+            Command::Status(args) => &args.common,
+            Command::Queue(args) | Command::Stations(args) => &args.common,
+            Command::Key(args) => &args.common,
+            Command::Doctor(args) => &args.common,
+            Command::Dismiss(args) => &args.common,
+            Command::Volume(args) => &args.common,
+            Command::Rooms(args) => &args.common,
+            Command::Tune(args) => &args.common,
+            Command::Site(args) => &args.common,
+            Command::Schedule(args) => &args.common,
+            Command::Alarm(args) => &args.common,
+            Command::Search(args) => &args.common,
+            Command::Playlist(args) => &args.common,
+            Command::Radio(args) => &args.common,
+            Command::Library(args) => &args.common,
+            Command::Play(args) => &args.common,
+            Command::Seek(args) => &args.common,
+            Command::Remove(args) => &args.common,
+            Command::Move(args) => &args.common,
+            Command::Repeat(args) => &args.common,
+            Command::Sdp(args) => &args.common,
+            Command::Devices(args) => &args.common,
+            Command::Stop(args)
+            | Command::Qr(args)
+            | Command::Next(args)
+            | Command::Prev(args)
+            | Command::Pause(args)
+            | Command::Toggle(args)
+            | Command::Clear(args)
+            | Command::Undo(args)
+            | Command::Shuffle(args) => &args.common,
+        }
+    }
+
+    /// The queue command that this is, or `None` for any other command.
+    pub fn wish(&self) -> Option<Wish> {
+        Some(match self {
+            Command::Next(_) => Wish::Plain("next"),
+            Command::Prev(_) => Wish::Plain("previous"),
+            Command::Pause(_) => Wish::Plain("pause"),
+            Command::Toggle(_) => Wish::Plain("toggle"),
+            Command::Clear(_) => Wish::Plain("clear"),
+            Command::Shuffle(_) => Wish::Plain("shuffle"),
+            Command::Play(args) => args.song.map_or(Wish::Plain("resume"), Wish::Play),
+            Command::Seek(args) => Wish::Seek(args.to),
+            Command::Remove(args) => Wish::Remove(args.songs.clone()),
+            Command::Move(args) => Wish::Move(args.song, args.to),
+            Command::Repeat(args) => Wish::Repeat(match args.what {
+                RepeatMode::Off => "off",
+                RepeatMode::All => "all",
+                RepeatMode::One => "one",
+            }),
+            _ => return None,
+        })
+    }
+}
 
 /// Runs a command. `source` returns the origin of a flag's value.
 pub(super) fn run(
@@ -58,89 +250,12 @@ pub(super) fn run(
     let config = &common_config(command.common());
     peers::configure(&command.common().peer);
     let target = || target(command, source);
-    let room = |args: &RemoteArgs, ignores_stored| Room {
-        most: args.max_volume,
-        remembers: true,
-        ignores_stored,
-    };
-    let site_options = |remotes: &RemoteArgs, residence: &ResidentArgs| SiteOptions {
-        is_resident: residence.resident,
-        clock: residence.clock.source(),
-        disk_cache_bytes: residence.disk_cache,
-        max_volume: (source("max_volume") > Source::Default).then_some(remotes.max_volume),
-        ..SiteOptions::default()
-    };
     let connect =
         |console: &mut dyn Console| Session::begin(config, &target()?, Join::CONTROL, console);
     match command {
-        Command::Send(args) => {
-            let order = &args.order;
-            let pipe = order
-                .live
-                .clone()
-                .map(|path| Input::Pipe(path, order.live_rate));
-            let device = order
-                .input
-                .clone()
-                .filter(|_| source("input") > source("live"))
-                .map(Input::Device);
-            let options = Options {
-                replaces: args.replace,
-                live: device.or(pipe),
-                room: room(&args.remotes, false),
-                remotes: remotes(&args.remotes, &args.encoder.loudness),
-                ..options(&args.encoder)
-            };
-            let fallback = fallback(args, console)?;
-            let items = shuffled_if(args.shuffle, find_music(&args.files, console)?)?;
-            let offer = music::offer(args, items.iter().chain(&fallback), console)?;
-            let extras = Extras {
-                fallback,
-                items,
-                folders: music::watched_folders(&args.files),
-                fallback_folders: music::watched_folders(order.fallback.as_slice()),
-                is_shuffled: args.shuffle,
-                live_format: order.live_format,
-                live_idle: order.live_idle,
-                is_unicast_only: args.unicast,
-                site: SiteOptions {
-                    library: LibraryOptions::Own(offer),
-                    allows_private_addresses: args.offer.allow_private_addresses,
-                    ..site_options(&args.remotes, &args.residence)
-                },
-            };
-            let config = SendConfig {
-                looped: args.r#loop,
-                listens: args.listen,
-                ..send_config(&args.encoder, &args.common)
-            };
-            send::run_with_extras(&config, &target()?, &options, extras, console)
-        }
+        Command::Send(args) => node::send(args, target, source, console),
         Command::Announce(args) if args.cancel => announce::cancel(config, &target()?, console),
-        Command::Announce(args) => {
-            let speech = args.file.clone().map_or_else(
-                || Speech::Microphone(args.input.clone().unwrap_or_default()),
-                Speech::File,
-            );
-            let config = send_config(&args.encoder, &args.common);
-            if let Some(address) = args.address(source("everywhere") > source("room")) {
-                let encoding = Encoding {
-                    config: config.encoder,
-                    levels: options(&args.encoder).levels,
-                    has_fallback: false,
-                };
-                let open = || Voice::open(&speech, args.chime, encoding);
-                let voice = (&speech, open);
-                return announce::run(&config.common, &target()?, &address, voice, console);
-            }
-            send::announce(
-                &config,
-                &target()?,
-                &options(&args.encoder),
-                (&speech, args.chime),
-                console,
-            )
-        }
+        Command::Announce(args) => node::announce(args, target, source, console),
         Command::Relay(args) => relay::run(
             config,
             &target()?,
@@ -156,51 +271,15 @@ pub(super) fn run(
             bridge::run(&config, args.to.as_deref(), &target()?, console)
         }
         Command::Add(args) => {
-            let place = match (args.at, args.next) {
-                (_, true) if source("next") > source("at") => Place::Next,
-                (Some(number), _) => Place::At(number),
-                (None, true) => Place::Next,
-                (None, false) => Place::End,
-            };
-            if let (Some(words), []) = (&args.find, &args.files[..]) {
-                let place = (!args.now).then_some(place);
-                return with_client(console, connect, |client| {
-                    enqueue::find(client, words, place)
-                });
-            }
-            let extras = Extras {
-                items: find_music(&args.files, console)?,
-                ..Extras::default()
-            };
-            send::add_with_extras(
-                &send_config(&args.encoder, &args.common),
-                &target()?,
-                &options(&args.encoder),
-                place,
-                extras,
-                console,
-            )
-        }
-        Command::Listen(args) => {
-            let room = room(&args.remotes, source("volume") > Source::Default);
-            let site = SiteOptions {
-                room: args.room.0.clone(),
-                library: LibraryOptions::Own(Offer {
-                    folders: music::library_folders(&args.offer.library, console)?,
-                    ..Offer::default()
+            let place = place(args, source);
+            match (&args.find, &args.files[..]) {
+                (Some(words), []) => with_client(console, connect, |client| {
+                    enqueue::find(client, words, (!args.now).then_some(place))
                 }),
-                allows_private_addresses: args.offer.allow_private_addresses,
-                ..site_options(&args.remotes, &args.residence)
-            };
-            listen::in_site(
-                &listen_config(args),
-                &target()?,
-                room,
-                site,
-                &remotes(&args.remotes, &args.loudness),
-                console,
-            )
+                _ => node::add(args, place, target, console),
+            }
         }
+        Command::Listen(args) => node::listen(args, target, source, console),
         Command::Volume(args) => {
             let (room, change) = values::room_volume(&args.words).map_err(AppError::Refused)?;
             print(&rooms::volume(config, &target()?, room, change, console)?)
@@ -307,6 +386,15 @@ fn with_client(
     command(&mut Client::new(&mut session, console))
 }
 
+fn place(args: &AddArgs, source: &dyn Fn(&str) -> Source) -> Place {
+    match (args.at, args.next) {
+        (_, true) if source("next") > source("at") => Place::Next,
+        (Some(number), _) => Place::At(number),
+        (None, true) => Place::Next,
+        (None, false) => Place::End,
+    }
+}
+
 fn status(client: &mut Client<'_>, args: &StatusArgs, verbose: bool) -> Result<(), AppError> {
     let form = match (args.json, verbose) {
         (true, _) => Form::Json,
@@ -373,79 +461,6 @@ fn target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, 
         station,
         passphrase,
     })
-}
-
-fn common_config(args: &CommonArgs) -> CommonConfig {
-    CommonConfig {
-        group: args.group,
-        interface: args.interface.clone(),
-        ttl: args.ttl,
-        name: args.name.clone(),
-        events: args.events.clone(),
-        http: args.http,
-        quorum: args.quorum,
-    }
-}
-
-fn options(args: &EncoderArgs) -> Options {
-    Options {
-        levels: !args.loudness.no_loudness,
-        ..Options::default()
-    }
-}
-
-fn remotes(args: &RemoteArgs, loudness: &LoudnessArgs) -> Remotes {
-    Remotes {
-        levels: !loudness.no_loudness,
-        page: args.page.unwrap_or(ServerAt::OwnPort),
-        names: args.http_name.clone(),
-        mpd: args.mpd.unwrap_or_default(),
-        control: match args.control.as_deref() {
-            Some("everyone") => Control::Everyone,
-            Some("guests") => Control::Guests,
-            _ => Control::Key,
-        },
-    }
-}
-
-/// The settings that `send`, `add` and `announce` share. The music goes into [`Extras`].
-fn send_config(encoder: &EncoderArgs, common: &CommonArgs) -> SendConfig {
-    SendConfig {
-        common: common_config(common),
-        files: Vec::new(),
-        looped: false,
-        encoder: EncoderConfig {
-            bitrate_kbps: encoder.bitrate,
-            complexity: encoder.complexity,
-        },
-        buffer: match common.buffer {
-            Some(Buffer::Fixed(buffer)) => buffer,
-            Some(Buffer::Auto) | None => DEFAULT_BUFFER,
-        },
-        listens: false,
-    }
-}
-
-fn listen_config(args: &ListenArgs) -> ListenConfig {
-    ListenConfig {
-        common: common_config(&args.common),
-        output: args.output.clone(),
-        volume: args.volume,
-        once: args.once,
-        timeout: args.timeout,
-        buffer: match args.common.buffer {
-            None => BufferChoice::Station,
-            Some(Buffer::Fixed(buffer)) => BufferChoice::Fixed(buffer),
-            Some(Buffer::Auto) => {
-                let (min, max) = buffer_limits(args);
-                BufferChoice::Auto { min, max }
-            }
-        },
-        delay_us: args.room.0.delay_us(),
-        standby: !args.no_standby,
-        priority: args.priority,
-        cache_bytes: args.cache,
-    }
 }
 
 /// Writes to standard output. A closed pipe is not an error, but a full disk is.

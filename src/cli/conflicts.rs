@@ -3,12 +3,13 @@
 //! A conflict ends the program with exit code 2, like clap's own errors.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use clap::error::{Error, ErrorKind};
 use clap::{ArgMatches, CommandFactory};
 
-use super::args::{AddArgs, Cli, Command, CommonArgs, ListenArgs, SendArgs};
+use super::args::{AddArgs, CommonArgs, SendArgs};
+use super::commands::{Cli, Command};
+use super::node::buffer_limits;
 use super::settings::{Settings, Source};
 use super::timetable::{alarm_task, schedule_task};
 use super::values::Buffer;
@@ -17,10 +18,6 @@ use crate::output::writer::OutputConfig;
 use crate::runtime::commands::relay::Mount;
 use lanradio_core::playout::player::LEAST_WAIT;
 use lanradio_sys::terminal::{self, sanitize};
-
-/// The limits of `--buffer auto`, unless the listener chooses others.
-const MIN_BUFFER: Duration = Duration::from_millis(60);
-const MAX_BUFFER: Duration = Duration::from_secs(2);
 
 /// Builds an error that shows the usage and help of one subcommand.
 pub(super) fn error_of(command: &str, kind: ErrorKind, text: &str) -> Error {
@@ -256,12 +253,4 @@ pub(super) fn check_buffer(
         "--max-buffer"
     };
     refuse("listen", &format!("{flag} needs --buffer auto"))
-}
-
-/// The limits of `--buffer auto`.
-pub(super) fn buffer_limits(args: &ListenArgs) -> (Duration, Duration) {
-    (
-        args.min_buffer.unwrap_or(MIN_BUFFER),
-        args.max_buffer.unwrap_or(MAX_BUFFER),
-    )
 }

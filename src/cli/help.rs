@@ -94,7 +94,7 @@ fn with_heading(flag: Arg) -> Arg {
 mod tests {
     use clap::CommandFactory;
 
-    use super::super::args::Cli;
+    use super::super::commands::Cli;
     use super::*;
 
     /// The flags that every command accepts, each with a valid value if it takes one.

@@ -5,7 +5,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use super::args::Command;
+use super::commands::Command;
 use super::music;
 use crate::sources::files::mirror::{self, Mirror};
 use lanradio_sys::system::mounts;
@@ -20,7 +20,7 @@ pub(super) const FLAG: &str = "--mirror";
 pub(super) fn serve(command: &mut Command, warn: fn(&str)) -> io::Result<()> {
     let mirror =
         Mirror::of_service().ok_or_else(|| io::Error::other("LANRADIO_MIRROR names no folder"))?;
-    let paths = music::paths_mut(command).into_iter();
+    let paths = paths_mut(command).into_iter();
     let private = paths.filter(|path| mirror::is_private(path));
     mounts::mirror(
         mirror.root(),
@@ -31,7 +31,7 @@ pub(super) fn serve(command: &mut Command, warn: fn(&str)) -> io::Result<()> {
 
 /// Makes `command` read its private folders in the mirror.
 pub(super) fn redirect(command: &mut Command) {
-    for path in music::paths_mut(command) {
+    for path in paths_mut(command) {
         *path = mirror::readable(path);
     }
 }
@@ -41,6 +41,20 @@ fn outermost(mut paths: Vec<PathBuf>) -> Vec<PathBuf> {
     paths.sort();
     paths.dedup_by(|later, earlier| later.starts_with(earlier));
     paths
+}
+
+/// The paths of all music that `command` sends or offers, with one folder in each value of `--library`.
+fn paths_mut(command: &mut Command) -> Vec<&mut PathBuf> {
+    let (library, sent) = match command {
+        Command::Listen(args) => (&mut args.offer.library, Vec::new()),
+        Command::Send(args) => {
+            let sent = args.files.iter_mut().chain(&mut args.order.fallback);
+            (&mut args.offer.library, sent.collect())
+        }
+        _ => return Vec::new(),
+    };
+    *library = music::split_library(library);
+    library.iter_mut().chain(sent).collect()
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! The command line: flags ([`args`], [`values`]), help, messages on standard error ([`console`]) and exit codes.
+//! The command line: [`commands`], flags ([`args`], [`values`]), help, messages on standard error ([`console`]) and exit codes.
 
 pub mod args;
-mod commands;
+pub mod commands;
 mod conflicts;
 pub mod console;
 mod generate;
@@ -9,6 +9,7 @@ mod help;
 mod live_line;
 mod mirror;
 mod music;
+mod node;
 mod qr;
 mod room_settings;
 mod saved;
@@ -28,7 +29,7 @@ use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 
 use crate::console::Console;
-use args::{Cli, Command};
+use commands::{Cli, Command};
 use conflicts::{check, check_buffer, error_of, verbosity};
 use console::StderrConsole;
 use lanradio_sys::system;

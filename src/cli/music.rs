@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::args::{Command, SendArgs};
+use super::args::SendArgs;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::library::offer::Offer;
@@ -18,20 +18,6 @@ use lanradio_sys::random;
 const MAX_NAMED: usize = 3;
 /// A sender watches at most this many folders, each on a thread. With more, it offers their files instead.
 const MAX_WATCHED: usize = 32;
-
-/// The paths of all music that `command` sends or offers, with one folder in each value of `--library`.
-pub(super) fn paths_mut(command: &mut Command) -> Vec<&mut PathBuf> {
-    let (library, sent) = match command {
-        Command::Listen(args) => (&mut args.offer.library, Vec::new()),
-        Command::Send(args) => {
-            let sent = args.files.iter_mut().chain(&mut args.order.fallback);
-            (&mut args.offer.library, sent.collect())
-        }
-        _ => return Vec::new(),
-    };
-    *library = split_library(library);
-    library.iter_mut().chain(sent).collect()
-}
 
 /// The folders of `--library`. One that is missing gets only a warning, because its disk may be mounted later.
 pub(super) fn library_folders(
@@ -56,7 +42,7 @@ pub(super) fn library_folders(
 }
 
 /// The folders that the values of `--library` list. A variable or a setting has one value, which may list several as PATH does.
-fn split_library(words: &[PathBuf]) -> Vec<PathBuf> {
+pub(super) fn split_library(words: &[PathBuf]) -> Vec<PathBuf> {
     let split = |word: &PathBuf| {
         if mirror::readable(word).exists() {
             vec![word.clone()]

@@ -248,7 +248,7 @@ fn with_home(flag: &Arg, value: &str) -> OsString {
 mod tests {
     use clap::CommandFactory;
 
-    use super::super::args::Cli;
+    use super::super::commands::Cli;
     use super::*;
 
     /// The values of the flag with this id, with these files and this command line.

@@ -206,7 +206,7 @@ mod tests {
     use clap::CommandFactory;
 
     use super::*;
-    use crate::cli::args::Cli;
+    use crate::cli::commands::Cli;
 
     fn read(line: &[&str]) -> Vec<OsString> {
         let typed = std::iter::once("lanradio").chain(line.iter().copied());

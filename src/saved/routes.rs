@@ -24,7 +24,7 @@ use crate::site::request::{EditSite, ForwardQuery, GetSaved};
 use crate::site::routes::station_name;
 use crate::sources::radio::Reach;
 use crate::station::request::GetQueue;
-use crate::station::routes::QUEUE;
+use crate::station::routes::reading::QUEUE;
 use crate::station::songs::{Selection, SongState};
 use lanradio_catalog::{AlbumId, SongId};
 use lanradio_core::site::{Edit, MAX_PLAYLIST_SONGS, Saved, SavedEdit};

@@ -11,7 +11,7 @@ use crate::cli::values;
 use crate::sources::live::sample_format::SampleFormat;
 use lanradio_core::clips::Address;
 
-pub(super) const ANNOUNCE_EXAMPLES: &str = "\
+pub(in crate::cli) const ANNOUNCE_EXAMPLES: &str = "\
 Examples:
   lanradio announce --chime closing.mp3    a recording of up to a minute
   lanradio announce --input                speak, then press Ctrl-C

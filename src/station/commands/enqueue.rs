@@ -6,7 +6,8 @@ use crate::error::AppError;
 use crate::library::commands::with_library_advice;
 use crate::library::request::{Added, Choice, EnqueueBody, When};
 use crate::station::participant::Place;
-use crate::station::routes::{ENQUEUE_AT, QUEUE_AT, UNDO_AT, UndoBody};
+use crate::station::routes::enqueue::{ENQUEUE_AT, UNDO_AT, UndoBody};
+use crate::station::routes::remote::QUEUE_AT;
 use crate::station::songs::Selection;
 use lanradio_sys::terminal::sanitize;
 

@@ -9,7 +9,7 @@ use crate::monitor::status::{STATUS, StatusQuery};
 use crate::monitor::table::{TITLES, table};
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
-use crate::station::routes::{DISMISS, DismissQuery, STOP};
+use crate::station::routes::reading::{DISMISS, DismissQuery, STOP};
 use lanradio_sys::sockets::Join;
 
 /// The output format of `status`.

@@ -10,7 +10,7 @@ use crate::error::AppError;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::station::news::Rooms;
-use crate::station::routes::ROOMS;
+use crate::station::routes::reading::ROOMS;
 use lanradio_sys::sockets::{Join, ports};
 use lanradio_wire::at_port;
 use lanradio_wire::keys::Password;

@@ -14,7 +14,7 @@ use crate::network::target::Target;
 use crate::site;
 use crate::site::report::{Report, Room};
 use crate::site::routes::SiteBody;
-use crate::station::routes::{COMMAND, CommandBody};
+use crate::station::routes::commands::{COMMAND, CommandBody};
 use lanradio_core::site::has_id;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;

@@ -1,16 +1,20 @@
 //! Queue and volume commands: `POST /api/v1/NAME`, with the arguments as a JSON body.
 
+use axum::Router;
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::HeaderMap;
+use axum::routing::post;
 use serde::{Deserialize, Serialize};
 
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
 use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::client::Client;
 use crate::api::http::response::HttpResult;
 use crate::api::http::response::json;
+use crate::api::request::Done;
 use crate::api::volume::VolumeFields;
 use crate::station::request::{ChangeQueue, ChangeVolume};
 use crate::station::songs::track_id;
@@ -24,6 +28,14 @@ use lanradio_wire::room::VolumeChange;
 const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
 /// The names of the commands.
 pub(super) const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
+
+/// Changes the queue or a volume.
+pub(crate) const COMMAND: Endpoint<CommandBody, Done> =
+    Endpoint::new(Form::Command, "/api/v1/{command}", Timeout::Ordinary);
+
+pub(super) fn routes() -> Router {
+    Router::new().route(&COMMAND.path, post(command))
+}
 
 /// The JSON body of a command.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -68,7 +80,7 @@ impl From<VolumeChange> for CommandBody {
 }
 
 /// `POST /api/v1/{command}`.
-pub(super) async fn command(
+async fn command(
     client: Client,
     Path(name): Path<String>,
     headers: HeaderMap,

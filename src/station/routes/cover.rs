@@ -1,9 +1,11 @@
 //! Artwork of a song: `GET /api/v1/songs/{id}/cover`.
 
+use axum::Router;
 use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::header;
 use axum::response::IntoResponse;
+use axum::routing::get;
 
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
@@ -12,8 +14,12 @@ use crate::api::http::response::{HttpResult, content};
 use crate::station::request::GetCover;
 use crate::station::songs::track_id;
 
+pub(super) fn routes() -> Router {
+    Router::new().route("/api/v1/songs/{id}/cover", get(cover))
+}
+
 /// A song's picture never changes, so browsers may cache it.
-pub(super) async fn cover(client: Client, Path(song): Path<String>) -> HttpResult {
+async fn cover(client: Client, Path(song): Path<String>) -> HttpResult {
     let why = "a song id has 32 hexadecimal digits; GET /api/v1/queue lists the ids";
     let song = track_id(&song).ok_or_else(|| RequestError::new(ErrorCode::NoArtwork, why))?;
     let picture = client.call(GetCover(song)).await?;

@@ -1,11 +1,14 @@
 //! The routes that play from the library, and undo removals.
 
+use axum::Router;
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::HeaderMap;
+use axum::routing::post;
 use serde::{Deserialize, Serialize};
 
 use super::remote::forward_command;
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
 use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
@@ -17,6 +20,27 @@ use crate::site::routes::station_name;
 use crate::station::songs::track_id;
 use lanradio_core::station::queue::EntryId;
 
+/// Adds music from the library to any station.
+pub(crate) const ENQUEUE_AT: Endpoint<EnqueueBody, Added> = Endpoint::new(
+    Form::Command,
+    "/api/v1/stations/{station}/enqueue",
+    Timeout::Ordinary,
+);
+/// Puts back the songs that any station removed last.
+pub(crate) const UNDO_AT: Endpoint<UndoBody, Added> = Endpoint::new(
+    Form::Command,
+    "/api/v1/stations/{station}/undo",
+    Timeout::Ordinary,
+);
+
+pub(super) fn routes() -> Router {
+    Router::new()
+        .route("/api/v1/enqueue", post(here))
+        .route("/api/v1/undo", post(undo))
+        .route(&ENQUEUE_AT.path, post(at_station))
+        .route(&UNDO_AT.path, post(undo_at_station))
+}
+
 /// The body of `undo`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -25,13 +49,13 @@ pub(crate) struct UndoBody {
 }
 
 /// `POST /api/v1/enqueue`.
-pub(super) async fn here(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+async fn here(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
     let given = arguments(&client, &headers, body, client.shared.limits.body_bytes).await?;
     Ok(json(&Added::from(client.call(to_request(given)?).await?)))
 }
 
 /// `POST /api/v1/stations/{station}/enqueue`.
-pub(super) async fn at_station(
+async fn at_station(
     client: Client,
     Path(station): Path<String>,
     headers: HeaderMap,
@@ -46,14 +70,14 @@ pub(super) async fn at_station(
 }
 
 /// `POST /api/v1/undo`.
-pub(super) async fn undo(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+async fn undo(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
     let UndoBody { id } = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
     let number = command_number(id.as_deref())?;
     Ok(json(&Added::from(client.call(Undo { number }).await?)))
 }
 
 /// `POST /api/v1/stations/{station}/undo`.
-pub(super) async fn undo_at_station(
+async fn undo_at_station(
     client: Client,
     Path(station): Path<String>,
     headers: HeaderMap,

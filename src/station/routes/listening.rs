@@ -1,7 +1,9 @@
 //! The routes by which the web page plays in sync: it fetches packets ahead of time, and reads the station clock.
 
+use axum::Router;
 use axum::extract::Query;
 use axum::response::IntoResponse;
+use axum::routing::get;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -11,8 +13,14 @@ use crate::api::http::response::{BLOCKS, HttpResult, NO_STORE, content, json};
 use crate::station::request::GetOnAir;
 use lanradio_wire::{Slot, StationId};
 
+pub(super) fn routes() -> Router {
+    Router::new()
+        .route("/api/v1/time", get(time))
+        .route("/api/v1/sound", get(sound))
+}
+
 /// `GET /api/v1/time`.
-pub(super) async fn time(client: Client) -> HttpResult {
+async fn time(client: Client) -> HttpResult {
     let on_air = client
         .call(GetOnAir::default())
         .await?
@@ -22,14 +30,14 @@ pub(super) async fn time(client: Client) -> HttpResult {
 }
 
 #[derive(Deserialize)]
-pub(super) struct SoundQuery {
+struct SoundQuery {
     station: Option<String>,
     from: Option<u64>,
 }
 
 /// `GET /api/v1/sound?station=ID&from=SLOT`. The response is big-endian: station (u32), plan (u32), first slot (u64), and then each packet
 /// prefixed with its length (u16).
-pub(super) async fn sound(client: Client, Query(query): Query<SoundQuery>) -> HttpResult {
+async fn sound(client: Client, Query(query): Query<SoundQuery>) -> HttpResult {
     let station = query
         .station
         .and_then(|id| u32::from_str_radix(&id, 16).ok())

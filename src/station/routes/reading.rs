@@ -2,18 +2,23 @@
 
 use std::sync::atomic::Ordering;
 
+use axum::Router;
 use axum::body::Body;
 use axum::extract::{Path, Query};
+use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 
 use crate::api::code::ErrorCode;
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body::{self, Unread};
 use crate::api::http::client::Client;
 use crate::api::http::response::json;
 use crate::api::http::response::{BLOCKS, HttpResult, content, long_json};
 use crate::monitor::metrics;
+use crate::monitor::status::STATUS;
 use crate::monitor::status::StatusQuery;
+use crate::station::news::{Queue, Rooms};
 use crate::station::request::{
     Dismiss, GetMetrics, GetPlan, GetProgramme, GetQueue, GetRooms, GetStatus, Propose, Stop,
 };
@@ -22,6 +27,38 @@ use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_wire::PlanDigest;
 
+/// Ends the music in every room.
+pub(crate) const STOP: Endpoint<(), Stopped> =
+    Endpoint::new(Form::Post, "/stop", Timeout::Ordinary);
+/// Takes listeners off the list of missing ones.
+pub(crate) const DISMISS: Endpoint<DismissQuery, Dismissed> =
+    Endpoint::new(Form::Post, "/dismiss", Timeout::Ordinary);
+/// The queue of the node's own station.
+pub(crate) const QUEUE: Endpoint<Selection, Queue> =
+    Endpoint::new(Form::Get, "/api/v1/queue", Timeout::Ordinary);
+/// The station's computers.
+pub(crate) const ROOMS: Endpoint<(), Rooms> =
+    Endpoint::new(Form::Get, "/api/v1/rooms", Timeout::Ordinary);
+
+pub(super) fn routes() -> Router {
+    Router::new()
+        .route(&STATUS.path, get(status))
+        .route("/metrics", get(metrics))
+        .route(&STOP.path, post(stop))
+        .route(&DISMISS.path, post(dismiss))
+        .route(
+            "/programme",
+            get(programme).post(|client, body| propose(client, ProposalFormat::Released, body)),
+        )
+        .route(
+            "/queue",
+            post(|client, body| propose(client, ProposalFormat::Current, body)),
+        )
+        .route("/plan/{digest}", get(plan))
+        .route(&QUEUE.path, get(queue))
+        .route(&ROOMS.path, get(rooms))
+}
+
 /// The query of `POST /dismiss`.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct DismissQuery {
@@ -29,7 +66,7 @@ pub(crate) struct DismissQuery {
 }
 
 #[derive(Deserialize)]
-pub(super) struct PlanQuery {
+struct PlanQuery {
     queue: Option<String>,
 }
 
@@ -52,48 +89,45 @@ struct Accepted {
 }
 
 /// `GET /status`.
-pub(super) async fn status(
-    client: Client,
-    Query(StatusQuery { limit }): Query<StatusQuery>,
-) -> HttpResult {
+async fn status(client: Client, Query(StatusQuery { limit }): Query<StatusQuery>) -> HttpResult {
     Ok(long_json(client.call(GetStatus { limit }).await?).await)
 }
 
 /// `GET /programme`.
-pub(super) async fn programme(client: Client) -> HttpResult {
+async fn programme(client: Client) -> HttpResult {
     Ok(long_json(client.call(GetProgramme).await?).await)
 }
 
 /// `GET /api/v1/queue`.
-pub(super) async fn queue(client: Client, Query(selection): Query<Selection>) -> HttpResult {
+async fn queue(client: Client, Query(selection): Query<Selection>) -> HttpResult {
     let queue = client.call(GetQueue).await?;
     Ok(long_json(queue.to_json(&selection, queue.at)).await)
 }
 
 /// `GET /api/v1/rooms`.
-pub(super) async fn rooms(client: Client) -> HttpResult {
+async fn rooms(client: Client) -> HttpResult {
     client.call_for_json(GetRooms).await
 }
 
 /// `GET /metrics`.
-pub(super) async fn metrics(client: Client) -> HttpResult {
+async fn metrics(client: Client) -> HttpResult {
     Ok(content(metrics::KIND, client.call(GetMetrics).await?))
 }
 
 /// `POST /stop`.
-pub(super) async fn stop(client: Client) -> HttpResult {
+async fn stop(client: Client) -> HttpResult {
     client.call(Stop).await?;
     Ok(json(&Stopped { stopped: true }))
 }
 
 /// `POST /dismiss`.
-pub(super) async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
+async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
     let names = client.call(Dismiss(query.name)).await?;
     Ok(json(&Dismissed { dismissed: names }))
 }
 
 /// `GET /plan/{digest}`.
-pub(super) async fn plan(
+async fn plan(
     client: Client,
     Path(digest): Path<String>,
     Query(query): Query<PlanQuery>,
@@ -112,7 +146,7 @@ pub(super) async fn plan(
 }
 
 /// `POST /queue` and `POST /programme`.
-pub(super) async fn propose(client: Client, format: ProposalFormat, body: Body) -> HttpResult {
+async fn propose(client: Client, format: ProposalFormat, body: Body) -> HttpResult {
     let limits = client.shared.limits;
     let error = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await {
         Ok(Ok(bytes)) => {

@@ -1,19 +1,37 @@
 //! The routes that reach any station through this node.
 
+use axum::Router;
 use axum::body::Body;
 use axum::extract::{Path, RawQuery};
 use axum::http::HeaderMap;
+use axum::routing::{get, post};
 
 use super::commands;
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body::{MAX_COMMAND_BYTES, json_body};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, JSON, content};
 use crate::site::request::{ForwardCommand, ForwardQuery};
 use crate::site::routes::station_name;
+use crate::station::news::Queue;
+use crate::station::songs::Selection;
+
+/// The queue of any station.
+pub(crate) const QUEUE_AT: Endpoint<Selection, Queue> = Endpoint::new(
+    Form::Get,
+    "/api/v1/stations/{station}/queue",
+    Timeout::Ordinary,
+);
+
+pub(super) fn routes() -> Router {
+    Router::new()
+        .route(&QUEUE_AT.path, get(queue))
+        .route("/api/v1/stations/{station}/{command}", post(command))
+}
 
 /// `GET /api/v1/stations/{station}/queue`.
-pub(super) async fn queue(
+async fn queue(
     client: Client,
     Path(station): Path<String>,
     RawQuery(query): RawQuery,
@@ -26,7 +44,7 @@ pub(super) async fn queue(
 }
 
 /// `POST /api/v1/stations/{station}/{command}`.
-pub(super) async fn command(
+async fn command(
     client: Client,
     Path((station, name)): Path<(String, String)>,
     headers: HeaderMap,

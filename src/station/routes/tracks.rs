@@ -4,9 +4,11 @@
 
 use std::time::Duration;
 
+use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query};
+use axum::routing::get;
 use serde::Deserialize;
 
 use crate::api::code::ErrorCode;
@@ -22,8 +24,12 @@ use lanradio_wire::block::Block;
 /// The interval at which a growing track is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
+pub(super) fn routes() -> Router {
+    Router::new().route("/tracks/{id}", get(track))
+}
+
 #[derive(Deserialize)]
-pub(super) struct TrackQuery {
+struct TrackQuery {
     #[serde(default)]
     from: u64,
     /// If present, only the frames that exist now are sent, without waiting for more.
@@ -31,7 +37,7 @@ pub(super) struct TrackQuery {
 }
 
 /// `GET /tracks/{id}` and `GET /tracks/{id}.opus`.
-pub(super) async fn track(
+async fn track(
     client: Client,
     Path(name): Path<String>,
     query: Result<Query<TrackQuery>, QueryRejection>,

@@ -7,10 +7,12 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::Router;
 use axum::body::{Body, BodyDataStream, Bytes};
 use axum::extract::{Path, Query};
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
+use axum::routing::{post, put};
 use futures_util::{StreamExt, stream};
 use serde::Deserialize;
 use tokio::sync::OwnedSemaphorePermit;
@@ -21,6 +23,7 @@ use crate::api::error::RequestError;
 use crate::api::http::body::check_upload;
 use crate::api::http::client::Client;
 use crate::api::http::limits::Limits;
+use crate::api::http::response::no_such_path;
 use crate::api::http::response::{HttpResult, content, refused};
 use crate::sources::upload::spool::{Spool, SpoolError};
 use crate::sources::upload::uploads::{Place, Progress, Upload};
@@ -40,17 +43,24 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3_600);
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const DRAIN_BYTES: usize = 64 << 20;
 
+pub(super) fn routes() -> Router {
+    Router::new()
+        .route("/api/v1/songs", post(upload))
+        .route("/api/v1/songs/{name}", put(upload))
+        .route("/{name}", put(upload).fallback(no_such_path))
+}
+
 /// The query parameters of an upload.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-pub(super) struct UploadQuery {
+struct UploadQuery {
     name: String,
     next: Option<String>,
     before: Option<String>,
 }
 
 /// `POST /api/v1/songs?name=NAME`, or `PUT` with the name at the end of the path.
-pub(super) async fn upload(
+async fn upload(
     client: Client,
     name: Option<Path<String>>,
     Query(query): Query<UploadQuery>,

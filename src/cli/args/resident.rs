@@ -1,0 +1,56 @@
+//! The flags of a resident node.
+
+use clap::{Args, ValueEnum};
+
+use crate::cli::values;
+use lanradio_wire::site::time::Source;
+
+/// The flags that make `send` or `listen` a permanent part of the building.
+#[derive(Debug, Args)]
+pub struct ResidentArgs {
+    /// Store the rooms, the queue and the songs on this computer, and resume after a power cut.
+    #[arg(long, env = "LANRADIO_RESIDENT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub resident: bool,
+    /// Disk space for a resident's songs (default: 2GiB, and at most a quarter of the free space).
+    #[arg(long, env = "LANRADIO_DISK_CACHE", value_name = "SIZE", value_parser = disk_cache, hide_short_help = true)]
+    pub disk_cache: Option<u64>,
+    /// Whether the timetable may use this computer's clock; auto trusts network time, a battery clock and a virtual machine.
+    #[arg(
+        long,
+        env = "LANRADIO_CLOCK",
+        value_name = "TRUST",
+        default_value = "auto",
+        ignore_case = true,
+        hide_short_help = true
+    )]
+    pub clock: ClockTrust,
+}
+
+/// The values of `--clock`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum ClockTrust {
+    /// Find out.
+    Auto,
+    /// Count it as a battery clock, if it shows 2026 or later.
+    Trusted,
+    /// Take the time from other computers only.
+    Untrusted,
+}
+
+impl ClockTrust {
+    /// The clock source that this value forces, or `None` if the source is to be detected.
+    pub fn source(self) -> Option<Source> {
+        match self {
+            ClockTrust::Auto => None,
+            ClockTrust::Trusted => Some(Source::Battery),
+            ClockTrust::Untrusted => Some(Source::Untrusted),
+        }
+    }
+}
+
+fn disk_cache(text: &str) -> Result<u64, String> {
+    match text {
+        "0" | "off" => Ok(0),
+        size => values::size(size),
+    }
+}
