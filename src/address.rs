@@ -171,7 +171,7 @@ impl Address {
 }
 
 /// A command-line argument as text, if it is an HTTP or HTTPS address.
-pub fn address_of(word: &Path) -> Option<&str> {
+pub(crate) fn address_of(word: &Path) -> Option<&str> {
     let (scheme, _) = word.to_str()?.split_once("://")?;
     word.to_str().filter(|_| {
         ["http", "https"]

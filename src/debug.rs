@@ -114,7 +114,8 @@ fn before_both_wraps(station: StationId, frames: u16) -> Option<FrameIndex> {
         .map(FrameIndex)
 }
 
-#[cfg(all(test, debug_assertions))]
+#[cfg(test)]
+#[cfg(debug_assertions)]
 mod tests {
     use super::*;
     use lanradio_wire::Slot;

@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use super::args::SendArgs;
+use crate::address::address_of;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::library::offer::Offer;
 use crate::sources::encoder::is_stdin;
 use crate::sources::files::{mirror, music_files};
 use crate::sources::item::Item;
-use crate::sources::radio::address_of;
 use crate::station::music_source::MAX_FALLBACK;
 use lanradio_core::station::random::Random;
 use lanradio_sys::random;

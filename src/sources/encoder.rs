@@ -15,11 +15,10 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
-use crate::address::shown;
+use crate::address::{address_of, shown};
 use crate::sources::ffmpeg::{self, OpenError, Trust};
 use crate::sources::files::artwork;
 use crate::sources::item::{Item, Located, Lookup, Stream};
-use crate::sources::radio::address_of;
 use lanradio_core::station::queue::Label;
 use lanradio_media::opus::EncoderConfig;
 use lanradio_media::picture::Picture;

@@ -19,7 +19,6 @@ mod stream;
 pub(crate) mod title;
 mod tuner;
 
-pub use crate::address::address_of;
 pub(crate) use error::RadioError;
 pub use reach::Reach;
 pub(crate) use stream::{Label, Listener, StreamEvent};

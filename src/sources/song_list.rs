@@ -10,9 +10,9 @@ use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 use super::album::AlbumPlace;
 use super::encoder::{is_stdin, label_of, name, open_item, stem};
 use super::item::Item;
+use crate::address::address_of;
 use crate::error::AppError;
 use crate::sources::files::origin::Origins;
-use crate::sources::radio;
 use lanradio_core::station::queue::{EntryId, Label, SourceId};
 use lanradio_media::SAMPLE_RATE;
 use lanradio_media::source::Source;
@@ -144,7 +144,7 @@ impl Scanner {
         let mut source = None;
         let mut missing = None;
         let mut place = None;
-        let label = if radio::address_of(&item.path).is_some() {
+        let label = if address_of(&item.path).is_some() {
             // A radio that plays once counts as played when its sender is gone, so recognising it would keep it from returning.
             let origins = self
                 .origins

@@ -10,10 +10,10 @@ use std::rc::Rc;
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, TrySendError, bounded, unbounded};
 
+use crate::address::address_of;
 use crate::error::AppError;
 use crate::sources::encoder::{Encoded, Encoder, Encoding, Next};
 use crate::sources::item::Item;
-use crate::sources::radio::address_of;
 use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::voice::Voice;
 use crate::sources::workers::Workers;

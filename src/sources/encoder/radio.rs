@@ -14,8 +14,7 @@ use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use super::{Encoded, Encoding};
 use crate::address::shown;
-use crate::sources::ffmpeg;
-use crate::sources::ffmpeg::OpenError;
+use crate::sources::ffmpeg::{self, OpenError};
 use crate::sources::item::Item;
 use crate::sources::radio::{Label, Listener, RadioError, StreamEvent, Tuned, Tuner};
 use lanradio_media::source::SourceError;

@@ -5,10 +5,10 @@
 
 use super::MusicSource;
 use super::radio::{CONNECTS_AHEAD, Freshness, has_turn_soon};
+use crate::address::address_of;
 use crate::error::AppError;
 use crate::sources::encoder::{Encoder, Encoding, Next, Title};
 use crate::sources::item::Item;
-use crate::sources::radio::address_of;
 use crate::station::member::{Member, library_song};
 use lanradio_core::station::queue::EntryId;
 use lanradio_core::station::supplier::Job;

@@ -14,11 +14,11 @@ use percent_encoding::percent_decode_str;
 
 use super::listings::{Listings, Step, TAIL_NAMES};
 use super::words::{lacks_scheme, path_of_file_url, percent_decoded};
+use crate::address::address_of;
 use crate::error::music::MusicError;
 use crate::sources::files::names::{has_scheme, in_home};
 use crate::sources::files::playlists::Entry;
 use crate::sources::item::Item;
-use crate::sources::radio::address_of;
 use lanradio_media::text::decode;
 use lanradio_sys::system::files::path_of;
 

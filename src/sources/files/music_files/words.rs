@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use percent_encoding::percent_decode_str;
 
+use crate::address::address_of;
 use crate::error::music::MusicError;
 use crate::sources::files::names::{has_scheme, in_home};
-use crate::sources::radio::address_of;
 use lanradio_sys::system::files::path_of;
 
 /// Top-level domains that mark a bare `example.org` as a host, because no audio file ends in them.
