@@ -130,7 +130,7 @@ pub(super) enum Action {
     /// A command of the API, and the body of each call.
     Edit(Endpoint<SavedBody, Edited>, Vec<SavedBody>),
     /// The body of `enqueue`, without `when`.
-    Play(EnqueueBody),
+    Play(Box<EnqueueBody>),
 }
 
 /// Translates the arguments of `playlist` into an action. The error is a usage message.
@@ -154,7 +154,7 @@ pub(super) fn playlist_action(args: &PlaylistArgs) -> Result<Action, String> {
     };
     Ok(match (what, &args.values[..]) {
         (List | Show, []) => Action::Show(name.clone()),
-        (Play, []) => Action::Play(EnqueueBody {
+        (Play, []) => play(EnqueueBody {
             shuffle: args.shuffle,
             repeat: args.r#loop,
             ..Choice::Playlist(name.clone()).into()
@@ -221,8 +221,8 @@ pub(super) fn radio_action(args: &RadioArgs) -> Result<Action, String> {
         }
         (Add, ..) => return Err("give a name and an address, as in lanradio radio add Jazz https://example.org/jazz.mp3".into()),
         (Remove, Some(name), None) => Action::Edit(EDIT_RADIO.command("delete"), vec![named(name)]),
-        (Play, Some(name), None) if name.contains("://") => Action::Play(Choice::Address(name.clone()).into()),
-        (Play, Some(name), None) => Action::Play(Choice::Radio(name.clone()).into()),
+        (Play, Some(name), None) if name.contains("://") => play(Choice::Address(name.clone()).into()),
+        (Play, Some(name), None) => play(Choice::Radio(name.clone()).into()),
         (Remove | Play, ..) => return Err("give the name of one radio; put a name with spaces in quotes".into()),
     })
 }
@@ -251,6 +251,10 @@ pub(super) fn run(
             enqueue::run(client, &body).map(|()| String::new())
         }
     }
+}
+
+fn play(body: EnqueueBody) -> Action {
+    Action::Play(Box::new(body))
 }
 
 fn named(name: &str) -> SavedBody {
