@@ -9,6 +9,41 @@ use std::time::Duration;
 use lanradio_sys::random::RandomError;
 use lanradio_wire::{FrameIndex, StationId};
 
+/// A rule of the site that the simulation breaks on purpose, to show that an invariant notices.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Flaw {
+    /// An alarm that was only read from the disk counts as one that the node has witnessed.
+    RestoredAlarmIsLive,
+    /// Edits carry no time, so the busier side wins.
+    EditsHaveNoTime,
+    /// Two leaders of one station ignore each other's claims, and with them the number of rooms.
+    ClaimsAreIgnored,
+    /// After a power cut, a resident does not read its stored queue.
+    QueueIsForgotten,
+    /// Hardware clocks do not vote.
+    HardwareClockIsUntrusted,
+    /// Any node that founds a station yields to a neighbour with a passphrase.
+    RoomYieldsToNeighbour,
+}
+
+#[cfg(test)]
+thread_local! {
+    /// The flaw of all nodes that this thread simulates.
+    pub(crate) static FLAW: std::cell::Cell<Option<Flaw>> = const { std::cell::Cell::new(None) };
+}
+
+/// Always false outside the unit tests.
+#[cfg(not(test))]
+pub(crate) const fn has_flaw(_: Flaw) -> bool {
+    false
+}
+
+/// Whether the simulation on this thread has this flaw.
+#[cfg(test)]
+pub(crate) fn has_flaw(flaw: Flaw) -> bool {
+    FLAW.get() == Some(flaw)
+}
+
 /// Returns a random id for a new station, and its first frame index.
 ///
 /// # Errors

@@ -80,7 +80,7 @@ impl Advertiser {
 
     /// Lists and announces the station when due, if this node leads it. Withdraws the listing when the station ends.
     fn list(&mut self, session: &mut Session<impl Platform>, engine: &Engine) {
-        let node = &engine.node;
+        let node = engine.node();
         let now = session.now();
         if !matches!(node.state(), Some(State::Playing | State::Idle)) {
             // After a handover the station continues, and the successor announces it.
@@ -118,7 +118,7 @@ pub(crate) fn pass_contacts(session: &mut Session<impl Platform>, engine: &mut E
     }
     while let Some(asker) = session.poll_asker() {
         // Only the leader handles requests to stop the music, so other nodes skip this check and its system call.
-        if engine.node.term().is_some() && session.system.is_neighbour(asker) {
+        if engine.node().term().is_some() && session.system.is_neighbour(asker) {
             engine.note_asker(asker, now);
         }
     }
@@ -136,7 +136,7 @@ pub(crate) fn station_name<'a>(session: &'a Session<impl Platform>, node: &Node)
 }
 
 fn listing(session: &Session<impl Platform>, engine: &Engine) -> Listing {
-    let node = &engine.node;
+    let node = engine.node();
     let (title, artist) = node
         .playing()
         .map(|song| (song.title, song.artist))
@@ -155,7 +155,7 @@ fn listing(session: &Session<impl Platform>, engine: &Engine) -> Listing {
 }
 
 fn activity(session: &Session<impl Platform>, engine: &Engine, is_off: bool) -> Activity {
-    let node = &engine.node;
+    let node = engine.node();
     let awaits_quorum = node.awaits_quorum();
     if awaits_quorum || matches!(node.state(), Some(State::Playing | State::Idle)) {
         return Activity::Leading {

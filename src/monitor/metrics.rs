@@ -75,7 +75,7 @@ impl BellCounts {
 
 /// Formats all metrics of the station. Some exist even while nothing is on air.
 pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant) -> String {
-    let node = &engine.node;
+    let node = engine.node();
     let mut out = String::new();
     let term = node.followed_term();
     for (name, help, value) in [
@@ -112,7 +112,7 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
         (
             "listeners_missing",
             "Number of listeners that are missing or silent.",
-            engine.attendance.missing(now).count() as f64,
+            engine.attendance().missing(now).count() as f64,
         ),
         (
             "frames_sent_total",
@@ -150,7 +150,7 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
         rejected,
     );
     let missing = engine
-        .attendance
+        .attendance()
         .missing(now)
         .map(|one| (label("name", &one.name), one.for_s.into()));
     family(

@@ -90,7 +90,7 @@ impl Relays {
     pub(crate) fn end(&self, session: &mut Session, member: &Member, console: &mut dyn Console) {
         for own in member
             .engine
-            .relays
+            .relays()
             .own()
             .filter(|own| own.origin == own.node)
         {
@@ -118,14 +118,15 @@ impl Relays {
     ) -> Result<(), AppError> {
         let now = session.now();
         self.connections.retain(|name, connection| {
-            connection.origin.is_some() || member.engine.relays.own().any(|own| own.mount == *name)
+            connection.origin.is_some()
+                || member.engine.relays().own().any(|own| own.mount == *name)
         });
         for (name, connection) in &mut self.connections {
             let Ok(state) = connection.states.try_recv() else {
                 continue;
             };
             connection.report(&state, member)?;
-            let relays = &mut member.engine.relays;
+            let relays = member.engine.relays_mut();
             match (&connection.origin, state) {
                 // Replace the standbys' password only once the server has accepted this one.
                 (Some(own), State::Connected | State::Taken) => relays.begin(own.clone(), now),
@@ -135,7 +136,7 @@ impl Relays {
                 _ => {}
             }
         }
-        let relays = &mut member.engine.relays;
+        let relays = member.engine.relays_mut();
         for (name, Connection { mount, .. }) in &self.connections {
             relays.retarget(*name, |origin| target_of(mount, origin, session));
         }

@@ -8,10 +8,11 @@ use std::time::Duration;
 use super::queue_files;
 use super::song_cache::SongCache;
 use super::song_files::{self, SongDone, SongJob};
+use crate::debug::{Flaw, has_flaw};
 use crate::storage::{Lane, Storage};
+use lanradio_core::engine::Engine;
 use lanradio_core::resume::{self, Done, History, Resumer, SiteView};
 use lanradio_core::site::{Destination, Site};
-use lanradio_core::station::Node;
 use lanradio_media::library::Library;
 use lanradio_sys::thread::ThreadError;
 use lanradio_wire::NodeId;
@@ -86,6 +87,9 @@ impl ResidentService {
 
     /// Handles another node's offer to resume a station, or its claim to one.
     pub(crate) fn handle_message(&mut self, process: NodeId, message: &Message, now: Instant) {
+        if matches!(message, Message::Claim { .. }) && has_flaw(Flaw::ClaimsAreIgnored) {
+            return;
+        }
         if let Some(resumer) = &mut self.resumer {
             resumer.handle_message(process, message, now);
         }
@@ -95,19 +99,19 @@ impl ResidentService {
     pub(crate) fn handle_timeout(
         &mut self,
         station: Option<&str>,
-        node: &mut Node,
+        engine: &mut Engine,
         site: &mut Site,
         now: Instant,
     ) {
         if self.resumer.as_ref().map(Resumer::name) != station {
-            self.handle_leave(node, site, now);
-            let is_resident = self.disk.is_some();
+            self.handle_leave(engine, site, now);
+            let is_resident = self.disk.is_some() && !has_flaw(Flaw::QueueIsForgotten);
             self.resumer = station.map(|name| Resumer::new(name, site.process(), is_resident, now));
         }
-        self.take_queue_results(node, now);
+        self.take_queue_results(engine, now);
         let view = self.view(site, now);
         if let Some(resumer) = &mut self.resumer {
-            resumer.advance(node, view, now);
+            engine.advance_resumer(resumer, view, now);
         }
         self.flush_resumer(site, now);
     }
@@ -117,7 +121,7 @@ impl ResidentService {
     pub(crate) fn exchange_songs(
         &mut self,
         cache: &mut Option<SongCache>,
-        node: &mut Node,
+        engine: &mut Engine,
         library: &mut Library,
         kept_bytes: u64,
         now: Instant,
@@ -130,9 +134,9 @@ impl ResidentService {
             cache.handle_written(result, now);
         }
         if let Some(result) = disk.song_reads.poll(now) {
-            cache.handle_read(result, node, library);
+            cache.handle_read(result, engine, library);
         }
-        cache.advance(node, library, kept_bytes, now);
+        cache.advance(engine, library, kept_bytes, now);
         if let Some(trouble) = cache.poll_error() {
             disk.storage.report(&trouble, now);
         }
@@ -147,10 +151,10 @@ impl ResidentService {
     }
 
     /// Stores the last position, because the node is leaving its station.
-    pub(crate) fn handle_leave(&mut self, node: &mut Node, site: &mut Site, now: Instant) {
+    pub(crate) fn handle_leave(&mut self, engine: &mut Engine, site: &mut Site, now: Instant) {
         let view = self.view(site, now);
         if let Some(resumer) = &mut self.resumer {
-            resumer.handle_leave(node, view);
+            engine.release_resumer(resumer, view);
         }
         self.flush_resumer(site, now);
         self.resumer = None;
@@ -203,7 +207,7 @@ impl ResidentService {
             .0
     }
 
-    fn take_queue_results(&mut self, node: &mut Node, now: Instant) {
+    fn take_queue_results(&mut self, engine: &mut Engine, now: Instant) {
         let Some(disk) = &mut self.disk else {
             return;
         };
@@ -216,7 +220,7 @@ impl ResidentService {
             match (disk.outdated.checked_sub(1), &mut self.resumer) {
                 (Some(outdated), _) => disk.outdated = outdated,
                 (None, Some(resumer)) => {
-                    resumer.handle_disk(done, node, now);
+                    engine.handle_resumer_disk(resumer, done, now);
                 }
                 (None, None) => {}
             }

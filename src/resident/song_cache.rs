@@ -22,6 +22,7 @@ use super::song_files::{MAX_SONG_BYTES, SongDone, SongJob, SongKey, SongName};
 use crate::storage::StorageError;
 use catalogue::Catalogue;
 use index::Index;
+use lanradio_core::engine::Engine;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{EntryId, SharedEntry, SourceId, Stamp};
 use lanradio_media::library::Library;
@@ -109,7 +110,7 @@ impl SongCache {
     /// stay in memory while the library holds no more than `kept_bytes`.
     pub(crate) fn advance(
         &mut self,
-        node: &mut Node,
+        engine: &mut Engine,
         library: &mut Library,
         kept_bytes: u64,
         now: Instant,
@@ -122,12 +123,12 @@ impl SongCache {
             self.jobs.push_back(SongJob::List);
         }
         self.copy(library);
-        if self.listing_since.is_some() || !node.plan().has_whole_queue() {
+        if self.listing_since.is_some() || !engine.node().plan().has_whole_queue() {
             self.catalogue = Catalogue::default();
             return;
         }
-        let has_searched = self.catalogue.advance(node, &self.index);
-        let stamp = node.plan().queue().stamp();
+        let has_searched = self.catalogue.advance(engine.node(), &self.index);
+        let stamp = engine.node().plan().queue().stamp();
         let is_due = self
             .last_review
             .is_none_or(|(seen, at)| seen != stamp || now >= at);
@@ -135,24 +136,24 @@ impl SongCache {
             return;
         }
         self.last_review = Some((stamp, now + REVIEW_EVERY));
-        for entry in node.plan().queue().encoded() {
+        for entry in engine.node().plan().queue().encoded() {
             self.catalogue.note(entry, &self.index);
         }
-        supply::take_back(&self.index, node, library);
-        if supply::is_needed(node) {
-            let window = self
-                .catalogue
-                .window(node, &self.index, supply::window_bytes(library));
-            supply::make_room(&window, kept_bytes, false, &self.index, node, library);
-            if let Some((entry, name)) = supply::lend(&window, &self.index, node, library) {
+        supply::take_back(&self.index, engine, library);
+        if supply::is_needed(engine.node()) {
+            let window =
+                self.catalogue
+                    .window(engine.node(), &self.index, supply::window_bytes(library));
+            supply::make_room(&window, kept_bytes, false, &self.index, engine, library);
+            if let Some((entry, name)) = supply::lend(&window, &self.index, engine, library) {
                 self.read(entry, name);
             }
         }
         if let Writer::Idle = self.writer {
-            self.save_next(node, library);
+            self.save_next(engine.node(), library);
         }
         if let Writer::Idle = self.writer {
-            self.check_next(node, library);
+            self.check_next(engine.node(), library);
         }
     }
 
@@ -178,7 +179,7 @@ impl SongCache {
     pub(crate) fn handle_read(
         &mut self,
         result: Result<SongDone, StorageError>,
-        node: &mut Node,
+        engine: &mut Engine,
         library: &mut Library,
     ) {
         let Some(Reading { entry, name, .. }) = self.reading.take() else {
@@ -203,13 +204,13 @@ impl SongCache {
             .budget_bytes()
             .saturating_sub(loaded.track.bytes_held());
         // A sender drops its own songs by itself.
-        if library.bytes_held() > room && supply::is_needed(node) {
-            let window = self
-                .catalogue
-                .window(node, &self.index, supply::window_bytes(library));
-            supply::make_room(&window, room, true, &self.index, node, library);
+        if library.bytes_held() > room && supply::is_needed(engine.node()) {
+            let window =
+                self.catalogue
+                    .window(engine.node(), &self.index, supply::window_bytes(library));
+            supply::make_room(&window, room, true, &self.index, engine, library);
         }
-        supply::keep(entry, name.key, *loaded, node, library);
+        supply::keep(entry, name.key, *loaded, engine, library);
     }
 
     /// Handles the result of any other job.

@@ -267,7 +267,7 @@ impl<'a> Driver<'a> {
     fn tick(&mut self) {
         let session = &mut self.services.session;
         let participant = &mut self.services.participant;
-        let node = &participant.member.engine.node;
+        let node = participant.member.engine.node();
         session.tick(self.console);
         self.offers
             .handle_tick(session, &self.servers, node, self.console);
@@ -300,7 +300,7 @@ impl<'a> Driver<'a> {
     }
 
     fn watch_link(&mut self) {
-        let multicast = &self.services.participant.member.engine.multicast;
+        let multicast = self.services.participant.member.engine.multicast();
         let hears_others = multicast.hears_others(self.now());
         if let Some((link, moved)) = self.services.session.poll_link(hears_others, self.console) {
             self.follow_sockets(moved);
@@ -309,7 +309,7 @@ impl<'a> Driver<'a> {
                 .participant
                 .member
                 .engine
-                .multicast
+                .multicast_mut()
                 .set_link(link, now);
         }
     }

@@ -136,7 +136,7 @@ impl<P: Platform> Services<P> {
         self.site.handle_network(now);
         let member = &mut self.participant.member;
         member.handle_moved(&moved, now);
-        member.engine.node.set_http_port(self.servers.api_port);
+        member.engine.set_http_port(self.servers.api_port);
         if moved.left.is_some_and(|left| left.was_loopback) {
             self.session.search.handle_network(now);
             self.session.flush_search();
@@ -173,7 +173,7 @@ impl<P: Platform> Services<P> {
         self.session.expire();
         let member = &mut self.participant.member;
         if let Some(speaker) = &mut self.speaker {
-            let warnings = speaker.poll_warnings(member.engine.selector.player());
+            let warnings = speaker.poll_warnings(member.engine.selector().player());
             self.outputs.extend(
                 warnings
                     .into_iter()
@@ -184,7 +184,7 @@ impl<P: Platform> Services<P> {
             tuner.handle_listings(cx);
             tuner.ask_for_stations(cx);
         });
-        let node = &self.participant.member.engine.node;
+        let node = self.participant.member.engine.node();
         self.advertiser
             .handle_tick(&mut self.session, node, &self.site);
         self.update_activity();
@@ -293,7 +293,7 @@ impl<P: Platform> Services<P> {
 
     /// Tells the site what this node's services are doing.
     fn update_activity(&mut self) {
-        let node = &self.participant.member.engine.node;
+        let node = self.participant.member.engine.node();
         let picked = self.session.target.station.name().map(host::node_name);
         self.site.set_activity(Activity {
             http_port: node.config().http_port,
@@ -319,9 +319,9 @@ impl<P: Platform> Services<P> {
         let session = &self.session;
         let is_home = session.group == session.config.group;
         let station = session.target.station.name().or(is_home.then_some(""));
-        let node = &mut self.participant.member.engine.node;
+        let engine = &mut self.participant.member.engine;
         self.resident
-            .handle_timeout(station, node, &mut self.site, session.now());
+            .handle_timeout(station, engine, &mut self.site, session.now());
     }
 
     /// Exchanges songs with the resident's disk, and updates with the library's thread.
@@ -330,17 +330,17 @@ impl<P: Platform> Services<P> {
         let member = &mut self.participant.member;
         if self.config.standby && self.storage.is_some() {
             let kept_bytes = member.kept_bytes();
-            let node = &mut member.engine.node;
+            let engine = &mut member.engine;
             self.resident.exchange_songs(
                 &mut member.song_cache,
-                node,
+                engine,
                 &mut member.library,
                 kept_bytes,
                 now,
             );
         }
         let holdings = Holdings {
-            node: &member.engine.node,
+            node: member.engine.node(),
             library: &member.library,
             cache: member.song_cache.as_ref(),
         };

@@ -123,7 +123,7 @@ impl Announcement {
         let needs_request = self
             .follow_timeline(member, now)
             .map_err(AppError::Refused)?;
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let may_ask = node.followed_term().is_some()
             && !node.is_asking()
             && self
@@ -137,14 +137,14 @@ impl Announcement {
                 frames: self.frames,
             };
             let number = member.command_number();
-            member.engine.node.handle_command(number, change, now);
+            member.engine.handle_command(number, change, now);
         }
         Ok(())
     }
 
     /// Updates the state from the timeline. Returns whether the leader has yet to learn of the voice or of its length.
     fn follow_timeline(&mut self, member: &Member, now: Instant) -> Result<bool, String> {
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let overlay = node.plan().timeline.overlay();
         let position = node.play_position();
         let term = node

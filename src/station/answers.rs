@@ -23,11 +23,11 @@ use lanradio_wire::asset::{Asset, Joint};
 pub(crate) const PIECE_BYTES: usize = 256 << 10;
 
 pub(crate) fn programme(view: &NodeView<'_>) -> JsonList {
-    listing::programme(&view.engine.node)
+    listing::programme(view.engine.node())
 }
 
 pub(crate) fn queue(view: &NodeView<'_>) -> Result<Queue, RequestError> {
-    let node = &view.engine.node;
+    let node = view.engine.node();
     if node.followed_term().is_none() {
         return Err(RequestError::NoStation);
     }
@@ -38,7 +38,7 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Result<Queue, RequestError> {
 }
 
 pub(crate) fn announcements(view: &NodeView<'_>) -> Result<Vec<TrackId>, RequestError> {
-    let node = &view.engine.node;
+    let node = view.engine.node();
     if node.followed_term().is_none() {
         return Err(RequestError::NoStation);
     }
@@ -49,14 +49,14 @@ pub(crate) fn announcements(view: &NodeView<'_>) -> Result<Vec<TrackId>, Request
 }
 
 pub(crate) fn rooms(view: &NodeView<'_>) -> Rooms {
-    publisher::rooms(&view.engine.node, view.page)
+    publisher::rooms(view.engine.node(), view.page)
 }
 
 pub(crate) fn cover(
     view: &NodeView<'_>,
     GetCover(song): GetCover,
 ) -> Result<Picture, RequestError> {
-    let entry = view.engine.node.plan().queue().resolve(song);
+    let entry = view.engine.node().plan().queue().resolve(song);
     let picture = entry.and_then(|entry| view.library.picture(entry.label.cover?));
     picture.ok_or(RequestError::NoArtwork(song))
 }
@@ -65,7 +65,7 @@ pub(crate) fn plan(
     view: &mut NodeView<'_>,
     GetPlan(request): GetPlan,
 ) -> Result<Vec<u8>, RequestError> {
-    let bytes = view.engine.node.plan_bytes(request, view.now);
+    let bytes = view.engine.plan_bytes(request, view.now);
     bytes.ok_or(RequestError::NoSuchPlan(request.digest))
 }
 
@@ -73,7 +73,7 @@ pub(crate) fn volume_plan(
     view: &mut NodeView<'_>,
     PlanVolumes { number, change }: PlanVolumes,
 ) -> VolumePlan {
-    let rooms = view.engine.node.plan_all_rooms(number, change).into_iter();
+    let rooms = view.engine.plan_all_rooms(number, change).into_iter();
     let commands = rooms.map(|one| ChangeVolume {
         number: one.number,
         room: Some(one.room.to_string()),
@@ -86,10 +86,10 @@ pub(crate) fn dismiss(
     view: &mut NodeView<'_>,
     Dismiss(name): Dismiss,
 ) -> Result<Vec<String>, RequestError> {
-    if view.engine.node.term().is_none() {
+    if view.engine.node().term().is_none() {
         return Err(RequestError::NotLeader);
     }
-    match view.engine.attendance.dismiss(name.as_deref()) {
+    match view.engine.attendance_mut().dismiss(name.as_deref()) {
         names if names.is_empty() && name.is_some() => Err(RequestError::NotMissing),
         names => Ok(names),
     }
@@ -97,7 +97,7 @@ pub(crate) fn dismiss(
 
 /// Checks that the queue has room, before the client uploads a whole song.
 pub(crate) fn may_upload(view: &NodeView<'_>) -> Result<(), RequestError> {
-    if view.engine.node.plan().queue().len() >= MAX_ENTRIES {
+    if view.engine.node().plan().queue().len() >= MAX_ENTRIES {
         return Err(RequestError::QueueFull(MAX_ENTRIES));
     }
     Ok(())
@@ -112,7 +112,7 @@ pub(crate) fn frames(
     }: GetFrames,
 ) -> Result<FrameRun, RequestError> {
     let library = view.library;
-    let queue = view.engine.node.plan().queue();
+    let queue = view.engine.node().plan().queue();
     let entry = if is_exact {
         queue.by_encoding(track)
     } else {
@@ -136,7 +136,7 @@ pub(crate) fn file(
     view: &NodeView<'_>,
     GetFile(track): GetFile,
 ) -> Result<TrackFile, RequestError> {
-    let entry = view.engine.node.plan().queue().resolve(track);
+    let entry = view.engine.node().plan().queue().resolve(track);
     let entry = entry.ok_or(RequestError::NoSuchTrack(track))?;
     let held = view.library.held_from(entry.encoding, 0);
     let frames = entry

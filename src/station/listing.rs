@@ -24,7 +24,7 @@ use lanradio_wire::TrackId;
 
 /// `GET /api/v1/queue`. It is empty while nothing is on air.
 pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
-    let node = &view.engine.node;
+    let node = view.engine.node();
     let can_undo = node.history().can_undo();
     if node.followed_term().is_none() {
         return Queue {

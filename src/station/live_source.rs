@@ -87,7 +87,7 @@ impl LiveSource {
     pub(crate) fn end(&mut self, member: &mut Member, now: Instant) {
         self.capture = None;
         self.sessions = None;
-        member.engine.node.set_live(None, now);
+        member.engine.set_live(None, now);
     }
 
     /// Handles a user's skip. It ends the current session of a pipe, and closes a device.
@@ -108,7 +108,7 @@ impl LiveSource {
         let Some(mut sessions) = self.sessions.take() else {
             return Ok(());
         };
-        if member.engine.node.config().buffer < SHORT_BUFFER {
+        if member.engine.node().config().buffer < SHORT_BUFFER {
             sessions.prefer_low_delay();
         }
         while let Some(capture) = &self.capture
@@ -126,12 +126,12 @@ impl LiveSource {
                 }
             }
         }
-        let node = &mut member.engine.node;
+        let engine = &mut member.engine;
         let playing = &mut member.mixer.get_mut().live;
-        let became_idle = sessions.handle_timeout(playing, air_of(node), now);
+        let became_idle = sessions.handle_timeout(playing, air_of(engine.node()), now);
         let wants_air = sessions.wants_air(playing);
-        let is_live = wants_air && (node.has_live() || sessions.is_ready(playing, now));
-        node.set_live(is_live.then_some(TITLE), now);
+        let is_live = wants_air && (engine.node().has_live() || sessions.is_ready(playing, now));
+        engine.set_live(is_live.then_some(TITLE), now);
         if became_idle {
             member.note("the live input is silent; it goes back on air as soon as it has sound");
         }

@@ -212,14 +212,14 @@ impl Member {
     }
 
     pub(crate) fn handle_attendance(&mut self, change: Change) {
-        if !matches!(change, Change::Joined(node, _) if node == self.engine.node.config().node) {
+        if !matches!(change, Change::Joined(node, _) if node == self.engine.node().config().node) {
             self.notify(Notice::Attendance(change));
         }
     }
 
     /// Tells the user that this node has put the station on air from its disk.
     pub(crate) fn report_resumed(&mut self) {
-        let queue = self.engine.node.plan().queue();
+        let queue = self.engine.node().plan().queue();
         let songs = queue.len();
         let is_paused = queue.is_paused();
         self.notify(Notice::Restored { songs, is_paused });
@@ -232,7 +232,7 @@ impl Member {
             self.engine.update_attendance();
         }
         self.free_memory();
-        self.artwork.refresh(&self.engine.node, &mut self.library);
+        self.artwork.refresh(self.engine.node(), &mut self.library);
         self.report_copies();
     }
 
@@ -243,7 +243,7 @@ impl Member {
     /// The counters since the start, including what the node and its servers have rejected.
     pub(crate) fn statistics(&self) -> Statistics {
         let mut statistics = self.engine.statistics();
-        statistics.add_reasons(self.engine.node.rejected());
+        statistics.add_reasons(self.engine.node().rejected());
         statistics.add_reasons(&self.network.refusals);
         statistics
     }
@@ -315,7 +315,7 @@ impl Member {
     }
 
     fn compare_quorum(&mut self) {
-        if let Some(actual) = self.engine.node.station_quorum()
+        if let Some(actual) = self.engine.node().station_quorum()
             && let Some(asked) = self.quorum.take().filter(|asked| *asked != actual)
         {
             self.warn(format!(

@@ -153,16 +153,16 @@ impl MusicSource {
         // waiting would only silence it.
         let waits = (self.missing.may_return() && !self.is_stopped
             || self.requests.may_fail() && !self.is_leaving)
-            && !member.engine.node.plan().queue().is_looped();
+            && !member.engine.node().plan().queue().is_looped();
         let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning)
             || self.batches.has_more()
             || waits;
-        member.engine.node.set_listing(is_listing);
+        member.engine.set_listing(is_listing);
         self.is_open = is_listing
             || self.is_scanning()
             || self.is_picking()
             || !self.encoders.is_empty()
-            || member.engine.node.has_to_encode();
+            || member.engine.node().has_to_encode();
         Ok(())
     }
 
@@ -237,7 +237,7 @@ impl MusicSource {
 
     /// Whether this is a listener that has no song of its own.
     fn is_idle(&self, member: &Member) -> bool {
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let mut owners = node.plan().queue().pick_owners();
         !self.is_open
             && self.listing.is_none()

@@ -22,6 +22,7 @@ mod waiting;
 use std::time::Duration;
 
 use super::member::{Member, Output};
+use crate::debug::{Flaw, has_flaw};
 use crate::error::AppError;
 use crate::output::speaker::SpeakerState;
 use crate::station::bitrate::StationBitrate;
@@ -240,7 +241,7 @@ impl Participant {
     pub(crate) fn handle_move(&mut self, now: Instant) {
         if matches!(self.phase, Phase::Running | Phase::StationEnded) {
             self.sources.music.handle_leave(&mut self.member);
-            self.member.engine.node.handle_leave(now);
+            self.member.engine.handle_leave(now);
             self.phase = Phase::Leaving {
                 was_follower: false,
                 reminded_at: now,
@@ -312,7 +313,7 @@ impl Participant {
 
     /// Whether the node may move to another multicast group.
     pub(crate) fn may_retune(&self) -> bool {
-        matches!(self.role, Role::Listen { .. }) && self.member.engine.node.term().is_none()
+        matches!(self.role, Role::Listen { .. }) && self.member.engine.node().term().is_none()
     }
 
     /// Whether the command has ended. The driver then calls [`Participant::handle_exit`].
@@ -342,7 +343,7 @@ impl Participant {
         if let Phase::Done(Ok(())) = self.phase {
             self.member.engine.say_goodbye();
         }
-        self.member.engine.selector.handle_finish();
+        self.member.engine.selector_mut().handle_finish();
     }
 
     /// The command's result.
@@ -372,7 +373,7 @@ impl Participant {
             self.leave_after_own_music();
             self.leave_when_added();
         }
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         if matches!(self.phase, Phase::StationEnded) && node.term().is_none() && !node.is_relieved()
         {
             self.leave();
@@ -404,13 +405,13 @@ impl Participant {
     /// locked station then belongs to another site. A sender with a passphrase never yields.
     fn yield_to_locked_station(&mut self) {
         let network = &self.member.network;
+        let is_lone_sender =
+            self.role.sends() && !self.has_site_peers && !self.member.keeps_running;
         if let Some(stranger) = network.stranger
             && !network.has_passphrase
-            && self.role.sends()
-            && !self.has_site_peers
-            && !self.member.keeps_running
+            && (is_lone_sender || has_flaw(Flaw::RoomYieldsToNeighbour))
             && self.now >= self.knows_stations_at
-            && self.member.engine.node.is_founding()
+            && self.member.engine.node().is_founding()
         {
             self.end(Err(AppError::Busy(stranger.sentence())));
         }
@@ -421,10 +422,10 @@ impl Participant {
         if matches!(self.phase, Phase::Leaving { .. } | Phase::Done(_)) {
             return;
         }
-        let node = &mut self.member.engine.node;
-        let leads = node.term().is_some();
-        node.handle_leave(self.now);
-        let waits = node.is_leaving();
+        let engine = &mut self.member.engine;
+        let leads = engine.node().term().is_some();
+        engine.handle_leave(self.now);
+        let waits = engine.node().is_leaving();
         self.phase = Phase::Leaving {
             was_follower: waits && !leads,
             reminded_at: self.now,
@@ -451,7 +452,7 @@ impl Participant {
         {
             return;
         }
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let leads = node.has_led_to_own_end();
         let is_over = !self.sources.music.is_open()
             && (node.has_followed_to_own_end() || leads)
@@ -489,7 +490,7 @@ impl Participant {
 
     /// The station's buffer, or the configured one until that is known.
     fn buffer(&self) -> Duration {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         node.station_buffer().unwrap_or(node.config().buffer)
     }
 }

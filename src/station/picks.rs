@@ -33,7 +33,7 @@ impl Picks {
         if !participant.has_orphans() {
             return;
         }
-        let node = participant.member.engine.node.config().node;
+        let node = participant.member.engine.node().config().node;
         let saved = site.saved();
         let is_known = self
             .radios

@@ -51,7 +51,7 @@ struct Edition {
 
 impl Edition {
     fn of(view: &NodeView<'_>) -> Edition {
-        let node = &view.engine.node;
+        let node = view.engine.node();
         let began = |(song, frames)| (song, node.play_position().minus(frames));
         Edition {
             is_on_air: node.followed_term().is_some(),
@@ -77,7 +77,7 @@ impl Publisher {
     /// Publishes what has changed. Call it on every turn.
     pub(crate) fn publish(&mut self, view: &mut NodeView<'_>, board: &NewsBoard) {
         let known = board.latest();
-        view.engine.node.set_watched(board.is_watched());
+        view.engine.set_watched(board.is_watched());
         if !board.is_watched() {
             return;
         }
@@ -97,7 +97,7 @@ impl Publisher {
             Some(known) if now < self.rooms_due => Arc::clone(&known.rooms),
             _ => {
                 self.rooms_due = now + INTERVAL;
-                let rooms = rooms(&view.engine.node, view.page);
+                let rooms = rooms(view.engine.node(), view.page);
                 let same = known.as_ref().filter(|known| *known.rooms == rooms);
                 same.map_or_else(|| Arc::new(rooms), |same| Arc::clone(&same.rooms))
             }

@@ -45,11 +45,14 @@ impl RoomSettings {
         let before = self.0.replace(settings.clone());
         let wanted = settings.speaker;
         let engine = &mut member.engine;
-        let has_new_volume = engine.node.volume().is_some_and(|was| was != wanted.volume);
-        engine.node.change_volume(wanted.volume, wanted.max_volume);
-        engine.selector.set_delay(wanted.delay_us);
-        if settings.name != engine.node.config().name {
-            engine.node.set_name(&host::node_name(&settings.name));
+        let has_new_volume = engine
+            .node()
+            .volume()
+            .is_some_and(|was| was != wanted.volume);
+        engine.change_volume(wanted.volume, wanted.max_volume);
+        engine.selector_mut().set_delay(wanted.delay_us);
+        if settings.name != engine.node().config().name {
+            engine.set_name(&host::node_name(&settings.name));
         }
         let has_new_delay = before
             .as_ref()

@@ -20,7 +20,7 @@ use lanradio_wire::room::Volume;
 
 /// The station's status, with at most `limit` upcoming songs.
 pub(crate) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonList, RequestError> {
-    let node = &view.engine.node;
+    let node = view.engine.node();
     let station = (
         node.followed_term(),
         node.station_quorum(),
@@ -37,7 +37,7 @@ pub(crate) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonLi
     let mut waiting = listing::available(node).filter(|entry| Some(entry.id) != cued);
     let limit = limit.unwrap_or(usize::MAX);
     let listed: Vec<_> = waiting.by_ref().take(limit).cloned().collect();
-    let missing = view.engine.attendance.missing(view.now);
+    let missing = view.engine.attendance().missing(view.now);
     let status = StationStatus {
         station: node.config().station.to_string(),
         name: node.leader_name().into(),
@@ -72,7 +72,7 @@ pub(crate) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonLi
 
 /// The current song, and those that the timeline has after it.
 fn scheduled(view: &NodeView<'_>) -> (Option<Playing>, Vec<SongSummary>) {
-    let node = &view.engine.node;
+    let node = view.engine.node();
     let Some((current, frames)) = node.current_song() else {
         return (None, Vec::new());
     };
@@ -111,7 +111,7 @@ fn scheduled(view: &NodeView<'_>) -> (Option<Playing>, Vec<SongSummary>) {
 
 /// This node, followed by the others that it knows.
 fn nodes(view: &NodeView<'_>, leader: NodeId) -> Vec<NodeStatus> {
-    let node = &view.engine.node;
+    let node = view.engine.node();
     let heirs = node.roster().heirs();
     let describe =
         |id: NodeId, name: &str, addr: SocketAddr, standby, volume: Option<Volume>, health| {

@@ -242,7 +242,7 @@ impl<P: Platform> Context<'_, P> {
     /// The listed name of the station that is heard. The outer `None` means that nothing is heard, and the inner that the station is not
     /// listed.
     fn heard_name(&self) -> Option<Option<&str>> {
-        let player = self.participant.member.engine.selector.player();
+        let player = self.participant.member.engine.selector().player();
         let player = player.filter(|player| !player.is_off_air())?;
         Some(
             self.session

@@ -6,6 +6,7 @@ use super::disk::Disk;
 use super::folder::{Format, StorageError};
 use super::identity::Identity;
 use super::{Lane, Storage};
+use crate::debug::{Flaw, has_flaw};
 use lanradio_core::site::{Contents, MAX_JOURNAL_BYTES, Site, Write};
 use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::alarm::mark_restored;
@@ -58,7 +59,9 @@ impl SiteFile {
         };
         file.lane.submit(now, |disk| {
             let (mut contents, trouble) = read(disk);
-            mark_restored(&mut contents.document);
+            if !has_flaw(Flaw::RestoredAlarmIsLive) {
+                mark_restored(&mut contents.document);
+            }
             Ok(Done::Read(
                 Identity::read(disk),
                 Box::new(contents),

@@ -4,6 +4,7 @@ use super::catalogue;
 use super::index::Index;
 use super::saving::is_held;
 use crate::resident::song_files::{Loaded, SongKey, SongName};
+use lanradio_core::engine::Engine;
 use lanradio_core::resume::stored_song::JOINTS;
 use lanradio_core::station::queue::{EntryId, SharedEntry};
 use lanradio_core::station::supplier::{EncoderEvent, Recording};
@@ -36,15 +37,15 @@ pub(super) fn is_needed(node: &Node) -> bool {
 pub(super) fn lend(
     window: &[SharedEntry],
     index: &Index,
-    node: &mut Node,
+    engine: &mut Engine,
     library: &Library,
 ) -> Option<(EntryId, SongName)> {
-    let scheduled = catalogue::scheduled(node);
+    let scheduled = catalogue::scheduled(engine.node());
     for entry in window {
         let file = index.get(SongKey::of(entry));
-        let Some((name, _)) =
-            file.filter(|(_, bytes)| *bytes <= library.budget_bytes() && node.is_unsupplied(entry))
-        else {
+        let Some((name, _)) = file.filter(|(_, bytes)| {
+            *bytes <= library.budget_bytes() && engine.node().is_unsupplied(entry)
+        }) else {
             continue;
         };
         match entry.packets.as_deref() {
@@ -54,7 +55,7 @@ pub(super) fn lend(
                     packets: packets.clone(),
                     cover: None,
                 };
-                node.supply(entry.id, recording);
+                engine.supply(entry.id, recording);
             }
             // The song is scheduled with a different encoding from the stored one, so only that encoding's holders can supply it.
             Some(_)
@@ -71,10 +72,14 @@ pub(super) fn keep(
     id: EntryId,
     key: SongKey,
     loaded: Loaded,
-    node: &mut Node,
+    engine: &mut Engine,
     library: &mut Library,
 ) {
-    let Some(entry) = node.song(id).filter(|entry| SongKey::of(entry) == key) else {
+    let Some(entry) = engine
+        .node()
+        .song(id)
+        .filter(|entry| SongKey::of(entry) == key)
+    else {
         return;
     };
     let recording = Recording {
@@ -83,7 +88,7 @@ pub(super) fn keep(
             .and_then(|picture| library.keep_picture(&picture)),
         ..loaded.song.recording_for(entry)
     };
-    let Some(encoding) = node.supply(id, recording) else {
+    let Some(encoding) = engine.supply(id, recording) else {
         return;
     };
     library.keep_whole(encoding, loaded.track);
@@ -99,15 +104,15 @@ pub(super) fn make_room(
     kept_bytes: u64,
     drops_copies: bool,
     index: &Index,
-    node: &mut Node,
+    engine: &mut Engine,
     library: &mut Library,
 ) {
     if library.bytes_held() <= kept_bytes {
         return;
     }
-    let plan = node.plan();
-    let me = node.config().node;
-    let recent = plan.scheduled(node.play_position().minus(KEPT_FRAMES));
+    let plan = engine.node().plan();
+    let me = engine.node().config().node;
+    let recent = plan.scheduled(engine.node().play_position().minus(KEPT_FRAMES));
     let needed: Vec<EntryId> = recent.chain(window).map(|entry| entry.id).collect();
     let is_spare = |entry: &&SharedEntry| {
         !needed.contains(&entry.id)
@@ -122,15 +127,15 @@ pub(super) fn make_room(
         .collect();
     spare.reverse();
     for encoding in library.drop_tracks(spare, kept_bytes) {
-        node.handle_encoder(encoding, EncoderEvent::Dropped);
+        engine.handle_encoder(encoding, EncoderEvent::Dropped);
     }
 }
 
 /// Stops supplying the songs that have left the memory in whole or in part. They are read again before their next turn.
-pub(super) fn take_back(index: &Index, node: &mut Node, library: &Library) {
-    let me = node.config().node;
-    let scheduled = catalogue::scheduled(node);
-    let queue = node.plan().queue();
+pub(super) fn take_back(index: &Index, engine: &mut Engine, library: &Library) {
+    let me = engine.node().config().node;
+    let scheduled = catalogue::scheduled(engine.node());
+    let queue = engine.node().plan().queue();
     let own = queue.encoded().filter(|entry| {
         entry.owner == me && entry.is_encoded_by(me) && index.get(SongKey::of(entry)).is_some()
     });
@@ -142,11 +147,11 @@ pub(super) fn take_back(index: &Index, node: &mut Node, library: &Library) {
             && !scheduled.contains(&entry.id)
     };
     let gone: Vec<TrackId> = own
-        .chain(node.loans())
+        .chain(engine.node().loans())
         .filter(is_gone)
         .map(|entry| entry.encoding)
         .collect();
     for encoding in gone {
-        node.handle_encoder(encoding, EncoderEvent::Dropped);
+        engine.handle_encoder(encoding, EncoderEvent::Dropped);
     }
 }

@@ -158,7 +158,6 @@ pub(crate) fn in_site(
         .participant
         .member
         .engine
-        .node
         .set_volume(volume, room.most);
     if let Some(buffer) = longest {
         driver.services.participant.check_buffer(buffer);

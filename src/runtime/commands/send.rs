@@ -308,12 +308,12 @@ fn start(
     if extras.is_unicast_only {
         driver.services.participant.member.engine.set_unicast_only();
     }
-    let node = &mut driver.services.participant.member.engine.node;
+    let engine = &mut driver.services.participant.member.engine;
     if config.listens {
-        node.set_volume(volume, room.most);
+        engine.set_volume(volume, room.most);
     }
     if options.replaces {
-        node.replace_lists();
+        engine.replace_lists();
     }
     system::awake(|| driver.run())
 }

@@ -112,7 +112,7 @@ impl<P: Platform> Services<P> {
 
     fn handle_station_call(&mut self, call: StationCall, caller: Caller) {
         let now = self.now();
-        let node = &self.participant.member.engine.node;
+        let node = self.participant.member.engine.node();
         match (room::volume_edit(&call, node, &self.site), call) {
             (Some(edit), StationCall::ChangeVolume(Call { request, reply })) => {
                 self.site_service

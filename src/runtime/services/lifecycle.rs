@@ -134,7 +134,7 @@ impl<P: Platform> Services<P> {
         self.say_goodbye();
         self.outputs.push_back(Output::Moved);
         self.advertiser.forget_station();
-        let left = self.participant.member.engine.node.config().station;
+        let left = self.participant.member.engine.node().config().station;
         self.session.node = NodeId::current(self.session.system.random()?);
         self.tuner.arrive(left, station, &mut self.session);
 
@@ -196,8 +196,8 @@ impl<P: Platform> Services<P> {
 
     fn record_departure(&mut self) {
         let now = self.now();
-        let node = &mut self.participant.member.engine.node;
-        self.resident.handle_leave(node, &mut self.site, now);
+        let engine = &mut self.participant.member.engine;
+        self.resident.handle_leave(engine, &mut self.site, now);
     }
 
     fn say_goodbye(&mut self) {
@@ -296,7 +296,7 @@ fn new_member(
     member.site_library = library.clone();
     member.keeps_running = config.site.offers_folders();
     if let Some(every) = crate::debug::renewal() {
-        member.engine.multicast.set_renewal(every);
+        member.engine.multicast_mut().set_renewal(every);
     }
     Ok(member)
 }

@@ -106,7 +106,7 @@ impl<P: Platform> Services<P> {
         self.advertiser
             .handle_timeout(&mut self.session, engine, self.tuner.is_off());
         if let Some(speaker) = &mut self.speaker {
-            speaker.follow(&mut engine.selector);
+            speaker.follow(engine.selector_mut());
             while let Some(notice) = speaker.poll_notice() {
                 self.outputs.push_back(Output::Notice(notice));
             }
@@ -127,7 +127,7 @@ impl<P: Platform> Services<P> {
         self.room.apply(&settings, member, &mut self.speaker);
         self.session
             .name
-            .clone_from(&member.engine.node.config().name);
+            .clone_from(&member.engine.node().config().name);
         self.with_tuner(|tuner, cx| tuner.handle_tuning(settings.tuning, cx));
         self.needs_turn = true;
     }
@@ -138,7 +138,7 @@ impl<P: Platform> Services<P> {
     ) -> T {
         let mut cx = timetable::Context {
             site: &mut self.site,
-            node: &self.participant.member.engine.node,
+            node: self.participant.member.engine.node(),
             speaker: self
                 .speaker
                 .as_deref_mut()
@@ -281,7 +281,7 @@ impl<P: Platform> Services<P> {
             (member::Output::Media(packet), _) => session.send_media(packet)?,
             (member::Output::Rtcp(packet), _) => session.send_rtcp(packet)?,
             (member::Output::Control { to, mut message }, _) => {
-                engine.node.handle_sending(&mut message, now);
+                engine.handle_sending(&mut message, now);
                 match to {
                     Some(to) => session.send_to(to, &message),
                     None => session.send_control(&message)?,
@@ -289,14 +289,14 @@ impl<P: Platform> Services<P> {
             }
             (member::Output::Unicast { to, message }, _) => session.send_to_all(&to, &message),
             (member::Output::Pong(to, ping), _) => {
-                session.answer_ping(to, ping, engine.node.config().http_port, engine.plays())
+                session.answer_ping(to, ping, engine.node().config().http_port, engine.plays())
             }
             (member::Output::PrepareSpeaker, Some(speaker)) => speaker.prepare(),
             (member::Output::Play(decision), Some(speaker)) => {
-                speaker.play(&decision, &mut engine.selector, now)
+                speaker.play(&decision, engine.selector_mut(), now)
             }
             (member::Output::PlayForeign(decision), Some(speaker)) => {
-                if let Err(error) = speaker.play_foreign(decision, &mut engine.selector, now) {
+                if let Err(error) = speaker.play_foreign(decision, engine.selector_mut(), now) {
                     self.participant.end(Err(error));
                 }
             }

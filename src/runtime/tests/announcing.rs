@@ -116,7 +116,7 @@ fn cancelled_announcements_end_their_commands_and_are_not_repeated() {
         let voices = world[room]
             .member()
             .engine
-            .node
+            .node()
             .plan()
             .timeline
             .overlay()

@@ -96,7 +96,10 @@ fn clear_ends_a_large_folder_and_the_next_song_plays() {
     let room = world.listen("room", &flags());
     let sender = world.send("kitchen", &names, &flags());
     world.run(4.0);
-    assert_eq!(world[room].member().engine.node.plan().queue().len(), 4_100);
+    assert_eq!(
+        world[room].member().engine.node().plan().queue().len(),
+        4_100
+    );
     world.change(sender, Change::Clear);
     world.wait_success(sender);
     let adder = world.add(&["wish"], Place::End);

@@ -67,7 +67,7 @@ fn leader_leaves_after_its_own_files_while_another_sender_is_still_encoding() {
     world.wait_event(room, "tuned_in");
     world.send("hall", &list, &flags());
     world.wait_success(leader);
-    let queue = world[room].member().engine.node.plan().queue();
+    let queue = world[room].member().engine.node().plan().queue();
     assert!(queue.encoded().any(|entry| entry.frames().is_none()));
     world.run(210.0);
     assert_eq!(world[room].runs()[..2], [("a", 0, 500), ("b", 0, 10_000)]);
@@ -111,7 +111,7 @@ fn station_with_a_quorum_plays_only_while_enough_nodes_agree() {
     world.wait_event(sender, "stepped_down");
     let before = world[sender].events("took_over").len();
     world.run(1.0);
-    assert_eq!(world[sender].member().engine.node.term(), None);
+    assert_eq!(world[sender].member().engine.node().term(), None);
     let second = world.listen_once("bar", &flags());
     let took_over = world.wait_events(sender, "took_over", before + 1);
     assert!(took_over["silence_ms"].as_u64() > Some(200), "{took_over}");
@@ -130,7 +130,13 @@ fn leader_and_a_sender_that_is_encoding_do_not_keep_each_other_from_leaving() {
         world.run(20.0);
         let sender = world.send("sender", &["b"], &flags());
         world.until("a growing song", |world| {
-            let mut encoded = world[leader].member().engine.node.plan().queue().encoded();
+            let mut encoded = world[leader]
+                .member()
+                .engine
+                .node()
+                .plan()
+                .queue()
+                .encoded();
             encoded.any(|entry| entry.finished().is_none())
         });
         world[leader].is_stopping = true;
@@ -156,18 +162,24 @@ fn leaving_sender_that_misses_a_successors_first_heartbeats_loses_no_song() {
     world.run(20.0);
     let sender = world.send("sender", &list, &flags());
     world.until("a growing song", |world| {
-        let mut encoded = world[leader].member().engine.node.plan().queue().encoded();
+        let mut encoded = world[leader]
+            .member()
+            .engine
+            .node()
+            .plan()
+            .queue()
+            .encoded();
         encoded.any(|entry| entry.finished().is_none())
     });
     world[leader].is_stopping = true;
     world[sender].is_stopping = true;
     world.until("an offer", |world| {
-        world[leader].member().engine.node.is_handing_over()
+        world[leader].member().engine.node().is_handing_over()
     });
     world[sender].blocked = Some(Channel::Control);
     world.run(0.6);
     world[sender].blocked = None;
-    assert!(world[room].member().engine.node.term().is_some());
+    assert!(world[room].member().engine.node().term().is_some());
     assert!(world[sender].exit.is_none(), "its songs are not copied yet");
     world.wait_success(sender);
     world.run(1_260.0);

@@ -112,7 +112,7 @@ fn watched_queue_is_listed_again_only_when_it_changes() {
         board.latest().unwrap().queue
     };
     let edition = |world: &mut World| {
-        let plan = world[sender].member().engine.node.plan();
+        let plan = world[sender].member().engine.node().plan();
         (plan.digest(), plan.queue().stamp())
     };
     let (mut first, mut listings) = (publish(&mut world), 0);
@@ -138,7 +138,7 @@ fn full_queue_is_read_in_parts_and_whole() {
     let mut world = World::with(&songs);
     let sender = world.send("office", &songs, &looped());
     world.until("a full queue", |world| {
-        world[sender].member().engine.node.plan().queue().len() == MAX_ENTRIES
+        world[sender].member().engine.node().plan().queue().len() == MAX_ENTRIES
     });
     let last = Selection {
         offset: MAX_ENTRIES - 2,

@@ -143,7 +143,7 @@ impl Scene {
     }
 
     fn listen(&mut self) {
-        let Some(player) = self.world[self.room].member().engine.selector.player() else {
+        let Some(player) = self.world[self.room].member().engine.selector().player() else {
             return;
         };
         if self.next.0 != Some(player.station()) {
@@ -328,7 +328,7 @@ fn music_continues_when_an_idle_live_sender_dies() {
     scene.play(500, 1.0);
     scene.run(9.0);
     let sender = scene.writer().sender;
-    assert!(scene.world[sender].member().engine.node.term().is_some());
+    assert!(scene.world[sender].member().engine.node().term().is_some());
     scene.world.kill(sender);
     scene.run(5.0);
     scene.assert_heard(&[Music, Tone(500), Music], &[1.0]);

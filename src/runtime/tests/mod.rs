@@ -12,6 +12,7 @@ mod live;
 mod picks;
 mod radio;
 mod resuming;
+mod simulation;
 mod site_library;
 mod song_cache;
 mod status;

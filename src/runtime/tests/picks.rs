@@ -294,7 +294,7 @@ fn a_song_that_is_picked_while_the_last_one_plays_out_is_heard() {
     let (mut world, hall, _) = rooms(5);
     let sender = world.send("kitchen", &["a"], &flags());
     world.until("the end", |world| {
-        let state = world[sender].member().engine.node.state();
+        let state = world[sender].member().engine.node().state();
         matches!(state, Some(lanradio_wire::control::State::Over(_)))
     });
     world.pick(sender, &["x"], When::Now);

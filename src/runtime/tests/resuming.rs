@@ -424,7 +424,7 @@ fn queue_without_songs_is_kept_and_continues_with_a_sender_that_boots_later() {
     nodes.into_iter().for_each(|id| world.kill(id));
     let room = world.listen("room", &uncached);
     world.run(320.0);
-    assert!(world[room].member().engine.node.term().is_none());
+    assert!(world[room].member().engine.node().term().is_none());
     assert_eq!(world[room].events("restored").len(), 1);
     world.kill(room);
     let room = world.listen("room", &uncached);
@@ -457,7 +457,7 @@ fn node_that_runs_out_of_copies_does_not_end_the_stored_queue() {
         let room = world.listen("room", &resident(&card));
         world.run(120.0);
         assert_eq!(world[room].songs().is_empty(), !is_first);
-        assert!(world[room].member().engine.node.term().is_none());
+        assert!(world[room].member().engine.node().term().is_none());
         assert_eq!(card.names("queues").len(), 1);
         world.kill(room);
     }

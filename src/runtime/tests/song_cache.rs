@@ -63,7 +63,7 @@ fn loop_that_exceeds_the_memory_outlives_its_sender_under_a_plain_leader_and_aft
     assert!(world.disk.frames_encoded("s05") >= 2 * SECONDS * 50);
     world.kill(sender);
     assert_two_laps(&mut world, plain, &songs);
-    assert!(world[plain].member().engine.node.term().is_some());
+    assert!(world[plain].member().engine.node().term().is_some());
     assert!(world[keeper].member().library.bytes_held() < 2 * MEMORY_BYTES);
 
     [plain, keeper].into_iter().for_each(|id| world.kill(id));

@@ -64,20 +64,20 @@ impl Member {
         };
         if let Err(error) = &fetched.result {
             if let FetchError::TooLong { .. } = error {
-                self.engine.node.count_rejected("http_too_long");
+                self.engine.count_rejected("http_too_long");
             }
             self.detail(error.to_string());
         }
         match (purpose, fetched.result) {
             (Purpose::Plan(digest), Ok(bytes)) => {
-                if let Err(error) = self.engine.node.handle_plan(digest, &bytes, now) {
+                if let Err(error) = self.engine.handle_plan(digest, &bytes, now) {
                     self.detail(error.to_string());
                 }
             }
             (Purpose::Plan(_), Err(_)) => {}
             (Purpose::Frames(track), result) => {
                 let has_new_frames = result.is_ok_and(|bytes| self.keep_blocks(track, &bytes));
-                self.engine.node.handle_frames(has_new_frames, now);
+                self.engine.handle_frames(has_new_frames, now);
             }
             (Purpose::Proposal, Ok(_)) => self.copies.refusals = 0,
             (Purpose::Proposal, Err(error)) => self.count_refusal(&error),
@@ -102,8 +102,8 @@ impl Member {
 
     /// Reports the progress of a standby's copies. Other nodes keep none worth reporting.
     pub(super) fn report_copies(&mut self) {
-        let me = self.engine.node.config();
-        let queue = self.engine.node.plan().queue();
+        let me = self.engine.node().config();
+        let queue = self.engine.node().plan().queue();
         let copied = queue
             .encoded()
             .filter(|entry| me.standby && !entry.is_encoded_by(me.node));
@@ -160,11 +160,11 @@ impl Member {
                     block
                 }
                 Ok(_) => {
-                    self.engine.node.count_rejected("block_of_another_track");
+                    self.engine.count_rejected("block_of_another_track");
                     return has_new_frames;
                 }
                 Err(error) => {
-                    self.engine.node.count_rejected(error.reason());
+                    self.engine.count_rejected(error.reason());
                     self.detail(error.to_string());
                     return has_new_frames;
                 }
@@ -208,7 +208,7 @@ impl Member {
                 .library
                 .verify(encoding, finished.frames, finished.hash)
         {
-            self.engine.node.count_rejected("track_digest");
+            self.engine.count_rejected("track_digest");
             return self.warn("the copy of a song is damaged; copying it again");
         }
         self.copies.reported.insert(encoding, (held, frames));
@@ -223,8 +223,8 @@ impl Member {
 
     /// The percentage of the upcoming encoded music that this node holds. Its own encodings count as held.
     pub(crate) fn replica_percent(&self) -> u8 {
-        let node = &self.engine.node;
-        let plan = self.engine.node.plan();
+        let node = self.engine.node();
+        let plan = self.engine.node().plan();
         let mut held = 0;
         let mut total = 0;
         for entry in plan

@@ -23,7 +23,7 @@ impl Member {
 
     /// What to encode for a song, if that is available now.
     pub(crate) fn item(&self, song: EntryId) -> Option<Item> {
-        let node = &self.engine.node;
+        let node = self.engine.node();
         let catalog = self.site_library.catalog();
         let queue = node.plan().queue();
         let Some(mut item) = self.given_item(song).cloned() else {
@@ -48,7 +48,7 @@ impl Member {
 
     /// Whether this node encodes a song from a file or an address, which unlike a pipe can be read again.
     pub(crate) fn has_file(&self, song: EntryId) -> bool {
-        let node = &self.engine.node;
+        let node = self.engine.node();
         let has_source =
             |entry: &Entry| entry.owner == node.config().node && entry.source.is_some();
         self.given_item(song).is_some() || node.song(song).is_some_and(|entry| has_source(entry))
@@ -57,7 +57,7 @@ impl Member {
     /// Whether this node could encode one of its songs again now.
     pub(super) fn can_encode(&self, song: EntryId) -> bool {
         let catalog = self.site_library.catalog();
-        let entry = self.engine.node.plan().queue().get(song);
+        let entry = self.engine.node().plan().queue().get(song);
         self.given_item(song).is_some() || entry.is_some_and(|entry| is_available(&catalog, entry))
     }
 
@@ -72,7 +72,7 @@ impl Member {
             .take(FILES_CHECKED);
         let songs: Vec<EntryId> = songs.map(|(song, _)| *song).collect();
         self.last_checked_file = songs.get(FILES_CHECKED - 1).copied();
-        let node = &self.engine.node;
+        let node = self.engine.node();
         for song in songs.into_iter().filter(|song| !node.supplies(*song)) {
             if node.supplies(song.restored()) {
                 let item = self.files.remove(&song);

@@ -19,7 +19,7 @@ const KEPT_FRAMES: u64 = 10 * 60 * 50;
 impl Member {
     /// Starts an encoding of one of this node's songs, and returns its id. `None` if the song is gone.
     pub(crate) fn begin_encoding(&mut self, song: EntryId) -> Option<TrackId> {
-        let encoding = self.engine.node.begin_encoding(song)?;
+        let encoding = self.engine.begin_encoding(song)?;
         self.library.drop_tracks([encoding], 0);
         self.library.begin(encoding);
         self.encodings.insert(encoding);
@@ -30,15 +30,13 @@ impl Member {
     pub(crate) fn drop_encoding(&mut self, encoding: TrackId) {
         self.library.drop_tracks([encoding], 0);
         self.encodings.remove(&encoding);
-        self.engine
-            .node
-            .handle_encoder(encoding, EncoderEvent::Dropped);
+        self.engine.handle_encoder(encoding, EncoderEvent::Dropped);
     }
 
     /// Requests one of this node's songs from the disk cache. `ready` is the number of frames that can play before it. Returns true if the
     /// caller should wait for the disk instead of encoding the song.
     pub(crate) fn recall(&mut self, song: EntryId, ready: u64) -> bool {
-        let cached = self.song_cache.as_mut().zip(self.engine.node.song(song));
+        let cached = self.song_cache.as_mut().zip(self.engine.node().song(song));
         cached.is_some_and(|(cache, entry)| cache.recall(entry, ready, &self.library))
     }
 
@@ -65,8 +63,8 @@ impl Member {
 
     /// Drops an encoding whose beginning was evicted, as soon as its remainder is off air, so that its song is encoded afresh.
     pub(crate) fn drop_truncated(&mut self) {
-        let timeline = &self.engine.node.plan().timeline;
-        let position = self.engine.node.play_position();
+        let timeline = &self.engine.node().plan().timeline;
+        let position = self.engine.node().play_position();
         let is_on_air = |(encoding, first_held): (TrackId, u64)| {
             let next = timeline
                 .spans_from(position)
@@ -84,8 +82,8 @@ impl Member {
         self.evict();
         self.forget_played();
         self.forget_files();
-        if let Some(mut needed) = self.engine.node.needed_encodings() {
-            needed.extend(self.engine.node.history().encodings());
+        if let Some(mut needed) = self.engine.node().needed_encodings() {
+            needed.extend(self.engine.node().history().encodings());
             self.library
                 .drop_tracks(self.encodings.difference(&needed).copied(), 0);
             self.encodings.retain(|encoding| needed.contains(encoding));
@@ -95,7 +93,7 @@ impl Member {
 
     /// A follower that is not a standby copies only while multicast fails, and keeps only what may still be requested.
     fn forget_played(&mut self) {
-        let node = &self.engine.node;
+        let node = self.engine.node();
         if node.config().standby || node.term().is_some() {
             return;
         }
@@ -120,7 +118,7 @@ impl Member {
         if self.library.bytes_held() <= kept {
             return;
         }
-        let node = &self.engine.node;
+        let node = self.engine.node();
         if node.history().encodings().next().is_some()
             && let Some(needed) = node.needed_encodings()
         {
@@ -137,7 +135,7 @@ impl Member {
         // A song whose beginning is gone cannot be replayed anyway, so it precedes the others.
         spare.sort_by_key(|track| self.library.held_from(*track, 0) > 0);
         for encoding in self.library.drop_tracks(spare, kept) {
-            let song = self.engine.node.plan().queue().by_encoding(encoding);
+            let song = self.engine.node().plan().queue().by_encoding(encoding);
             if song.is_some_and(|song| self.has_file(song.id)) {
                 self.drop_encoding(encoding);
             }
@@ -146,15 +144,15 @@ impl Member {
             self.forget_played_part();
         }
         if self.library.is_full() {
-            let early = self.engine.node.copied_too_early(&self.library);
+            let early = self.engine.node().copied_too_early(&self.library);
             self.library.drop_tracks(early, kept);
         }
     }
 
     /// Evicts the played part of the current song, which may be a pipe that never ends.
     fn forget_played_part(&mut self) {
-        let plan = self.engine.node.plan();
-        let position = self.engine.node.play_position();
+        let plan = self.engine.node().plan();
+        let position = self.engine.node().play_position();
         let Some(span) = plan.timeline.spans_from(position).next() else {
             return;
         };

@@ -30,12 +30,12 @@ impl Member {
         let Some(left) = &moved.left else {
             return self
                 .engine
-                .multicast
+                .multicast_mut()
                 .handle_moved(moved.remade, moved.address, now);
         };
-        self.engine.multicast.handle_network(now);
+        self.engine.multicast_mut().handle_network(now);
         if left.was_loopback {
-            self.engine.node.handle_network(now);
+            self.engine.handle_network(now);
         }
         let here = &self.network;
         let to = (!here.is_loopback).then_some((&*here.interface, here.addr.ip()));
@@ -43,7 +43,7 @@ impl Member {
     }
 
     fn report_multicast(&mut self, event: HealthEvent) {
-        let node = &self.engine.node;
+        let node = self.engine.node();
         let group = self.network.group;
         let leader = sanitize(node.leader_name());
         let situation = Situation {

@@ -19,13 +19,13 @@ const MAX_LAG_SLOTS: u64 = KEPT_FRAMES / 2;
 impl Member {
     /// Returns the packets that a client wants, or `None` while no station is known.
     pub(super) fn on_air(&self, wanted: GetOnAir, now: Instant) -> Option<OnAir> {
-        let node = &self.engine.node;
+        let node = self.engine.node();
         let plan = node.plan();
         let desk = Desk(&self.library, &self.mixer);
         // The player continues for one buffer after the station has ended, and needs no plan.
         let player = self
             .engine
-            .selector
+            .selector()
             .player()
             .filter(|player| !player.is_off_air());
         let station = player.map_or(node.config().station, |player| player.station());

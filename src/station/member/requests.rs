@@ -100,7 +100,7 @@ impl Member {
         Propose { format, bytes }: Propose,
         now: Instant,
     ) -> Result<(), RequestError> {
-        Ok(self.engine.node.handle_proposal(format, &bytes, now)?)
+        Ok(self.engine.handle_proposal(format, &bytes, now)?)
     }
 
     fn add_upload(&mut self, AddUpload(mut upload): AddUpload, caller: Caller) {
@@ -116,19 +116,20 @@ impl Member {
         ChangeQueue { number, change }: ChangeQueue,
         now: Instant,
     ) -> Result<u64, RequestError> {
-        let node = &mut self.engine.node;
-        if node.followed_term().is_none() {
+        let engine = &mut self.engine;
+        if engine.node().followed_term().is_none() {
             return Err(RequestError::NothingOnAir);
         }
         // If the station is paused for lack of listeners, use the number that ends that idle pause. Otherwise the next listener would
         // resume the music.
-        let idle_pause = node
+        let idle_pause = engine
+            .node()
             .plan()
             .queue()
             .idle_pause()
             .filter(|_| change == Change::Pause);
         let number = idle_pause.map_or(number, queue::idle_resume_number);
-        let is_accepted = node.handle_command(number, change, now);
+        let is_accepted = engine.handle_command(number, change, now);
         is_accepted
             .then_some(number)
             .ok_or(RequestError::TooManyCommands)
@@ -144,12 +145,15 @@ impl Member {
         }: ChangeVolume,
         now: Instant,
     ) -> Result<u64, RequestError> {
-        let node = &mut self.engine.node;
+        let engine = &mut self.engine;
         let room = match room {
-            Some(name) => node.room_called(&name).ok_or(RequestError::NoSuchRoom)?,
-            None => node.config().node,
+            Some(name) => engine
+                .node()
+                .room_called(&name)
+                .ok_or(RequestError::NoSuchRoom)?,
+            None => engine.node().config().node,
         };
-        let is_accepted = node.handle_volume(number, room, change, now);
+        let is_accepted = engine.handle_volume(number, room, change, now);
         is_accepted
             .then_some(number)
             .ok_or(RequestError::TooManyCommands)
@@ -163,9 +167,9 @@ impl Member {
     }
 
     fn stop_station(&mut self, reply: Reply<()>, now: Instant) {
-        if !self.engine.node.handle_stop(EndReason::Stopped, now) {
+        if !self.engine.handle_stop(EndReason::Stopped, now) {
             reply.refuse(RequestError::NotLeader);
-        } else if self.engine.node.config().sends && !self.keeps_running {
+        } else if self.engine.node().config().sends && !self.keeps_running {
             // This process is about to exit. Whatever the client starts next must find the well-known ports free.
             self.emit(Output::ReleasePorts);
             self.emit(Output::Respond(reply.prepare(Ok(()))));

@@ -84,11 +84,11 @@ impl Batches {
 impl Batch {
     /// Adds the next part if it is due. Returns false when the batch is finished.
     fn advance(&mut self, member: &mut Member, encoding: Encoding) -> bool {
-        let node = &mut member.engine.node;
+        let engine = &mut member.engine;
         if let Some(&last) = self.part.last() {
-            let queue = node.plan().queue();
+            let queue = engine.node().plan().queue();
             if !queue.knows(last) {
-                return node.supplies(last); // otherwise the station was stopped
+                return engine.node().supplies(last); // otherwise the station was stopped
             }
             if queue.has_dropped(last) {
                 return false;
@@ -99,7 +99,7 @@ impl Batch {
             {
                 // The queue was cleared while this part was on its way.
                 for song in &self.part {
-                    node.withdraw_song(*song);
+                    engine.withdraw_song(*song);
                 }
                 return false;
             }
@@ -109,7 +109,7 @@ impl Batch {
         for song in self.rest.drain(..MAX_PROPOSED.min(self.rest.len())) {
             let id = song.id;
             // Another node may have had the same request.
-            if member.engine.node.plan().queue().knows(id) || add(song, member, encoding) {
+            if member.engine.node().plan().queue().knows(id) || add(song, member, encoding) {
                 self.part.push(id);
             }
         }
@@ -157,7 +157,7 @@ fn add(song: Addition, member: &mut Member, encoding: Encoding) -> bool {
             (source, label_of(song))
         }
     };
-    member.engine.node.add_song(&NewSong {
+    member.engine.add_song(&NewSong {
         id,
         source: Some(source),
         is_listed,

@@ -20,11 +20,11 @@ impl MusicSource {
         let has_room = member.has_room();
         if !has_room && self.is_urgent && !self.is_scanning() {
             // The node is leaving, and must not wait for songs that it cannot hold.
-            member.engine.node.stop_encoding();
+            member.engine.stop_encoding();
         }
         for mut active in std::mem::take(&mut self.encoders) {
             let radio = active.current.filter(|_| active.is_endless);
-            let node = &member.engine.node;
+            let node = member.engine.node();
             let is_stale =
                 radio.is_some_and(|(radio, _)| active.freshness.is_stale(radio, node, now));
             let continues = match self
@@ -59,7 +59,9 @@ impl MusicSource {
         };
         // Its thread ends with the pipe, or with this process.
         let mut active = self.encoders.remove(at);
-        let song = active.song().and_then(|song| member.engine.node.song(song));
+        let song = active
+            .song()
+            .and_then(|song| member.engine.node().song(song));
         if song.is_some_and(|song| song.is_pick()) {
             // Another node will adopt the radio, so it must not end.
             return self.abandon(&active, member);
@@ -73,7 +75,7 @@ impl MusicSource {
 
     /// Gives each radio stream the title whose frames are going on air. A title arrives with its audio, seconds before that is played.
     pub(super) fn retitle(&mut self, member: &mut Member) {
-        let node = &mut member.engine.node;
+        let engine = &mut member.engine;
         self.titles.retain(
             |Title {
                  track,
@@ -81,17 +83,19 @@ impl MusicSource {
                  title,
                  artist,
              }| {
-                let song = node
+                let song = engine
+                    .node()
                     .plan()
                     .queue()
                     .by_encoding(*track)
                     .map(|entry| entry.id);
-                let played = node
+                let played = engine
+                    .node()
                     .current_song()
                     .filter(|(on_air, _)| song.is_some() && on_air.song() == song);
                 let is_due = played.map_or(0, |(_, frames)| frames) >= *frame;
                 if is_due {
-                    node.handle_encoder(
+                    engine.handle_encoder(
                         *track,
                         EncoderEvent::Titled(title.clone(), artist.clone()),
                     );
@@ -162,7 +166,7 @@ impl MusicSource {
             } if has_gone_away() => Encoded::Lost(text),
             encoded => encoded,
         };
-        let node = &mut member.engine.node;
+        let engine = &mut member.engine;
         let library = &mut member.library;
         match (encoded, active.encoding()) {
             (
@@ -194,13 +198,14 @@ impl MusicSource {
                 let cover = cover.and_then(|cover| member.library.keep_picture(&cover));
                 member
                     .engine
-                    .node
                     .handle_encoder(encoding, EncoderEvent::Labelled(album, cover));
                 if active.is_endless {
-                    let node = &mut member.engine.node;
-                    node.handle_encoder(encoding, EncoderEvent::Endless);
+                    let engine = &mut member.engine;
+                    engine.handle_encoder(encoding, EncoderEvent::Endless);
                     self.proven_radios.extend(
-                        node.song(song)
+                        engine
+                            .node()
+                            .song(song)
                             .filter(|song| song.is_pick())
                             .map(|song| song.id),
                     );
@@ -209,7 +214,6 @@ impl MusicSource {
                 if self.untagged.remove(&song) {
                     member
                         .engine
-                        .node
                         .handle_encoder(encoding, EncoderEvent::Titled(title, artist));
                 }
                 self.titles
@@ -220,24 +224,24 @@ impl MusicSource {
             }
             (Encoded::Packet(packet), Some(encoding)) => {
                 library.push_to(encoding, &packet);
-                node.handle_packets();
+                engine.handle_packets();
             }
             (Encoded::Apart(_, joints), Some(encoding)) => {
                 if let Some(previous) = active.previous {
                     library.keep_apart([previous, encoding], &joints);
-                    node.handle_encoder(encoding, EncoderEvent::Follows(previous));
+                    engine.handle_encoder(encoding, EncoderEvent::Follows(previous));
                 }
             }
             (Encoded::Lap([_, first], lap), Some(encoding)) => {
                 library.keep_lap(encoding, &lap);
-                node.handle_encoder(
+                engine.handle_encoder(
                     encoding,
                     EncoderEvent::Laps(first, lap.beginning.len() as u16),
                 );
             }
             (Encoded::TrackEnd, Some(encoding)) => {
                 if let Some((frames, hash)) = library.finish_track(encoding) {
-                    node.handle_encoder(
+                    engine.handle_encoder(
                         encoding,
                         EncoderEvent::Finished(Finished {
                             frames,
@@ -289,7 +293,7 @@ impl MusicSource {
             (Encoded::Endless, encoding) => {
                 active.is_endless = true;
                 if let Some(encoding) = encoding {
-                    node.handle_encoder(encoding, EncoderEvent::Endless);
+                    engine.handle_encoder(encoding, EncoderEvent::Endless);
                 }
             }
             _ => {}
@@ -312,7 +316,7 @@ impl MusicSource {
         if let Some(song) = active.next.take_if(|_| skipped) {
             let is_pick = member
                 .engine
-                .node
+                .node()
                 .song(song)
                 .is_some_and(|song| song.is_pick());
             self.withdraw(song, member);
@@ -335,7 +339,7 @@ impl MusicSource {
             .and_then(|listing| listing.pipe.take_if(|pipe| *pipe == song))
             .is_none()
         {
-            member.engine.node.withdraw_song(song);
+            member.engine.withdraw_song(song);
         }
     }
 
@@ -349,11 +353,10 @@ impl MusicSource {
             // Its last frames have yet to be sent, so the packets are kept until the timeline no longer needs them.
             member
                 .engine
-                .node
                 .handle_encoder(encoding, EncoderEvent::Dropped);
         } else if let Some((frames, hash)) = member.library.finish_track(encoding) {
             // A pipe cannot be read again, so what has come through it is kept.
-            member.engine.node.handle_encoder(
+            member.engine.handle_encoder(
                 encoding,
                 EncoderEvent::Finished(Finished {
                     frames,

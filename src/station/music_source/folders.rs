@@ -55,24 +55,29 @@ impl Folders {
 
     /// Applies changes in the folders to the queue. Call this in every turn once the command's files are listed.
     pub(super) fn advance(&mut self, member: &mut Member, batches: &mut Batches) {
-        let node = &mut member.engine.node;
+        let engine = &mut member.engine;
         let is_settled = !self.folders.is_empty()
             && batches.is_empty()
-            && node.followed_term().is_some()
-            && node.plan().has_whole_queue()
-            && node.plan().queue().presence(node.config().node) != Presence::Adding;
+            && engine.node().followed_term().is_some()
+            && engine.node().plan().has_whole_queue()
+            && engine
+                .node()
+                .plan()
+                .queue()
+                .presence(engine.node().config().node)
+                != Presence::Adding;
         if !is_settled {
             return;
         }
         for song in std::mem::take(&mut self.outdated) {
-            if plays_to_its_end(song, node) {
+            if plays_to_its_end(song, engine.node()) {
                 self.outdated.push(song);
             } else {
-                node.withdraw_song(song);
+                engine.withdraw_song(song);
             }
         }
         // A loop that users have cleared is over, unless they undo that.
-        if !self.is_fallback && node.history().was_cleared() {
+        if !self.is_fallback && engine.node().history().was_cleared() {
             return;
         }
         let library = &member.site_library;
@@ -109,7 +114,7 @@ impl Folders {
             *files = current.unwrap_or_else(|| std::mem::take(files));
         }
         let present: BTreeSet<u64> = self.files().map(SourceId::location).collect();
-        let mut entries = self.entries(&member.engine.node);
+        let mut entries = self.entries(member.engine.node());
         let deleted = known.keys().filter(|location| !present.contains(location));
         self.outdated
             .extend(deleted.filter_map(|location| entries.remove(location)));
@@ -131,7 +136,7 @@ impl Folders {
     ) -> Vec<Addition> {
         let turn = if self.is_fallback {
             Turn::Fallback
-        } else if member.engine.node.plan().queue().is_looped() {
+        } else if member.engine.node().plan().queue().is_looped() {
             Turn::Looped
         } else {
             Turn::Once // a user has switched repeat off

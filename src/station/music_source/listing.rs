@@ -84,7 +84,7 @@ impl Listing {
         } else {
             self.turn
         };
-        member.engine.node.add_song(&NewSong {
+        member.engine.add_song(&NewSong {
             id,
             source,
             is_listed: true,
@@ -127,7 +127,7 @@ impl MusicSource {
         while let Some(listing) = &mut self.listing
             && let (Some(found), None, Some(_)) = (&listing.found, listing.pipe, listing.place)
         {
-            let node = &member.engine.node;
+            let node = member.engine.node();
             let next = if node.has_room_for_songs() {
                 found.try_recv()
             } else if self.is_stopped && node.plan().queue().len() >= MAX_ENTRIES {

@@ -55,7 +55,7 @@ impl MissingFiles {
 
     /// Marks a song as missing without probing for it. That suffices for a song of the library, which reports when the file returns.
     pub(super) fn mark(&mut self, song: EntryId, why: &str, member: &mut Member) {
-        member.engine.node.set_song_missing(song, true);
+        member.engine.set_song_missing(song, true);
         let outage = self
             .outage
             .filter(|(_, latest)| self.now.since(*latest) < SAME_OUTAGE);
@@ -102,7 +102,7 @@ impl MissingFiles {
         for song in songs {
             match member
                 .given_item(song)
-                .filter(|_| member.engine.node.supplies(song))
+                .filter(|_| member.engine.node().supplies(song))
             {
                 Some(item) => files.push((song, item.clone())),
                 None => _ = self.songs.remove(&song),
@@ -115,7 +115,7 @@ impl MissingFiles {
 
     fn handle_back(&mut self, song: EntryId, member: &mut Member) {
         self.songs.remove(&song);
-        member.engine.node.set_song_missing(song, false);
+        member.engine.set_song_missing(song, false);
         // The others are probably back, too.
         self.probe_at = self.now;
         if self.songs.is_empty() {

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 
 use super::batches::{Addition, Batches};
+use lanradio_core::engine::Engine;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{EntryId, Queue, RequestId, Turn};
 use lanradio_core::station::random::Random;
@@ -45,13 +46,13 @@ impl Replacing {
     pub(super) fn start(
         number: u64,
         songs: Vec<Addition>,
-        node: &mut Node,
+        engine: &mut Engine,
         now: Instant,
     ) -> Replacing {
         let first = songs.first();
-        let is_new = first.is_some_and(|first| !node.plan().queue().knows(first.id));
-        if is_new && node.followed_term().is_some() {
-            node.handle_command(Command::Clear.number(number), Change::Clear, now);
+        let is_new = first.is_some_and(|first| !engine.node().plan().queue().knows(first.id));
+        if is_new && engine.node().followed_term().is_some() {
+            engine.handle_command(Command::Clear.number(number), Change::Clear, now);
         }
         let is_looped = first.is_some_and(|first| first.turn == Turn::Looped);
         Replacing {
@@ -74,24 +75,24 @@ impl Replacing {
     }
 
     /// Removes what is left of the old queue, now that `songs` have been added. Returns whether that is done.
-    pub(super) fn finish(&mut self, songs: &[EntryId], node: &mut Node, now: Instant) -> bool {
+    pub(super) fn finish(&mut self, songs: &[EntryId], engine: &mut Engine, now: Instant) -> bool {
         if matches!(self.stage, Stage::Adding) {
             let mut old = Vec::new();
-            if !has_replaced(self.number, node.plan().queue()) {
-                old = older_than(songs, node);
+            if !has_replaced(self.number, engine.node().plan().queue()) {
+                old = older_than(songs, engine.node());
                 for song in &old {
-                    node.withdraw_song(*song);
+                    engine.withdraw_song(*song);
                 }
                 // The first song ends a pause only if it can be played, and no live sound is on air.
-                node.handle_command(Command::Resume.number(self.number), Change::Resume, now);
+                engine.handle_command(Command::Resume.number(self.number), Change::Resume, now);
                 let repeat = Change::Repeat(self.repeat);
-                node.handle_command(Command::Repeat.number(self.number), repeat, now);
+                engine.handle_command(Command::Repeat.number(self.number), repeat, now);
             }
-            self.stage = Stage::Removing(old.pop().filter(|_| !node.plan().is_released()));
+            self.stage = Stage::Removing(old.pop().filter(|_| !engine.node().plan().is_released()));
         }
-        let queue = node.plan().queue();
+        let queue = engine.node().plan().queue();
         !matches!(self.stage, Stage::Removing(Some(song)) if queue.get(song).is_some())
-            && (!node.is_asking() || has_replaced(self.number, queue))
+            && (!engine.node().is_asking() || has_replaced(self.number, queue))
     }
 }
 

@@ -118,7 +118,7 @@ impl MusicSource {
         member: &mut Member,
         now: Instant,
     ) -> Result<(Enqueued, Step, Option<Replacing>), RequestError> {
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let guest = enqueue.guest.map(|tag| tag.max(1));
         let when = guest.map_or(enqueue.when, |_| When::Wish);
         // Everything derives from the number, so that a repetition at any node gives the same entries.
@@ -165,7 +165,7 @@ impl MusicSource {
                 replacing = Some(Replacing::start(
                     enqueue.number,
                     songs,
-                    &mut member.engine.node,
+                    &mut member.engine,
                     now,
                 ));
             }
@@ -191,7 +191,7 @@ impl MusicSource {
         {
             return Ok(result.clone());
         }
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let catalog = member.site_library.catalog();
         let (mut songs, skipped) = node
             .history()
@@ -201,7 +201,7 @@ impl MusicSource {
             .ok_or(RequestError::NothingToUndo)?;
         let left_out = songs.split_off(self.room(node, 0)?.min(songs.len())).len();
         // Consume the edit even if none of its songs can be restored, so that it does not block the earlier edits.
-        member.engine.node.begin_undo();
+        member.engine.begin_undo();
         let first = songs.first().ok_or(RequestError::Unavailable)?;
         let ids = songs.iter().map(|song| song.entry.id.restored()).collect();
         let result = enqueued(ids, skipped + left_out, &first.entry.label);
@@ -286,7 +286,7 @@ impl Waiting {
         batches: &mut Batches,
         now: Instant,
     ) -> Result<Progress, RequestError> {
-        let node = &member.engine.node;
+        let node = member.engine.node();
         if self
             .replacing
             .as_mut()
@@ -299,7 +299,7 @@ impl Waiting {
             (&mut self.replacing, progress)
         {
             self.interrupted = None;
-            if !replacing.finish(&self.result.ids, &mut member.engine.node, now) {
+            if !replacing.finish(&self.result.ids, &mut member.engine, now) {
                 return Ok(Progress::Waiting);
             }
         }
@@ -311,46 +311,54 @@ impl Waiting {
             self.resume_interrupted(member, now);
             return Err(RequestError::Invalid(why));
         }
-        let node = &mut member.engine.node;
-        let queue = node.plan().queue();
+        let engine = &mut member.engine;
+        let queue = engine.node().plan().queue();
         let Some(&first) = self.result.ids.first() else {
             return Ok(Progress::Done);
         };
         if !queue.knows(first) {
             // The station may have been stopped, or have ended since an undo that is now repeated.
-            return node
+            return engine
+                .node()
                 .supplies(first)
                 .then_some(Progress::Waiting)
                 .ok_or(RequestError::NothingOnAir);
         }
-        let is_to_come = node.plan().is_to_come(first, node.play_position());
+        let is_to_come = engine
+            .node()
+            .plan()
+            .is_to_come(first, engine.node().play_position());
         Ok(match self.step {
             Step::Answer => Progress::Done,
-            _ if node.is_placing() => Progress::Waiting,
-            Step::CountWishes(limit) if earlier_wishes(first, node) >= usize::from(limit) => {
-                node.withdraw_song(first);
+            _ if engine.node().is_placing() => Progress::Waiting,
+            Step::CountWishes(limit)
+                if earlier_wishes(first, engine.node()) >= usize::from(limit) =>
+            {
+                engine.withdraw_song(first);
                 return Err(RequestError::TooManyWishes(limit));
             }
             Step::CountWishes(_) => Progress::Done,
             Step::Play(_)
-                if !is_to_come || current_song(node) == Some(first) && !queue.is_paused() =>
+                if !is_to_come
+                    || current_song(engine.node()) == Some(first) && !queue.is_paused() =>
             {
                 Progress::Done
             }
             Step::Play(command) => {
-                self.interrupted = node.current_song().and_then(|(on_air, frame)| {
+                self.interrupted = engine.node().current_song().and_then(|(on_air, frame)| {
                     let song = queue
                         .get(on_air.song()?)
                         .filter(|song| song.turn != Turn::Fallback)?;
                     Some((song.id, (!song.is_radio()).then_some(frame)))
                 });
-                if node.handle_command(command, Change::Play(first.into()), now) {
+                if engine.handle_command(command, Change::Play(first.into()), now) {
                     self.step = Step::AwaitPlay(command);
                 }
                 Progress::Waiting
             }
             Step::AwaitPlay(command)
-                if node.is_asking() && queue.receipt(RequestId::Command(command)).is_none() =>
+                if engine.node().is_asking()
+                    && queue.receipt(RequestId::Command(command)).is_none() =>
             {
                 Progress::Waiting
             }
@@ -372,7 +380,7 @@ impl Waiting {
             .chain(frame.map(Change::Seek))
         {
             let number = member.command_number();
-            member.engine.node.handle_command(number, change, now);
+            member.engine.handle_command(number, change, now);
         }
     }
 }

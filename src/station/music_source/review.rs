@@ -109,7 +109,7 @@ impl Review {
             self.begin(member);
         }
         if let Some(pass) = self.pass
-            && member.engine.node.has_room_for_updates()
+            && member.engine.node().has_room_for_updates()
         {
             self.pass = self.step(pass, member);
         }
@@ -120,7 +120,7 @@ impl Review {
     }
 
     fn schedule_on_change(&mut self, member: &Member, now: Instant) {
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let rank = node.standby_rank();
         let cause = Cause {
             term: node
@@ -154,7 +154,7 @@ impl Review {
 
     /// Starts a pass, after first checking the songs that are on air or next.
     fn begin(&mut self, member: &mut Member) {
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let plan = node.plan();
         let cursor = node.plan().queue().state().cursor.entry();
         let scheduled = plan.scheduled(node.play_position());
@@ -170,7 +170,12 @@ impl Review {
 
     /// Checks the next entries. Returns the rest of the pass, or `None` if it is complete.
     fn step(&mut self, pass: Pass, member: &mut Member) -> Option<Pass> {
-        let entries = member.engine.node.plan().queue().entries_after(pass.after);
+        let entries = member
+            .engine
+            .node()
+            .plan()
+            .queue()
+            .entries_after(pass.after);
         let entries = entries.take_while(|entry| Some(entry.id) != pass.cursor);
         let entries: Vec<SharedEntry> = entries.take(STEP_ENTRIES).cloned().collect();
         self.check(&entries, member);
@@ -184,7 +189,7 @@ impl Review {
 
     fn check(&mut self, entries: &[SharedEntry], member: &mut Member) {
         let catalog = member.site_library.catalog();
-        let me = member.engine.node.config().node;
+        let me = member.engine.node().config().node;
         for entry in entries {
             let has_changed = if entry.owner == me {
                 self.mark(entry, &catalog, member)
@@ -213,22 +218,22 @@ impl Review {
         }
         // Packets that a resident lends remain valid, so they are kept too.
         let keeps_packets = radio.is_none()
-            && (member.holds_all_of(entry) || member.engine.node.is_present(entry.supplier()));
-        member.engine.node.adopt_pick(entry.id, keeps_packets);
+            && (member.holds_all_of(entry) || member.engine.node().is_present(entry.supplier()));
+        member.engine.adopt_pick(entry.id, keeps_packets);
         true
     }
 
     /// Corrects the missing flag of one of this node's songs. Returns whether it was wrong.
     fn mark(&mut self, entry: &Entry, catalog: &Catalog, member: &mut Member) -> bool {
         let is_looked_up = entry.source.is_some() && member.given_item(entry.id).is_none();
-        let node = &mut member.engine.node;
+        let engine = &mut member.engine;
         // A leader of an earlier release drops a missing song, so with such a leader the song stays unmarked until its turn.
         let is_wrong = is_looked_up
             && entry.packets.is_none()
-            && !node.plan().is_released()
+            && !engine.node().plan().is_released()
             && entry.is_missing == is_available(catalog, entry);
         if is_wrong {
-            node.set_song_missing(entry.id, !entry.is_missing);
+            engine.set_song_missing(entry.id, !entry.is_missing);
             self.has_marked = true;
         }
         is_wrong

@@ -124,7 +124,7 @@ impl MusicSource {
         background: u64,
         member: &Member,
     ) -> Option<u64> {
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let (song, encoding) = match (active.next, active.current) {
             (Some(next), _)
                 if self
@@ -161,7 +161,7 @@ impl MusicSource {
         };
         let job = member
             .engine
-            .node
+            .node()
             .next_to_encode(&member.library, fallback, is_read);
         let job = job.filter(|job| {
             self.encoders
@@ -179,7 +179,7 @@ impl MusicSource {
             return Ok(());
         };
         if self.is_leaving && is_left_to_adopter(entry, ready, member) {
-            member.engine.node.leave_picks();
+            member.engine.leave_picks();
             if let Some(at) = waiting {
                 self.finish(at, member);
             }
@@ -194,7 +194,7 @@ impl MusicSource {
             .is_some_and(|item| address_of(&item.path).is_some());
         if !is_address && member.recall(entry, ready) {
             // The frames that join a loop's last song to its first can be encoded only once the first song is available here.
-            let lap_ends = member.engine.node.plan().queue().lap_ends();
+            let lap_ends = member.engine.node().plan().queue().lap_ends();
             if let Some(at) =
                 waiting.filter(|_| lap_ends.is_none_or(|[first, _]| first.id != entry))
             {
@@ -205,7 +205,7 @@ impl MusicSource {
         let Some(item) = member.item(entry) else {
             match member
                 .engine
-                .node
+                .node()
                 .song(entry)
                 .filter(|song| song.source.is_some())
             {
@@ -219,11 +219,11 @@ impl MusicSource {
                     self.review.handle_missing();
                 }
                 // A pipe cannot be encoded again.
-                None => member.engine.node.withdraw_song(entry),
+                None => member.engine.withdraw_song(entry),
             }
             return Ok(());
         };
-        let node = &member.engine.node;
+        let node = member.engine.node();
         // A radio that is on air has been adopted, and its listeners are using up the reserve.
         let is_on_air = || {
             node.plan()
@@ -255,7 +255,7 @@ impl MusicSource {
 
     /// Ends an encoder that has read its file, or joins it to the start of the loop, unless the scan may yet find the next song.
     fn finish(&mut self, at: usize, member: &Member) {
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let last = self.encoders[at].encoding();
         let may_follow = self
             .listing
@@ -276,7 +276,12 @@ impl MusicSource {
 fn is_left_to_adopter(song: EntryId, ready: u64, member: &Member) -> bool {
     let library = &member.site_library;
     let catalog = member.site_library.catalog();
-    let Some(pick) = member.engine.node.song(song).filter(|song| song.is_pick()) else {
+    let Some(pick) = member
+        .engine
+        .node()
+        .song(song)
+        .filter(|song| song.is_pick())
+    else {
         return false;
     };
     match member.given_item(song) {

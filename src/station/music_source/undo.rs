@@ -27,15 +27,20 @@ pub(super) fn restore(entry: &Entry, turn: Turn, place: Place, member: &mut Memb
     let Some(supply) = supply_of(entry, &member.site_library.catalog(), member) else {
         return false;
     };
-    let node = &mut member.engine.node;
+    let engine = &mut member.engine;
     let mut restored = Entry {
         source: entry.source,
-        ..Entry::new(entry.id.restored(), node.config().node, turn, &entry.label)
+        ..Entry::new(
+            entry.id.restored(),
+            engine.node().config().node,
+            turn,
+            &entry.label,
+        )
     };
     match supply {
         Supply::Owner => {
             // The queue takes no more songs of a list that was cleared before it was complete.
-            let cleared = &node.plan().queue().state().cleared;
+            let cleared = &engine.node().plan().queue().state().cleared;
             let is_open = |list: &ListId| {
                 !cleared.contains(&entry.owner) && !cleared.contains(&NodeId(list.0))
             };
@@ -51,12 +56,12 @@ pub(super) fn restore(entry: &Entry, turn: Turn, place: Place, member: &mut Memb
         }
         Supply::Library => {}
     }
-    node.restore_song(restored, place);
+    engine.restore_song(restored, place);
     true
 }
 
 fn supply_of(entry: &Entry, catalog: &Catalog, member: &Member) -> Option<Supply> {
-    let node = &member.engine.node;
+    let node = member.engine.node();
     // A leader of an earlier release accepts only a node's own songs, and identifies their packets by the song's id.
     let is_released = node.plan().is_released();
     let takes_any = !is_released

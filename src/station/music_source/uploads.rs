@@ -147,7 +147,7 @@ impl Uploads {
                     let offer = Input::Upload(SongId(source), name.clone(), Arc::clone(&file));
                     member.site_library.send(offer);
                     member.files.insert(id, song.item);
-                    member.engine.node.add_song(&NewSong {
+                    member.engine.add_song(&NewSong {
                         id,
                         source: Some(SourceId(source)),
                         is_listed: false,
@@ -172,7 +172,7 @@ impl Uploads {
             }
         }
         self.songs.retain_mut(|upload| {
-            let stays = member.engine.node.supplies(upload.id);
+            let stays = member.engine.node().supplies(upload.id);
             if stays {
                 upload.answer(member, now);
             } else {
@@ -198,7 +198,7 @@ impl Uploads {
             if count < MAX_SPOOLS && total <= MAX_SPOOL_BYTES {
                 return true;
             }
-            let queue = member.engine.node.plan().queue();
+            let queue = member.engine.node().plan().queue();
             let is_spare = |upload: &Uploaded| {
                 upload.waiting.is_none()
                     && queue.get(upload.id).is_some_and(|entry| entry.is_whole())
@@ -217,12 +217,12 @@ impl Uploaded {
         let Some((reply, stage)) = &mut self.waiting else {
             return;
         };
-        let node = &mut member.engine.node;
+        let engine = &mut member.engine;
         let library = &member.library;
-        let Some(entry) = node.plan().queue().get(self.id) else {
+        let Some(entry) = engine.node().plan().queue().get(self.id) else {
             if matches!(*stage, Stage::Queueing { since } if now.since(since) > QUEUE_TIMEOUT) {
                 reply.fail(NOT_QUEUED);
-                node.withdraw_song(self.id);
+                engine.withdraw_song(self.id);
                 self.waiting = None;
             }
             return;
@@ -236,9 +236,15 @@ impl Uploaded {
             });
             *stage = Stage::Encoding { queued_at: now };
         }
-        let holders = node.holders_of(self.id);
+        let holders = engine.node().holders_of(self.id);
         let is_settled = match *stage {
-            _ if !node.plan().is_to_come(self.id, node.play_position()) => true,
+            _ if !engine
+                .node()
+                .plan()
+                .is_to_come(self.id, engine.node().play_position()) =>
+            {
+                true
+            }
             Stage::Encoding { queued_at } if entry.finished().is_some() => {
                 *stage = Stage::Copying {
                     queued_at,
@@ -252,7 +258,11 @@ impl Uploaded {
                 frames > EAGER_FRAMES || library.bytes_held() > library.budget_bytes() / 4 * 3
             }
             Stage::Copying { queued_at, since } => {
-                let has_standby = node.roster().peers().any(|(_, peer)| peer.standing.standby);
+                let has_standby = engine
+                    .node()
+                    .roster()
+                    .peers()
+                    .any(|(_, peer)| peer.standing.standby);
                 holders > 0
                     || now.since(since) >= COPY_TIMEOUT
                     || !has_standby && now.since(queued_at) >= STANDBY_DISCOVERY

@@ -50,7 +50,7 @@ impl Audience {
 impl Participant {
     /// Tells the music source where to insert the command's songs. Any position but the end has to wait for the station's queue.
     pub(super) fn place_songs(&mut self) {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let place = if let Role::Add(place) = self.role {
             place
         } else {
@@ -84,7 +84,7 @@ impl Participant {
 
     /// Ends `add` once its songs can play without this node.
     pub(super) fn leave_when_added(&mut self) {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let music = &self.sources.music;
         if let (Role::Add(_), Phase::Running) = (&self.role, &self.phase)
             && !music.is_open()
@@ -101,7 +101,7 @@ impl Participant {
 
     /// Whether a follower has to stay a little longer in order to know if there is a room. A leader hears of rooms as they tune in.
     pub(super) fn is_looking_for_rooms(&self) -> bool {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         matches!(self.audience, Audience::Unknown { .. })
             && node.followed_term().is_some()
             && node.term().is_none()
@@ -114,7 +114,7 @@ impl Participant {
             _ if self.may_be_heard() => Audience::Present,
             Audience::Unknown { until } if self.now < until => return,
             Audience::Unknown { .. } => {
-                if self.member.engine.node.term().is_some() {
+                if self.member.engine.node().term().is_some() {
                     self.member.warn("no room is listening yet; sending anyway, for other players and for rooms that start later");
                 }
                 Audience::Absent(stranger)
@@ -146,7 +146,7 @@ impl Participant {
     /// Whether any node may be listening. Bridges, relays and rooms of the first release report no volume, so the only node that is known
     /// not to listen is a leader of the current release without a volume.
     fn may_be_heard(&self) -> bool {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let Some(term) = node.followed_term() else {
             return false;
         };

@@ -37,7 +37,12 @@ impl Participant {
                 Some(output) => self.handle_engine_output(output),
                 None => {
                     self.speaker?;
-                    let decision = self.member.engine.selector.foreign_mut().poll_output()?;
+                    let decision = self
+                        .member
+                        .engine
+                        .selector_mut()
+                        .foreign_mut()
+                        .poll_output()?;
                     self.play_foreign(decision);
                 }
             }
@@ -66,7 +71,7 @@ impl Participant {
     }
 
     fn play(&mut self, decision: Decision) {
-        let player = self.member.engine.selector.player();
+        let player = self.member.engine.selector().player();
         let station = player.map(|player| player.station());
         self.has_heard |= station.is_some();
         match &decision {
@@ -134,7 +139,7 @@ impl Participant {
 
     /// The album and the artwork come from the plan, because heartbeats have no room for them.
     fn report_track(&mut self, title: &str, artist: &str, first_frame: FrameIndex) {
-        let plan = self.member.engine.node.plan();
+        let plan = self.member.engine.node().plan();
         let span = plan
             .timeline
             .spans_from(first_frame)
@@ -173,7 +178,7 @@ impl Participant {
         let member = &mut self.member;
         match event {
             Event::OnAir { station, term } => {
-                member.note(format!("on air as {}", member.engine.node.config().name));
+                member.note(format!("on air as {}", member.engine.node().config().name));
                 member.detail(format!("station {station}"));
                 let term = Some(term);
                 member.notify(Notice::OnAir { station, term });
@@ -244,7 +249,7 @@ impl Participant {
                 live.end(&mut self.member, self.now);
             }
         }
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         if node.is_founding() {
             self.member.note("your music now plays from this computer");
         } else if node.followed_term().is_none() && !self.outlasts_its_music() {
@@ -254,7 +259,7 @@ impl Participant {
 
     fn report_joined(&mut self, leader: &str, song: &str, station: StationId, addr: SocketAddr) {
         let buffer = self.buffer();
-        if self.sources.live.is_some() && self.member.engine.node.config().buffer < buffer {
+        if self.sources.live.is_some() && self.member.engine.node().config().buffer < buffer {
             self.member.warn(format!(
                 "the station keeps its buffer of {} ms; for less delay, pass --buffer to the lanradio send that \
                  starts the station",

@@ -43,7 +43,7 @@ impl Participant {
         }
         let member = &self.member;
         let has_listeners = || has_room() || self.hears_listeners(now);
-        let node = &member.engine.node;
+        let node = member.engine.node();
         let may_pause = (self.is_library_only() || member.keeps_running)
             && node.term().is_some()
             && !node.plan().queue().is_paused();
@@ -56,12 +56,12 @@ impl Participant {
             _ => return,
         };
         self.idle_pause.commanded_at = Some(now);
-        self.member.engine.node.handle_command(number, change, now);
+        self.member.engine.handle_command(number, change, now);
     }
 
     fn hears_listeners(&self, now: Instant) -> bool {
         // Relays and bridges have no speaker, but report what they receive. The first release reports no volume.
-        let mut peers = self.member.engine.node.roster().peers();
+        let mut peers = self.member.engine.node().roster().peers();
         peers.any(|(id, peer)| {
             !peer.fell_silent
                 && (peer.volume.is_some()

@@ -35,35 +35,40 @@ impl Participant {
     }
 
     fn change_queue(&mut self, change: Change) {
-        if self.member.engine.node.followed_term().is_none() {
+        if self.member.engine.node().followed_term().is_none() {
             return self.member.note("nothing is on air");
         }
         let number = self.member.command_number();
         // The key press is dropped if too many commands are pending.
-        let _ = self
-            .member
-            .engine
-            .node
-            .handle_command(number, change, self.now);
+        let _ = self.member.engine.handle_command(number, change, self.now);
     }
 
     /// Changes the volume of this room, or of all rooms if this node has no loudspeaker. `change` receives whether they are muted.
     fn change_volume(&mut self, change: fn(bool) -> VolumeChange) {
         let number = self.member.command_number();
-        let node = &mut self.member.engine.node;
+        let engine = &mut self.member.engine;
         let now = self.now;
-        if let Some(volume) = node.volume() {
-            node.handle_volume(number, node.config().node, change(volume.is_muted), now);
+        if let Some(volume) = engine.node().volume() {
+            engine.handle_volume(
+                number,
+                engine.node().config().node,
+                change(volume.is_muted),
+                now,
+            );
             return;
         }
-        let others = node.roster().peers().filter(|(_, peer)| !peer.fell_silent);
+        let others = engine
+            .node()
+            .roster()
+            .peers()
+            .filter(|(_, peer)| !peer.fell_silent);
         let volumes: Vec<Volume> = others.filter_map(|(_, peer)| peer.volume).collect();
         if volumes.is_empty() {
             return self.member.note("nobody is listening");
         }
         let change = change(volumes.iter().all(|volume| volume.is_muted));
-        for command in node.plan_all_rooms(number, change) {
-            node.handle_volume(command.number, command.room, command.change, now);
+        for command in engine.plan_all_rooms(number, change) {
+            engine.handle_volume(command.number, command.room, command.change, now);
         }
     }
 }

@@ -26,7 +26,7 @@ impl Participant {
     pub(crate) fn has_orphans(&self) -> bool {
         self.member
             .engine
-            .node
+            .node()
             .absent_pick_owners()
             .next()
             .is_some()
@@ -44,7 +44,7 @@ impl Participant {
 
     /// Whether this node's station has music that is playing, paused or queued, or this node is about to add some.
     pub(crate) fn has_music_to_come(&self) -> bool {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let queue = node.plan().queue();
         self.sources.music.is_open()
             || self.sources.is_speaking()
@@ -60,7 +60,7 @@ impl Participant {
 
     /// Whether a pick that is still to come needs one of this node's files. The queue is searched again only when that pick is over.
     pub(super) fn is_needed_by_picks(&mut self) -> bool {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let library = &self.member.site_library;
         let plan = node.plan();
         let position = node.play_position();
@@ -84,7 +84,7 @@ impl Participant {
 
     /// Makes a listener encode at the bitrate of the sender whose music it plays. Picks are ignored, or the bitrate could drift.
     fn match_senders_bitrate(&mut self) {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let current = node
             .current_song()
             .and_then(|(on_air, _)| node.song(on_air.song()?));

@@ -83,10 +83,10 @@ impl Sources {
         let mut announcements = self.announcement.iter().chain(&self.uploaded);
         let stays =
             self.has_live() || announcements.any(|announcement| announcement.needs_station(member));
-        member.engine.node.set_staying(stays);
+        member.engine.set_staying(stays);
         if !self.uploaded.is_empty() {
             // A node that is not a standby has no timeline otherwise.
-            member.engine.node.set_watched(true);
+            member.engine.set_watched(true);
         }
         Ok(())
     }

@@ -55,10 +55,10 @@ impl Participant {
         match self.role {
             Role::Bridge(_) => {}
             // The line would be in the way of the shell's prompt after a second Ctrl-C.
-            _ if self.member.engine.node.is_leaving() => {}
+            _ if self.member.engine.node().is_leaving() => {}
             _ if self.is_off() => {}
             _ if self.role.sends() => self.show_sending(show),
-            _ if self.member.engine.selector.foreign().is_on_air() => self.show_foreign(show),
+            _ if self.member.engine.selector().foreign().is_on_air() => self.show_foreign(show),
             _ => self.show_listening(show),
         }
     }
@@ -76,7 +76,7 @@ impl Participant {
 
     /// A listener that has tuned in reports at once, so that the leader need not wait a second to count it.
     pub(super) fn report_when_tuned_in(&mut self) {
-        let player = self.member.engine.selector.player();
+        let player = self.member.engine.selector().player();
         let station = player.map(|player| player.station());
         if std::mem::replace(&mut self.tuned_to, station) != station && station.is_some() {
             self.report_to_leader();
@@ -89,7 +89,7 @@ impl Participant {
         if self.speaker.is_some_and(|speaker| speaker.is_silent) {
             lately = silenced(lately);
         }
-        let player = self.member.engine.selector.player();
+        let player = self.member.engine.selector().player();
         let jitter_us = player.map_or(0, |player| player.jitter_us());
         let buffer = if self.role.sends() {
             Some(self.buffer())
@@ -104,13 +104,13 @@ impl Participant {
             timing: player.and(self.in_step()).map(InStep::timing),
             ..statistics.report(lately)
         };
-        let node = &mut self.member.engine.node;
-        node.set_report(report);
-        node.set_cuts(u32::try_from(statistics.cuts).unwrap_or(u32::MAX));
+        let engine = &mut self.member.engine;
+        engine.set_report(report);
+        engine.set_cuts(u32::try_from(statistics.cuts).unwrap_or(u32::MAX));
     }
 
     fn report_unavailable(&mut self) {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         if node.followed_term().is_some() && !node.plan().has_whole_queue() {
             return;
         }
@@ -132,7 +132,7 @@ impl Participant {
     }
 
     fn check_adapted_buffer(&mut self) {
-        let selector = &self.member.engine.selector;
+        let selector = self.member.engine.selector();
         let buffer = selector
             .player()
             .filter(|_| selector.adapts())
@@ -149,8 +149,8 @@ impl Participant {
     }
 
     pub(super) fn report_stats(&mut self) {
-        let selector = &self.member.engine.selector;
-        let node = &self.member.engine.node;
+        let selector = self.member.engine.selector();
+        let node = self.member.engine.node();
         let player = selector.player();
         let foreign = selector.foreign();
         let jitter_us = player.map_or(0, |player| player.jitter_us());
@@ -194,7 +194,7 @@ impl Participant {
     }
 
     fn report_pause(&mut self) {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let is_on_air = node.followed_term().is_some();
         let paused = is_on_air && node.plan().queue().is_paused();
         if std::mem::replace(&mut self.reported.paused, paused) != paused && is_on_air {
@@ -218,7 +218,7 @@ impl Participant {
     fn remind_of_leaving(&mut self) {
         if let Phase::Leaving { reminded_at, .. } = &mut self.phase
             && self.now.since(*reminded_at) >= REMIND_EVERY
-            && self.member.engine.node.is_leaving()
+            && self.member.engine.node().is_leaving()
         {
             *reminded_at = self.now;
             let reason = self.still_to_copy();
@@ -235,12 +235,12 @@ impl Participant {
         if self.sources.music.is_open() {
             return Some("not all songs have been copied yet".into());
         }
-        let music = self.member.engine.node.unsafe_music(&self.member.library);
+        let music = self.member.engine.node().unsafe_music(&self.member.library);
         (!music.is_zero()).then(|| format!("{} of music has not been copied yet", clock(music)))
     }
 
     fn show_sending(&self, show: impl FnOnce(&Status<'_>)) {
-        let node = &self.member.engine.node;
+        let node = self.member.engine.node();
         let Some(playing) = node.playing() else {
             return;
         };
@@ -264,14 +264,14 @@ impl Participant {
     fn show_listening(&self, show: impl FnOnce(&Status<'_>)) {
         let engine = &self.member.engine;
         let player = engine
-            .selector
+            .selector()
             .player()
             .filter(|player| !player.is_off_air());
         let Some((player, position)) = player.and_then(|player| Some((player, player.position()?)))
         else {
             return;
         };
-        let plan = engine.node.plan();
+        let plan = engine.node().plan();
         let heard = plan.on_air_at(position);
         let length = match heard.and_then(|(on_air, _)| plan.queue().get(on_air.song()?)) {
             Some(listed) => listed.expected_frames(),
@@ -283,13 +283,13 @@ impl Participant {
             position: position.or(player.track_position()).unwrap_or_default(),
             length: length.map(|frames| FRAME * frames as u32),
             leader: &sanitize(player.leader_name()),
-            next: engine.node.next_title().unwrap_or_default(),
-            trouble: trouble(&engine.node.report(), self.member.network.is_wireless),
-            audience: audience(&engine.node),
+            next: engine.node().next_title().unwrap_or_default(),
+            trouble: trouble(&engine.node().report(), self.member.network.is_wireless),
+            audience: audience(engine.node()),
             kind: Kind::Listen {
                 held: FRAME * player.buffered_frames() as u32,
                 buffer: player.buffer(),
-                adapts: engine.selector.adapts(),
+                adapts: engine.selector().adapts(),
                 sync_us: self.in_step().map(|in_step| in_step.error_us),
                 statistics: &engine.statistics(),
             },
@@ -298,19 +298,19 @@ impl Participant {
 
     fn show_foreign(&self, show: impl FnOnce(&Status<'_>)) {
         let engine = &self.member.engine;
-        let foreign = engine.selector.foreign();
+        let foreign = engine.selector().foreign();
         show(&Status {
             title: &self.reported.foreign_title,
             position: FRAME.saturating_mul(foreign.frames() as u32),
             length: None,
             leader: "",
             next: "",
-            trouble: trouble(&engine.node.report(), self.member.network.is_wireless),
+            trouble: trouble(&engine.node().report(), self.member.network.is_wireless),
             audience: None,
             kind: Kind::Listen {
                 held: foreign.held(),
                 buffer: foreign.buffer(),
-                adapts: engine.selector.adapts(),
+                adapts: engine.selector().adapts(),
                 sync_us: None,
                 statistics: &engine.statistics(),
             },
@@ -319,7 +319,7 @@ impl Participant {
 
     /// The title for the status line, marked if paused. [`Status`] is released API, so it cannot gain a field for the pause.
     fn mark_pause(&self, title: &str) -> String {
-        if self.reported.paused && !self.member.engine.node.plan().timeline.is_live() {
+        if self.reported.paused && !self.member.engine.node().plan().timeline.is_live() {
             format!("paused: {title}")
         } else {
             title.into()

@@ -10,6 +10,7 @@ use jiff::Timestamp;
 
 use super::context::{Context, Output, Outputs};
 use crate::api::error::RequestError;
+use crate::debug::{Flaw, has_flaw};
 use crate::notice::{Notice, TimetableNotice};
 use lanradio_core::site::{Destination, Site};
 use lanradio_timetable::Timetable;
@@ -154,7 +155,10 @@ impl Clock {
 
     /// Gives the state machine the system clock. Returns the machine, and the moment of that reading.
     fn read_system_clock(&mut self, cx: &mut Context<'_>) -> (&mut SiteClock, Instant) {
-        let source = self.flag.unwrap_or_else(|| cx.clocks.wall_source());
+        let source = match self.flag.unwrap_or_else(|| cx.clocks.wall_source()) {
+            Source::Battery if has_flaw(Flaw::HardwareClockIsUntrusted) => Source::Untrusted,
+            source => source,
+        };
         let (now, wall_us) = cx.clocks.now_with_wall_us();
         let machine = self.machine.get_or_insert_with(|| {
             self.hears_others_at = Some(now + HEARS_OTHERS_WITHIN);
@@ -174,7 +178,9 @@ impl Clock {
             return;
         };
         machine.handle_timeout(cx.now());
-        let trusted = machine.time().filter(SiteTime::is_trusted);
+        let trusted = machine
+            .time()
+            .filter(|time| time.is_trusted() && !has_flaw(Flaw::EditsHaveNoTime));
         cx.site.set_time(trusted.map(|time| time.clock));
         if std::mem::replace(&mut self.offer, machine.offer()) != self.offer {
             outputs.push_back(Output::Presence);

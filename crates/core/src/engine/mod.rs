@@ -13,6 +13,7 @@
 //! and out.
 
 mod askers;
+mod commands;
 pub mod gate;
 mod inlet;
 mod locked;
@@ -100,15 +101,15 @@ pub enum Output {
 /// The state machines of one computer.
 pub struct Engine {
     /// Takes part in the station.
-    pub node: Node,
+    node: Node,
     /// Selects the station to play, and owns its player.
-    pub selector: StationSelector,
+    selector: StationSelector,
     /// Detects when multicast fails.
-    pub multicast: MulticastHealth,
+    multicast: MulticastHealth,
     /// Tracks which listeners are present, and which are missing.
-    pub attendance: Attendance,
+    attendance: Attendance,
     /// Tracks which node relays the station to which server.
-    pub relays: Relays,
+    relays: Relays,
     /// This computer plays sound.
     plays: bool,
     /// Packets of rival leaders, which the player gets if the node switches to one.

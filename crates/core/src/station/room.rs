@@ -7,7 +7,7 @@ pub(crate) mod balance;
 
 use std::collections::VecDeque;
 
-pub(super) use balance::RoomCommand;
+pub(crate) use balance::RoomCommand;
 
 use super::roster::Roster;
 use balance::Weights;

@@ -27,14 +27,14 @@ fn adapting(world: &mut World, loss_permille: u64, delay_us: (u64, u64)) {
                 buffer,
                 ..Config::default()
             };
-            world.hosts[number].engine.selector = StationSelector::new(config);
+            *world.hosts[number].engine.selector_mut() = StationSelector::new(config);
         }
     }
 }
 
 /// Frames concealed so far, and the buffer in milliseconds.
 fn heard(world: &World, number: usize) -> (u64, u128) {
-    let selector = &world.hosts[number].engine.selector;
+    let selector = world.hosts[number].engine.selector();
     let player = selector.player().expect("it is tuned in");
     (selector.statistics().concealed, player.buffer().as_millis())
 }

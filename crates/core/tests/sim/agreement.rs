@@ -154,7 +154,7 @@ fn two_who_claim_at_once_do_not_split_the_vote() {
     for late_ms in (0..120).step_by(size(6, 3)) {
         let mut world = station(late_ms, 3, 3);
         let first = world
-            .host_of(world.hosts[0].engine.node.roster().heirs()[0])
+            .host_of(world.hosts[0].engine.node().roster().heirs()[0])
             .unwrap();
         world.network.delay_us = (1_000, 8_000);
         world.strike(&Fault::Crash(0));

@@ -21,8 +21,8 @@ impl World {
         let number = self.random.bits();
         let now = self.hosts[host].clock.local(self.now_us);
         self.say(&format!("{host} is asked for {}", words(change)));
-        let node = &mut self.hosts[host].engine.node;
-        node.handle_command(number, change, now);
+        let engine = &mut self.hosts[host].engine;
+        engine.handle_command(number, change, now);
         self.commands += 1;
         self.wake_if_awake(host);
         number
@@ -44,13 +44,13 @@ impl World {
     /// The songs that come, as the leader knows them, by the numbers that they had in the feed.
     fn order(&self) -> Vec<u8> {
         let leader = self.leaders()[0];
-        let queue = self.hosts[leader].engine.node.plan().queue();
+        let queue = self.hosts[leader].engine.node().plan().queue();
         queue.entries().map(|entry| entry.id.0[15]).collect()
     }
 
     pub(crate) fn track(&self, song: u8) -> TrackId {
         let leader = self.leaders()[0];
-        let mut entries = self.hosts[leader].engine.node.plan().queue().entries();
+        let mut entries = self.hosts[leader].engine.node().plan().queue().entries();
         let entry = entries.find(|entry| entry.id.0[15] == song);
         entry.expect("it is listed").id.into()
     }
@@ -120,8 +120,8 @@ fn a_room_is_turned_down_from_another_one_once() {
         let mut world = station(&[3_000], seed);
         world.network.loss_permille = 300;
         let volume = |percent, is_muted| Volume { percent, is_muted };
-        let node = world.hosts[3].engine.node.config().node;
-        world.hosts[3].engine.node.set_volume(volume(80, false), 90);
+        let node = world.hosts[3].engine.node().config().node;
+        world.hosts[3].engine.set_volume(volume(80, false), 90);
         for (asks, change, expected) in [
             (1, VolumeChange::By(-30), volume(50, false)),
             (0, VolumeChange::By(100), volume(90, false)),
@@ -133,19 +133,19 @@ fn a_room_is_turned_down_from_another_one_once() {
                 world.random.bits(),
                 world.hosts[asks].clock.local(world.now_us),
             );
-            let asked = &mut world.hosts[asks].engine.node;
+            let asked = &mut world.hosts[asks].engine;
             asked.handle_volume(number, node, change, now);
             world.wake_if_awake(asks);
             world.run_for(3 * SECOND);
             assert_eq!(world.outcomes.get(&number), Some(&Ok(())), "{seed} {asks}");
             assert_eq!(
-                world.hosts[3].engine.node.volume(),
+                world.hosts[3].engine.node().volume(),
                 Some(expected),
                 "{seed} {asks}"
             );
         }
         world.run_for(12 * SECOND);
-        let known = world.hosts[0].engine.node.roster().get(node);
+        let known = world.hosts[0].engine.node().roster().get(node);
         assert_eq!(known.unwrap().volume, Some(volume(20, false)), "{seed}");
     }
 }
@@ -313,7 +313,7 @@ fn toggles(world: &mut World) {
         }
         paused = !paused;
         for host in world.leaders() {
-            if world.hosts[host].engine.node.plan().queue().is_paused() != paused {
+            if world.hosts[host].engine.node().plan().queue().is_paused() != paused {
                 return world.violate(
                     "commands",
                     format!("round {round}: {host} is paused: {}", !paused),
@@ -331,7 +331,7 @@ fn no_command_is_lost_or_done_twice() {
 /// The plans that standbys and their leader hold.
 fn plans(world: &World) -> BTreeSet<u32> {
     let hosts = world.hosts.iter().take(4).filter(|host| host.up);
-    let nodes = hosts.map(|host| &host.engine.node);
+    let nodes = hosts.map(|host| host.engine.node());
     let nodes = nodes.filter(|node| node.followed_term().is_some());
     nodes.map(|node| node.plan().digest().0).collect()
 }
@@ -350,7 +350,7 @@ fn edits(world: &mut World) {
     for _ in 0..25 {
         let listed: Vec<TrackId> = match world.leaders().first() {
             Some(leader) => {
-                let queue = world.hosts[*leader].engine.node.plan().queue();
+                let queue = world.hosts[*leader].engine.node().plan().queue();
                 queue.entries().map(|entry| entry.id.into()).collect()
             }
             None => Vec::new(),
@@ -439,7 +439,7 @@ fn choosing_a_song_that_dies_with_its_sender_does_not_end_the_music() {
         assert_eq!(world.ask(first.unwrap_or(0), Change::Play(last)), outcome);
         world.run_for(8 * SECOND);
         assert_eq!(world.leaders().len(), 1, "{}", world.told());
-        let leader = &world.hosts[world.leaders()[0]].engine.node;
+        let leader = world.hosts[world.leaders()[0]].engine.node();
         assert_eq!(
             leader.current_song().map(|(song, _)| name(song.id())),
             Some(playing)

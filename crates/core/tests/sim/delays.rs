@@ -19,7 +19,7 @@ fn take_over(world: &mut World, delay_us: u64) {
     world.scheduler.max_delay_us = delay_us;
     if world.hosts.len() > 4 && world.random(2) == 0 {
         // If the first heir dies too, the election ends at another point between two frames.
-        let heirs = world.hosts[1].engine.node.roster().heirs();
+        let heirs = world.hosts[1].engine.node().roster().heirs();
         let first = world.host_of(heirs[0]).unwrap();
         let at = 150_000 + world.random(75_000);
         world.fault_in(at, Fault::Crash(first));

@@ -156,7 +156,7 @@ fn a_moment_without_a_network(world: &mut World) {
     world.run_for(apart);
     world.strike(&Fault::Heal);
     world.run_for(2 * SECOND);
-    if world.hosts[0].engine.node.term().is_none() {
+    if world.hosts[0].engine.node().term().is_none() {
         let text = format!("after {apart} us the sender follows its listener");
         world.violate("L5", text);
     }
@@ -216,7 +216,7 @@ fn the_heir_of_one_station_is_followed_in_the_same_term_of_the_next() {
         world.run_for(3 * SECOND);
         world.strike(&Fault::Crash(world.hosts.len() - 1));
         world.run_for(15 * SECOND);
-        let followed = world.hosts[1].engine.node.followed_term();
+        let followed = world.hosts[1].engine.node().followed_term();
         assert_eq!(followed, None, "it has heard the end\n{}", world.told());
     }
     assert_eq!(world.told().matches("1 term 2.0").count(), 2);

@@ -45,7 +45,7 @@ fn a_forger(world: &mut World) {
 }
 
 fn forgery(world: &mut World, leader: usize) -> Vec<(Channel, Vec<u8>)> {
-    let node = &world.hosts[leader].engine.node;
+    let node = world.hosts[leader].engine.node();
     let (station, next) = (node.config().station, node.next());
     let mine = node.term().unwrap();
     let plan = node.plan().digest();

@@ -24,7 +24,6 @@ impl World {
         let now = self.hosts[host].clock.local(self.now_us);
         self.hosts[host]
             .engine
-            .node
             .set_live(sounds.then_some("Live"), now);
         self.wake_if_awake(host);
     }
@@ -38,7 +37,7 @@ impl World {
     fn speak(&mut self, host: usize, frames: u64) -> u32 {
         let (voice, owner) = (
             self.record(host, frames),
-            self.hosts[host].engine.node.config().node,
+            self.hosts[host].engine.node().config().node,
         );
         self.command(
             host,
@@ -132,9 +131,9 @@ fn whatever_comes_in_whatever_order_the_music_is_back_in_the_end() {
         };
         let (spare, host) = (TrackId::from(song.id), &mut world.hosts[0]);
         (0..500).for_each(|k| host.shelf.insert(spare, k, &payload(spare, k)));
-        host.engine.node.add_song(&song);
-        assert_eq!(host.engine.node.begin_encoding(song.id), Some(spare));
-        host.engine.node.handle_encoder(spare, finished(500));
+        host.engine.add_song(&song);
+        assert_eq!(host.engine.begin_encoding(song.id), Some(spare));
+        host.engine.handle_encoder(spare, finished(500));
         world.run_for(3 * SECOND);
         world.network.loss_permille = world.pick(&[0, 0, 50]);
         for _ in 0..12 {

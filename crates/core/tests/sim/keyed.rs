@@ -103,7 +103,7 @@ fn the_recording_of_an_old_evening_is_nobodys_station() {
             world
                 .hosts
                 .iter()
-                .all(|host| host.engine.selector.player().is_none())
+                .all(|host| host.engine.selector().player().is_none())
         );
     }
     assert!(world.counts["unproven"] > 300, "{:?}", world.counts);
@@ -173,7 +173,7 @@ fn neighbour_with_a_passphrase_does_not_keep_a_room_from_its_own_station() {
     world.key = None;
     let room = world.add_listener(true);
     let is_heard = |world: &World, sender: usize| {
-        let mut songs = world.hosts[sender].engine.node.plan().queue().entries();
+        let mut songs = world.hosts[sender].engine.node().plan().queue().entries();
         let last = world.hosts[room].heard.last();
         songs.any(|song| matches!(last, Some(Heard::Played(_, (track, _))) if *track == name(song.encoding)))
     };

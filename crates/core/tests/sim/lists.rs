@@ -14,7 +14,7 @@ const SECOND: u64 = 1_000_000;
 
 /// Whether a sender has left, or its programme is over.
 fn is_done(world: &World, number: usize) -> bool {
-    world.hosts[number].engine.node.followed_term().is_none()
+    world.hosts[number].engine.node().followed_term().is_none()
 }
 
 /// A founder dies before its songs were copied. Who came after it is asked to leave.
@@ -81,7 +81,7 @@ fn nobody_is_accused_because_a_process_was_stopped() {
 /// The entries that are still to be played, as the leader knows them.
 fn upcoming(world: &World) -> impl Iterator<Item = &Entry> {
     let leader = world.leaders().first().copied();
-    let queue = leader.map(|leader| world.hosts[leader].engine.node.plan().queue());
+    let queue = leader.map(|leader| world.hosts[leader].engine.node().plan().queue());
     let entries = queue
         .into_iter()
         .flat_map(|queue| queue.entries().filter(|entry| queue.is_upcoming(entry.id)));
@@ -227,7 +227,7 @@ fn another_list_in_its_place(world: &mut World) {
     world.run_for(at);
     end(world, first);
     let new = world.add_sender(&loop_of(&[500, 200], 30));
-    world.hosts[new].engine.node.replace_lists();
+    world.hosts[new].engine.replace_lists();
     // As soon as the old sender counts as gone.
     world.run_for(8 * SECOND);
     // What is sent by those that are here stays.
@@ -424,7 +424,7 @@ fn a_lone_survivor_marks_the_songs_of_its_dead_sender() {
     world.run_for(3 * SECOND);
     world.strike(&Fault::Crash(sender));
     world.run_for(5 * SECOND);
-    let queue = world.hosts[listener].engine.node.plan().queue();
+    let queue = world.hosts[listener].engine.node().plan().queue();
     assert_eq!(
         queue.count_unavailable().sender_gone,
         19,
@@ -472,7 +472,7 @@ fn a_restart_under_heavy_load(world: &mut World) {
     world.run_for(2 * SECOND);
     let files = |world: &World| {
         let leader = world.leaders().first().copied();
-        let queue = leader.map(|leader| world.hosts[leader].engine.node.plan().queue());
+        let queue = leader.map(|leader| world.hosts[leader].engine.node().plan().queue());
         Vec::from_iter(
             queue
                 .into_iter()
@@ -508,7 +508,7 @@ fn a_restarted_sender_adds_nothing_under_heavy_load() {
 
 /// The leader's songs in order, including those that have been played, each by the last byte of its id.
 fn order(world: &World) -> Vec<u8> {
-    let queue = world.hosts[world.leaders()[0]].engine.node.plan().queue();
+    let queue = world.hosts[world.leaders()[0]].engine.node().plan().queue();
     queue.entries().map(|entry| entry.id.0[15]).collect()
 }
 
@@ -527,7 +527,7 @@ fn an_addition_that_the_losing_side_has_skipped_stays_in_the_queue_as_played() {
         ..world.new_song(stray, 7, 3_000)
     };
     world.start_encoder(stray, &feed);
-    world.hosts[stray].engine.node.add_song(&wish);
+    world.hosts[stray].engine.add_song(&wish);
     for _ in 0..2 {
         world.run_for(2 * SECOND);
         assert_eq!(world.ask(stray, Change::Next(None)), Ok(()));
@@ -555,12 +555,12 @@ fn next_passes_over_an_unavailable_song_and_leaves_the_order_alone() {
         ..world.new_song(listener, 7, 3_000)
     };
     world.start_encoder(listener, &feed);
-    world.hosts[listener].engine.node.add_song(&song);
+    world.hosts[listener].engine.add_song(&song);
     world.hosts[sender].source.is_away = true;
     world.run_for(SECOND);
     assert_eq!(world.ask(listener, Change::Next(None)), Ok(()));
     world.run_for(3 * SECOND);
-    let (current, _) = world.hosts[sender].engine.node.current_song().unwrap();
+    let (current, _) = world.hosts[sender].engine.node().current_song().unwrap();
     assert_eq!(current.song(), Some(song.id), "{}", world.told());
     assert_eq!(order(&world), [0, 1, 2, 7]);
     assert!(world.violations.is_empty(), "{}", world.told());

@@ -76,7 +76,7 @@ fn add_fallback(world: &mut World, host: usize) {
         turn: Turn::Fallback,
         ..world.new_song(host, 99, FALLBACK_FRAMES)
     };
-    world.hosts[host].engine.node.add_song(&fallback);
+    world.hosts[host].engine.add_song(&fallback);
 }
 
 fn run(seed: u64) -> World {

@@ -64,7 +64,7 @@ fn assert_one_leader(world: &World) {
     let [leader] = world.leaders()[..] else {
         panic!("{}", world.told());
     };
-    let term = |host: usize| world.hosts[host].engine.node.followed_term();
+    let term = |host: usize| world.hosts[host].engine.node().followed_term();
     assert!(
         rooms(world)
             .into_iter()
@@ -134,7 +134,7 @@ fn rooms_without_multicast_see_each_other_and_pause_together() {
     world.run_for(6 * SECOND);
     let leader = world.leaders()[0];
     for room in rooms(&world) {
-        let node = &world.hosts[room].engine.node;
+        let node = world.hosts[room].engine.node();
         assert_eq!(node.roster().len(), 21, "room {room}");
         let by_unicast = node
             .roster()
@@ -147,7 +147,7 @@ fn rooms_without_multicast_see_each_other_and_pause_together() {
     assert!(
         rooms(&world).into_iter().all(|room| world.hosts[room]
             .engine
-            .node
+            .node()
             .plan()
             .queue()
             .is_paused())
@@ -162,7 +162,7 @@ fn room_whose_multicast_reaches_nobody_is_seen_by_all() {
         false,
     );
     for host in &world.hosts {
-        assert_eq!(host.engine.node.roster().len(), 4);
+        assert_eq!(host.engine.node().roster().len(), 4);
     }
 }
 
@@ -281,7 +281,7 @@ fn unicast_only_station_multicasts_no_frame_even_after_a_takeover_in_a_pause() {
 fn forged_subscription_aims_no_stream_and_a_real_one_expires() {
     let mut world = station(World::new(1), &[Good, Good, Missing], false);
     world.strike(&Fault::Crash(2));
-    let station = world.hosts[0].engine.node.config().station;
+    let station = world.hosts[0].engine.node().config().station;
     for n in 0..60 {
         let request = Subscribe {
             station,

@@ -22,7 +22,7 @@ fn add_waiting_sender(world: &mut World, frames: u64) -> usize {
 fn run_until_founded(world: &mut World, sender: usize) {
     let until_us = world.now_us + 90 * SECOND;
     let has_founded = |world: &World| {
-        let term = world.hosts[sender].engine.node.term();
+        let term = world.hosts[sender].engine.node().term();
         term.is_some_and(|term| term.counter == 1)
     };
     while !has_founded(world) {
@@ -58,7 +58,7 @@ fn frames_skipped_in_one_station_are_heard_in_the_next() {
     world.run_for(3 * SECOND);
     assert_eq!(world.ask(0, Change::Next(None)), Ok(()));
     let hushed = |world: &World, host: usize| {
-        let node = &world.hosts[host].engine.node;
+        let node = world.hosts[host].engine.node();
         (0..1_000).find(|index| node.is_hushed(FrameIndex(*index)))
     };
     let skipped_at = hushed(&world, founder).expect("the skip hushes frames");
@@ -72,7 +72,7 @@ fn frames_skipped_in_one_station_are_heard_in_the_next() {
     );
 
     // A pause at the same indices resumes with the frame after the last one heard.
-    while world.hosts[founder].engine.node.next() < FrameIndex(skipped_at + 35) {
+    while world.hosts[founder].engine.node().next() < FrameIndex(skipped_at + 35) {
         world.run_for(10_000);
     }
     assert_eq!(world.ask(founder, Change::Pause), Ok(()));
@@ -95,7 +95,7 @@ fn the_founder_of_the_next_station_uses_its_own_buffer_and_quorum() {
     world.run_for(2 * SECOND);
     (world.quorum, world.buffer) = (1, Duration::from_millis(200));
     let founder = world.add_sender(&Feed::of(&[]));
-    world.hosts[founder].engine.node.set_staying(true);
+    world.hosts[founder].engine.set_staying(true);
     for speaker in [founder, room] {
         world.run_for(2 * SECOND);
         world.set_live(speaker, true);
@@ -104,7 +104,7 @@ fn the_founder_of_the_next_station_uses_its_own_buffer_and_quorum() {
         world.set_live(speaker, false);
     }
     run_until_founded(&mut world, founder);
-    let node = &world.hosts[founder].engine.node;
+    let node = world.hosts[founder].engine.node();
     assert_eq!(
         (node.station_buffer(), node.station_quorum()),
         (Some(Duration::from_millis(200)), Some(1))

@@ -17,8 +17,8 @@ fn known(world: &World, number: usize) -> Option<(Report, Duration)> {
         panic!("leaders: {:?}", world.leaders());
     };
     let leader: &Host = &world.hosts[leader];
-    let node = world.hosts[number].engine.node.config().node;
-    let (report, at) = leader.engine.node.roster().get(node)?.report?;
+    let node = world.hosts[number].engine.node().config().node;
+    let (report, at) = leader.engine.node().roster().get(node)?.report?;
     Some((report, leader.clock.local(world.now_us).since(at)))
 }
 

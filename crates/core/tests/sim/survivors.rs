@@ -148,7 +148,7 @@ fn the_last_node_can_be_stopped() {
     let (mut world, last) = last_of(2, true, 3 * SECOND);
     let host = &mut world.hosts[last];
     let now = host.clock.local(world.now_us);
-    assert!(host.engine.node.handle_stop(EndReason::Stopped, now));
+    assert!(host.engine.handle_stop(EndReason::Stopped, now));
     world.wake(last);
     world.run_for(2 * SECOND);
     assert_eq!(world.hosts[last].off_air.as_deref(), Some("stopped"));

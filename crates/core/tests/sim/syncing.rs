@@ -25,7 +25,7 @@ fn station(seed: u64, frames: u64) -> World {
 /// What the station clock shows now, as a host knows it, in µs.
 fn shown(world: &World, host: usize) -> Option<f64> {
     let host = &world.hosts[host];
-    let clock = host.engine.node.station_clock().filter(|_| host.up)?;
+    let clock = host.engine.node().station_clock().filter(|_| host.up)?;
     Some(clock.station_us(host.clock.local(world.now_us)) as f64)
 }
 
@@ -59,7 +59,7 @@ fn a_frame_is_played_at_the_same_instant_everywhere() {
         world.run_for(SETTLED);
         let index = FrameIndex(world.now_us / 20_000);
         let at = world.hosts.iter().filter_map(|host| {
-            let player = host.engine.selector.player()?;
+            let player = host.engine.selector().player()?;
             Some(host.clock.true_us(player.play_time(index)?))
         });
         let at: Vec<u64> = at.collect();

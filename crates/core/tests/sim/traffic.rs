@@ -25,10 +25,10 @@ fn minute_of(nodes: usize) -> Sent {
     world.add_sender(&Feed::of(&[(SETTLED_S + MINUTE_S + 10) * 50]));
     (1..nodes).for_each(|_| _ = world.add_listener(true));
     world.run_for(SETTLED_S * SECOND);
-    let all = |host: &crate::simulator::host::Host| host.engine.node.roster().len() + 1 == nodes;
+    let all = |host: &crate::simulator::host::Host| host.engine.node().roster().len() + 1 == nodes;
     assert!(world.hosts.iter().all(all), "everybody is known");
     let complete = |host: &crate::simulator::host::Host| {
-        let others = host.engine.node.roster().peers();
+        let others = host.engine.node().roster().peers();
         others.filter(|(_, peer)| peer.standing.complete).count() + 2 >= nodes
     };
     assert!(world.hosts.iter().all(complete), "everything is copied");

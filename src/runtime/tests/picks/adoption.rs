@@ -60,7 +60,7 @@ fn leader_hands_over_while_another_node_is_encoding_a_long_list() {
         world.run(10.0);
         assert_eq!(world[sender].events("handed_over").len(), 1, "{when:?}");
         assert!(world[sender].exit.is_some());
-        let queue = world[hall].member().engine.node.plan().queue();
+        let queue = world[hall].member().engine.node().plan().queue();
         assert!(queue.encoded().any(|entry| entry.frames().is_none()));
         world.run(280.0);
         assert_unbroken(&world, hall, &files, 2);

@@ -31,7 +31,7 @@ fn they_loop_in_place_of_whatever_played() {
             assert_eq!(
                 world[hall].songs(),
                 ["a", "x", "y", "x", "y", "x"],
-                "{change:?}"
+                "{change:?}, {}, {}", sender_flags.looped, porch_flags.standby
             );
             assert_eq!(world[hall].runs()[1], ("x", 0, 500));
             assert!(world[hall].events("off_air").is_empty());
@@ -120,7 +120,10 @@ fn a_long_list_replaces_another_one() {
         };
         let added = world.enqueue(bar, enqueue).unwrap().ids.len();
         world.run(10.0);
-        assert_eq!(world[hall].member().engine.node.plan().queue().len(), added);
+        assert_eq!(
+            world[hall].member().engine.node().plan().queue().len(),
+            added
+        );
     }
 }
 

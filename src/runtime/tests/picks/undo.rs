@@ -111,7 +111,7 @@ fn a_song_that_its_owner_withdraws_is_nothing_to_undo() {
     let (mut world, hall, bar) = rooms(60);
     let ids = world.pick(bar, &["a", "b"], When::End).ids;
     world.run(2.0);
-    world[bar].member().engine.node.withdraw_song(ids[1]);
+    world[bar].member().engine.withdraw_song(ids[1]);
     world.run(2.0);
     world.change(hall, Change::Pause);
     assert_eq!(world.titles(hall), ["a*"]);

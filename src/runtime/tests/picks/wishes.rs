@@ -4,6 +4,7 @@ use super::super::{Id, World, looped};
 use super::on_air;
 use crate::api::error::RequestError;
 use crate::library::request::{Enqueue, Enqueued, When};
+use lanradio_core::site::Edit;
 use lanradio_wire::command::Change;
 
 fn wish(world: &mut World, guest: u32, song: &str) -> Enqueue {
@@ -47,6 +48,7 @@ fn a_guest_cannot_choose_the_place_or_add_several_songs() {
 #[test]
 fn the_limit_holds_across_nodes_and_takeovers_until_a_wish_plays() {
     let (mut world, hall, bar, sender) = on_air(60, &looped());
+    world.edit_site(hall, Edit::WishLimit(2)).unwrap();
     let answers = [hall, bar, sender, hall, bar].map(|node| {
         let enqueue = wish(&mut world, 1, "x");
         world.submit(node, enqueue)

@@ -59,7 +59,7 @@ fn resumed_station_waits_for_songs_from_a_slow_disk() {
     cafe.cut_power();
     let room = cafe.boot(0);
     (cafe.world).until("the resume", |world| {
-        world[room].member().engine.node.is_resuming()
+        world[room].member().engine.node().is_resuming()
     });
     cafe.cards[0].contents().fault = Fault::Hangs;
     cafe.assert_silent(room);

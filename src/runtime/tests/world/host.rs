@@ -148,7 +148,6 @@ impl Host {
                 .participant
                 .member
                 .engine
-                .node
                 .set_volume(volume, MAX_VOLUME);
         }
         services.begin();
@@ -268,7 +267,7 @@ impl Host {
             }
             services.handle_timeout();
             // No client watches the queue.
-            services.participant.member.engine.node.set_watched(false);
+            services.participant.member.engine.set_watched(false);
         }
         self.end_turn(process);
     }

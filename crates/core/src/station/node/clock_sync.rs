@@ -30,7 +30,7 @@ impl Node {
     /// Updates the timestamps of a probe or its answer. Call it just before `message` is sent.
     ///
     /// The rest of a turn passes between building a message and sending it. Half of that delay would otherwise become a clock error.
-    pub fn handle_sending(&mut self, message: &mut Message, now: Instant) {
+    pub(crate) fn handle_sending(&mut self, message: &mut Message, now: Instant) {
         match (message, &self.role) {
             (Message::Probe(probe), _) => self.session.clock.handle_sending(probe, now),
             (Message::Time(time), Role::Leading(leader)) if leader.term == time.term => {

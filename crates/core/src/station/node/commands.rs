@@ -71,7 +71,7 @@ impl Node {
     }
 
     /// Like `handle_command`, for the volume of a room, which may be this one.
-    pub fn handle_volume(
+    pub(crate) fn handle_volume(
         &mut self,
         number: u64,
         room: NodeId,

@@ -123,7 +123,7 @@ impl Node {
 
     /// Reports that this node, so far audible only on its own machine, has joined a network. Its station counts as newly founded there, and
     /// so yields to one that is on air. A resumed station may be the building's, so it contends instead.
-    pub fn handle_network(&mut self, now: Instant) {
+    pub(crate) fn handle_network(&mut self, now: Instant) {
         self.latest = self.latest.max(now);
         match &mut self.role {
             Role::Founding { .. } => {

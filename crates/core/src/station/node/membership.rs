@@ -31,7 +31,7 @@ const MAX_LEADER_QUERY_INTERVAL: Duration = Duration::from_secs(60);
 
 impl Node {
     /// Sets the port of the node API, and announces it at once.
-    pub fn set_http_port(&mut self, port: u16) {
+    pub(crate) fn set_http_port(&mut self, port: u16) {
         self.config.http_port = port;
         self.session.assessed_at = None;
         self.timers.is_due = true;
@@ -39,7 +39,7 @@ impl Node {
     }
 
     /// Renames this node, and announces the name at once.
-    pub fn set_name(&mut self, name: &str) {
+    pub(crate) fn set_name(&mut self, name: &str) {
         self.config.name = clip(name, MAX_NAME_BYTES).into();
         self.timers.hello_at = self.latest;
         self.timers.is_due = true;

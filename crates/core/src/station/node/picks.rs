@@ -52,7 +52,7 @@ impl Node {
     }
 
     /// Offers to take over a pick whose owner is gone; see [`Supplier::adopt`](crate::station::supplier::Supplier::adopt).
-    pub fn adopt_pick(&mut self, pick: EntryId, keeps_packets: bool) {
+    pub(crate) fn adopt_pick(&mut self, pick: EntryId, keeps_packets: bool) {
         self.supplier.adopt(pick, keeps_packets);
         self.timers.is_due = true;
     }
@@ -63,7 +63,7 @@ impl Node {
     }
 
     /// Leaves this node's picks to other nodes; see [`Supplier::leave_picks`](crate::station::supplier::Supplier::leave_picks).
-    pub fn leave_picks(&mut self) {
+    pub(crate) fn leave_picks(&mut self) {
         self.supplier.leave_picks();
     }
 
@@ -85,12 +85,12 @@ impl Node {
     }
 
     /// Takes the latest edit off the history, because this node restores its songs.
-    pub fn begin_undo(&mut self) {
+    pub(crate) fn begin_undo(&mut self) {
         self.history.pop(self.latest);
     }
 
     /// Puts a removed song back; see [`Supplier::restore`](crate::station::supplier::Supplier::restore).
-    pub fn restore_song(&mut self, entry: Entry, place: Place) {
+    pub(crate) fn restore_song(&mut self, entry: Entry, place: Place) {
         self.supplier.restore(entry, place);
         self.timers.is_due = true;
     }

@@ -26,7 +26,7 @@ impl Node {
     }
 
     /// Counts a rejection that happened outside this state machine.
-    pub fn count_rejected(&mut self, reason: &'static str) {
+    pub(crate) fn count_rejected(&mut self, reason: &'static str) {
         self.rejections.count(reason);
     }
 

@@ -12,7 +12,7 @@ use lanradio_wire::time::Instant;
 
 impl Node {
     /// Sets how often this node's sound has been cut to get back in step. The count is sent with the next report.
-    pub fn set_cuts(&mut self, total: u32) {
+    pub(crate) fn set_cuts(&mut self, total: u32) {
         self.reporter.cuts = total;
     }
 

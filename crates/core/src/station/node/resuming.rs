@@ -109,7 +109,7 @@ impl Node {
 
     /// Supplies a song from disk; see [`Supplier::supply`](crate::station::supplier::Supplier::supply). Report it as
     /// [`Dropped`](crate::station::supplier::EncoderEvent::Dropped) when its packets leave the memory.
-    pub fn supply(&mut self, song: EntryId, recording: Recording) -> Option<TrackId> {
+    pub(crate) fn supply(&mut self, song: EntryId, recording: Recording) -> Option<TrackId> {
         self.timers.is_due = true;
         self.supplier.supply(&self.session.plan, song, recording)
     }

@@ -17,7 +17,7 @@ impl Node {
     }
 
     /// Like [`Node::set_volume`], for a node that is running: a new volume is announced to the station.
-    pub fn change_volume(&mut self, volume: Volume, most: u16) {
+    pub(crate) fn change_volume(&mut self, volume: Volume, most: u16) {
         let is_news = self.volume() != Some(volume);
         self.set_volume(volume, most);
         if is_news && self.followed_term().is_some() {
@@ -27,7 +27,7 @@ impl Node {
 
     /// The commands for [`Node::handle_volume`] that change all rooms together and keep their balance: `change` applies to the loudest
     /// room. `number` is random. No volume changes until the commands are sent.
-    pub fn plan_all_rooms(&mut self, number: u64, change: VolumeChange) -> Vec<RoomCommand> {
+    pub(crate) fn plan_all_rooms(&mut self, number: u64, change: VolumeChange) -> Vec<RoomCommand> {
         self.room.plan_all(number, change, &self.session.roster)
     }
 

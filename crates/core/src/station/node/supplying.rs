@@ -126,7 +126,7 @@ impl Node {
     }
 
     /// Stops the encoding of further songs, because this node is leaving and has no room for them.
-    pub fn stop_encoding(&mut self) {
+    pub(crate) fn stop_encoding(&mut self) {
         self.supplier.stop_encoding();
     }
 

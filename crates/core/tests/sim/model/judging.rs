@@ -168,7 +168,7 @@ impl Model<'_> {
     }
 
     fn node(&self, host: usize) -> &Node {
-        &self.world.hosts[host].engine.node
+        self.world.hosts[host].engine.node()
     }
 
     fn is_agreed(&self) -> bool {

@@ -142,7 +142,7 @@ impl Model<'_> {
         }
         self.world.count("restarts", 1);
         self.sender = self.world.add_sender(&self.feed);
-        let owner = self.world.hosts[self.sender].engine.node.config().node;
+        let owner = self.world.hosts[self.sender].engine.node().config().node;
         self.expect("Q6", "the list has its new owner", |model| {
             let mut listed = model.queue().entries().filter(|entry| entry.list.is_some());
             listed.all(|entry| entry.owner == owner)
@@ -270,7 +270,7 @@ impl Model<'_> {
             ..self.world.new_song(host, 0, SONG_FRAMES)
         };
         self.world.start_encoder(host, &self.feed);
-        self.world.hosts[host].engine.node.add_song(&song);
+        self.world.hosts[host].engine.add_song(&song);
         self.world.wake(host);
     }
 
@@ -301,7 +301,7 @@ impl Model<'_> {
             let is_repeated = self.world.hosts[given.host].up && !is_answered;
             let mut queues = self
                 .survivors()
-                .map(|host| self.world.hosts[host].engine.node.plan().queue());
+                .map(|host| self.world.hosts[host].engine.node().plan().queue());
             let lost = match given.edit {
                 Edit::Add(song, _) if !queues.any(|queue| queue.knows(song)) => Some(song),
                 Edit::Remove(song) if !queues.any(|queue| queue.has_dropped(song)) => Some(song),

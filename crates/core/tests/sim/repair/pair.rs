@@ -145,7 +145,7 @@ impl Pair {
         let sender = &mut hosts[SENDER];
         for (track, frames) in TRACKS {
             (0..frames).for_each(|k| sender.shelf.insert(track, k, &payload(track, k)));
-            let (node, id) = (&mut sender.engine.node, EntryId(track.0));
+            let (node, id) = (&mut sender.engine, EntryId(track.0));
             node.add_song(&NewSong {
                 id,
                 source: None,
@@ -157,7 +157,7 @@ impl Pair {
             assert_eq!(node.begin_encoding(id), Some(track));
             node.handle_encoder(track, finished(frames));
         }
-        sender.engine.node.set_listing(false);
+        sender.engine.set_listing(false);
         Pair {
             setup,
             now_us: 0,
@@ -177,7 +177,7 @@ impl Pair {
     /// The listener plays, and has copied what it copies.
     fn is_ready(&self) -> bool {
         let all: u64 = TRACKS.iter().map(|(_, frames)| frames).sum();
-        let sender = &self.hosts[SENDER].engine.node;
+        let sender = self.hosts[SENDER].engine.node();
         let complete = || {
             sender
                 .roster()
@@ -230,13 +230,10 @@ impl Pair {
             }
             What::Plan(request) => {
                 let now = self.hosts[SENDER].clock.local(self.now_us);
-                if let Some(bytes) = self.hosts[SENDER].engine.node.plan_bytes(request, now) {
+                if let Some(bytes) = self.hosts[SENDER].engine.plan_bytes(request, now) {
                     let listener = &mut self.hosts[LISTENER];
                     let now = listener.clock.local(self.now_us);
-                    let result = listener
-                        .engine
-                        .node
-                        .handle_plan(request.digest, &bytes, now);
+                    let result = listener.engine.handle_plan(request.digest, &bytes, now);
                     result.expect("the plan that was asked for");
                 }
                 self.wake(LISTENER);
@@ -249,7 +246,7 @@ impl Pair {
                     listener.shelf.insert(track, k, &payload);
                 }
                 let now = listener.clock.local(self.now_us);
-                listener.engine.node.handle_frames(came, now);
+                listener.engine.handle_frames(came, now);
                 self.wake(LISTENER);
             }
         }
@@ -261,7 +258,7 @@ impl Pair {
         let Some(asked_us) = self.asked_us.get(&index) else {
             return;
         };
-        let player = self.hosts[LISTENER].engine.selector.player();
+        let player = self.hosts[LISTENER].engine.selector().player();
         if player.is_some_and(|player| !player.frames().contains(index)) {
             let latency_us = self.now_us - asked_us;
             self.tally.latencies_us.push(latency_us as u32);

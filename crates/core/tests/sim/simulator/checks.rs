@@ -133,7 +133,7 @@ impl World {
         }
         if !flags.has(Flags::COVER) {
             self.hosts[number].watch.own_media_at = at_us;
-            let until = self.hosts[number].engine.node.lease_until();
+            let until = self.hosts[number].engine.node().lease_until();
             if until.is_some_and(|until| self.hosts[number].clock.local(at_us) >= until) {
                 self.violate(
                     "S8",
@@ -146,7 +146,7 @@ impl World {
 
     /// A host sends a control message.
     pub(crate) fn sent_control(&mut self, number: usize, bytes: &[u8]) {
-        let me = self.hosts[number].engine.node.config().node;
+        let me = self.hosts[number].engine.node().config().node;
         let message = Message::parse(bytes).expect("our own message");
         let sent = self.sent.entry(kind(&message)).or_default();
         *sent = (sent.0 + 1, sent.1 + bytes.len() as u64);
@@ -221,10 +221,10 @@ impl World {
                 match Message::parse(&packet.bytes).expect("our own message") {
                     Message::Ask(ask) => {
                         let host = &mut self.hosts[number];
-                        let same = host.engine.node.followed_term().map(|term| term.short())
+                        let same = host.engine.node().followed_term().map(|term| term.short())
                             == Some(ask.term.short());
-                        let follows = host.engine.node.term().is_none()
-                            && host.engine.node.config().station == ask.station;
+                        let follows = host.engine.node().term().is_none()
+                            && host.engine.node().config().station == ask.station;
                         let lately = host.watch.disturbed_at.is_some_and(|at| now < at + 500_000);
                         if same
                             && follows
@@ -250,11 +250,12 @@ impl World {
         let media = MediaPacket::parse(bytes).expect("our own packet");
         let index = Numbering::of(media.station).index(media.element.index_high, media.seq);
         let host = &mut self.hosts[number];
-        if host.engine.node.config().station == media.station && !media.element.flags.stands_in() {
+        if host.engine.node().config().station == media.station && !media.element.flags.stands_in()
+        {
             host.watch
                 .hear_leader(media.element.term, index, self.now_us);
             // Frames that are implausibly far ahead must be dropped, so only heartbeats, which can be lost, announce such a leader.
-            if index <= host.engine.node.play_position().plus(PLAUSIBLE_FRAMES) {
+            if index <= host.engine.node().play_position().plus(PLAUSIBLE_FRAMES) {
                 self.heard_term(number, media.element.term);
             }
         }
@@ -278,8 +279,8 @@ impl World {
     fn heard_term(&mut self, number: usize, term: ShortTerm) {
         let now = self.now_us;
         let host = &mut self.hosts[number];
-        let followed = host.engine.node.followed_term().map(|term| term.short());
-        if host.engine.node.term().is_some() || followed.is_none_or(|followed| followed >= term) {
+        let followed = host.engine.node().followed_term().map(|term| term.short());
+        if host.engine.node().term().is_some() || followed.is_none_or(|followed| followed >= term) {
             host.watch
                 .ignored
                 .take_if(|ignored| followed >= Some(ignored.0));
@@ -313,14 +314,14 @@ impl World {
         }
         let until_us = |number: usize| {
             let host = &hosts[number];
-            let until = host.engine.node.lease_until().filter(|_| host.up)?;
+            let until = host.engine.node().lease_until().filter(|_| host.up)?;
             Some(host.clock.true_us(until))
         };
         if until_us(number).is_none_or(|until| until <= self.now_us) {
             return;
         }
         let valid = |other: &usize| until_us(*other).is_some_and(|until| until > self.now_us);
-        let hands_over = |host: &usize| hosts[*host].engine.node.is_handing_over();
+        let hands_over = |host: &usize| hosts[*host].engine.node().is_handing_over();
         let others = (0..hosts.len()).filter(|other| *other != number && valid(other));
         if let Some(other) = others.min_by_key(hands_over) {
             let excuse = [number, other]
@@ -334,7 +335,7 @@ impl World {
     /// S9: a leader's plan, in the released format, has the digest that the leader announces. So has an up-to-date copy.
     fn digest_matches(&mut self, number: usize) {
         let state = |host: &Host| {
-            let plan = host.engine.node.plan();
+            let plan = host.engine.node().plan();
             (plan.digest(), plan.version(), plan.queue().stamp())
         };
         let now = state(&self.hosts[number]);
@@ -342,10 +343,12 @@ impl World {
             return;
         }
         let is_published = |host: &Host| {
-            matches!(host.engine.node.state(), Some(State::Playing | State::Idle))
-                && state(host) == now
+            matches!(
+                host.engine.node().state(),
+                Some(State::Playing | State::Idle)
+            ) && state(host) == now
         };
-        let plan = self.hosts[number].engine.node.plan();
+        let plan = self.hosts[number].engine.node().plan();
         if self.hosts.iter().any(is_published) && plan.released_bytes().is_none() {
             self.violate("S9", format!("{number} has a stale digest"));
         }
@@ -356,17 +359,17 @@ impl World {
         self.digest_matches(number);
         self.leases(number);
         let host = &mut self.hosts[number];
-        if host.engine.node.term().is_none()
-            || !matches!(host.engine.node.state(), Some(State::Playing))
+        if host.engine.node().term().is_none()
+            || !matches!(host.engine.node().state(), Some(State::Playing))
         {
             host.watch.own_media_at = self.now_us;
         }
         // S2: a node's term never falls.
-        let Some(term) = host.engine.node.followed_term().map(|term| term.short()) else {
+        let Some(term) = host.engine.node().followed_term().map(|term| term.short()) else {
             host.watch.terms.clear(); // what it followed is over
             return;
         };
-        let station = host.engine.node.config().station;
+        let station = host.engine.node().config().station;
         let highest = host.watch.terms.entry(station).or_insert(term);
         if term < *highest {
             let (from, to) = (*highest, term);
@@ -392,7 +395,7 @@ impl World {
                 let watch = &mut self.hosts[number].watch;
                 (watch.is_solo, watch.has_taken_over, watch.own_media_at) =
                     (false, true, self.now_us);
-                let station = self.hosts[number].engine.node.config().station;
+                let station = self.hosts[number].engine.node().config().station;
                 let wraps = self.checks.wraps.get(&station);
                 let near = wraps
                     .is_some_and(|wraps| wraps.iter().any(|wrap| wrap.0.abs_diff(frame.0) < 50));
@@ -427,12 +430,15 @@ impl World {
 
     /// Whoever is said to hold a track holds all of it that is still to be played.
     fn is_safe(&mut self, number: usize, song: EntryId, nodes: usize) {
-        let entry = self.hosts[number].engine.node.plan().queue().get(song);
+        let entry = self.hosts[number].engine.node().plan().queue().get(song);
         let Some(entry) = entry else {
             return;
         };
         let holds = |host: &Host| {
-            let (plan, now) = (host.engine.node.plan(), host.engine.node.play_position());
+            let (plan, now) = (
+                host.engine.node().plan(),
+                host.engine.node().play_position(),
+            );
             let mut positions = plan
                 .timeline
                 .spans_from(now)
@@ -472,16 +478,16 @@ impl World {
         let is_disturbed = lossy || self.now_us < self.disturbed_at + 100_000;
         let holds = |host: &Host, from: FrameIndex| {
             let held = |index: FrameIndex| {
-                let place = place(&host.engine.node, index);
+                let place = place(host.engine.node(), index);
                 place.is_none_or(|(track, k)| host.shelf.packet(track, k).is_some())
             };
             (from.0..from.0 + NEXT_FRAMES).all(|index| held(FrameIndex(index)))
         };
         let me = &self.hosts[number];
         let (next, digest, station) = (
-            me.engine.node.play_position(),
-            me.engine.node.plan().digest(),
-            me.engine.node.config().station,
+            me.engine.node().play_position(),
+            me.engine.node().plan().digest(),
+            me.engine.node().config().station,
         );
         if holds(me, next) {
             return;
@@ -492,22 +498,22 @@ impl World {
                     .watch
                     .disturbed_at
                     .is_none_or(|at| self.now_us > at + 2_000_000);
-            let follows =
-                other.engine.node.config().standby && other.engine.node.config().station == station;
-            let settled =
-                other.engine.node.followed_term().is_some() && other.engine.node.term().is_none();
+            let follows = other.engine.node().config().standby
+                && other.engine.node().config().station == station;
+            let settled = other.engine.node().followed_term().is_some()
+                && other.engine.node().term().is_none();
             awake
                 && follows
                 && settled
-                && other.engine.node.plan().digest() == digest
+                && other.engine.node().plan().digest() == digest
                 && holds(other, next)
         };
         // A leader that dies just after naming a new plan leaves no standby eligible.
         let is_behind = |other: &usize| {
-            let term = self.hosts[*other].engine.node.followed_term();
+            let term = self.hosts[*other].engine.node().followed_term();
             term.and_then(|term| self.host_of(term.leader))
                 .is_some_and(|leader| {
-                    leader != number && self.hosts[leader].engine.node.plan().digest() != digest
+                    leader != number && self.hosts[leader].engine.node().plan().digest() != digest
                 })
         };
         let better =

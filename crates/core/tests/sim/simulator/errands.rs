@@ -30,7 +30,9 @@ impl World {
         }
         let Errand { host, holder, .. } = errand;
         let now = self.hosts[holder].clock.local(self.now_us);
-        let result = (self.hosts[holder].engine.node).handle_proposal(format, bytes, now);
+        let result = self.hosts[holder]
+            .engine
+            .handle_proposal(format, bytes, now);
         let said = result.map_or_else(|error| error.to_string(), |()| "accepted".into());
         self.say(&format!("{host} submits to {holder}: {said}"));
         self.count("submissions", 1);
@@ -44,13 +46,12 @@ impl World {
         let holder = &mut self.hosts[errand.holder];
         let now = holder.clock.local(self.now_us);
         let answer = self.plan_answer.clone();
-        let Some(bytes) = answer.unwrap_or_else(|| holder.engine.node.plan_bytes(request, now))
-        else {
+        let Some(bytes) = answer.unwrap_or_else(|| holder.engine.plan_bytes(request, now)) else {
             return;
         };
         let host = &mut self.hosts[errand.host];
         let now = host.clock.local(self.now_us);
-        if let Err(error) = host.engine.node.handle_plan(request.digest, &bytes, now)
+        if let Err(error) = host.engine.handle_plan(request.digest, &bytes, now)
             && self.plan_answer.is_none()
         {
             self.violate("S9", format!("{} rejects a plan: {error}", errand.host));
@@ -72,7 +73,7 @@ impl World {
             }
         }
         let now = host.clock.local(self.now_us);
-        host.engine.node.handle_frames(came, now);
+        host.engine.handle_frames(came, now);
         self.wake_if_awake(errand.host);
     }
 

@@ -113,7 +113,7 @@ impl World {
             Fault::Leave(host) => {
                 if self.hosts[*host].is_awake(self.now_us) {
                     let now = self.hosts[*host].clock.local(self.now_us);
-                    self.hosts[*host].engine.node.handle_leave(now);
+                    self.hosts[*host].engine.handle_leave(now);
                     self.wake(*host);
                 }
             }
@@ -153,13 +153,13 @@ impl World {
     fn is_noticed(&self, host: usize, us: u64) -> bool {
         let machine = &self.hosts[host];
         let on_air = matches!(
-            machine.engine.node.state(),
+            machine.engine.node().state(),
             Some(State::Playing | State::Idle)
         );
-        let leads = on_air && !machine.engine.node.roster().heirs().is_empty();
-        let follows = machine.engine.node.term().is_none()
-            && machine.engine.node.followed_term().is_some()
-            && machine.engine.node.config().standby;
+        let leads = on_air && !machine.engine.node().roster().heirs().is_empty();
+        let follows = machine.engine.node().term().is_none()
+            && machine.engine.node().followed_term().is_some()
+            && machine.engine.node().config().standby;
         machine.up && (leads && us > 330_000 || follows && us > 1_300_000)
     }
 
@@ -167,13 +167,13 @@ impl World {
         let old = &self.hosts[number];
         let (clock, lives, listens) = (old.clock, old.lives + 1, old.engine.plays());
         let (sends, standby) = (
-            old.engine.node.config().sends,
-            old.engine.node.config().standby,
+            old.engine.node().config().sends,
+            old.engine.node().config().standby,
         );
         let mut config = config(number, lives, self.seed);
         (config.sends, config.standby, config.quorum) = (sends, standby, self.quorum);
         config.first_frame = FrameIndex(0);
-        config.buffer = old.engine.node.config().buffer;
+        config.buffer = old.engine.node().config().buffer;
         let host = Host::start(config, listens, clock, self.now_us, lives);
         self.install(number, host);
         if sends {

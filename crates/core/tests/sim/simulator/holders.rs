@@ -79,7 +79,7 @@ impl World {
             return;
         }
         let host = &mut self.hosts[number];
-        let leads = element.term.leader == host.engine.node.config().node.short();
+        let leads = element.term.leader == host.engine.node().config().node.short();
         let before = host.watch.sent.insert((station, element.term), index);
         let again = before.is_some_and(|before| index <= before);
         if again || !leads {

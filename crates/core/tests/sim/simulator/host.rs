@@ -279,12 +279,13 @@ impl Host {
     pub(crate) fn hear(&mut self, packet: &Packet, now_us: u64) {
         let datagram = self.datagram(packet);
         let now = self.clock.local(now_us);
-        (self.engine).handle_datagram(&datagram, &mut self.shelf, now);
+        self.engine.handle_datagram(&datagram, &mut self.shelf, now);
     }
 
     /// Returns whether a short turn was enough.
     pub(crate) fn short_turn(&mut self, now_us: u64) -> bool {
-        (self.engine).handle_short_turn(self.clock.local(now_us), &self.shelf)
+        self.engine
+            .handle_short_turn(self.clock.local(now_us), &self.shelf)
     }
 
     /// Does what is due, after everything was read.
@@ -292,7 +293,7 @@ impl Host {
         self.full_turns += 1;
         let now = self.clock.local(now_us);
         if let Some(report) = self.teller.tell(&self.engine, now) {
-            self.engine.node.set_report(report);
+            self.engine.set_report(report);
         }
         self.engine.handle_timeout(now, &self.shelf);
     }
@@ -301,7 +302,7 @@ impl Host {
     pub(crate) fn listen(&mut self, decision: &Decision) {
         match decision {
             Decision::Play { index } => {
-                let player = self.engine.selector.player();
+                let player = self.engine.selector().player();
                 let payload = player.and_then(|player| player.payload(*index));
                 let sound = sound(payload.expect("what is played is there"));
                 self.heard.push(

@@ -68,21 +68,21 @@ impl World {
                 .disturbed_at
                 .is_some_and(|at| now < at + 2_000_000)
         };
-        let me = self.hosts[number].engine.node.config().node;
-        let Some(new) = self.hosts[number].engine.node.followed_term() else {
+        let me = self.hosts[number].engine.node().config().node;
+        let Some(new) = self.hosts[number].engine.node().followed_term() else {
             return;
         };
         let supports = |follower: usize, leader: NodeId| {
             let (host, led_by) = (&self.hosts[follower], self.host_of(leader));
-            let term = host.engine.node.followed_term();
+            let term = host.engine.node().followed_term();
             host.is_awake(now)
                 && term.is_some_and(|term| term.leader == leader)
                 && host
                     .engine
-                    .node
+                    .node()
                     .roster()
                     .heirs()
-                    .contains(&host.engine.node.config().node)
+                    .contains(&host.engine.node().config().node)
                 && led_by.is_some_and(|led_by| {
                     led_by != follower
                         && self.hears(follower, led_by)
@@ -106,10 +106,10 @@ impl World {
                 .is_some_and(|at| now < at + CONTEST_US)
                 && host
                     .engine
-                    .node
+                    .node()
                     .followed_term()
                     .is_some_and(|term| term.leader == new.leader)
-                && host.engine.node.config().node != new.leader
+                && host.engine.node().config().node != new.leader
         };
         if mine.count() == 0 || others().any(|other| supports(other, new.leader)) {
             return;
@@ -154,20 +154,20 @@ impl World {
             .enumerate()
             .filter(|(_, host)| host.is_awake(now))
         {
-            let key = (host.engine.node.config().station, self.parts[number]);
+            let key = (host.engine.node().config().station, self.parts[number]);
             let backs_off = host
                 .watch
                 .stepped_down_at
                 .is_some_and(|at| now < at + 20_000_000);
             let entry = leaders.entry(key).or_default();
-            if host.engine.node.term().is_some() {
+            if host.engine.node().term().is_some() {
                 // One that says that all is over is none, but nobody needs to claim either.
                 entry.0 += 1;
-            } else if host.engine.node.followed_term().is_some()
-                && host.engine.node.config().standby
+            } else if host.engine.node().followed_term().is_some()
+                && host.engine.node().config().standby
             {
                 entry.1 = true;
-                if *host.engine.node.plan().origin() != Origin::Empty {
+                if *host.engine.node().plan().origin() != Origin::Empty {
                     with_queue.insert(key);
                 }
                 entry.2 |= backs_off;
@@ -178,10 +178,10 @@ impl World {
         // Parts in which somebody follows another term than that of the only leader.
         let strays: BTreeSet<(StationId, u8)> = (self.hosts.iter().enumerate())
             .filter(|(number, host)| {
-                let (station, part) = (host.engine.node.config().station, self.parts[*number]);
-                let term = host.engine.node.followed_term();
+                let (station, part) = (host.engine.node().config().station, self.parts[*number]);
+                let term = host.engine.node().followed_term();
                 let astray = |leader: usize| {
-                    let other = &self.hosts[leader].engine.node;
+                    let other = self.hosts[leader].engine.node();
                     let same = other.config().station == station && self.parts[leader] == part;
                     let terms = (
                         term.map(|term| term.short()),
@@ -191,7 +191,7 @@ impl World {
                 };
                 host.is_awake(now) && term.is_some() && self.leaders().into_iter().any(astray)
             })
-            .map(|(number, host)| (host.engine.node.config().station, self.parts[number]))
+            .map(|(number, host)| (host.engine.node().config().station, self.parts[number]))
             .collect();
         let odd = &mut self.checks.odd_since;
         odd.retain(|key, _| leaders.contains_key(key));
@@ -240,9 +240,9 @@ impl World {
         }
         for number in 0..self.hosts.len() {
             let host = &self.hosts[number];
-            let plays = matches!(host.engine.node.state(), Some(State::Playing))
-                && host.engine.node.term().is_some();
-            let place = place(&host.engine.node, host.engine.node.next());
+            let plays = matches!(host.engine.node().state(), Some(State::Playing))
+                && host.engine.node().term().is_some();
+            let place = place(host.engine.node(), host.engine.node().next());
             let holds = place.is_some_and(|(track, k)| host.shelf.packet(track, k).is_some());
             let since = host
                 .watch
@@ -253,7 +253,7 @@ impl World {
                 self.hosts[number].watch.own_media_at = since.max(now);
             } else if host.is_awake(now) && plays && now > since + 350_000 {
                 self.hosts[number].watch.own_media_at = now + 60_000_000;
-                let node = &self.hosts[number].engine.node;
+                let node = self.hosts[number].engine.node();
                 let (next, run) = (node.next(), node.plan().timeline.last_run());
                 self.violate(
                     "L3",

@@ -50,7 +50,7 @@ impl World {
         let now = self.now_us;
         for leader in 0..self.hosts.len() {
             let host = &mut self.hosts[leader];
-            if !is_findable(&host.engine.node) {
+            if !is_findable(host.engine.node()) {
                 host.watch.beacons = None;
             } else if let (since, due) = *host.watch.beacons.get_or_insert((now, now))
                 && now >= due
@@ -71,7 +71,7 @@ impl World {
     pub(crate) fn search(&mut self, asker: usize) {
         for leader in 0..self.hosts.len() {
             let host = &self.hosts[leader];
-            if is_findable(&host.engine.node)
+            if is_findable(host.engine.node())
                 && host.is_awake(self.now_us)
                 && self.hears(asker, leader)
             {
@@ -86,7 +86,7 @@ impl World {
             && self.hears(leader, to)
             && self.random(1_000) >= self.network.loss_permille
         {
-            let station = self.hosts[leader].engine.node.config().station;
+            let station = self.hosts[leader].engine.node().config().station;
             self.at(
                 self.now_us + self.network.delay_us.1,
                 What::Beacon {

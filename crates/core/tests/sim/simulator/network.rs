@@ -36,7 +36,7 @@ impl World {
         }
         let hosts = || self.hosts.iter().filter(|host| host.up);
         let terms: BTreeSet<_> = hosts()
-            .filter_map(|host| Some(host.engine.node.followed_term()?.short()))
+            .filter_map(|host| Some(host.engine.node().followed_term()?.short()))
             .collect();
         terms.len() > 1
             || hosts().any(|host| {

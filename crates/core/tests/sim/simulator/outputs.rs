@@ -77,7 +77,7 @@ impl World {
     }
 
     fn kill_if_new(&mut self, number: usize) {
-        let leads = self.hosts[number].engine.node.term().is_some();
+        let leads = self.hosts[number].engine.node().term().is_some();
         if leads && self.kill_new_leaders > 0 && self.hosts[number].watch.has_taken_over {
             self.kill_new_leaders -= 1;
             self.strike(&Fault::Crash(number));

@@ -150,7 +150,7 @@ impl World {
     /// Every host drops the packets that its node has no use for.
     pub(crate) fn drop_unneeded(&mut self) {
         for host in self.hosts.iter_mut().filter(|host| host.up) {
-            if let Some(needed) = host.engine.node.needed_encodings() {
+            if let Some(needed) = host.engine.node().needed_encodings() {
                 host.shelf.retain(|track| needed.contains(&track));
             }
         }
@@ -158,18 +158,18 @@ impl World {
 
     fn list_songs(&mut self, number: usize, count: usize) {
         let host = &mut self.hosts[number];
-        let (node, source) = (&mut host.engine.node, &mut host.source);
+        let (engine, source) = (&mut host.engine, &mut host.source);
         if source.is_away {
             return;
         }
         let count = count.min(source.unlisted.len());
-        (source.unlisted.drain(..count)).for_each(|song| node.add_song(&song));
-        node.set_listing(!source.unlisted.is_empty());
-        let me = node.config().node;
-        let missing = node.plan().queue().missing();
+        (source.unlisted.drain(..count)).for_each(|song| engine.add_song(&song));
+        engine.set_listing(!source.unlisted.is_empty());
+        let me = engine.node().config().node;
+        let missing = engine.node().plan().queue().missing();
         let back = missing.filter(|entry| entry.owner == me);
         for id in back.map(|entry| entry.id).collect::<Vec<_>>() {
-            node.set_song_missing(id, false);
+            engine.set_song_missing(id, false);
         }
     }
 
@@ -177,14 +177,17 @@ impl World {
         while self.hosts[number].source.growing.is_none() {
             let host = &mut self.hosts[number];
             let job = [false, true].into_iter().find_map(|fallback| {
-                let job = (host.engine.node).next_to_encode(&host.shelf, fallback, |_| false);
+                let job = host
+                    .engine
+                    .node()
+                    .next_to_encode(&host.shelf, fallback, |_| false);
                 job.filter(|job| job.ready < most_ready)
             });
             let Some(job) = job else {
                 return;
             };
             if host.source.is_away {
-                host.engine.node.set_song_missing(job.entry, true);
+                host.engine.set_song_missing(job.entry, true);
                 host.source.not_found.push(job.entry);
                 continue;
             }
@@ -196,7 +199,7 @@ impl World {
 
     /// Q5: an encoding id names one run of an encoder, because a second run can give other packets.
     fn begin(&mut self, number: usize, song: EntryId, frames: u64) -> Option<TrackId> {
-        let encoding = self.hosts[number].engine.node.begin_encoding(song)?;
+        let encoding = self.hosts[number].engine.begin_encoding(song)?;
         if self.tracks.insert(name(encoding), frames).is_some() {
             self.violate("Q5", format!("{number} uses an encoding id again"));
         }
@@ -209,8 +212,8 @@ impl World {
         let Some((encoding, frames)) = host.source.growing.take() else {
             return;
         };
-        if host.engine.node.ready_to(encoding, &host.shelf).is_none() {
-            return (host.engine.node).handle_encoder(encoding, EncoderEvent::Dropped);
+        if host.engine.node().ready_to(encoding, &host.shelf).is_none() {
+            return host.engine.handle_encoder(encoding, EncoderEvent::Dropped);
         }
         let end = frames.min(host.shelf.end(encoding) + step);
         host.source.growing = (end < frames).then_some((encoding, frames));
@@ -219,7 +222,7 @@ impl World {
 
     fn make_room(&mut self, number: usize, most_held: u64) {
         let host = &self.hosts[number];
-        let dispensable = host.engine.node.dispensable(|_| !host.source.is_away);
+        let dispensable = host.engine.node().dispensable(|_| !host.source.is_away);
         if let Some(encoding) = dispensable
             .first()
             .filter(|_| host.shelf.frames() > most_held)
@@ -231,7 +234,7 @@ impl World {
     fn drop_encoding(&mut self, number: usize, encoding: TrackId) {
         let host = &mut self.hosts[number];
         host.shelf.retain(|track| track != encoding);
-        (host.engine.node).handle_encoder(encoding, EncoderEvent::Dropped);
+        host.engine.handle_encoder(encoding, EncoderEvent::Dropped);
     }
 
     fn store(&mut self, number: usize, encoding: TrackId, end: u64, is_last: bool) {
@@ -239,9 +242,9 @@ impl World {
         for k in host.shelf.end(encoding)..end {
             host.shelf.insert(encoding, k, &payload(encoding, k));
         }
-        host.engine.node.handle_packets();
+        host.engine.handle_packets();
         if is_last {
-            (host.engine.node).handle_encoder(encoding, finished(end));
+            host.engine.handle_encoder(encoding, finished(end));
         }
     }
 
@@ -277,7 +280,7 @@ impl World {
         let (number, host) = (errand.host, &mut self.hosts[errand.host]);
         match streamed {
             Streamed::Song(song) => {
-                host.engine.node.add_song(song);
+                host.engine.add_song(song);
                 let frames = host.source.files[&song.id];
                 let encoding = self.begin(number, song.id, frames);
                 let streamed = &mut self.hosts[number].source.streamed;
@@ -289,7 +292,7 @@ impl World {
                     self.store(number, encoding, *end, is_last);
                 }
             }
-            Streamed::End => host.engine.node.set_listing(false),
+            Streamed::End => host.engine.set_listing(false),
         }
         self.wake_if_awake(number);
     }

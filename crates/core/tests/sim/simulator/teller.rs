@@ -23,7 +23,7 @@ pub(crate) struct Teller {
 impl Teller {
     /// What is to be told now, if it is time.
     pub(crate) fn tell(&mut self, engine: &Engine, now: Instant) -> Option<Report> {
-        let player = engine.selector.player();
+        let player = engine.selector().player();
         let station = player.map(|player| player.station());
         let before = std::mem::replace(&mut self.tuned_to, station);
         let told_at = *self.told_at.get_or_insert(now);

@@ -224,7 +224,7 @@ impl World {
     /// Puts a process that has just been started on a host.
     pub(crate) fn install(&mut self, number: usize, mut host: Host) {
         let (nonce, now) = (
-            host.engine.node.config().node.0,
+            host.engine.node().config().node.0,
             host.clock.local(self.now_us),
         );
         host.gate = self
@@ -233,10 +233,10 @@ impl World {
             .map(|key| Gate::new(key.into(), nonce, Host::addr(number), GROUP, now));
         #[cfg(debug_assertions)]
         if let Some(flaw) = self.flaw {
-            host.engine.node.break_on_purpose(flaw);
+            host.engine.break_on_purpose(flaw);
         }
         self.names
-            .insert(host.engine.node.config().node.short(), number);
+            .insert(host.engine.node().config().node.short(), number);
         if number == self.hosts.len() {
             self.hosts.push(host);
         } else {
@@ -400,7 +400,7 @@ impl World {
     /// The hosts that lead.
     pub(crate) fn leaders(&self) -> Vec<usize> {
         let leads = |number: &usize| {
-            self.hosts[*number].up && self.hosts[*number].engine.node.term().is_some()
+            self.hosts[*number].up && self.hosts[*number].engine.node().term().is_some()
         };
         (0..self.hosts.len()).filter(leads).collect()
     }

@@ -1,0 +1,77 @@
+//! The commands by which the program passes on what clients and other nodes send by HTTP.
+
+use crate::engine::Engine;
+use crate::station::node::ProposalFormat;
+use crate::station::plan_error::PlanError;
+use crate::station::queue::ProposalError;
+use crate::station::replication::PlanRequest;
+use crate::station::room::RoomCommand;
+use lanradio_wire::command::Change;
+use lanradio_wire::control::EndReason;
+use lanradio_wire::room::VolumeChange;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{NodeId, PlanDigest};
+
+impl Engine {
+    /// Submits a local user's change to the queue.
+    pub fn handle_command(&mut self, number: u64, change: Change, now: Instant) -> bool {
+        self.node.handle_command(number, change, now)
+    }
+
+    /// Like `handle_command`, for the volume of a room, which may be this one.
+    pub fn handle_volume(
+        &mut self,
+        number: u64,
+        room: NodeId,
+        change: VolumeChange,
+        now: Instant,
+    ) -> bool {
+        self.node.handle_volume(number, room, change, now)
+    }
+
+    /// The commands for `Node::handle_volume` that change all rooms together and keep their balance: `change` applies to the loudest
+    /// room.
+    pub fn plan_all_rooms(&mut self, number: u64, change: VolumeChange) -> Vec<RoomCommand> {
+        self.node.plan_all_rooms(number, change)
+    }
+
+    /// Ends the station for all nodes.
+    pub fn handle_stop(&mut self, reason: EndReason, now: Instant) -> bool {
+        self.node.handle_stop(reason, now)
+    }
+
+    /// Accepts operations that another node proposes.
+    pub fn handle_proposal(
+        &mut self,
+        format: ProposalFormat,
+        bytes: &[u8],
+        now: Instant,
+    ) -> Result<(), ProposalError> {
+        self.node.handle_proposal(format, bytes, now)
+    }
+
+    /// The response to another node's request for a plan; none if this node holds a different one.
+    pub fn plan_bytes(&mut self, request: PlanRequest, now: Instant) -> Option<Vec<u8>> {
+        self.node.plan_bytes(request, now)
+    }
+
+    /// Handles the response to this node's request for the plan `digest`.
+    pub fn handle_plan(
+        &mut self,
+        digest: PlanDigest,
+        bytes: &[u8],
+        now: Instant,
+    ) -> Result<(), PlanError> {
+        self.node.handle_plan(digest, bytes, now)
+    }
+
+    /// Reports that a request for packets has completed or failed.
+    pub fn handle_frames(&mut self, has_new: bool, now: Instant) {
+        self.node.handle_frames(has_new, now);
+    }
+
+    /// Counts a rejection that happened outside this state machine.
+    pub fn count_rejected(&mut self, reason: &'static str) {
+        self.node.count_rejected(reason);
+    }
+}

@@ -1,0 +1,72 @@
+//! The commands by which the program describes this computer to the station.
+
+use crate::engine::Engine;
+#[cfg(debug_assertions)]
+use crate::station::node::Flaw;
+use lanradio_wire::control::Message;
+use lanradio_wire::report::Report;
+use lanradio_wire::room::Volume;
+use lanradio_wire::time::Instant;
+
+impl Engine {
+    /// Renames this node, and announces the name at once.
+    pub fn set_name(&mut self, name: &str) {
+        self.node.set_name(name);
+    }
+
+    /// Sets this node's volume.
+    pub fn set_volume(&mut self, volume: Volume, most: u16) {
+        self.node.set_volume(volume, most);
+    }
+
+    /// Like `Node::set_volume`, for a node that is running: a new volume is announced to the station.
+    pub fn change_volume(&mut self, volume: Volume, most: u16) {
+        self.node.change_volume(volume, most);
+    }
+
+    /// Sets the port of the node API, and announces it at once.
+    pub fn set_http_port(&mut self, port: u16) {
+        self.node.set_http_port(port);
+    }
+
+    /// Sets this node's health report, for its leader and for status queries.
+    pub fn set_report(&mut self, report: Report) {
+        self.node.set_report(report);
+    }
+
+    /// Sets how often this node's sound has been cut to get back in step.
+    pub fn set_cuts(&mut self, total: u32) {
+        self.node.set_cuts(total);
+    }
+
+    /// Sets whether this node may still produce sound that is not in the queue.
+    pub fn set_staying(&mut self, stays: bool) {
+        self.node.set_staying(stays);
+    }
+
+    /// Sets whether a user is viewing the queue here.
+    pub fn set_watched(&mut self, watched: bool) {
+        self.node.set_watched(watched);
+    }
+
+    /// Reports that this node, so far audible only on its own machine, has joined a network.
+    pub fn handle_network(&mut self, now: Instant) {
+        self.node.handle_network(now);
+    }
+
+    /// Updates the timestamps of a probe or its answer.
+    pub fn handle_sending(&mut self, message: &mut Message, now: Instant) {
+        self.node.handle_sending(message, now);
+    }
+
+    /// Makes the node leave.
+    pub fn handle_leave(&mut self, now: Instant) {
+        self.node.handle_leave(now);
+    }
+
+    /// Makes this node break a rule.
+    #[cfg(debug_assertions)]
+    pub fn break_on_purpose(&mut self, flaw: Flaw) {
+        self.node.break_on_purpose(flaw);
+    }
+}

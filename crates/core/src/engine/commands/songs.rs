@@ -1,0 +1,84 @@
+//! The commands by which the program brings songs and live sound to the station.
+
+use crate::engine::Engine;
+use crate::station::queue::{Entry, EntryId, Place};
+use crate::station::supplier::{EncoderEvent, NewSong, Recording};
+use lanradio_wire::TrackId;
+use lanradio_wire::time::Instant;
+
+impl Engine {
+    /// Adds a song to the queue.
+    pub fn add_song(&mut self, song: &NewSong) {
+        self.node.add_song(song);
+    }
+
+    /// Takes one of this node's songs out of the queue, because it cannot be played.
+    pub fn withdraw_song(&mut self, song: EntryId) {
+        self.node.withdraw_song(song);
+    }
+
+    /// Puts a removed song back; see `Supplier::restore`(crate::station::supplier::Supplier::restore).
+    pub fn restore_song(&mut self, entry: Entry, place: Place) {
+        self.node.restore_song(entry, place);
+    }
+
+    /// Takes the latest edit off the history, because this node restores its songs.
+    pub fn begin_undo(&mut self) {
+        self.node.begin_undo();
+    }
+
+    /// Makes this node's songs replace those of senders that are gone.
+    pub fn replace_lists(&mut self) {
+        self.node.replace_lists();
+    }
+
+    /// Sets whether more songs will come from here.
+    pub fn set_listing(&mut self, is_listing: bool) {
+        self.node.set_listing(is_listing);
+    }
+
+    /// Marks a song's file as missing, which ends its encoding, or as present again.
+    pub fn set_song_missing(&mut self, song: EntryId, is_missing: bool) {
+        self.node.set_song_missing(song, is_missing);
+    }
+
+    /// Offers to take over a pick whose owner is gone; see `Supplier::adopt`(crate::station::supplier::Supplier::adopt).
+    pub fn adopt_pick(&mut self, pick: EntryId, keeps_packets: bool) {
+        self.node.adopt_pick(pick, keeps_packets);
+    }
+
+    /// Leaves this node's picks to other nodes; see `Supplier::leave_picks`(crate::station::supplier::Supplier::leave_picks).
+    pub fn leave_picks(&mut self) {
+        self.node.leave_picks();
+    }
+
+    /// Starts an encoding of one of this node's songs, and returns the id under which to store its packets.
+    pub fn begin_encoding(&mut self, song: EntryId) -> Option<TrackId> {
+        self.node.begin_encoding(song)
+    }
+
+    /// Stops the encoding of further songs, because this node is leaving and has no room for them.
+    pub fn stop_encoding(&mut self) {
+        self.node.stop_encoding();
+    }
+
+    /// Records the progress of an encoding.
+    pub fn handle_encoder(&mut self, encoding: TrackId, event: EncoderEvent) {
+        self.node.handle_encoder(encoding, event);
+    }
+
+    /// Reports that an encoding has more packets.
+    pub fn handle_packets(&mut self) {
+        self.node.handle_packets();
+    }
+
+    /// Supplies a song from disk; see `Supplier::supply`(crate::station::supplier::Supplier::supply).
+    pub fn supply(&mut self, song: EntryId, recording: Recording) -> Option<TrackId> {
+        self.node.supply(song, recording)
+    }
+
+    /// Starts the live input with this title, or stops it with `None`.
+    pub fn set_live(&mut self, title: Option<&str>, now: Instant) {
+        self.node.set_live(title, now);
+    }
+}
