@@ -97,6 +97,8 @@ pub struct TickSender {
     /// The frames that earlier callbacks have written.
     frames: u64,
     overstated_ns: u64,
+    /// Derives `overstated_ns` from the first callback's latency.
+    overstatement: fn(u64) -> u64,
 }
 
 impl TickSender {
@@ -106,13 +108,23 @@ impl TickSender {
             ring,
             frames: 0,
             overstated_ns: 0,
+            overstatement: system::overstated_latency_ns,
+        }
+    }
+
+    /// A sender for a mock device, whose latencies are exact on every system.
+    #[cfg(test)]
+    pub(super) fn exact(self) -> Self {
+        TickSender {
+            overstatement: |_| 0,
+            ..self
         }
     }
 
     /// Reports a callback that runs `now` and writes `frames`, of which the first leaves the device after `latency_ns`.
     pub fn send(&mut self, now: Instant, latency_ns: u64, frames: usize) {
         if self.frames == 0 {
-            self.overstated_ns = system::overstated_latency_ns(latency_ns);
+            self.overstated_ns = (self.overstatement)(latency_ns);
         }
         let called_us = now.as_micros() as f64;
         let _ = self.ring.try_push(Tick {

@@ -376,7 +376,7 @@ mod tests {
             let mut device = Device {
                 feed: DeviceFeed::new(feed, None).unwrap(),
                 ring,
-                ticks: TickSender::new(tick_ring),
+                ticks: TickSender::new(tick_ring).exact(),
                 health,
                 rate,
                 before: 0,
