@@ -4,12 +4,10 @@
 //! station stays on air meanwhile. The commands' numbers derive from the request's, so two nodes with the same request replace the queue
 //! only once.
 
-use std::collections::BTreeSet;
-
 use super::batches::{Addition, Batches};
 use lanradio_core::engine::Engine;
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{EntryId, Queue, RequestId, Turn};
+use lanradio_core::station::queue::{EntryId, Queue, RequestId, SharedEntry, Turn};
 use lanradio_core::station::random::Random;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::time::Instant;
@@ -79,7 +77,7 @@ impl Replacing {
         if matches!(self.stage, Stage::Adding) {
             let mut old = Vec::new();
             if !has_replaced(self.number, engine.node().plan().queue()) {
-                old = older_than(songs, engine.node());
+                old = older_than(songs, engine.node().plan().queue());
                 for song in &old {
                     engine.withdraw_song(*song);
                 }
@@ -108,15 +106,15 @@ impl Command {
     }
 }
 
-/// The songs that are still to come, and were added before `songs`. There may be many if the node has joined the station only for this
-/// request.
-fn older_than(songs: &[EntryId], node: &Node) -> Vec<EntryId> {
-    let plan = node.plan();
-    let queue = node.plan().queue();
+/// The songs that were added before `songs`. That includes the one that has just been skipped, which a loop would bring back. There may be
+/// many if the node has joined the station only for this request.
+fn older_than(songs: &[EntryId], queue: &Queue) -> Vec<EntryId> {
     let first = songs.iter().find_map(|song| queue.get(*song));
     let added = first.map_or(0, |first| first.added);
-    let coming = plan.scheduled(node.play_position()).chain(queue.upcoming());
-    let old = coming.filter(|entry| entry.added < added && entry.turn != Turn::Fallback);
-    let old: BTreeSet<EntryId> = old.map(|entry| entry.id).collect();
-    old.into_iter().collect()
+    let is_old = |entry: &&SharedEntry| entry.added < added && entry.turn != Turn::Fallback;
+    queue
+        .entries()
+        .filter(is_old)
+        .map(|entry| entry.id)
+        .collect()
 }
