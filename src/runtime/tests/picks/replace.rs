@@ -31,7 +31,9 @@ fn they_loop_in_place_of_whatever_played() {
             assert_eq!(
                 world[hall].songs(),
                 ["a", "x", "y", "x", "y", "x"],
-                "{change:?}, {}, {}", sender_flags.looped, porch_flags.standby
+                "{change:?}, {}, {}",
+                sender_flags.looped,
+                porch_flags.standby
             );
             assert_eq!(world[hall].runs()[1], ("x", 0, 500));
             assert!(world[hall].events("off_air").is_empty());

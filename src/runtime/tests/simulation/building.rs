@@ -18,7 +18,7 @@ use lanradio_wire::site::time::Source;
 use lanradio_wire::time::Instant;
 
 pub(super) const SONGS: [&str; 4] = ["a", "b", "c", "d"];
-pub(super) const SONG_S: u64 = 60;
+pub(super) const SONG_S: u64 = 30;
 /// The time within which a command has reached every room of its side, and their disks.
 const SETTLES_S: f64 = 2.0;
 
@@ -191,7 +191,13 @@ impl Building {
             ..looped()
         };
         let laptop = self.world.send("laptop", &SONGS, &flags);
-        self.wait(20.0);
+        let cards = Vec::from_iter(side.rooms.iter().map(|room| self.rooms[*room].card.clone()));
+        self.wait(10.0);
+        self.world.until("the songs on disk", |_| {
+            cards
+                .iter()
+                .all(|card| card.names("songs").len() == SONGS.len())
+        });
         self.world.kill(laptop);
         self.wait(3.0);
         side.model.music = Music::Playing;
