@@ -16,7 +16,7 @@ endif
 FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 
-.PHONY: help demo install test lint check-systems test-lan test-box figures soak fuzz release-check proof packages bench instructions music clean
+.PHONY: help demo install test lint check-systems test-lan test-box figures soak fuzz release-check proof packages bench instructions openapi music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
@@ -30,11 +30,12 @@ help:
 	@echo "make figures        measure on a quiet machine and rewrite docs/measurements.md; needs root"
 	@echo "make soak           the long versions of the tests; needs root"
 	@echo "make fuzz           run each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
-	@echo "make release-check  earlier releases, packages, test-box, Windows and ARM; needs root"
+	@echo "make release-check  earlier releases, the HTTP API, packages, test-box, Windows and ARM; needs root"
 	@echo "make proof          figures, soak, fuzz and release-check"
 	@echo "make packages       build the .deb, .tar.gz and Windows .zip in dist/; SYSTEMS='arm64 windows' builds only those"
 	@echo "make bench          run the criterion benchmarks"
 	@echo "make instructions   count the instructions per frame on amd64, arm64 and armhf, under qemu"
+	@echo "make openapi        generate docs/openapi.json again, after a change to the HTTP API"
 	@echo "make music          compose the demo's music again"
 	@echo "make clean          remove everything that was built"
 
@@ -103,6 +104,10 @@ bench:
 instructions:
 	@scripts/setup.sh release-check
 	@scripts/instructions.sh
+
+openapi:
+	@scripts/setup.sh build
+	LANRADIO_REWRITE_OPENAPI=1 cargo test --workspace --locked --lib openapi
 
 music:
 	@scripts/setup.sh test

@@ -5,6 +5,8 @@
 pub mod access;
 pub mod calls;
 pub mod code;
+#[cfg(test)]
+pub(crate) mod description;
 pub(crate) mod endpoint;
 pub mod error;
 pub(crate) mod fields;
@@ -15,4 +17,6 @@ pub(crate) mod page_url;
 pub mod remotes;
 pub mod request;
 pub mod role;
+#[cfg(test)]
+pub(crate) mod schema;
 pub(crate) mod volume;

@@ -15,6 +15,8 @@ use tokio::sync::mpsc::Receiver;
 
 use super::request::{AddClip, CancelClips};
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::handle::NodeHandle;
@@ -44,10 +46,28 @@ pub(crate) fn routes() -> Router {
         .route(&CANCEL.path, post(cancel))
 }
 
+/// Adds the routes to the OpenAPI description.
+#[cfg(test)]
+pub(crate) fn describe(api: &mut Description) {
+    api.post("/api/v1/announce", "Play an announcement of up to 60 s")
+        .query::<AnnounceQuery>()
+        .parameter::<Vec<String>>(
+            "room",
+            "Plays it in these rooms, instead of the station's stream.",
+        )
+        .file()
+        .json::<Progress>()
+        .also_put();
+    api.endpoint(&CANCEL, "Cancel one announcement, or all");
+}
+
 /// The query parameters of an announcement, except `room`.
 #[derive(Debug, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 struct AnnounceQuery {
+    /// Plays a chime first, unless it is `0`, `false`, `no` or `off`.
     chime: Option<String>,
+    /// Plays it in all rooms of the site, unless it is `0`, `false`, `no` or `off`.
     everywhere: Option<String>,
 }
 
@@ -116,14 +136,20 @@ fn address_of(
 
 /// The body of [`CANCEL`].
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct CancelBody {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
+    /// The announcement to cancel; by default, all.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) announcement: Option<String>,
 }
 
 /// The response of [`CANCEL`].
 #[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Cancelled {
     /// The number of announcements.
     pub(crate) cancelled: usize,

@@ -15,6 +15,7 @@ pub struct Caller {
 
 /// What a client may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "ClientRole"))]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
     /// Everything.

@@ -9,6 +9,7 @@ macro_rules! codes {
     ($($status:literal => [$($code:ident),+ $(,)?],)+) => {
         /// The kind of an error, as the field `code` names it.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(rename_all = "snake_case")]
         #[allow(missing_docs, reason = "docs/api.md describes the codes")]
         pub enum ErrorCode {

@@ -87,6 +87,7 @@ impl PreparedResponse {
 
 /// The response to a command that has been carried out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Done {
     /// Always true.
     done: bool,

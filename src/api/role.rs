@@ -17,6 +17,7 @@ impl Request for GetRole {
 
 /// The response to [`GetRole`].
 #[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Me {
     /// The client's role.
     pub role: Role,

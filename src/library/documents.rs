@@ -9,6 +9,7 @@ use lanradio_catalog::{self as catalog, AlbumId, SongId};
 
 /// The size of the library, and the folders that make it up.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Library"))]
 #[serde(default)]
 pub(crate) struct Summary {
     pub(crate) albums: usize,
@@ -21,6 +22,7 @@ pub(crate) struct Summary {
 
 /// A folder that a computer offers.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LibrarySource"))]
 #[serde(default)]
 pub(crate) struct Source {
     pub(crate) available: bool,
@@ -32,6 +34,7 @@ pub(crate) struct Source {
 
 /// One page of the songs that match a search. Only the first page lists albums and artists.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Found {
     pub(crate) albums: Vec<Album>,
@@ -41,12 +44,61 @@ pub(crate) struct Found {
     pub(crate) total: usize,
 }
 
+/// One page of a list of songs.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct SongPage {
+    pub(crate) offset: usize,
+    pub(crate) songs: Vec<Song>,
+    pub(crate) total: usize,
+}
+
+/// One page of a list of albums.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct AlbumPage {
+    pub(crate) albums: Vec<Album>,
+    pub(crate) offset: usize,
+    pub(crate) total: usize,
+}
+
+/// An album, and one page of its songs.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct AlbumContents {
+    pub(crate) album: Album,
+    pub(crate) offset: usize,
+    pub(crate) songs: Vec<Song>,
+    pub(crate) total: usize,
+}
+
+/// One page of the artists.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct ArtistPage {
+    pub(crate) artists: Vec<Artist>,
+    pub(crate) offset: usize,
+    pub(crate) total: usize,
+}
+
+/// One page of a folder's contents. The subfolders and the songs are paged as one list.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct FolderContents {
+    pub(crate) folders: Vec<Folder>,
+    pub(crate) offset: usize,
+    pub(crate) songs: Vec<Song>,
+    pub(crate) total: usize,
+}
+
 /// A song, as every route shows it.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Song {
     pub(crate) album: String,
     pub(crate) album_artist: String,
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub(crate) album_id: Option<AlbumId>,
     pub(crate) artist: String,
     pub(crate) available: bool,
@@ -55,6 +107,7 @@ pub(crate) struct Song {
     pub(crate) disc: Option<u16>,
     pub(crate) duration_ms: Option<u64>,
     pub(crate) genre: String,
+    #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub(crate) id: Option<SongId>,
     pub(crate) path: String,
     pub(crate) title: String,
@@ -63,12 +116,14 @@ pub(crate) struct Song {
 
 /// An album, with the number of its songs.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Album {
     pub(crate) artist: String,
     pub(crate) available: bool,
     pub(crate) cover: Option<String>,
     pub(crate) date: String,
+    #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub(crate) id: Option<AlbumId>,
     pub(crate) songs: usize,
     pub(crate) title: String,
@@ -76,6 +131,7 @@ pub(crate) struct Album {
 
 /// An artist, with the numbers of their albums and songs.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Artist {
     pub(crate) albums: usize,
@@ -85,6 +141,7 @@ pub(crate) struct Artist {
 
 /// A folder, with the number of songs in and below it.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Folder {
     pub(crate) name: String,

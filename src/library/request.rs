@@ -41,6 +41,7 @@ pub enum Choice {
 
 /// Where the songs go in the queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum When {
     /// After the current song, which is then skipped.
@@ -84,21 +85,39 @@ impl Request for Enqueue {
 
 /// The body of `enqueue`.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct EnqueueBody {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
+    /// These songs of the library, in this order.
+    #[cfg_attr(test, schemars(with = "Option<Vec<crate::api::schema::ShortId>>"))]
     pub(crate) songs: Option<Vec<SongId>>,
+    /// The songs of this album.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub(crate) album: Option<AlbumId>,
+    /// All songs of this artist.
     pub(crate) artist: Option<String>,
+    /// The songs in and below this folder.
     pub(crate) folder: Option<String>,
+    /// The best match for these words.
     pub(crate) find: Option<String>,
+    /// The saved playlist of this name.
     pub(crate) playlist: Option<String>,
+    /// The saved radio of this name.
     pub(crate) radio: Option<String>,
+    /// A stream or a file on the internet.
     pub(crate) address: Option<String>,
+    /// Where the songs go; by default, at the end.
     pub(crate) when: Option<When>,
+    /// Instead of `when`: the song in the queue to put them in front of.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) before: Option<String>,
+    /// Whether to add the songs in random order.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) shuffle: bool,
+    /// Whether to add the songs as a loop.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) repeat: bool,
     /// Set by a node that passes on a guest's wish. A guest's own value is replaced.
@@ -146,8 +165,9 @@ pub struct Enqueued {
     pub artist: String,
 }
 
-/// A summary of [`Enqueued`], as the HTTP API shows it.
+/// The songs that were added to a queue. It summarises [`Enqueued`] for the HTTP API.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Added {
     /// Always true.
     done: bool,

@@ -12,16 +12,22 @@ use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
-use super::documents::{Album, Artist, Folder, Found, Song, Source, Summary};
+use super::documents::{
+    Album, AlbumContents, AlbumPage, Artist, ArtistPage, Folder, FolderContents, Found, Song,
+    SongPage, Source, Summary,
+};
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, content, json, refused};
 use crate::api::request::Done;
+#[cfg(test)]
+use crate::api::schema::ShortId;
 use crate::library::service::manifest::State as VolumeState;
 use crate::library::service::{Input, SiteLibrary};
 use lanradio_catalog::Catalog;
@@ -50,18 +56,24 @@ pub(crate) const RESCAN: Endpoint<Rescan, Done> =
 
 /// The query of [`SEARCH`].
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct SearchQuery {
     /// The words to search for.
     #[serde(default)]
     pub(crate) q: String,
+    /// The number of items to skip.
     pub(crate) offset: Option<usize>,
+    /// The most items to list: 100 by default, and at most 1,000.
     pub(crate) limit: Option<usize>,
 }
 
 /// The part of a list that a client wants.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Paging {
+    /// The number of items to skip.
     pub(crate) offset: Option<usize>,
+    /// The most items to list: 100 by default, and at most 1,000.
     pub(crate) limit: Option<usize>,
 }
 
@@ -84,6 +96,42 @@ pub(crate) fn routes() -> Router {
         .merge(nodes::routes())
 }
 
+/// Adds the routes to the OpenAPI description.
+#[cfg(test)]
+pub(crate) fn describe(api: &mut Description) {
+    api.endpoint(&SUMMARY, "The size and the sources of the library");
+    api.endpoint(&SEARCH, "Search the library");
+    api.get("/api/v1/library/songs", "The songs, by path")
+        .query::<Paging>()
+        .query::<Filter>()
+        .without(&["path"])
+        .json::<SongPage>();
+    api.get("/api/v1/library/songs/{id}", "One song")
+        .segment::<ShortId>("id", "The song's id in the library.")
+        .json::<Song>();
+    api.get("/api/v1/library/songs/{id}/cover", "A song's artwork")
+        .segment::<ShortId>("id", "The song's id in the library.")
+        .content(&["image/jpeg", "image/png", "image/webp"]);
+    api.get("/api/v1/library/albums", "The albums, by artist and title")
+        .query::<Paging>()
+        .query::<Filter>()
+        .without(&["path"])
+        .json::<AlbumPage>();
+    api.get("/api/v1/library/albums/{id}", "An album and its songs")
+        .segment::<ShortId>("id", "The album's id.")
+        .query::<Paging>()
+        .json::<AlbumContents>();
+    api.get("/api/v1/library/artists", "The artists, by name")
+        .query::<Paging>()
+        .json::<ArtistPage>();
+    api.get("/api/v1/library/folders", "The contents of a folder")
+        .query::<Paging>()
+        .query::<Filter>()
+        .without(&["artist"])
+        .json::<FolderContents>();
+    api.endpoint(&RESCAN, "Make every computer check its folders");
+}
+
 impl Paging {
     pub(crate) fn offset(self) -> usize {
         self.offset.unwrap_or(0)
@@ -96,18 +144,6 @@ impl Paging {
     /// The items of this page.
     pub(crate) fn select<T>(self, items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
         items.skip(self.offset()).take(self.limit())
-    }
-
-    /// An object with this page of `items` as its field `name`, and with `offset` and `total`.
-    fn page<T, D: Serialize>(
-        self,
-        name: &str,
-        items: impl ExactSizeIterator<Item = T>,
-        to_document: impl FnMut(T) -> D,
-    ) -> Value {
-        let total = items.len();
-        let page: Vec<D> = self.select(items).map(to_document).collect();
-        json!({ name: page, "offset": self.offset(), "total": total })
     }
 }
 
@@ -127,15 +163,20 @@ impl FromRequestParts<()> for LocalLibrary {
 }
 
 #[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Filter {
+    /// The folder's path; by default, the top level.
     #[serde(default)]
     path: String,
+    /// Lists only the songs or albums of this artist.
     artist: Option<String>,
 }
 
 /// The body of [`RESCAN`].
 #[derive(Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Rescan {
+    /// Whether the folders that are away leave the library.
     #[serde(default)]
     pub(crate) forget: bool,
 }
@@ -204,7 +245,11 @@ async fn songs(
     match chosen_artist(&catalog, &filter) {
         Some(artist) => {
             let songs = artist.map_or_else(|| catalog.songs(), |artist| artist.songs());
-            json(&paging.page("songs", songs, Song::from))
+            json(&SongPage {
+                offset: paging.offset(),
+                total: songs.len(),
+                songs: paging.select(songs).map(Song::from).collect(),
+            })
         }
         None => no_artist(),
     }
@@ -253,7 +298,11 @@ async fn albums(
     match chosen_artist(&catalog, &filter) {
         Some(artist) => {
             let albums = artist.map_or_else(|| catalog.albums(), |artist| artist.albums());
-            json(&paging.page("albums", albums, Album::from))
+            json(&AlbumPage {
+                offset: paging.offset(),
+                total: albums.len(),
+                albums: paging.select(albums).map(Album::from).collect(),
+            })
         }
         None => no_artist(),
     }
@@ -269,13 +318,21 @@ async fn album(
         let why = "the library has no album with this id; GET /api/v1/library/albums lists them";
         return refused(ErrorCode::NotInLibrary, why);
     };
-    let mut page = paging.page("songs", album.songs(), Song::from);
-    page["album"] = json!(Album::from(album));
-    json(&page)
+    json(&AlbumContents {
+        offset: paging.offset(),
+        total: album.songs().len(),
+        songs: paging.select(album.songs()).map(Song::from).collect(),
+        album: Album::from(album),
+    })
 }
 
 async fn artists(LocalLibrary(library): LocalLibrary, Query(paging): Query<Paging>) -> Response {
-    json(&paging.page("artists", library.catalog().artists(), Artist::from))
+    let catalog = library.catalog();
+    json(&ArtistPage {
+        offset: paging.offset(),
+        total: catalog.artists().len(),
+        artists: paging.select(catalog.artists()).map(Artist::from).collect(),
+    })
 }
 
 /// The subfolders and the songs are one list, which is paged as a whole.
@@ -293,11 +350,12 @@ async fn folders(
     let songs = folder.songs().len();
     let shown = folders.saturating_sub(paging.offset()).min(paging.limit());
     let rest = folder.songs().skip(paging.offset().saturating_sub(folders));
-    let mut page = paging.page("folders", folder.folders(), Folder::from);
-    let rest: Vec<_> = rest.take(paging.limit() - shown).map(Song::from).collect();
-    page["songs"] = json!(rest);
-    page["total"] = (folders + songs).into();
-    json(&page)
+    json(&FolderContents {
+        offset: paging.offset(),
+        total: folders + songs,
+        folders: paging.select(folder.folders()).map(Folder::from).collect(),
+        songs: rest.take(paging.limit() - shown).map(Song::from).collect(),
+    })
 }
 
 async fn rescan(LocalLibrary(library): LocalLibrary, client: Client, body: Body) -> HttpResult {

@@ -21,6 +21,7 @@ pub(crate) const STATUS: Endpoint<StatusQuery, StationStatus> =
 
 /// The query of `GET /status`.
 #[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct StatusQuery {
     /// The most upcoming songs to list.
     pub(crate) limit: Option<usize>,
@@ -28,6 +29,7 @@ pub(crate) struct StatusQuery {
 
 /// What is on air, and the health of each node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct StationStatus {
     pub(crate) station: String,
@@ -44,6 +46,7 @@ pub(crate) struct StationStatus {
     pub(crate) announcements: usize,
     /// The upcoming songs, up to the request's limit. The server appends them piece by piece.
     #[serde(skip_serializing)]
+    #[cfg_attr(test, schemars(!skip_serializing))]
     pub(crate) queue: Vec<SongSummary>,
     /// The number of upcoming songs, whatever the limit.
     pub(crate) waiting: Option<usize>,
@@ -54,6 +57,7 @@ pub(crate) struct StationStatus {
 
 /// The leader's term.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct TermStatus {
     pub(crate) counter: u32,
@@ -62,6 +66,7 @@ pub(crate) struct TermStatus {
 
 /// A song's tags and length.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct SongSummary {
     pub(crate) title: String,
@@ -73,6 +78,7 @@ pub(crate) struct SongSummary {
 
 /// The current song.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Playing {
     #[serde(flatten)]
@@ -82,6 +88,11 @@ pub(crate) struct Playing {
 
 /// Why a song in the queue cannot play.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(
+    test,
+    derive(schemars::JsonSchema),
+    schemars(rename = "UnavailableReason")
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Reason {
     /// The computer that has the file has left.
@@ -92,6 +103,7 @@ pub enum Reason {
     NoCopy,
     /// A reason that only a later release knows.
     #[serde(other)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 
@@ -107,8 +119,9 @@ impl Reason {
     }
 }
 
-/// The number of songs that cannot play, in total and by [`Reason`].
+/// The number of songs that cannot play, in total and by reason.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Unavailable {
     pub(crate) songs: usize,
@@ -149,6 +162,7 @@ impl Unavailable {
 
 /// What a computer does for its station.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "NodeRole"))]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
     /// It sends the stream.
@@ -181,6 +195,7 @@ impl Role {
 
 /// How a room gets its sound.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Delivery {
     /// From the station's multicast group.
@@ -189,6 +204,7 @@ pub enum Delivery {
     Unicast,
     /// A method that only a later release knows.
     #[serde(other)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 
@@ -212,6 +228,7 @@ impl Delivery {
 
 /// One node of the station.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct NodeStatus {
     pub(crate) id: String,
@@ -229,6 +246,7 @@ pub(crate) struct NodeStatus {
 
 /// A node's latest report. The figures are null until there is one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Health {
     #[serde(flatten)]
@@ -250,6 +268,7 @@ pub(crate) struct Health {
 
 /// A node's counters since it started. The `stats` event has the same fields.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Counters {
     pub(crate) received: Option<u64>,
@@ -272,6 +291,7 @@ pub(crate) struct Counters {
 
 /// Repaired frames by their source.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct RepairedBy {
     pub(crate) replica: u64,
@@ -318,6 +338,11 @@ pub(crate) fn to_ms(us: u32) -> f64 {
 
 /// A listener that is gone or silent. The `missing` and `returned` events have the same fields.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(
+    test,
+    derive(schemars::JsonSchema),
+    schemars(rename = "MissingListener")
+)]
 #[serde(default)]
 pub(crate) struct Missing {
     node: String,
@@ -328,6 +353,7 @@ pub(crate) struct Missing {
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 enum MissingReason {
     Silent,

@@ -9,6 +9,8 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 
 use super::on_air::OggStream;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::http::client::Client;
 use crate::api::http::response::{NO_STORE, content};
 
@@ -27,6 +29,15 @@ const MEDIA_POLICY: [(header::HeaderName, &str); 1] = [(
 /// The route of the stream.
 pub(crate) fn routes() -> Router {
     Router::new().route(STREAM, get(stream))
+}
+
+/// Adds the routes to the OpenAPI description.
+#[cfg(test)]
+pub(crate) fn describe(api: &mut Description) {
+    api.get(STREAM, "The station as an endless Ogg Opus stream")
+        .public()
+        .content(&["audio/ogg"])
+        .ranges();
 }
 
 /// `GET /stream.opus`.

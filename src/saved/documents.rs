@@ -8,12 +8,14 @@ use lanradio_catalog::SongId;
 
 /// All playlists.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Playlists {
     pub(crate) playlists: Vec<Playlist>,
 }
 
 /// A playlist, with the number of its songs.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Playlist {
     pub(crate) name: String,
     pub(crate) songs: usize,
@@ -21,6 +23,7 @@ pub(crate) struct Playlist {
 
 /// One page of a playlist's songs. A command that passes them on unchanged reads them as plain JSON.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct PlaylistPage<S = PlaylistSong> {
     pub(crate) name: String,
     pub(crate) offset: usize,
@@ -30,6 +33,7 @@ pub(crate) struct PlaylistPage<S = PlaylistSong> {
 
 /// A song of a playlist.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(untagged)]
 pub(crate) enum PlaylistSong {
     Missing(MissingSong),
@@ -38,21 +42,25 @@ pub(crate) enum PlaylistSong {
 
 /// A song that has left the library. It has no other fields.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MissingSong {
     /// Always false.
     pub(crate) available: bool,
+    #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub(crate) id: SongId,
 }
 
 /// All radios.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Radios {
     pub(crate) radios: Vec<Radio>,
 }
 
 /// A saved radio.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Radio {
     /// Only staff see it, because it may contain a password.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -62,6 +70,7 @@ pub(crate) struct Radio {
 
 /// The response to a command for a playlist or a radio.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Edited {
     #[serde(flatten)]
     pub(crate) done: Done,
@@ -72,6 +81,7 @@ pub(crate) struct Edited {
 
 /// How many songs a command has added to a playlist, and which is the first.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct SongsAdded {
     pub(crate) added: usize,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -11,6 +11,8 @@ use super::documents::{
     Edited, MissingSong, Playlist, PlaylistPage, PlaylistSong, Playlists, Radio, Radios, SongsAdded,
 };
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout, set_fields};
 use crate::api::error::RequestError;
 use crate::api::http::body;
@@ -47,30 +49,49 @@ pub(crate) const EDIT_RADIO: Endpoint<SavedBody, Edited> =
 
 /// The body of a command, with the arguments of all of them.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct SavedBody {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
+    /// The name of the playlist or radio.
     pub(crate) name: Option<String>,
+    /// These songs of the library, in this order.
+    #[cfg_attr(test, schemars(with = "Option<Vec<crate::api::schema::ShortId>>"))]
     pub(crate) songs: Option<Vec<SongId>>,
+    /// The songs of this album.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub(crate) album: Option<AlbumId>,
+    /// All songs of this artist.
     pub(crate) artist: Option<String>,
+    /// The songs in and below this folder.
     pub(crate) folder: Option<String>,
+    /// The best match for these words.
     pub(crate) find: Option<String>,
+    /// The current and waiting songs of a station.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) queue: bool,
     /// The station whose `queue` is meant.
     pub(crate) station: Option<String>,
+    /// A song's position in the playlist, counted from 0.
     pub(crate) position: Option<usize>,
+    /// Its new position.
     pub(crate) to: Option<usize>,
     pub(crate) new_name: Option<String>,
+    /// The radio's address on the internet.
     pub(crate) address: Option<String>,
 }
 
 /// The query of [`PLAYLISTS`]. With a name, the response is a [`PlaylistPage`].
 #[derive(Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct PlaylistQuery {
+    /// The playlist whose songs to list.
     pub(crate) name: Option<String>,
+    /// The number of items to skip.
     pub(crate) offset: Option<usize>,
+    /// The most items to list: 100 by default, and at most 1,000.
     pub(crate) limit: Option<usize>,
 }
 
@@ -98,6 +119,39 @@ pub(crate) fn routes() -> Router {
         .route(&RADIOS.path, get(radios))
         .route(&EDIT_PLAYLIST.path, post(change_playlist))
         .route(&EDIT_RADIO.path, post(change_radio))
+}
+
+/// Adds the routes to the OpenAPI description.
+#[cfg(test)]
+pub(crate) fn describe(api: &mut Description) {
+    api.endpoint(&PLAYLISTS, "The playlists, or the songs of one")
+        .or_json::<PlaylistPage>();
+    for (name, summary) in [
+        ("save", "Create or replace a playlist"),
+        ("add", "Append to a playlist, or create it"),
+    ] {
+        api.command(&EDIT_PLAYLIST, name, summary)
+            .details(
+                "Give exactly one of `songs`, `album`, `artist`, `folder`, `find` and `queue`.",
+            )
+            .required(&["name"])
+            .optional(&[
+                "songs", "album", "artist", "folder", "find", "queue", "station",
+            ]);
+    }
+    api.command(&EDIT_PLAYLIST, "remove", "Remove a song from a playlist")
+        .required(&["name", "position"]);
+    api.command(&EDIT_PLAYLIST, "move", "Move a song in a playlist")
+        .required(&["name", "position", "to"]);
+    api.command(&EDIT_PLAYLIST, "rename", "Rename a playlist")
+        .required(&["name", "new_name"]);
+    api.command(&EDIT_PLAYLIST, "delete", "Delete a playlist")
+        .required(&["name"]);
+    api.endpoint(&RADIOS, "The saved radios");
+    api.command(&EDIT_RADIO, "save", "Save a radio")
+        .required(&["name", "address"]);
+    api.command(&EDIT_RADIO, "delete", "Delete a radio")
+        .required(&["name"]);
 }
 
 async fn playlists(

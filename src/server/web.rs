@@ -10,6 +10,7 @@ mod connection;
 mod events;
 mod guard;
 pub(super) mod limiter;
+mod openapi;
 mod pace;
 mod page;
 mod router;

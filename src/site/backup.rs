@@ -12,8 +12,10 @@ const FORMAT: u32 = 3;
 
 type Table = BTreeMap<String, BTreeMap<String, Scalar>>;
 
+/// The version of the format, and the tables of the site.
 #[derive(Serialize, Deserialize)]
-struct Backup {
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct Backup {
     lanradio_site: u32,
     #[serde(flatten)]
     tables: BTreeMap<String, Table>,
@@ -26,6 +28,7 @@ struct Version {
 }
 
 #[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "BackupValue"))]
 #[serde(untagged, expecting = "expected a text, a whole number, true or false")]
 enum Scalar {
     Flag(bool),

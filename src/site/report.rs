@@ -19,6 +19,7 @@ use timetable::Summary;
 
 /// The site as one node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Site"))]
 #[serde(default)]
 pub struct Report {
     /// The site's name.
@@ -49,6 +50,7 @@ pub struct Report {
 
 /// The state of the library.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LibraryState"))]
 #[serde(default)]
 pub struct Library {
     /// The number of songs.
@@ -61,6 +63,7 @@ pub struct Library {
 
 /// A saved playlist.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "PlaylistState"))]
 #[serde(default)]
 pub struct Playlist {
     /// The playlist's name.
@@ -73,6 +76,7 @@ pub struct Playlist {
 
 /// A saved radio. Its address is left out, because it may contain a password.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "RadioName"))]
 #[serde(default)]
 pub struct Radio {
     /// The radio's name.
@@ -81,6 +85,7 @@ pub struct Radio {
 
 /// A room. Its settings are those of its first speaker that is online.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Room {
     /// The id of its first speaker.
@@ -105,6 +110,7 @@ pub struct Room {
 
 /// One output of one computer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Speaker {
     /// The speaker's id.
@@ -134,6 +140,7 @@ pub struct Speaker {
 
 /// A station, on air or not.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Station {
     /// The station's name; `None` for the unnamed one.

@@ -7,6 +7,8 @@ use axum::http::HeaderMap;
 use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout, UNNAMED};
 use crate::api::error::RequestError;
 use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
@@ -42,24 +44,36 @@ pub(crate) const EDIT: Endpoint<SiteBody, Done> =
 
 /// The body of [`EDIT`], with the arguments of all commands.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct SiteBody {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
+    /// A room's name or id.
     pub(crate) room: Option<String>,
     /// The station's name; empty for the unnamed one.
     pub(crate) station: Option<String>,
+    /// Tunes the room to no station.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) off: bool,
+    /// All rooms of the site.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) all: bool,
+    /// The new name. Without it, the name is removed.
     pub(crate) name: Option<String>,
+    /// The volume, from 0 to 200.
+    #[cfg_attr(test, schemars(range(max = lanradio_wire::room::MAX_VOLUME)))]
     pub(crate) percent: Option<u16>,
+    /// A positive or negative step of the volume.
     pub(crate) by: Option<i16>,
+    /// Whether to mute or to unmute.
     pub(crate) muted: Option<bool>,
     pub(crate) on: Option<bool>,
     pub(crate) limit: Option<u16>,
     /// The fields of the room settings, such as `delay_ms`. Any other field is refused.
     #[serde(flatten)]
+    #[cfg_attr(test, schemars(with = "settings::SettingFields"))]
     pub(crate) settings: serde_json::Map<String, serde_json::Value>,
 }
 
@@ -109,6 +123,53 @@ pub(crate) fn routes() -> Router {
         .route(&EXPORT.path, get(export))
         .route(&IMPORT.path, post(import))
         .route(&EDIT.path, post(command))
+}
+
+/// Adds the routes to the OpenAPI description.
+#[cfg(test)]
+pub(crate) fn describe(api: &mut Description) {
+    api.get("/api/v1/me", "What this client may do")
+        .json::<crate::api::role::Me>();
+    api.endpoint(&SITE, "The rooms and stations");
+    api.get(&EXPORT.path, "A backup of the site")
+        .json::<backup::Backup>();
+    api.post(&IMPORT.path, "Restore a backup")
+        .body::<backup::Backup>()
+        .json::<Done>();
+    api.command(&EDIT, "tune", "Tune a room to a station, or turn it off")
+        .details("Give either `station` or `off`.")
+        .required(&["room"])
+        .optional(&["station", "off"]);
+    api.command(&EDIT, "volume", "Change the volume of rooms")
+        .details("Give one of `room`, `station` and `all`, and one of `percent`, `by` and `muted`.")
+        .optional(&["room", "station", "all", "percent", "by", "muted"]);
+    api.command(&EDIT, "rename", "Rename a room")
+        .required(&["room"])
+        .optional(&["name"]);
+    api.command(&EDIT, "remove", "Remove a room that is offline")
+        .required(&["room"]);
+    api.command(&EDIT, "remove-station", "Remove an unused station")
+        .required(&["station"]);
+    api.command(&EDIT, "name", "Name the site")
+        .optional(&["name"]);
+    api.command(&EDIT, "max-volume", "Set or remove the volume limit")
+        .optional(&["percent"]);
+    api.command(
+        &EDIT,
+        "guests",
+        "Treat clients that are not staff as guests",
+    )
+    .required(&["on"]);
+    api.command(
+        &EDIT,
+        "wish-limit",
+        "Limit the waiting wishes of each guest",
+    )
+    .required(&["limit"]);
+    for setting in ROOM_SETTINGS {
+        api.command(&EDIT, setting.name(), setting.action_help)
+            .required(&["room", setting.field]);
+    }
 }
 
 /// `GET /api/v1/me`.

@@ -66,3 +66,29 @@ impl<'de> Deserialize<'de> for SettingFields {
         })))
     }
 }
+
+#[cfg(test)]
+impl schemars::JsonSchema for SettingFields {
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        "SettingFields".into()
+    }
+
+    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        let mut fields = Map::new();
+        for setting in ROOM_SETTINGS {
+            let mut schema = match setting.kind {
+                SettingKind::Offset { max_us } => {
+                    let max_ms = max_us / 1_000;
+                    serde_json::json!({ "type": "number", "minimum": -max_ms, "maximum": max_ms })
+                }
+                SettingKind::Choice { words, .. } => {
+                    serde_json::json!({ "type": "string", "enum": words })
+                }
+            };
+            schema["description"] = setting.action_help.into();
+            fields.insert(setting.field.into(), schema);
+        }
+        let names = Vec::from_iter(fields.keys());
+        schemars::json_schema!({ "type": "object", "required": names, "properties": fields })
+    }
+}

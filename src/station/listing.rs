@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::Serialize;
-use serde_json::json;
 
 use super::artwork::Artwork;
 use super::songs::{Song, SongState, Songs};
@@ -21,6 +20,30 @@ use lanradio_core::station::plan::OnAir;
 use lanradio_core::station::queue::{self, Entry, EntryId, SharedEntry, Turn};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
+
+/// The fields of `GET /programme` that come before its tracks.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct Programme {
+    /// Whether the playlist repeats for ever.
+    looped: bool,
+    /// Increases with every change.
+    version: u64,
+}
+
+/// A song of `GET /programme`.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct Track {
+    /// Its id, for `GET /tracks/{id}.opus`.
+    track: String,
+    title: String,
+    artist: String,
+    /// The frame at which it starts; `None` until it is scheduled.
+    first_frame: Option<u64>,
+    /// Its length; `None` until it is encoded.
+    frames: Option<u64>,
+}
 
 /// `GET /api/v1/queue`. It is empty while nothing is on air.
 pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
@@ -71,14 +94,6 @@ pub(crate) fn summary(entry: &Entry, artwork: &Artwork) -> SongSummary {
 
 /// `GET /programme`: the scheduled songs, followed by those that wait and can play.
 pub(crate) fn programme(node: &Node) -> JsonList {
-    #[derive(Serialize)]
-    struct Track {
-        track: String,
-        title: String,
-        artist: String,
-        first_frame: Option<u64>,
-        frames: Option<u64>,
-    }
     let plan = node.plan();
     let scheduled = plan.songs_from(node.play_position()).map(|song| Track {
         track: song.what.id().to_string(),
@@ -96,7 +111,10 @@ pub(crate) fn programme(node: &Node) -> JsonList {
             first_frame: None,
             frames: entry.frames(),
         });
-    let head = json!({ "version": plan.edition(), "looped": plan.queue().is_looped() });
+    let head = Programme {
+        looped: plan.queue().is_looped(),
+        version: plan.edition(),
+    };
     let tracks = Vec::from_iter(scheduled).into_iter().chain(waiting);
     JsonList::new(&head, "tracks", tracks.map(Some))
 }

@@ -21,12 +21,14 @@ use lanradio_wire::time::Instant;
 
 /// The document of `GET /api/v1/queue`, shared by the server and the commands. Fields that another release lacks have their defaults.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Queue {
     /// The songs in order, including those already played. [`Queue::to_json`] appends them piece by piece.
     #[serde(skip_serializing)]
+    #[cfg_attr(test, schemars(!skip_serializing, with = "Vec<super::songs::Song>"))]
     pub songs: Songs,
-    /// The position in the current song at the time [`at`](Queue::at); none if nothing plays.
+    /// The position in the current song; `None` if nothing plays. It was read at [`at`](Queue::at).
     pub position_ms: Option<u64>,
     /// Whether the music is paused.
     pub paused: bool,
@@ -41,6 +43,7 @@ pub struct Queue {
     pub can_undo: bool,
     /// How `songs` relates to the whole queue. [`Queue::to_json`] fills it in; released leaders always list every song and omit it.
     #[serde(flatten)]
+    #[cfg_attr(test, schemars(with = "Extent"))]
     pub extent: Option<Extent>,
     /// When the snapshot was taken.
     #[serde(skip)]
@@ -49,6 +52,7 @@ pub struct Queue {
 
 /// The size of a queue of which a response may list only a part.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Extent {
     /// The number of songs that were skipped.
     pub offset: usize,
@@ -59,8 +63,9 @@ pub struct Extent {
 }
 
 #[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Repeat"))]
 #[serde(remote = "Repeat", rename_all = "lowercase")]
-enum RepeatName {
+pub(super) enum RepeatName {
     Off,
     All,
     One,
@@ -68,6 +73,7 @@ enum RepeatName {
 
 /// The computers of the station.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "StationRooms"))]
 pub struct Rooms {
     /// The computers, starting with this one.
     pub rooms: Vec<Room>,
@@ -75,9 +81,11 @@ pub struct Rooms {
 
 /// One computer of the station.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "StationRoom"))]
 pub struct Room {
     /// Identifies the computer in the `volume` command.
     #[serde(serialize_with = "as_text", deserialize_with = "node_from_text")]
+    #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub id: NodeId,
     /// The room's name.
     pub name: String,

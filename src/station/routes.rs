@@ -11,6 +11,9 @@ pub(crate) mod upload;
 
 use axum::Router;
 
+#[cfg(test)]
+use crate::api::description::Description;
+
 /// The routes for people and for the station's other nodes.
 pub(crate) fn routes() -> Router {
     Router::new()
@@ -22,4 +25,17 @@ pub(crate) fn routes() -> Router {
         .merge(remote::routes())
         .merge(tracks::routes())
         .merge(upload::routes())
+}
+
+/// Adds the routes to the OpenAPI description.
+#[cfg(test)]
+pub(crate) fn describe(api: &mut Description) {
+    commands::describe(api, &commands::COMMAND);
+    cover::describe(api);
+    enqueue::describe(api);
+    listening::describe(api);
+    reading::describe(api);
+    remote::describe(api);
+    tracks::describe(api);
+    upload::describe(api);
 }

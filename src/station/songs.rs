@@ -15,9 +15,11 @@ use lanradio_wire::TrackId;
 
 /// One song of the queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "QueueSong"))]
 pub struct Song {
     /// Identifies the song in commands.
     #[serde(serialize_with = "as_text", deserialize_with = "id_from_text")]
+    #[cfg_attr(test, schemars(with = "crate::api::schema::LongId"))]
     pub id: TrackId,
     /// The title from the file's tags, or else the file's name.
     pub title: String,
@@ -37,6 +39,7 @@ pub struct Song {
     #[serde(default)]
     pub wish: bool,
     /// Its id in the library, if it is there.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub library_id: Option<SongId>,
     /// Its file or address, if the queue names one.
     #[serde(skip)]
@@ -45,6 +48,7 @@ pub struct Song {
 
 /// A song's place in the order of play.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum SongState {
     /// The song has finished.
@@ -182,6 +186,7 @@ impl fmt::Debug for Songs {
 
 /// The query parameters that select a part of the queue. The default selects all of it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Selection {
     /// Only the current song, and this many upcoming and played songs each.

@@ -11,32 +11,55 @@ use lanradio_timetable::{Action, Rule, When};
 
 /// The arguments of all commands.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Arguments {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
+    /// A rule's id.
     pub(crate) rule: Option<String>,
+    /// The ids of rules.
     pub(crate) rules: Vec<String>,
+    /// The rule's days and times.
+    #[cfg_attr(test, schemars(example = &"mon-fri 08:00"))]
     pub(crate) when: Option<String>,
+    /// The sound that the rule plays.
     pub(crate) announce: Option<String>,
+    /// The music that the rule plays.
     pub(crate) play: Option<String>,
+    /// The volume, in per cent.
     pub(crate) volume: Option<u16>,
+    /// Whether the music plays in random order.
     pub(crate) shuffle: bool,
+    /// The rooms that the rule addresses; empty for all.
     pub(crate) rooms: Vec<String>,
+    /// The rule's station; empty for the unnamed one.
     pub(crate) station: Option<String>,
     pub(crate) label: Option<String>,
     pub(crate) enabled: Option<bool>,
+    /// An IANA time zone.
     pub(crate) zone: Option<String>,
+    /// A weekday, a date or a range such as `2027-03-01..2027-03-05`, or a list of them.
     pub(crate) days: Option<Words>,
+    /// A day type, such as `holiday`.
     pub(crate) r#type: Option<String>,
+    /// Whether the day is silent.
     pub(crate) on: Option<bool>,
+    /// The day; by default, today.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Date>"))]
     pub(crate) date: Option<Date>,
+    /// A sound's name.
     pub(crate) name: Option<String>,
+    /// The time, in milliseconds since 1970.
     pub(crate) unix_ms: Option<i64>,
+    /// The alarm's sound; by default, `siren`.
     pub(crate) sound: Option<String>,
 }
 
 /// A single string, or a list of strings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(untagged, expecting = "days must be a text, or a list of texts")]
 pub(crate) enum Words {
     One(String),

@@ -21,10 +21,12 @@ const LOOK_AHEAD: SignedDuration = SignedDuration::from_hours(366 * 24);
 
 /// The document of `GET /api/v1/schedule`.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Schedule"))]
 #[serde(default)]
 pub(crate) struct Report {
     pub(crate) zone: Option<String>,
     pub(crate) clock: Clock,
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Date>"))]
     pub(crate) today: Option<Date>,
     pub(crate) alarm: Option<Alarm>,
     pub(crate) alarm_warnings: Vec<String>,
@@ -32,6 +34,7 @@ pub(crate) struct Report {
     pub(crate) days: Vec<Day>,
     pub(crate) next: Option<Event>,
     pub(crate) special_days: Vec<SpecialDay>,
+    #[cfg_attr(test, schemars(with = "Vec<crate::api::schema::Date>"))]
     pub(crate) silent_days: Vec<Date>,
     pub(crate) day_types: Vec<String>,
     pub(crate) sounds: Vec<Sound>,
@@ -39,6 +42,7 @@ pub(crate) struct Report {
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Clock {
     #[serde(flatten)]
@@ -48,6 +52,7 @@ pub(crate) struct Clock {
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Rule {
     pub(crate) id: String,
@@ -63,8 +68,10 @@ pub(crate) struct Rule {
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Day {
+    #[cfg_attr(test, schemars(with = "crate::api::schema::Date"))]
     pub(crate) date: Date,
     pub(crate) r#type: String,
     pub(crate) label: String,
@@ -74,6 +81,7 @@ pub(crate) struct Day {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "RuleEvent"))]
 pub(crate) struct Event {
     pub(crate) at: String,
     pub(crate) rule: String,
@@ -81,6 +89,7 @@ pub(crate) struct Event {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Edge {
     Start,
@@ -88,6 +97,7 @@ pub(crate) enum Edge {
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct SpecialDay {
     pub(crate) days: String,
@@ -96,6 +106,7 @@ pub(crate) struct SpecialDay {
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Sound {
     pub(crate) name: String,
@@ -105,6 +116,11 @@ pub(crate) struct Sound {
 
 /// The response to a command.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(
+    test,
+    derive(schemars::JsonSchema),
+    schemars(rename = "ScheduleEdited")
+)]
 #[serde(default)]
 pub(crate) struct Done {
     pub(crate) done: bool,
@@ -298,26 +314,34 @@ fn sounds(table: &Timetable) -> Vec<Sound> {
 }
 
 /// The document of `GET /api/v1/schedule/log`.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "BellLog"))]
 #[serde(default)]
-pub(crate) struct Log {
+pub struct Log {
     pub(crate) bells: Vec<Bell>,
     pub(crate) warnings: Vec<String>,
 }
 
-#[derive(Debug, Default, Deserialize)]
+/// A bell that was due, and its outcome in each room.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Bell {
     pub(crate) at: String,
-    pub(crate) sound: String,
-    pub(crate) label: Option<String>,
+    pub(crate) label: String,
     pub(crate) rooms: Vec<Outcome>,
+    pub(crate) rule: String,
+    pub(crate) sound: String,
 }
 
-#[derive(Debug, Default, Deserialize)]
+/// The outcome of a bell in one room.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "BellOutcome"))]
 #[serde(default)]
 pub(crate) struct Outcome {
     pub(crate) name: String,
+    #[cfg_attr(test, schemars(with = "crate::api::schema::BellOutcome"))]
     pub(crate) outcome: String,
+    /// The reason in words; `None` if it rang.
     pub(crate) reason: Option<String>,
 }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
+use super::report::Log;
 use super::situation::{Confirmed, Situation};
 use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
@@ -109,7 +109,7 @@ pub struct GetLog {
 }
 
 impl Request for GetLog {
-    type Response = Value;
+    type Response = Log;
     const PERMISSION: Permission = Permission::Read;
     const SCOPE: Scope = Scope::Site;
 }
@@ -129,8 +129,10 @@ impl Request for GetOwnLog {
 
 /// The response to [`GetOwnLog`].
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct OwnLog {
     /// The bells, newest first.
+    #[cfg_attr(test, schemars(with = "Vec<crate::api::schema::BellEntry>"))]
     pub entries: Vec<Entry>,
 }
 
@@ -163,6 +165,7 @@ impl Request for AddSound {
 
 /// The response to [`AddSound`].
 #[derive(Debug, Serialize, serde::Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AddedSound {
     /// The name under which the timetable lists the sound.
     pub name: String,

@@ -11,6 +11,8 @@ use axum::routing::{get, post};
 use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::http::client::Client;
 use crate::api::http::response::HttpResult;
@@ -67,15 +69,49 @@ pub(crate) fn routes() -> Router {
         .merge(sounds::routes())
 }
 
+/// Adds the routes to the OpenAPI description.
+#[cfg(test)]
+pub(crate) fn describe(api: &mut Description) {
+    api.endpoint(&SCHEDULE, "The timetable, with the events of some days");
+    api.endpoint(&LOG, "The latest bells of all rooms")
+        .query::<Limit>();
+    api.get(
+        "/api/v1/schedule/log/own",
+        "The latest bells of this computer",
+    )
+    .query::<Limit>()
+    .json::<crate::timetable::request::OwnLog>();
+    api.get(&EXPORT.path, "The rules as a CSV file")
+        .content(&["text/csv"]);
+    api.endpoint(&IMPORT, "Add the rules of a CSV file")
+        .without(&["type"])
+        .also_put();
+    api.endpoint(&HOLIDAYS, "Assign a day type to the events of an ICS file")
+        .without(&["days", "announce", "room", "zone", "replace"])
+        .also_put();
+    api.endpoint(&ALARM, "Start the alarm")
+        .only(&["id", "sound", "volume"]);
+    api.endpoint(&CLEAR_ALARM, "End the alarm").only(&["id"]);
+    commands::describe(api, &COMMAND);
+    sounds::describe(api);
+}
+
 /// The query of [`SCHEDULE`].
 #[derive(Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Period {
+    /// The first day; by default, today.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Date>"))]
     pub(crate) from: Option<Date>,
+    /// The number of days; by default, 1.
+    #[cfg_attr(test, schemars(range(max = MAX_DAYS)))]
     pub(crate) days: Option<u8>,
 }
 
 #[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Limit {
+    /// The most bells to list: 100 by default, and at most 1,000.
     limit: Option<usize>,
 }
 

@@ -23,9 +23,13 @@ const UNSTREAMED_BYTES: usize = 1 << 20;
 /// The result of a route, or of one of its steps.
 pub(crate) type HttpResult<T = Response> = Result<T, RequestError>;
 
+/// The body of every response with a status of 400 or above.
 #[derive(Serialize)]
-struct ErrorBody<'a> {
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct ErrorBody<'a> {
+    /// A sentence for people, which may be reworded.
     error: &'a str,
+    /// The kind of error, for programs. Each code always has the same status; docs/api.md lists them.
     code: ErrorCode,
 }
 

@@ -17,6 +17,8 @@ use axum::response::Response;
 use tokio::sync::Mutex;
 
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::http::body;
 use crate::api::http::client::{Client, Shared};
 use crate::api::http::limits::Limits;
@@ -122,6 +124,13 @@ pub(super) async fn enforce(
         },
         Access::Public | Access::Guest | Access::Password => next.run(request).await,
     }
+}
+
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    api.get(NONCE, "A nonce for signing requests")
+        .public()
+        .content(&["text/plain"]);
 }
 
 /// Authenticates the requests of one server.

@@ -13,6 +13,8 @@ use axum::routing::get;
 use axum::{Extension, Router};
 
 use super::pace::RateLimiter;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::http::response::content;
 use crate::station::news::{News, NewsBoard, Watcher};
 use crate::station::songs::Selection;
@@ -28,13 +30,23 @@ const ALIVE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The events that a client gets only if it asks for them.
 #[derive(serde::Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Topics {
+    /// If present, the stream also has `site` events.
     site: Option<String>,
 }
 
 /// The route of the event stream.
 pub(super) fn routes() -> Router {
     Router::new().route("/api/v1/events", get(events))
+}
+
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    api.get("/api/v1/events", "An endless stream of changes")
+.details("Server-sent events. The data of `queue` is a `Queue`, that of `rooms` is `StationRooms`, and that of `site` is a `Site`. \
+             Each is sent on connecting, and after a change. `alive` is sent after 5 s without another event.")
+.query::<Selection>().query::<Topics>().content(&["text/event-stream"]);
 }
 
 async fn events(

@@ -19,6 +19,8 @@ use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::Deserialize;
 
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::http::client::Client;
 use crate::api::http::response::{content, refused};
 use crate::server::qr_code;
@@ -113,6 +115,14 @@ pub(super) fn routes() -> Router {
         .route("/page/{digest}/{*name}", get(file))
 }
 
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    api.get("/qr.svg", "The address of a web page, as a QR code")
+        .public()
+        .query::<QrQuery>()
+        .content(&["image/svg+xml"]);
+}
+
 /// `GET /`.
 async fn page(client: Client) -> Response {
     let headers = [
@@ -205,7 +215,10 @@ async fn decoder() -> Response {
 }
 
 #[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 struct QrQuery {
+    /// An IP address and a port.
+    #[cfg_attr(test, schemars(example = &"192.0.2.7:7777"))]
     address: SocketAddr,
 }
 

@@ -7,7 +7,7 @@ use axum::http::header;
 use axum::middleware::{from_fn, map_response};
 use axum::response::{IntoResponse, Response};
 
-use super::{auth, events, guard, limiter, page, visitors};
+use super::{auth, events, guard, limiter, openapi, page, visitors};
 use crate::api::code::ErrorCode;
 use crate::api::http::response::{JSON, content, error_json, no_such_path, refused};
 use crate::{announce, library, outlets, saved, site, station, timetable};
@@ -37,6 +37,7 @@ fn router() -> Router {
         .merge(station::routes::routes())
         .merge(timetable::routes::routes())
         .merge(events::routes())
+        .merge(openapi::routes())
         .merge(page::routes())
         .fallback(no_such_path)
         .method_not_allowed_fallback(wrong_method)

@@ -6,6 +6,11 @@ use lanradio_wire::site::time::Source;
 
 /// The timetable's part of the site's report.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(
+    test,
+    derive(schemars::JsonSchema),
+    schemars(rename = "TimetableState")
+)]
 #[serde(default)]
 pub struct Summary {
     /// Changes whenever the timetable does.
@@ -27,16 +32,19 @@ impl Summary {
 
 /// The state of the site's clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "ClockState"))]
 #[serde(default)]
 pub struct Trust {
     /// Whether the time is reliable enough for bells to ring.
     pub trusted: bool,
     /// Where the time comes from.
+    #[cfg_attr(test, schemars(with = "crate::api::schema::TimeSource"))]
     pub source: Source,
 }
 
 /// The alarm, while it is on.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Alarm {
     /// The name of its sound.

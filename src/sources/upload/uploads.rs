@@ -39,12 +39,18 @@ pub enum Place {
 
 /// One line of the response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(
+    test,
+    derive(schemars::JsonSchema),
+    schemars(rename = "UploadProgress")
+)]
 #[serde(untagged)]
 pub enum Progress {
     /// The station has accepted it.
     Queued {
         /// The id that commands use.
         #[serde(serialize_with = "as_text")]
+        #[cfg_attr(test, schemars(with = "crate::api::schema::LongId"))]
         id: TrackId,
         /// The title from its tags, or else its name.
         title: String,
@@ -57,6 +63,7 @@ pub enum Progress {
     Addressed {
         /// The id for cancelling it.
         #[serde(serialize_with = "as_text")]
+        #[cfg_attr(test, schemars(with = "crate::api::schema::LongId"))]
         id: TrackId,
         /// The title, which is the same as for an announcement in the stream.
         title: String,

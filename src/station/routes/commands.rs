@@ -7,6 +7,8 @@ use axum::http::HeaderMap;
 use axum::routing::post;
 use serde::{Deserialize, Serialize};
 
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
@@ -37,23 +39,72 @@ pub(super) fn routes() -> Router {
     Router::new().route(&COMMAND.path, post(command))
 }
 
+/// Describes the commands at `endpoint`, which is that of this station or that of any.
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description, endpoint: &Endpoint<CommandBody, Done>) {
+    api.command(endpoint, "next", "Skip the current song")
+        .details("With `song`, it skips only if that is the current song.")
+        .optional(&["song"]);
+    api.command(endpoint, "previous", "Go back to the previous song");
+    api.command(endpoint, "play", "Play a song of the queue, or resume")
+        .optional(&["song"]);
+    api.command(endpoint, "seek", "Seek in the current song")
+        .details("Give either `to_ms` or `by_ms`.")
+        .optional(&["to_ms", "by_ms"]);
+    api.command(endpoint, "pause", "Pause the music");
+    api.command(endpoint, "resume", "Resume the music");
+    api.command(endpoint, "toggle", "Pause or resume the music");
+    api.command(endpoint, "remove", "Remove a song from the queue")
+        .required(&["song"]);
+    api.command(endpoint, "move", "Move a song in the queue")
+        .required(&["song"])
+        .optional(&["before"]);
+    api.command(endpoint, "clear", "Clear the queue");
+    api.command(endpoint, "shuffle", "Shuffle the queue");
+    api.command(endpoint, "repeat", "Set the repeat mode")
+        .required(&["mode"]);
+    api.command(
+        endpoint,
+        "volume",
+        "Change the volume of one room, or of all",
+    )
+    .details("Give one of `percent`, `by` and `muted`, and at most one of `room` and `all`.")
+    .optional(&["room", "all", "percent", "by", "muted"]);
+}
+
 /// The JSON body of a command.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct CommandBody {
-    /// Identifies the command across retries: up to 16 hexadecimal digits.
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
+    /// A song of the queue.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) song: Option<String>,
+    /// The song to put it in front of; by default, it goes to the end.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) before: Option<String>,
+    /// The new position, from the start of the song.
+    #[cfg_attr(test, schemars(range(max = MAX_SEEK_MS)))]
     pub(crate) to_ms: Option<u64>,
+    /// A step forwards, or backwards if it is negative.
     pub(crate) by_ms: Option<i64>,
+    /// The repeat mode.
+    #[cfg_attr(test, schemars(with = "Option<crate::station::news::RepeatName>"))]
     pub(crate) mode: Option<String>,
+    /// The id or name of a room; by default, the computer that answers.
     pub(crate) room: Option<String>,
     /// The volume of all rooms together, instead of one `room`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) all: bool,
+    /// The volume, from 0 to 200.
+    #[cfg_attr(test, schemars(range(max = lanradio_wire::room::MAX_VOLUME)))]
     pub(crate) percent: Option<u16>,
+    /// A positive or negative step of the volume.
     pub(crate) by: Option<i16>,
+    /// Whether to mute or to unmute.
     pub(crate) muted: Option<bool>,
 }
 

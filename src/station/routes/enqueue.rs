@@ -8,6 +8,8 @@ use axum::routing::post;
 use serde::{Deserialize, Serialize};
 
 use super::remote::forward_command;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
@@ -41,10 +43,28 @@ pub(super) fn routes() -> Router {
         .route(&UNDO_AT.path, post(undo_at_station))
 }
 
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    let choice = "Give exactly one of `songs`, `album`, `artist`, `folder`, `find`, `playlist`, `radio` and `address`.";
+    api.post("/api/v1/enqueue", "Add music to this station's queue")
+        .details(choice)
+        .body::<EnqueueBody>()
+        .json::<Added>();
+    api.post("/api/v1/undo", "Put back the songs that were removed last")
+        .body::<UndoBody>()
+        .json::<Added>();
+    api.endpoint(&ENQUEUE_AT, "Add music to any station's queue")
+        .details(choice);
+    api.endpoint(&UNDO_AT, "Put back the songs that any station removed last");
+}
+
 /// The body of `undo`.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct UndoBody {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
 }
 

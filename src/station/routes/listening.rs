@@ -4,9 +4,10 @@ use axum::Router;
 use axum::extract::Query;
 use axum::response::IntoResponse;
 use axum::routing::get;
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::error::RequestError;
 use crate::api::http::client::Client;
 use crate::api::http::response::{BLOCKS, HttpResult, NO_STORE, content, json};
@@ -19,19 +20,44 @@ pub(super) fn routes() -> Router {
         .route("/api/v1/sound", get(sound))
 }
 
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    api.get("/api/v1/time", "The station's clock")
+        .json::<StationTime>();
+    api.get("/api/v1/sound", "Up to 10 s of upcoming audio")
+.details("All numbers are big-endian: the station (u32), the plan (u32), the first slot (u64), and then for each slot a length (u16) \
+             and an Opus packet.").query::<SoundQuery>().content(&[BLOCKS]);
+}
+
+/// A reading of the station's clock.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct StationTime {
+    /// A slot is heard when this equals 20,000 times its number.
+    heard_us: i64,
+    /// The station's id.
+    station: String,
+}
+
 /// `GET /api/v1/time`.
 async fn time(client: Client) -> HttpResult {
     let on_air = client
         .call(GetOnAir::default())
         .await?
         .ok_or(RequestError::NoStation)?;
-    let time = json!({ "station": on_air.station.to_string(), "heard_us": on_air.heard_us });
+    let time = StationTime {
+        heard_us: on_air.heard_us,
+        station: on_air.station.to_string(),
+    };
     Ok((NO_STORE, json(&time)).into_response())
 }
 
 #[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 struct SoundQuery {
+    /// The station's id, as `GET /api/v1/time` gives it.
     station: Option<String>,
+    /// The first slot to send, if that station is still on air.
     from: Option<u64>,
 }
 

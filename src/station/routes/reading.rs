@@ -9,6 +9,8 @@ use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body::{self, Unread};
@@ -59,9 +61,27 @@ pub(super) fn routes() -> Router {
         .route(&ROOMS.path, get(rooms))
 }
 
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    use crate::station::listing::{Programme, Track};
+
+    api.endpoint(&STATUS, "What is on air, and the health of each node");
+    api.get("/metrics", "Statistics for Prometheus")
+        .details("The password of `lanradio key metrics` is accepted too.")
+        .content(&[metrics::KIND]);
+    api.endpoint(&STOP, "End the music in every room of the station");
+    api.endpoint(&DISMISS, "Take listeners off the list of missing ones");
+    api.get("/programme", "When each song plays")
+        .json_list::<Programme, Track>("tracks");
+    api.endpoint(&QUEUE, "This station's queue");
+    api.endpoint(&ROOMS, "This station's computers");
+}
+
 /// The query of `POST /dismiss`.
 #[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct DismissQuery {
+    /// The listener to remove; by default, all.
     pub(crate) name: Option<String>,
 }
 
@@ -72,12 +92,14 @@ struct PlanQuery {
 
 /// The response to `POST /stop`.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Stopped {
     stopped: bool,
 }
 
 /// The response to `POST /dismiss`.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Dismissed {
     dismissed: Vec<String>,
 }

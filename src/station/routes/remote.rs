@@ -6,12 +6,15 @@ use axum::extract::{Path, RawQuery};
 use axum::http::HeaderMap;
 use axum::routing::{get, post};
 
-use super::commands;
+use super::commands::{self, CommandBody};
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body::{MAX_COMMAND_BYTES, json_body};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, JSON, content};
+use crate::api::request::Done;
 use crate::site::request::{ForwardCommand, ForwardQuery};
 use crate::site::routes::station_name;
 use crate::station::news::Queue;
@@ -23,11 +26,23 @@ pub(crate) const QUEUE_AT: Endpoint<Selection, Queue> = Endpoint::new(
     "/api/v1/stations/{station}/queue",
     Timeout::Ordinary,
 );
+/// Changes the queue or a volume of any station.
+const COMMAND_AT: Endpoint<CommandBody, Done> = Endpoint::new(
+    Form::Command,
+    "/api/v1/stations/{station}/{command}",
+    Timeout::Ordinary,
+);
 
 pub(super) fn routes() -> Router {
     Router::new()
         .route(&QUEUE_AT.path, get(queue))
-        .route("/api/v1/stations/{station}/{command}", post(command))
+        .route(&COMMAND_AT.path, post(command))
+}
+
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    api.endpoint(&QUEUE_AT, "Any station's queue");
+    commands::describe(api, &COMMAND_AT);
 }
 
 /// `GET /api/v1/stations/{station}/queue`.

@@ -12,9 +12,13 @@ use axum::routing::get;
 use serde::Deserialize;
 
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::error::RequestError;
 use crate::api::http::client::Client;
 use crate::api::http::response::{BLOCKS, HttpResult, content};
+#[cfg(test)]
+use crate::api::schema::LongId;
 use crate::station::request::{FrameRun, GetFile, GetFrames, TrackFile};
 use crate::station::songs::track_id;
 use lanradio_media::ogg_export::OggOpus;
@@ -26,6 +30,19 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) fn routes() -> Router {
     Router::new().route("/tracks/{id}", get(track))
+}
+
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    // Without the suffix, the route is for other nodes.
+    api.add(
+        "get",
+        "/tracks/{id}.opus",
+        "/tracks/{id}",
+        "A song as an Ogg Opus file",
+    )
+    .segment::<LongId>("id", "The song's id in the queue.")
+    .content(&["audio/ogg"]);
 }
 
 #[derive(Deserialize)]

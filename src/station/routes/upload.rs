@@ -19,6 +19,8 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::mpsc::Receiver;
 
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::error::RequestError;
 use crate::api::http::body::check_upload;
 use crate::api::http::client::Client;
@@ -42,6 +44,8 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// How long, and for how many bytes, a refused upload is drained.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const DRAIN_BYTES: usize = 64 << 20;
+/// The media type of the response.
+const JSON_LINES: &str = "application/x-ndjson";
 
 pub(super) fn routes() -> Router {
     Router::new()
@@ -50,12 +54,37 @@ pub(super) fn routes() -> Router {
         .route("/{name}", put(upload).fallback(no_such_path))
 }
 
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    let summary = "Upload a song to the queue";
+    let details = "The response has one JSON object per line: first the song, and then the number of its copies or an error.";
+    api.post("/api/v1/songs", summary)
+        .details(details)
+        .query::<UploadQuery>()
+        .file()
+        .typed::<Progress>(JSON_LINES);
+    for path in ["/api/v1/songs/{name}", "/{name}"] {
+        api.add("put", path, path, summary)
+            .details(details)
+            .query::<UploadQuery>()
+            .without(&["name"])
+            .segment::<String>("name", "The file's name.")
+            .file()
+            .typed::<Progress>(JSON_LINES);
+    }
+}
+
 /// The query parameters of an upload.
 #[derive(Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 struct UploadQuery {
+    /// The file's name, which becomes the title of a song that has none.
     name: String,
+    /// If present, the song goes after the current one.
     next: Option<String>,
+    /// The song in the queue to put it in front of.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     before: Option<String>,
 }
 
@@ -255,7 +284,7 @@ async fn stream_progress(mut progress: Receiver<Progress>) -> Response {
         let line = serde_json::to_string(&update).unwrap_or_default() + "\n";
         Some((Ok::<_, Infallible>(Bytes::from(line)), (None, progress)))
     });
-    content("application/x-ndjson", Body::from_stream(lines))
+    content(JSON_LINES, Body::from_stream(lines))
 }
 
 #[cfg(test)]

@@ -124,7 +124,7 @@ pub(super) fn log(log: &Log) -> String {
             let group = (room.outcome != "rang", &room.outcome, &room.reason);
             groups.entry(group).or_default().push(&room.name);
         }
-        let label = bell.label.clone().unwrap_or_default();
+        let label = bell.label.clone();
         let mut head = [moment(&bell.at), bell.sound.clone(), label];
         groups
             .into_iter()

@@ -4,9 +4,13 @@ use axum::body::Body;
 use axum::extract::Path;
 use axum::http::HeaderMap;
 use jiff::Timestamp;
-use serde_json::json;
+use serde::Serialize;
 
 use super::work;
+#[cfg(test)]
+use crate::api::description::Description;
+#[cfg(test)]
+use crate::api::endpoint::Endpoint;
 use crate::api::error::RequestError;
 use crate::api::http::body::arguments;
 use crate::api::http::body::command_number;
@@ -14,6 +18,8 @@ use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
 use crate::api::request::Done;
 use crate::timetable::arguments::{Arguments, Words, first_zone, invalid, unadopted_zone, zone};
+#[cfg(test)]
+use crate::timetable::report;
 use crate::timetable::request::{GetTimetable, SetTime, Trial, TryRule};
 use crate::timetable::warnings;
 use lanradio_timetable::{Alarm, DayType, Edit, Rule, RuleId, SpecialDay};
@@ -23,6 +29,31 @@ const MAX_BYTES: usize = 64 << 10;
 const COMMANDS: &str = "add, change, remove, enable, disable, try, zone, day, remove-day, silence, remove-sound, time, import, holidays, sounds";
 const ALARM_SOUND: &str = "siren";
 const ALARM_VOLUME: u16 = 100;
+
+/// The response to `try` for a bell.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct BellTried {
+    /// Always true.
+    applied: bool,
+    /// Always true.
+    done: bool,
+    /// The rooms in which the bell rings.
+    rooms: Vec<String>,
+    /// Always false.
+    stored: bool,
+    /// Sentences about the addressed rooms in which it does not ring.
+    warnings: Vec<String>,
+}
+
+/// The response to `time`.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct TimeSet {
+    /// Always true.
+    done: bool,
+    warnings: Vec<String>,
+}
 
 /// `POST /api/v1/schedule/{command}`.
 pub(super) async fn command(
@@ -44,6 +75,47 @@ pub(super) async fn command(
             work::edit(&client, given.id.as_deref(), edit, notes).await
         }
     }
+}
+
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description, endpoint: &Endpoint<Arguments, report::Done>) {
+    let rule = [
+        "announce", "play", "volume", "shuffle", "rooms", "station", "label", "enabled",
+    ];
+    api.command(endpoint, "add", "Add a rule")
+        .details("Give `announce`, `play` or `volume`. The last two together make two rules.")
+        .required(&["when"])
+        .optional(&rule)
+        .optional(&["zone"]);
+    api.command(endpoint, "change", "Replace a rule")
+        .required(&["rule", "when"])
+        .optional(&rule);
+    api.command(endpoint, "remove", "Remove rules")
+        .required(&["rules"]);
+    api.command(endpoint, "enable", "Enable rules")
+        .required(&["rules"]);
+    api.command(endpoint, "disable", "Disable rules")
+        .required(&["rules"]);
+    api.command(endpoint, "try", "Carry out a rule now")
+        .required(&["rule"])
+        .json::<BellTried>()
+        .or_json::<crate::library::request::Added>()
+        .or_json::<Done>();
+    api.command(endpoint, "zone", "Set the site's time zone")
+        .required(&["zone"]);
+    api.command(endpoint, "day", "Assign a day type to days")
+        .required(&["days", "type"])
+        .optional(&["label"]);
+    api.command(endpoint, "remove-day", "Remove a special day")
+        .required(&["days"]);
+    api.command(endpoint, "silence", "Turn a day's bells off or on")
+        .required(&["on"])
+        .optional(&["date"]);
+    api.command(endpoint, "remove-sound", "Remove a stored sound")
+        .required(&["name"]);
+    api.command(endpoint, "time", "Set the site's time")
+        .required(&["unix_ms"])
+        .json::<TimeSet>();
 }
 
 /// `POST /api/v1/alarm`.
@@ -69,9 +141,13 @@ async fn try_rule(client: &Client, given: &Arguments) -> HttpResult {
         rule: rule_id("try", given)?,
     };
     Ok(match client.call(request).await? {
-        Trial::Bell { rooms, warnings } => json(&json!({
-            "done": true, "applied": true, "stored": false, "rooms": rooms, "warnings": warnings,
-        })),
+        Trial::Bell { rooms, warnings } => json(&BellTried {
+            applied: true,
+            done: true,
+            rooms,
+            stored: false,
+            warnings,
+        }),
         Trial::Music(added) => json(&added),
         Trial::Volume => json(&Done::PLAIN),
     })
@@ -83,7 +159,10 @@ async fn set_time(client: &Client, given: &Arguments) -> HttpResult {
         .and_then(|ms| Timestamp::from_millisecond(ms).ok());
     let time = needs("time", "unix_ms: milliseconds since 1970", time)?;
     let warnings = client.call(SetTime(time)).await?;
-    Ok(json(&json!({ "done": true, "warnings": warnings })))
+    Ok(json(&TimeSet {
+        done: true,
+        warnings,
+    }))
 }
 
 /// Checks an edit against the current timetable, and returns the warnings.

@@ -22,11 +22,16 @@ use lanradio_timetable::{DayType, Edit, SpecialDay, ics};
 
 /// The query of an import. A spreadsheet's rules get `days`, `announce` and `room` where they have none of their own.
 #[derive(Default, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(default))]
 pub(crate) struct FileQuery {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
+    /// The days of the rules that name none.
     pub(crate) days: Option<String>,
+    /// The sound of the rules that name none.
     pub(crate) announce: Option<String>,
-    /// This parameter may be repeated.
+    /// The rooms of the rules that name none. This parameter may be repeated.
     pub(crate) room: Vec<String>,
     /// The client's time zone.
     pub(crate) zone: Option<String>,

@@ -11,10 +11,14 @@ use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 
 use crate::api::code::ErrorCode;
+#[cfg(test)]
+use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::client::Client;
 use crate::api::http::response::{BLOCKS, HttpResult, content, json};
+#[cfg(test)]
+use crate::api::schema::LongId;
 use crate::station::routes::upload::{is_on, name_of, refuse};
 use crate::timetable::request::{
     AddSound, AddedSound, GetSound, MAX_SOUND_FILE_BYTES, MayAddSound,
@@ -29,9 +33,12 @@ pub(crate) const SOUNDS: Endpoint<SoundQuery, AddedSound> =
 
 /// The query of [`SOUNDS`].
 #[derive(Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub(crate) struct SoundQuery {
+    /// The sound's name, such as `bell.mp3`.
     pub(crate) name: String,
+    /// Replaces the sound of this name, unless it is `0`, `false`, `no` or `off`.
     pub(crate) replace: Option<String>,
 }
 
@@ -39,6 +46,19 @@ pub(super) fn routes() -> Router {
     Router::new()
         .route(&SOUNDS.path, post(upload).put(upload))
         .route("/api/v1/schedule/sounds/{id}", get(copy))
+}
+
+#[cfg(test)]
+pub(super) fn describe(api: &mut Description) {
+    api.endpoint(&SOUNDS, "Store a sound for the timetable")
+        .also_put();
+    api.get(
+        "/api/v1/schedule/sounds/{id}",
+        "A stored sound, for other nodes",
+    )
+    .details("With a passphrase, the request must be signed by a node.")
+    .segment::<LongId>("id", "The sound's id.")
+    .content(&[BLOCKS]);
 }
 
 async fn upload(

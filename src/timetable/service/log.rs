@@ -5,12 +5,11 @@ mod gathering;
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde_json::Value;
-
 use super::bells::Bells;
 use super::context::{Context, Output, Outputs};
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
+use crate::timetable::report;
 use crate::timetable::request::OwnLog;
 pub(crate) use gathering::Gathering;
 use lanradio_timetable::Timetable;
@@ -41,7 +40,7 @@ struct Waiting {
 /// The client of a request for the log.
 pub(super) enum LogReply {
     /// It wants the log of the whole site.
-    Site(Reply<Value>),
+    Site(Reply<report::Log>),
     /// It wants that of this room.
     Own(Reply<OwnLog>),
 }

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use crossbeam_channel::{after, bounded, select};
 use jiff::Timestamp;
-use serde_json::{Value, json};
 
 use crate::api::request::Reply;
 use crate::key::passphrase::Passphrase;
 use crate::network::http_client::{Client, Home, Job};
+use crate::timetable::report::{self, Bell, Log};
 use crate::timetable::request::OwnLog;
 use lanradio_core::site::{Member, View};
 use lanradio_sys::{random, thread};
@@ -38,7 +38,7 @@ pub(crate) struct Gathering {
     pub(super) time: Option<Timestamp>,
     pub(super) own: OwnLog,
     pub(super) limit: usize,
-    pub(super) reply: Reply<Value>,
+    pub(super) reply: Reply<Log>,
     /// Counts this gathering as running, until it is dropped.
     pub(super) _token: Arc<()>,
 }
@@ -54,7 +54,7 @@ impl Gathering {
     }
 
     /// Asks all running speakers, and returns the log as the API shows it.
-    fn run(&self, home: Home, passphrase: Option<&Passphrase>) -> Value {
+    fn run(&self, home: Home, passphrase: Option<&Passphrase>) -> Log {
         let members = self.view.rooms.iter().flat_map(|room| &room.members);
         let members: Vec<_> = members.filter(|one| !one.is_released()).collect();
         let answers = self.ask(&members, home, passphrase);
@@ -82,7 +82,10 @@ impl Gathering {
         let warnings: BTreeSet<_> = missing.map(|(member, _)| warning(member)).collect();
         let lines = bells::merge(&self.table, &logs, self.time, self.limit);
         let bells: Vec<_> = lines.iter().map(|line| self.show(line, &members)).collect();
-        json!({ "bells": bells, "warnings": warnings })
+        Log {
+            bells,
+            warnings: Vec::from_iter(warnings),
+        }
     }
 
     /// The logs of the other nodes that answer in time, in the order of `members`.
@@ -139,26 +142,26 @@ impl Gathering {
         }
     }
 
-    /// Formats one bell as JSON. The speakers of a room share a row, unless their outcomes differ.
-    fn show(&self, Line { bell, rooms }: &Line, members: &[&Member]) -> Value {
+    /// One bell as the API shows it. The speakers of a room share a row, unless their outcomes differ.
+    fn show(&self, Line { bell, rooms }: &Line, members: &[&Member]) -> Bell {
         let rooms = rooms.iter().map(|(index, outcome)| {
             let member = members[*index];
             let unknown = || Some(format!("the room {}", absence(member)));
-            json!({
-                "name": member.name,
-                "outcome": outcome.map_or("unknown", Outcome::as_str),
-                "reason": outcome.map_or_else(unknown, Outcome::reason),
-            })
+            report::Outcome {
+                name: member.name.clone(),
+                outcome: outcome.map_or("unknown", Outcome::as_str).into(),
+                reason: outcome.map_or_else(unknown, Outcome::reason),
+            }
         });
         let mut rooms: Vec<_> = rooms.collect();
         rooms.dedup();
-        json!({
-            "at": bell.due_text(&self.table),
-            "rule": bell.rule.to_string(),
-            "sound": bell.sound,
-            "label": bell.label,
-            "rooms": rooms,
-        })
+        Bell {
+            at: bell.due_text(&self.table),
+            label: bell.label.clone(),
+            rooms,
+            rule: bell.rule.to_string(),
+            sound: bell.sound.clone(),
+        }
     }
 }
 

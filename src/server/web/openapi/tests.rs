@@ -1,0 +1,232 @@
+//! Generation of the OpenAPI description, and its comparison with the committed file and with the router.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::{env, fs};
+
+use axum::body::{Body, to_bytes};
+use axum::extract::Request;
+use serde::Serialize;
+use serde_json::ser::PrettyFormatter;
+use serde_json::{Serializer, Value, json};
+
+use super::{DOCUMENT, PATH};
+use crate::api::description::Description;
+use crate::api::http::limits::Limits;
+use crate::network::http_client::NONCE;
+use crate::server::backend::Backend;
+use crate::server::web::router::ROUTER;
+use crate::server::web::service::HttpService;
+use crate::server::web::{auth, events, page};
+use crate::{announce, library, outlets, saved, site, station, timetable};
+use lanradio_sys::wait::Waiter;
+
+/// If this variable is set, the test rewrites the committed file.
+const REWRITE: &str = "LANRADIO_REWRITE_OPENAPI";
+
+/// The routes that are not part of the API: the web page with its files, and those that only other nodes use.
+const UNDESCRIBED: &[(&str, &str)] = &[
+    ("get", "/"),
+    ("get", "/opus-decoder.js"),
+    ("get", "/page/{digest}/{*name}"),
+    ("get", "/plan/{digest}"),
+    ("post", "/programme"),
+    ("post", "/queue"),
+    ("get", "/library/manifest"),
+    ("get", "/library/volumes/{id}"),
+    ("get", "/library/songs/{id}"),
+    ("get", "/library/songs/{id}/file"),
+    ("get", "/library/songs/{id}/survey"),
+    ("get", "/library/songs/{id}/cover"),
+    ("get", "/library/songs/{id}/copy"),
+    ("post", "/library/rescan"),
+    ("post", "/library/forget"),
+];
+
+#[test]
+fn committed_description_is_current() {
+    // Tabs make the file a third smaller than spaces, and the program contains it.
+    let mut serializer =
+        Serializer::with_formatter(Vec::new(), PrettyFormatter::with_indent(b"\t"));
+    document().serialize(&mut serializer).unwrap();
+    let text = String::from_utf8(serializer.into_inner()).unwrap() + "\n";
+    if text == DOCUMENT {
+        return;
+    }
+    assert!(
+        env::var_os(REWRITE).is_some(),
+        "docs/openapi.json is stale; run make openapi"
+    );
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    fs::write(root.join("docs/openapi.json"), text).unwrap();
+}
+
+#[test]
+fn server_sends_the_committed_description() {
+    assert_eq!(respond("GET", PATH, ""), DOCUMENT);
+}
+
+#[test]
+fn description_and_router_have_the_same_routes() {
+    let mut served = served_routes();
+    // A layer serves this one.
+    served.insert(("get", NONCE.into()));
+    for (method, path) in UNDESCRIBED {
+        let was_served = served.remove(&(*method, (*path).into()));
+        assert!(was_served, "{method} {path} is not a route");
+    }
+    let description = description();
+    let missing = Vec::from_iter(served.difference(description.routes()));
+    assert!(missing.is_empty(), "not described: {missing:?}");
+    let surplus = Vec::from_iter(description.routes().difference(&served));
+    assert!(surplus.is_empty(), "not served: {surplus:?}");
+}
+
+#[test]
+fn description_has_the_commands_that_each_route_lists() {
+    let served = served_routes();
+    let document = document();
+    let paths = document["paths"].as_object().unwrap();
+    let is_own_route = |path: &str| served.iter().any(|(_, route)| route == path);
+    for (_, route) in &served {
+        let Some(prefix) = route.strip_suffix("{command}") else {
+            continue;
+        };
+        let listed = listed_commands(&route.replace(['{', '}'], ""));
+        for name in &listed {
+            let path = format!("{prefix}{name}");
+            assert!(paths.contains_key(&path), "{path} is not described");
+        }
+        for path in paths.keys().filter(|path| !is_own_route(path)) {
+            if let Some(name) = path.strip_prefix(prefix).filter(|name| !name.contains('/')) {
+                assert!(listed.contains(name), "{path} is not a command");
+            }
+        }
+    }
+}
+
+#[test]
+fn operations_have_a_unique_id_a_response_and_their_path_parameters() {
+    let document = document();
+    let mut ids = BTreeSet::new();
+    for (path, item) in document["paths"].as_object().unwrap() {
+        for operation in item.as_object().unwrap().values() {
+            let id = operation["operationId"].as_str().unwrap();
+            assert!(ids.insert(id), "{id} is not unique");
+            assert!(operation["responses"]["200"].is_object(), "{id}");
+            let parameters = operation["parameters"].as_array().into_iter().flatten();
+            let in_path = parameters.filter(|parameter| parameter["in"] == "path");
+            assert_eq!(in_path.count(), path.matches('{').count(), "{id}");
+        }
+    }
+}
+
+/// schemars numbers the types that share a name, so a new type could rename an old one in every generated client.
+#[test]
+fn schemas_have_distinct_names() {
+    let document = document();
+    let names = document["components"]["schemas"]
+        .as_object()
+        .unwrap()
+        .keys();
+    let numbered = Vec::from_iter(names.filter(|name| name.ends_with(char::is_numeric)));
+    assert!(numbered.is_empty(), "use schemars(rename): {numbered:?}");
+}
+
+fn description() -> Description {
+    let mut api = Description::new();
+    api.feature("announcements", announce::routes::describe);
+    api.feature("library", library::routes::describe);
+    api.feature("playlists and radios", saved::routes::describe);
+    api.feature("server", auth::describe);
+    api.feature("server", page::describe);
+    api.feature("server", super::describe);
+    api.feature("site", site::routes::describe);
+    api.feature("station", station::routes::describe);
+    api.feature("streams", events::describe);
+    api.feature("streams", outlets::routes::describe);
+    api.feature("timetable", timetable::routes::describe);
+    api
+}
+
+fn document() -> Value {
+    description().finish(json!({
+        "openapi": "3.1.0",
+        "info": {
+            "title": "lanradio",
+            "version": "1",
+            "description": "Every computer that sends or listens serves this API, by default on port 7777. Later releases may add fields \
+                            and error codes. Names, titles and labels are untrusted text. The manual is docs/api.md.",
+            "license": { "name": "MIT or Apache 2.0", "identifier": env!("CARGO_PKG_LICENSE") },
+        },
+        "servers": [{ "url": "/" }],
+        // The empty requirement is for sites without a passphrase, and for guests.
+        "security": [{}, { "password": [] }, { "signature": [] }],
+        "components": {
+            "securitySchemes": {
+                "password": {
+                    "type": "http",
+                    "scheme": "bearer",
+                    "description": "For a site with a passphrase: the password that `lanradio key api` prints.",
+                },
+                "signature": {
+                    "type": "apiKey",
+                    "in": "query",
+                    "name": "signature",
+                    "description": "Instead of the password, as the last parameter. See \"Signed requests\" in docs/protocol.md.",
+                },
+            },
+        },
+    }))
+}
+
+/// The methods and paths of the router. axum reveals them only in its debug output, which has one map from ids to handlers, and one from
+/// ids to paths.
+fn served_routes() -> BTreeSet<(&'static str, String)> {
+    let text = format!("{:?}", *ROUTER);
+    let (text, _) = text.split_once("fallback_router").unwrap();
+    let (handlers, paths) = text.split_once("paths:").unwrap();
+    let mut routes = BTreeSet::new();
+    for entry in handlers.split("RouteId(").skip(1) {
+        let (id, methods) = entry.split_once(')').unwrap();
+        let (_, rest) = paths.split_once(&format!("RouteId({id}): \"")).unwrap();
+        let (path, _) = rest.split_once('"').unwrap();
+        for method in ["get", "post", "put", "patch", "delete"] {
+            if !methods.contains(&format!(" {method}: None")) {
+                routes.insert((method, path.to_owned()));
+            }
+        }
+    }
+    routes
+}
+
+/// The commands that a route lists when it refuses the unknown one in `path`.
+fn listed_commands(path: &str) -> BTreeSet<String> {
+    // The commands for playlists and radios check their name first.
+    let lists = ["{}", r#"{"name":"any"}"#].map(|body| {
+        let response: Value = serde_json::from_str(&respond("POST", path, body)).unwrap();
+        let (_, names) = response["error"]
+            .as_str()?
+            .split_once("the commands are ")?;
+        Some(names.split(", ").map(String::from).collect())
+    });
+    let list = lists.into_iter().flatten().next();
+    list.unwrap_or_else(|| panic!("{path} does not list its commands"))
+}
+
+/// The body of the response to a request that does not reach the node.
+fn respond(method: &str, path: &str, body: &'static str) -> String {
+    let waiter = Waiter::new().unwrap();
+    let (backend, _requests) = Backend::new(waiter.waker());
+    let service = HttpService::new(backend, Limits::default()).unwrap();
+    let request = Request::builder().method(method).uri(path);
+    let request = request.body(Body::from(body)).unwrap();
+    let addr = "127.0.0.1:7777".parse().unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_time()
+        .build()
+        .unwrap();
+    let response = runtime.block_on(service.respond(request, addr, addr));
+    let bytes = runtime.block_on(to_bytes(response.into_body(), usize::MAX));
+    String::from_utf8(bytes.unwrap().into()).unwrap()
+}
