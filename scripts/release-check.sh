@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Checks what a release promises: nodes of earlier releases play along, and every package installs and plays.
+# Checks what a release promises: nodes of earlier releases play along, the API matches its description, and every package
+# installs and plays.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
@@ -39,6 +40,7 @@ step with_release b316df9 'test(/released::/) - test(/mixed_site/)'
 step with_release 16134ff4 'test(/network::released::|mixed_site/)'
 step with_passphrase
 step sample_files
+step scripts/check-api.sh
 step scripts/packages.sh
 step scripts/test-box.sh
 step under_wine

@@ -162,6 +162,8 @@ look() {
     [ "$level" != figures ] || has valgrind || need valgrind valgrind valgrind valgrind -
     [ "$level" = release-check ] || return 0
     python3 -m pip --version >/dev/null 2>&1 || need pip python3-pip - - - # fetches the sample files
+    python3 -c 'import ensurepip' 2>/dev/null || need "Python's venv" python3-venv - - - # holds schemathesis
+    has curl || need curl curl - - -
     # The packages are run, and installed on fresh systems.
     has wine || need wine "wine wine64" - - -
     has qemu-aarch64 || need qemu-user qemu-user - - -
@@ -210,6 +212,14 @@ how() { # the one command for this system
     else echo "your package manager (Debian calls them$apt)"; fi
 }
 
+install_schemathesis() { # into a virtual environment, which keeps a copy of the list that it was made from
+    pinned=$(dirname "$0")/api/requirements.txt
+    venv=${CARGO_TARGET_DIR:-$(dirname "$0")/../target}/schemathesis
+    cmp -s "$pinned" "$venv/requirements.txt" && return
+    say "installing schemathesis into $venv"
+    python3 -m venv "$venv" && "$venv/bin/pip" install --quiet --requirement "$pinned" >&2 && cp "$pinned" "$venv"
+}
+
 check_rust
 look
 [ -z "$what" ] || { install_with_apt && look; } || true
@@ -218,3 +228,4 @@ case $level in test-lan | test-box | figures | release-check)
     cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest >&2 ||
         stop "cargo-nextest is missing: install it as https://nexte.st describes" ;;
 esac
+[ "$level" != release-check ] || install_schemathesis || stop "could not install schemathesis: see the messages above"
