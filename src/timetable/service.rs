@@ -6,6 +6,7 @@ mod alarm;
 mod bells;
 mod clock;
 mod context;
+mod gathering;
 mod log;
 mod music;
 mod requests;
@@ -26,13 +27,13 @@ use crate::network::http_client::Fetched;
 use crate::site::edits::Edits;
 use crate::storage::Storage;
 pub(crate) use context::{Config, Context, Output};
+pub(crate) use gathering::Gathering;
 use lanradio_core::site::Site;
 use lanradio_core::station::random::Random;
 use lanradio_timetable::Timetable;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::time::{ClockOffer, Message};
 use lanradio_wire::time::Instant;
-pub(crate) use log::Gathering;
 pub(crate) use sounds::{EncoderThreads, SoundEncoder};
 
 /// The tickets of this service's edits begin here, and the site's own stay below.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::log::Gathering;
+use super::gathering::Gathering;
 use crate::api::calls::AnyCall;
 use crate::api::request::{PreparedResponse, Reply};
 use crate::network::http_client::Job;

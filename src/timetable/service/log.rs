@@ -1,17 +1,15 @@
 //! The requests for the log of the bells. They wait until this node has read its own record.
 
-mod gathering;
-
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::bells::Bells;
 use super::context::{Context, Output, Outputs};
+use super::gathering::Gathering;
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
 use crate::timetable::report;
 use crate::timetable::request::OwnLog;
-pub(crate) use gathering::Gathering;
 use lanradio_timetable::Timetable;
 use lanradio_timetable::bells::MAX_ENTRIES;
 use lanradio_timetable::clock::SiteTime;
