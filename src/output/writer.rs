@@ -4,10 +4,11 @@
 //! disk or a paused reader never delays the network. The queue to that thread holds 30 s. When it is full, the newest blocks are dropped
 //! and counted as underruns.
 //!
-//! A file gets a short grace period first, to absorb the burst after an outage. The period is short because a hung disk must not stall a
-//! listener that is sending in its leader's place. A pipe gets no grace period, because its reader runs in real time. For the same reason,
-//! a pipe gets no filler silence while sound is queued for it: after an outage all missed blocks arrive at once, already overdue, and would
-//! delay the reader permanently.
+//! For a file, the listener first waits briefly for room in the queue, to absorb the burst after an outage. This grace period is short
+//! because a hung disk must not stall a listener that is sending in its leader's place.
+//!
+//! A pipe gets no grace period, because its reader runs in real time. For the same reason, a pipe gets no filler silence while sound is
+//! queued for it. After an outage all missed blocks arrive at once, already overdue, and would delay the reader permanently.
 
 mod alarm;
 mod clips;
@@ -205,7 +206,7 @@ impl Output {
         }
     }
 
-    /// Plays this part of the stereo signal from now on.
+    /// Selects the part of the stereo signal that is played.
     pub(crate) fn set_channel(&mut self, channel: lanradio_wire::site::Channel) {
         self.gain.channel = channel;
     }
@@ -226,7 +227,7 @@ impl Output {
         }
     }
 
-    /// Ends the sound without a click, because the next block will come only after the device has run out.
+    /// Fades out to avoid a click. Call it if the device will run out of sound before the next block comes.
     pub fn interrupt(&mut self) {
         if self.clips.handle_music_end()
             && let Sink::Device(speaker) = &mut self.sink
@@ -235,7 +236,7 @@ impl Output {
         }
     }
 
-    /// Silences what a sound device has been given for `at` and later, unless a clip is mixed into it.
+    /// Mutes the sound that is queued in a device for `at` and later, unless a clip is mixed into it.
     pub(crate) fn hush(&self, at: lanradio_wire::time::Instant) {
         if !self.clips.is_sounding()
             && let Sink::Device(speaker) = &self.sink
@@ -244,7 +245,7 @@ impl Output {
         }
     }
 
-    /// The next change of the sound device. `remedy` tells the user how to run the command without one.
+    /// The next notice about the sound device's state. `remedy` tells the user how to run the command without a device.
     pub(crate) fn poll_notice(&mut self, remedy: &'static str) -> Option<Notice> {
         let Sink::Device(speaker) = &mut self.sink else {
             return None;
@@ -394,7 +395,7 @@ impl Output {
         }
     }
 
-    /// Returns true once, when a recording has got its first hole.
+    /// Returns true once, after a recording has first lost a block.
     fn take_new_hole(&mut self) -> bool {
         let has_hole = matches!(self.sink, Sink::File(_)) && self.dropped_blocks > 0;
         has_hole && !std::mem::replace(&mut self.reported_hole, true)
@@ -424,13 +425,12 @@ impl Output {
                 Ok(Report::Done) | Err(_) => break,
             }
         }
-        (
-            self.failed || self.reported_hole || unreported.is_some(),
-            unreported,
-        )
+        let has_failed = self.failed || self.reported_hole || unreported.is_some();
+        (has_failed, unreported)
     }
 }
 
+/// The body of the writer thread. It runs until the listener drops its end of the queue.
 fn write_all(
     blocks: &Receiver<Block>,
     reporter: &Sender<Report>,
@@ -453,7 +453,7 @@ mod tests {
 
     type Kind = fn(Sender<Block>) -> Sink;
 
-    /// A disk that was full may have room again: who writes decides what a failure means.
+    /// A full disk may have room again later, so `write_all` continues and leaves the handling of a failure to its callback.
     #[test]
     fn a_writer_that_failed_gets_what_follows() {
         let (sender, blocks) = bounded::<Block>(3);
@@ -469,7 +469,7 @@ mod tests {
         assert_eq!((asked, reports.len()), (3, 2));
     }
 
-    /// An output whose writer takes only what the test takes.
+    /// An output without a writer thread. The test drains the queue itself.
     pub(super) fn output(sink: Kind) -> (Output, Receiver<Block>) {
         let (sender, blocks) = bounded(QUEUE_BLOCKS);
         let output = Output {

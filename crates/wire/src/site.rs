@@ -22,16 +22,16 @@ pub use presence::{
     Channel, Fixed, MAX_DELAY_US, Playback, Presence, ReleasedRoom, Speaker, SpeakerId, is_name,
 };
 
-/// The first bytes of every datagram. Released nodes ignore such a datagram as a malformed notice.
+/// The first bytes of every datagram. Nodes of the earlier release ignore such a datagram as a malformed notice.
 const MAGIC: &[u8] = b"Slr";
 /// A query is padded to this length, so that a forged source address gains little amplification.
 const QUERY_BYTES: usize = 160;
-/// The document is compared in this many parts.
+/// The number of buckets into which the document is divided for comparison.
 pub const BUCKETS: usize = 64;
-/// The maximum number of released rooms in one datagram.
+/// The maximum number of listeners in one [`Body::Released`].
 pub const MAX_RELEASED_ROOMS: usize = 12;
 
-/// Tells apart the sites that share a directory. Nodes with the same `--group` form one site.
+/// Distinguishes the sites that share a directory. Nodes with the same `--group` form one site.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SiteId([u8; 6]);
 
@@ -48,26 +48,26 @@ impl SiteId {
 pub struct Packet {
     /// The sender's site.
     pub site: SiteId,
-    /// The sending process. Unlike its id in a station, this stays the same when it moves to another one.
+    /// The id of the sending process. Unlike a node's id within a station, it stays the same when the process changes station.
     pub from: NodeId,
     /// The message.
     pub body: Body,
 }
 
-/// What one node of a site says to others. New variants go at the end.
+/// A message between the nodes of a site. New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Body {
-    /// A command asks every node for a beacon.
+    /// Asks every node for a beacon. The command-line tools send this.
     Query,
     /// The sender is running.
     Beacon(Beacon),
-    /// The sender exits.
+    /// The sender is exiting.
     Goodbye,
     /// The checksums of the sender's document. The receiver responds with its fields in the buckets that differ.
     Summary {
         /// One for each of the [`BUCKETS`].
         sums: Vec<u64>,
-        /// The receiver is to send its own summary too.
+        /// Asks the receiver to send its own summary too.
         wants_reply: bool,
     },
     /// Fields to merge.
@@ -85,17 +85,17 @@ pub enum Body {
 /// A node's periodic sign of life.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Beacon {
-    /// How it was sent, and why.
+    /// How the beacon was sent, and why.
     pub route: Route,
-    /// The receiver is to respond with its own beacon.
+    /// Asks the receiver to respond with its own beacon.
     pub wants_reply: bool,
     /// The next periodic beacon follows within this many seconds.
     pub interval_s: u16,
     /// How long the process has been running.
     pub age_ms: u64,
-    /// The checksum of its document.
+    /// The checksum of the sender's document.
     pub digest: u64,
-    /// Whether that document is on its disk.
+    /// Whether the sender has stored that document on disk.
     pub storage: Storage,
     /// The node's description and state. This must stay the last field, so that it can grow at its end.
     pub presence: Presence,
@@ -108,18 +108,18 @@ pub enum Route {
     Group,
     /// To one node.
     Direct,
-    /// To one node that the sender does not hear on the group. It asks for all further beacons by unicast.
+    /// To one node that the sender does not hear on the group. This asks the receiver to send all further beacons by unicast.
     DirectOnly,
 }
 
 /// The state of a node's stored copy of the document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Storage {
-    /// The node is not resident, or its disk fails.
+    /// The node is not resident, or its disk is failing.
     None,
     /// The latest changes are being written.
     Pending,
-    /// All of it is on the disk.
+    /// The whole document is on disk.
     Stored,
 }
 
@@ -160,9 +160,10 @@ impl Packet {
             Body::Clip(message) => message.is_valid(),
             Body::Time(message) => message.is_valid(),
         };
-        is_valid
-            .then_some(packet)
-            .ok_or(ControlError::Range("site"))
+        if !is_valid {
+            return Err(ControlError::Range("site"));
+        }
+        Ok(packet)
     }
 }
 

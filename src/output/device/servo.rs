@@ -2,9 +2,11 @@
 //!
 //! A sound device's clock differs from the computer's by up to a few hundred parts per million. [`DeviceClock`](super::clock::DeviceClock)
 //! estimates when a sample written now will leave, and the station clock says when it should. A PI controller turns the difference into a
-//! rate for the resampler. The integral term is the skew that the device clock has learned, and the proportional term would remove the
-//! error in `HORIZON_S`. Both inputs are smooth, and the rate changes too slowly to be heard: a step of 9 ppm every 10 ms leaves errors 64
-//! dB below a sine, and the servo's limit is a ninth of that.
+//! rate for the resampler. The integral term is the skew that the device clock has learned. The proportional term has the time constant
+//! `HORIZON_S`.
+//!
+//! Both inputs are smooth, and the rate changes too slowly to be heard. Changing the rate by 9 ppm every 10 ms distorts a sine at -64 dB.
+//! The servo changes it by at most 2 ppm per 20 ms block, which is a ninth as fast.
 //!
 //! An error above 30 ms is too large for the rate to correct. The servo then makes one cut, by inserting silence or dropping a block, with
 //! fades of 5 ms. After a jump of the device clock the limit is 1.5 ms, because getting back in step quickly is worth a cut. Sound that
@@ -22,10 +24,10 @@ const MAX_SLEW_PPM: f64 = 300.0;
 const MAX_STEP_PPM: f64 = 2.0;
 /// The reported error is averaged over this many blocks, which is a second.
 const AVERAGED_BLOCKS: f64 = 50.0;
-/// The error that causes a cut after a jump of the device clock.
-const MOVED_US: f64 = 1_500.0;
-/// The error that causes a cut after a deliberate change of the blocks' times.
-const REALIGNED_US: f64 = 200.0;
+/// The largest error that is corrected without a cut, after a jump of the device clock.
+const MOVED_TOLERANCE_US: f64 = 1_500.0;
+/// The largest error that is corrected without a cut, after a deliberate change of the blocks' due times.
+const REALIGNED_TOLERANCE_US: f64 = 200.0;
 /// The part of a dropped block that is still played: its 5 ms fade and the resampler's delay.
 pub const TAIL: Duration = Duration::from_millis(7);
 
@@ -62,7 +64,7 @@ pub struct Servo {
     cuts: u64,
 }
 
-/// The error that causes a cut at the next block, from the largest to the smallest.
+/// How large an error the next block may have without a cut. The variants are ordered from the most lenient to the strictest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Tolerance {
     #[default]
@@ -75,8 +77,8 @@ impl Tolerance {
     fn error_us(self) -> f64 {
         match self {
             Tolerance::Usual => micros(JUMP),
-            Tolerance::Moved => MOVED_US,
-            Tolerance::Realigned => REALIGNED_US,
+            Tolerance::Moved => MOVED_TOLERANCE_US,
+            Tolerance::Realigned => REALIGNED_TOLERANCE_US,
         }
     }
 }
@@ -92,7 +94,10 @@ enum State {
 }
 
 impl Servo {
-    /// Places a block of one frame whose first sample would leave `error_us` late, on a device that is slower than nominal by `slow_ppm`.
+    /// Decides how to play a block of one frame.
+    ///
+    /// `error_us` is how late its first sample would leave the device; it is negative if the block is early. `slow_ppm` is how much slower
+    /// than nominal the device runs.
     pub fn handle_block(&mut self, error_us: f64, slow_ppm: f64) -> Placement {
         if self.state == State::Playing {
             let tolerance = std::mem::take(&mut self.tolerance);
@@ -126,12 +131,12 @@ impl Servo {
         self.state = State::Silent;
     }
 
-    /// The device clock has jumped, so the queued sound is misplaced.
+    /// Notes that the device clock has jumped, so the queued sound is misplaced.
     pub fn handle_move(&mut self) {
         self.tolerance = self.tolerance.max(Tolerance::Moved);
     }
 
-    /// The blocks are due at other times from now on, as after a change of the room's delay.
+    /// Notes that the blocks' due times have shifted on purpose, as after a change of the room's delay.
     pub fn handle_realign(&mut self) {
         self.tolerance = Tolerance::Realigned;
     }
@@ -162,6 +167,7 @@ impl Servo {
         self.mean_error_us
     }
 
+    /// Runs one step of the controller, for an error that is within the tolerance.
     fn track(&mut self, error_us: f64, slow_ppm: f64) -> Placement {
         let mean_error_us = self.mean_error_us.unwrap_or(error_us);
         self.mean_error_us = Some(mean_error_us + (error_us - mean_error_us) / AVERAGED_BLOCKS);

@@ -1,7 +1,7 @@
-//! Clips in an output: mixed into the music's blocks, or into blocks of silence while there is no music.
+//! Mixing of clips into an output: into the music's blocks, or into blocks of silence while there is no music.
 //!
-//! The silent blocks are called filler. They continue exactly where the music stopped. Music that resumes during a clip has its own
-//! block boundaries, so a sound device is cut and realigned once, while a file or a pipe lets the clip catch up gradually.
+//! The silent blocks are called *filler*. They start exactly where the music stopped. If music resumes during a clip, its block boundaries
+//! differ from the filler's. A sound device then realigns with one cut. In a file or a pipe, the clip catches up gradually instead.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,16 +16,16 @@ use lanradio_wire::site::Channel;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, fade};
 
-/// Filler also replaces music that is this late without having been paused.
+/// If the music is this late although it was not paused, filler takes its place.
 const MUSIC_TIMEOUT: Duration = Duration::from_millis(500);
 /// After a stall, at most this much overdue filler is written.
 const MAX_CATCH_UP: Duration = Duration::from_secs(5);
 
-/// An output's clips, and how far it has been written.
+/// An output's clips and alarm, and its write position.
 pub(super) struct Clips {
     mixer: ClipMixer,
     alarm: Option<Box<Alarm>>,
-    /// The alarm has dropped the music, which has to fade in again.
+    /// The alarm has replaced the music, so the music must fade in when it resumes.
     has_cut_music: bool,
     flow: Flow,
     /// When the last block ends.
@@ -73,7 +73,7 @@ impl Clips {
         !is_sounding
     }
 
-    /// Puts the alarm, if it is on, in place of a block that is heard at `at`.
+    /// Replaces a block that is heard at `at` with the alarm, if the alarm is on.
     pub(super) fn put_alarm(
         &mut self,
         block: &mut [f32; FRAME_VALUES],
@@ -87,7 +87,7 @@ impl Clips {
         }
     }
 
-    /// The first instant from `from` on at which a block is needed, even if there is no music.
+    /// The earliest time, not before `from`, at which a clip or the alarm needs a block.
     fn next_sound(&self, from: Instant) -> Option<Instant> {
         match &self.alarm {
             Some(alarm) => Some(from.max(alarm.from)),
@@ -115,7 +115,8 @@ impl Output {
         alarm.is_ending = false;
     }
 
-    /// Repeats a sound at `percent` during that silence, regardless of the room's volume. All arguments may be updated at any time.
+    /// Repeats a sound during the silence that [`Output::silence_for_alarm`] began. It plays at `percent`, regardless of the room's volume.
+    /// Call this again at any time to change the arguments.
     pub(crate) fn sound_alarm(
         &mut self,
         packets: &Arc<Vec<Vec<u8>>>,
@@ -134,7 +135,7 @@ impl Output {
         }
     }
 
-    /// Writes the filler that is due. Call it after the music of each turn.
+    /// Writes the filler that is due. Call it in each iteration of the event loop, after the music has been written.
     pub(crate) fn fill(&mut self, now: Instant) {
         if self.clips.is_empty() {
             return;
@@ -161,6 +162,7 @@ impl Output {
             if self.clips.alarm.is_some() || due.at + FRAME / 2 < self.clips.filled_until {
                 return false;
             }
+            // The music is resuming. First fill any gap before it in which a clip sounds.
             let filler_fits = |clips: &Clips| {
                 clips
                     .mixer
@@ -233,7 +235,7 @@ mod tests {
         Instant::from_micros(100_000_000 + 1_000 * ms)
     }
 
-    /// A file with a clip from 1 s to 3 s.
+    /// A file output with a clip scheduled from 1 s to 3 s.
     fn file() -> (Output, Receiver<Block>) {
         let (mut file, blocks) = output(Sink::File);
         let (id, packets) = (TrackId([1; 16]), tone(2));
@@ -244,7 +246,7 @@ mod tests {
         (file, blocks)
     }
 
-    /// Runs a turn every millisecond, with a block of music on the left in every twentieth, or none.
+    /// Calls `fill` every millisecond. If `has_music`, it also writes a block of music on the left channel every 20 ms.
     fn run(file: &mut Output, time: std::ops::Range<u64>, has_music: bool) {
         for at in time.clone() {
             if !has_music {

@@ -24,7 +24,7 @@ use lanradio_core::site::{Saved, SavedEdit};
 use lanradio_wire::TrackId;
 use lanradio_wire::command::Change;
 
-/// How long `update` counts as running even without a scan. The other computers need this time to begin theirs.
+/// An `update` job is reported as running for this long even if no scan is. The other computers need this time to begin their scans.
 const SCAN_START_GRACE: Duration = Duration::from_secs(2);
 
 /// One client's settings, and its link to the node.
@@ -49,7 +49,7 @@ impl Session {
 
     /// Runs a command, and any of the `following` lines that can be batched with it. Returns one response for each.
     ///
-    /// `database` must have the queue that the view lists.
+    /// `database` must be a snapshot of the same queue that the station's view shows.
     pub(super) async fn run<'a>(
         &mut self,
         database: &'a Database,
@@ -249,7 +249,7 @@ impl Session {
         })
     }
 
-    /// Adds to the playlist `name`. Returns the number of commands that it has run.
+    /// Adds to the playlist `name`. Returns the number of commands that were run, including those batched from `following`.
     async fn add_to_playlist(
         &mut self,
         database: &Database,
@@ -281,7 +281,7 @@ impl Session {
         Ok(commands)
     }
 
-    /// Adds to the queue. Returns one item for each command that it has run: the entry whose id is the response, if there is one.
+    /// Adds to the queue. Returns one item for each command that was run: the new entry if the command responds with an id, or else `None`.
     async fn add_to_queue(
         &mut self,
         database: &Database,
@@ -306,6 +306,7 @@ impl Session {
                 return Ok(batch.commands.into_iter().map(entry).collect());
             }
             Addition::Streams(mut streams) => {
+                // Each stream is inserted ahead of the previous one, so add the last one first.
                 if when == When::Next {
                     streams.reverse();
                 }

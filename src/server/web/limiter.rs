@@ -1,6 +1,6 @@
 //! Connection limits for each kind of client.
 //!
-//! Nodes that copy music, pages that hold a connection open and one-off requests have separate pools, so none can starve the others.
+//! Nodes that copy music, web pages that hold a connection open and one-off requests have separate pools, so none can starve the others.
 //! The kind is known as soon as the request arrives. One address gets at most half of a pool: it may be one misbehaving computer, or a
 //! router with many clients behind it.
 
@@ -74,19 +74,22 @@ pub(super) async fn limit(
 
 /// One semaphore for each kind of client.
 #[derive(Debug)]
-struct Pool {
+struct Pools {
     /// Counts every connection, whatever its kind.
     any: Arc<Semaphore>,
     nodes: Arc<Semaphore>,
+    /// The event streams of web pages.
     pages: Arc<Semaphore>,
+    /// Audio streams.
     streams: Arc<Semaphore>,
+    /// All other requests.
     people: Arc<Semaphore>,
 }
 
-impl Pool {
-    fn new(limits: Limits, share: impl Fn(usize) -> usize) -> Arc<Pool> {
+impl Pools {
+    fn new(limits: Limits, share: impl Fn(usize) -> usize) -> Arc<Pools> {
         let semaphore = |count| Arc::new(Semaphore::new(share(count)));
-        Arc::new(Pool {
+        Arc::new(Pools {
             any: semaphore(limits.connections),
             nodes: semaphore(limits.nodes),
             pages: semaphore(limits.pages),
@@ -99,8 +102,8 @@ impl Pool {
 /// The connection limits of one server: in total, and for each address.
 pub(in crate::server) struct ConnectionLimiter {
     limits: Limits,
-    all: Arc<Pool>,
-    by_address: HashMap<IpAddr, Arc<Pool>>,
+    all: Arc<Pools>,
+    by_address: HashMap<IpAddr, Arc<Pools>>,
 }
 
 /// A permit from the pool of the client's address, and one from the server's pool.
@@ -108,8 +111,8 @@ type Permit = (OwnedSemaphorePermit, OwnedSemaphorePermit);
 
 /// An admitted connection. It counts against the connection limit until it is dropped.
 pub(in crate::server) struct Admission {
-    own: Arc<Pool>,
-    all: Arc<Pool>,
+    own: Arc<Pools>,
+    all: Arc<Pools>,
     _permit: Permit,
 }
 
@@ -117,7 +120,7 @@ impl ConnectionLimiter {
     pub(in crate::server) fn new(limits: Limits) -> ConnectionLimiter {
         ConnectionLimiter {
             limits,
-            all: Pool::new(limits, |count| count),
+            all: Pools::new(limits, |count| count),
             by_address: HashMap::new(),
         }
     }
@@ -126,7 +129,7 @@ impl ConnectionLimiter {
     pub(in crate::server) fn admit(&mut self, from: IpAddr) -> Option<Admission> {
         self.by_address
             .retain(|_, pool| Arc::strong_count(pool) > 1);
-        let half = || Pool::new(self.limits, |count| count.div_ceil(2));
+        let half = || Pools::new(self.limits, |count| count.div_ceil(2));
         let own = Arc::clone(self.by_address.entry(from).or_insert_with(half));
         let all = Arc::clone(&self.all);
         let permit = take(&own.any, &all.any)?;

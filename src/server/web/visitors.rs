@@ -19,7 +19,7 @@ use crate::station::request::GetRooms;
 /// Lets the page read the timestamps from which it estimates the station's clock.
 const TIMING_ALLOW_ORIGIN: HeaderName = HeaderName::from_static("timing-allow-origin");
 
-/// The layer that handles a cross-origin request with this node's id like one from its own page, and lets it read the response.
+/// The layer that treats a cross-origin request with this node's id as same-origin, and adds the CORS headers to its response.
 pub(super) async fn allow(
     client: Client,
     Extension(access): Extension<Access>,

@@ -1,7 +1,7 @@
 //! Encoding of an HTTP address as a single track, across playlists, reconnections and title changes.
 //!
-//! The entries of a playlist play in order. A radio that has played once is retried for ever. With fallback music, so is an address that
-//! has not played yet, whatever its server answered: the server may be full, or hidden behind a Wi-Fi login page.
+//! The entries of a playlist play in order. A radio that has played once is retried for ever. If there is fallback music, an address that
+//! has not played yet is retried too, whatever its server answered: the server may be full, or hidden behind a Wi-Fi login page.
 
 mod reception;
 mod reserve;
@@ -23,7 +23,8 @@ use lanradio_wire::TrackId;
 use reception::Reception;
 
 const MIN_RETRY: Duration = Duration::from_secs(1);
-/// A failed connection costs the server nothing, and the network may be back at any moment.
+/// The longest delay while the server is unreachable. It is short because a failed connection costs the server nothing, and the network may
+/// be back at any moment.
 const MAX_RETRY_UNREACHABLE: Duration = Duration::from_secs(4);
 const MAX_RETRY: Duration = Duration::from_secs(30);
 /// The longest delay that a Retry-After header can request.
@@ -46,18 +47,19 @@ enum Failure {
     Silent,
 }
 
-/// State that lasts across all passes over one address.
+/// State that lasts across retries. Each *pass* resolves the address and plays every stream that it leads to.
 struct Session<'a> {
     item: &'a Item,
     to: &'a Sender<Encoded>,
     reception: Reception<'a>,
     labels: Receiver<Label>,
-    /// Set when a supposed file turns out to be a radio.
+    /// Set when a stream that looked like a file turns out to be live.
     is_live: Arc<AtomicBool>,
     /// True once a radio has played, so the track has no end.
     is_radio: bool,
 }
 
+/// Encodes the address in `item` as `track`, and sends the result to `to`. It fails only if the receiver has been dropped.
 pub(super) fn encode(
     track: TrackId,
     item: &Item,
@@ -92,9 +94,10 @@ pub(super) fn encode(
         let before = session.reception.frames();
         let failure = session.play_all(tuner)?;
         let frames = session.reception.frames();
-        let is_refused = matches!(&failure, Some(Failure::Radio(error)) if error.is_out_of_reach());
-        let is_awaited = encoding.has_fallback && frames == 0 && !is_refused;
-        if !session.is_radio && !is_awaited {
+        let is_forbidden =
+            matches!(&failure, Some(Failure::Radio(error)) if error.is_out_of_reach());
+        let should_wait = encoding.has_fallback && frames == 0 && !is_forbidden;
+        if !session.is_radio && !should_wait {
             break failure;
         }
         if frames > before {
@@ -120,7 +123,7 @@ pub(super) fn encode(
 }
 
 impl Session<'_> {
-    /// Returns the callback that forwards the streams' events. Each message that it sends also checks that the encoder is still wanted.
+    /// Returns the callback that forwards the streams' events. The callback returns false if a send fails, as when the receiver is gone.
     fn listener(&self, name: String, label_to: Sender<Label>) -> Listener {
         let to = self.to.clone();
         let labels = self.labels.clone();
@@ -194,7 +197,7 @@ impl Session<'_> {
         Ok(error.map(Failure::from))
     }
 
-    /// Waits in steps, so that the thread ends soon once it is no longer wanted.
+    /// Sleeps in short steps. The message after each step fails once the receiver is gone, so the thread ends promptly.
     fn rest(&self, mut left: Duration) -> Sent {
         while !left.is_zero() {
             let step = left.min(MIN_RETRY);
@@ -206,7 +209,8 @@ impl Session<'_> {
     }
 }
 
-/// The delay after a failure. It grows with the `outage`, so that a returning radio is noticed after at most a quarter of the outage.
+/// The delay before the next attempt. It is a quarter of the `outage` so far, within limits that depend on the failure, so a radio that
+/// returns is noticed soon.
 fn retry_delay(outage: Duration, failure: &Failure) -> Duration {
     let (shortest, longest) = match failure {
         Failure::Radio(RadioError::Unreachable(_) | RadioError::Proxy(..)) => {

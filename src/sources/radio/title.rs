@@ -66,7 +66,8 @@ fn repair(text: &str) -> Option<String> {
         })
     };
     let bytes: Vec<u8> = text.chars().map(byte_of).collect::<Option<_>>()?;
-    // A capital with an accent and a closing quote also form a UTF-8 sequence, but of a rare letter.
+    // In Windows-1252, an accented capital followed by a closing quote also happens to be valid UTF-8. It decodes to a rare letter, so such
+    // letters rule out UTF-8.
     let is_likely = |c: char| !matches!(c, '\u{180}'..='\u{217}' | '\u{21C}'..='\u{37F}' | '\u{700}'..='\u{7FF}');
     let utf_8 = std::str::from_utf8(&bytes)
         .ok()

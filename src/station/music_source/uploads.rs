@@ -1,7 +1,7 @@
 //! Songs that arrive by HTTP, from the scan of their files until they leave the queue. The library keeps the files after that.
 //!
-//! An uploader wants to know that the song survives this computer, so a song of ordinary length is encoded at once for others to copy.
-//! A longer one is encoded like any other file, shortly before it plays.
+//! An uploader wants to know that the song will play even if this computer fails. A song of ordinary length is therefore encoded at once,
+//! for other nodes to copy. A longer one is encoded like any other file, shortly before it plays.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +29,8 @@ const EAGER_FRAMES: u64 = 30 * MINUTE;
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long the uploader waits for another node to copy an encoded song.
 const COPY_TIMEOUT: Duration = Duration::from_secs(30);
-/// If an upload founds a station, its standbys are known this long after the song is queued.
+/// How long to wait for a standby to appear after the song is queued. The upload may have founded the station, whose standbys are then not
+/// known yet.
 const STANDBY_DISCOVERY: Duration = Duration::from_millis(1_500);
 
 const NO_SPACE: &str = "too many uploaded songs are waiting on this computer; remove some from the queue, or upload to another computer";
@@ -50,6 +51,7 @@ struct Uploaded {
     file: Arc<Spool>,
     /// The uploader and what it is waiting for. `None` once the last line of the response has been sent.
     waiting: Option<(Reply, Stage)>,
+    /// Whether encoding has begun.
     has_begun: bool,
 }
 
@@ -183,7 +185,7 @@ impl Uploads {
         });
     }
 
-    /// Releases the files of completely encoded songs, oldest first, until one of this size fits. Returns whether it does.
+    /// Releases the files of completely encoded songs, oldest first, until a file of `bytes` fits. Returns false if it cannot fit.
     fn make_room(&mut self, bytes: u64, member: &mut Member) -> bool {
         loop {
             let scanning = self.scanning.iter().map(|(upload, ..)| &upload.file);
@@ -212,7 +214,7 @@ impl Uploads {
 }
 
 impl Uploaded {
-    /// Sends the uploader the next line, if it is due.
+    /// Sends the uploader the next progress line, if one is due: first `Queued`, and then `Safe` once there is nothing more to wait for.
     fn answer(&mut self, member: &mut Member, now: Instant) {
         let Some((reply, stage)) = &mut self.waiting else {
             return;
@@ -237,14 +239,10 @@ impl Uploaded {
             *stage = Stage::Encoding { queued_at: now };
         }
         let holders = engine.node().holders_of(self.id);
-        let is_settled = match *stage {
-            _ if !engine
-                .node()
-                .plan()
-                .is_to_come(self.id, engine.node().play_position()) =>
-            {
-                true
-            }
+        let position = engine.node().play_position();
+        let is_to_come = engine.node().plan().is_to_come(self.id, position);
+        let is_done_waiting = match *stage {
+            _ if !is_to_come => true,
             Stage::Encoding { queued_at } if entry.finished().is_some() => {
                 *stage = Stage::Copying {
                     queued_at,
@@ -252,7 +250,8 @@ impl Uploaded {
                 };
                 false
             }
-            // The length in a file's header may be wrong, or absent.
+            // Stop waiting if the song is too long or the library is nearly full. The length in a file's header may be wrong or absent, so
+            // the frames encoded so far count too.
             Stage::Queueing { .. } | Stage::Encoding { .. } => {
                 let frames = entry.label.expected_frames.max(library.end(entry.encoding));
                 frames > EAGER_FRAMES || library.bytes_held() > library.budget_bytes() / 4 * 3
@@ -263,12 +262,11 @@ impl Uploaded {
                     .roster()
                     .peers()
                     .any(|(_, peer)| peer.standing.standby);
-                holders > 0
-                    || now.since(since) >= COPY_TIMEOUT
-                    || !has_standby && now.since(queued_at) >= STANDBY_DISCOVERY
+                let is_alone = !has_standby && now.since(queued_at) >= STANDBY_DISCOVERY;
+                holders > 0 || now.since(since) >= COPY_TIMEOUT || is_alone
             }
         };
-        if is_settled {
+        if is_done_waiting {
             reply.send(Progress::Safe { safe_on: holders });
             self.waiting = None;
         }

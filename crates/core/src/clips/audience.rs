@@ -24,7 +24,7 @@ pub struct Audience {
     is_named: bool,
 }
 
-/// Which rooms played a clip. A room did if any of its speakers did.
+/// Which rooms played a clip. A room counts if any of its speakers played it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     /// The names of the rooms that played it.
@@ -39,7 +39,7 @@ impl Audience {
     /// Looks up the speakers.
     ///
     /// # Errors
-    /// If a name fits no room, or several.
+    /// If a name matches no room, or more than one.
     pub fn of(address: &Address, view: &View) -> Result<Audience, Refusal> {
         let rooms: Vec<Vec<&Member>> = match address {
             Address::Rooms(names) => names
@@ -83,7 +83,7 @@ impl Audience {
         peers.collect()
     }
 
-    /// A sentence for each speaker that is offline, runs an earlier release, is muted, or has failed according to `receipts`.
+    /// A warning for each speaker that is offline, runs an earlier release, is muted, or has failed according to `receipts`.
     pub fn warnings(&self, receipts: &[Receipt]) -> Vec<String> {
         let speakers = self
             .rooms

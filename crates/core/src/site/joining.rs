@@ -1,4 +1,6 @@
-//! A [`Site`]'s use of the rules in `membership`: it founds or joins a site, and keeps out the settings of other sites.
+//! Founding and joining a site.
+//!
+//! This applies the rules in `membership` to a [`Site`], so that the settings of one site stay out of another.
 
 use super::membership::{self, RunningSite};
 use super::merges::Replacement;
@@ -6,7 +8,7 @@ use super::{Output, Site};
 use lanradio_wire::site::Identity;
 
 impl Site {
-    /// Takes the id of the highest-ranking site that is running, or founds a site.
+    /// Joins the highest-ranking site that is running, or founds a site if there is none.
     pub(super) fn review_identity(&mut self) {
         if self.is_reading() {
             return;
@@ -14,14 +16,14 @@ impl Site {
         let others = self.neighbours.iter().map(|node| &node.presence);
         let mut sites = RunningSite::of(others.chain([&self.presence]));
         let own = self.presence.identity.and_then(|own| sites.remove(&own.id));
-        let greatest = sites.into_values().max_by_key(RunningSite::standing);
+        let best_other = sites.into_values().max_by_key(RunningSite::standing);
         // A node that has not settled may not know its own site's current rank yet.
         let is_settled = self.is_settled(self.now);
-        match (own, greatest) {
+        match (own, best_other) {
             (Some(mut own), other) => {
                 own.identity = membership::updated(own.identity, &self.document, self.time_us());
                 self.set_identity(own.identity);
-                self.meet(&own, other.filter(|_| is_settled));
+                self.join_if_overruled(&own, other.filter(|_| is_settled));
             }
             (None, Some(site)) => self.set_identity(site.identity),
             (None, None) if is_settled && self.presence.is_resident => {
@@ -37,19 +39,20 @@ impl Site {
             journal.set_identity(identity);
         }
         let before = self.presence.identity.replace(identity);
-        // All nodes count a new resident at the same moment. If that were news, their beacons would come in bursts from then on.
+        // A change in the number of residents triggers no early beacon. All nodes see it at the same moment, so their beacons would be
+        // synchronised from then on.
         let residents = identity.residents;
-        if before.map(|before| Identity {
+        let before = before.map(|before| Identity {
             residents,
             ..before
-        }) != Some(identity)
-        {
+        });
+        if before != Some(identity) {
             self.beacons.handle_news();
         }
     }
 
     /// Joins the other site, if there is one and it overrules this node's own.
-    fn meet(&mut self, own: &RunningSite, other: Option<RunningSite>) {
+    fn join_if_overruled(&mut self, own: &RunningSite, other: Option<RunningSite>) {
         let Some(other) = other else {
             self.other_site_since = None;
             return;
@@ -62,6 +65,8 @@ impl Site {
         }
     }
 
+    /// Removes the settings of the site `own`, except those that remain as defaults in `other`. Reports each site-wide setting that is
+    /// lost.
     fn give_up_settings(&mut self, own: Identity, other: Identity) {
         let settings = membership::private_fields(&self.document);
         let settings: Vec<_> = settings
@@ -73,8 +78,11 @@ impl Site {
             if let Some(remnant) = membership::remnant(&key, field, own, other) {
                 self.document.merge(&key, &remnant);
             } else if before.is_some() && membership::is_site_wide(&key) {
-                let after = None;
-                let replacement = Replacement { key, before, after };
+                let replacement = Replacement {
+                    key,
+                    before,
+                    after: None,
+                };
                 self.outputs.push_back(Output::Replaced(replacement));
             }
         }

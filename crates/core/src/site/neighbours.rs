@@ -15,37 +15,38 @@ use lanradio_wire::time::Instant;
 const BEACON_EVERY: Duration = Duration::from_secs(3);
 /// In a larger site, the interval is this much per node, which keeps the total rate constant.
 const INTERVAL_PER_NODE: Duration = Duration::from_millis(330);
-/// The interval of a node that knows no other. It can be long, because a new node asks for beacons anyway.
+/// The interval while no other node is known. It can be long, because a new node asks for beacons anyway.
 const ALONE_EVERY: Duration = Duration::from_secs(10);
 /// A periodic beacon may be this late, so that it needs no wake-up of its own.
 pub(super) const SLACK: Duration = Duration::from_secs(1);
-/// The longest interval that a beacon may announce: that of the largest site.
+/// The longest interval that a beacon may announce. The largest possible site uses this interval.
 const MAX_INTERVAL_S: u16 = 340;
 /// A beacon that arrives this soon after its sender's goodbye was reordered, and is ignored.
-const OVERTAKEN_WITHIN: Duration = Duration::from_secs(2);
+const REORDER_WINDOW: Duration = Duration::from_secs(2);
 
 /// Another running node.
 #[derive(Clone, Debug)]
 pub struct Neighbour {
-    /// Its process.
+    /// The id of the node's process.
     pub process: NodeId,
-    /// Its UDP address.
+    /// The node's UDP address.
     pub addr: SocketAddr,
     /// The presence in its last beacon.
     pub presence: Presence,
     pub(super) digest: u64,
-    /// The latest of its digests that was this node's digest too.
+    /// The last document digest on which the neighbour and this node agreed.
     pub(super) agreed_digest: Option<u64>,
     pub(super) storage: Storage,
-    /// Its age in that beacon, used to detect reordered beacons.
+    /// The uptime in the last beacon, used to detect reordered beacons.
     age_ms: u64,
     interval: Duration,
     expires_at: Instant,
     /// The deadline for its next group beacon.
     group_due_at: Instant,
-    /// One of its group beacons has arrived here. The first beacon does not count, because a search also sends it by unicast.
+    /// True once a group beacon from the neighbour has arrived. Its first beacon does not count, because a search also sends that one by
+    /// unicast.
     is_group_proven: bool,
-    /// It wants beacons by unicast until this time.
+    /// The neighbour needs beacons by unicast until this time.
     direct_until: Instant,
 }
 
@@ -58,14 +59,21 @@ pub(super) struct Heard {
     pub(super) wants_direct: bool,
 }
 
-/// The table of neighbours, and of the listeners of the earlier release that they report.
+/// The neighbour table. It also lists the listeners that run the earlier release, which neighbours report on their behalf.
 #[derive(Debug, Default)]
 pub(super) struct Neighbours {
     nodes: BTreeMap<NodeId, Neighbour>,
-    /// Each such listener, with its station and its expiry time.
-    released: BTreeMap<NodeId, (ReleasedRoom, String, Instant)>,
+    released: BTreeMap<NodeId, ReleasedListener>,
     /// The nodes that have just said goodbye, and until when their beacons are ignored.
     departed: BTreeMap<NodeId, Instant>,
+}
+
+/// A listener that runs the earlier release, and so sends no beacons.
+#[derive(Debug)]
+struct ReleasedListener {
+    room: ReleasedRoom,
+    station: String,
+    expires_at: Instant,
 }
 
 impl Neighbours {
@@ -144,8 +152,12 @@ impl Neighbours {
         let expires_at = now + 2 * reporter.interval + SLACK;
         for room in rooms {
             if self.released.len() < MAX_NODES || self.released.contains_key(&room.node) {
-                self.released
-                    .insert(room.node, (room, station.clone(), expires_at));
+                let listener = ReleasedListener {
+                    room,
+                    station: station.clone(),
+                    expires_at,
+                };
+                self.released.insert(listener.room.node, listener);
             }
         }
     }
@@ -154,7 +166,7 @@ impl Neighbours {
     pub(super) fn remove(&mut self, process: NodeId, now: Instant) {
         self.nodes.remove(&process);
         if self.departed.len() < MAX_NODES {
-            self.departed.insert(process, now + OVERTAKEN_WITHIN);
+            self.departed.insert(process, now + REORDER_WINDOW);
         }
     }
 
@@ -164,7 +176,7 @@ impl Neighbours {
         let before = self.nodes.len() + self.released.len();
         self.nodes.retain(|_, node| now < node.expires_at);
         self.released
-            .retain(|_, (.., expires_at)| now < *expires_at);
+            .retain(|_, listener| now < listener.expires_at);
         before != self.nodes.len() + self.released.len()
     }
 
@@ -178,12 +190,14 @@ impl Neighbours {
 
     /// The nodes that a datagram to the group may not reach, and the route of a beacon to each.
     pub(super) fn direct(&self, now: Instant) -> impl Iterator<Item = (SocketAddr, Route)> {
-        self.iter().filter_map(move |node| match node {
-            _ if !node.is_heard_on_group(now) => Some((node.addr, Route::DirectOnly)),
-            _ if now < node.direct_until || !node.is_group_proven => {
+        self.iter().filter_map(move |node| {
+            if !node.is_heard_on_group(now) {
+                Some((node.addr, Route::DirectOnly))
+            } else if now < node.direct_until || !node.is_group_proven {
                 Some((node.addr, Route::Direct))
+            } else {
+                None
             }
-            _ => None,
         })
     }
 
@@ -199,12 +213,12 @@ impl Neighbours {
     pub(super) fn released(&self) -> impl Iterator<Item = (&ReleasedRoom, &str)> {
         self.released
             .values()
-            .map(|(room, station, _)| (room, station.as_str()))
+            .map(|listener| (&listener.room, listener.station.as_str()))
     }
 }
 
 impl Neighbour {
-    /// Whether its multicast or broadcast arrives here, as far as that is known.
+    /// Whether the neighbour's multicast or broadcast arrives here. This is assumed until one of its group beacons is overdue.
     pub fn is_heard_on_group(&self, now: Instant) -> bool {
         now < self.group_due_at
     }

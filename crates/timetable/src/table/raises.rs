@@ -1,11 +1,11 @@
 //! The alarm in the site's document: an observed-remove set (Shapiro et al. 2011) of raises.
 //!
-//! Each raise has its own field, and a clear deletes the raises that its author knows. A clear therefore never ends an alarm that its
-//! author has not seen.
+//! A *raise* is one activation of the alarm, and has its own field. Clearing the alarm deletes the raises that the clearing node knows, so
+//! it never ends an alarm that this node has not seen.
 //!
-//! Older nodes (16134ff4) read and write only the summary field, `alarm`. Current nodes keep a marked copy of the current raise there, or
-//! the text `off`. Any other value comes from an older node, and replaces the raises that were stamped before it. All these fields are in
-//! one row, so that their stamps can be compared.
+//! Older nodes (release 16134ff4) read and write only the summary field, `alarm`. Current nodes write either a copy of the current raise
+//! there, marked as a copy, or the text `off`. Any other value comes from an older node, and replaces the raises that were stamped before
+//! it. All these fields are in one row, so that their stamps can be compared.
 
 use serde::{Deserialize, Serialize};
 
@@ -25,7 +25,7 @@ const OFF: &str = "off";
 /// Tombstones are permanent, so the fields of past raises are reused once there are this many.
 const MAX_FIELDS: usize = 256;
 
-/// One use of the alarm that nobody has ended.
+/// An activation of the alarm that has not been cleared.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Raise {
     pub(crate) alarm: Alarm,
@@ -39,15 +39,15 @@ pub(crate) struct Raise {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Standing {
-    /// It has come from its author through running nodes.
+    /// The raise has come from its author through running nodes only.
     Live,
-    /// A node has read it from its disk.
+    /// A node has read the raise from its disk.
     Restored,
-    /// It was restored, and a node has run for a long time without it.
+    /// The raise was restored, but a node had been running for a long time without it. It is held back, and does not sound.
     Held,
-    /// It is the summary's copy of another field.
+    /// The summary's copy of a raise in another field.
     Copy,
-    /// An older node has written it.
+    /// An older node has written the raise.
     #[default]
     Released,
 }
@@ -61,7 +61,7 @@ struct Stored {
     state: Standing,
 }
 
-/// Marks the raises in a document that has just been read from a disk.
+/// Marks the live raises as restored, in a document that has just been read from disk.
 pub fn mark_restored(stored: &mut Document) {
     for raise in listed(stored) {
         let (key, value) = raise.with_standing(Standing::Restored);
@@ -74,18 +74,18 @@ pub fn mark_restored(stored: &mut Document) {
 }
 
 impl Raise {
-    /// Whether both are the same use of the alarm, whatever their standing.
+    /// Whether both are the same activation, whatever their standing.
     pub(crate) fn is_same(&self, other: &Raise) -> bool {
         self.key == other.key && self.counter == other.counter
     }
 
-    /// The amendment that gives it another standing.
+    /// The amendment that changes the standing of this raise.
     pub(crate) fn with_standing(&self, standing: Standing) -> (Key, Option<Value>) {
         (self.key.clone(), Some(value(&self.alarm, standing)))
     }
 }
 
-/// The raises that nobody has ended, oldest first.
+/// The raises that have not been cleared, oldest first.
 pub(crate) fn listed(document: &Document) -> Vec<Raise> {
     let ended_before = ended_before(document);
     let mut raises: Vec<_> = all(document)
@@ -95,7 +95,7 @@ pub(crate) fn listed(document: &Document) -> Vec<Raise> {
     raises
 }
 
-/// The alarm that these raises ask for.
+/// The alarm to sound: that of the latest raise that is not held back.
 pub(crate) fn current(raises: &[Raise]) -> Option<&Alarm> {
     let latest = raises
         .iter()
@@ -113,7 +113,7 @@ pub(crate) fn replace(document: &Document, alarm: Option<&Alarm>, seed: u64) -> 
             changes.push((key, Some(value(alarm, Standing::Live))));
             value(alarm, Standing::Copy)
         }
-        // Even a full document can sound the alarm.
+        // The document has no room for another field. Write the summary as an older node would, so that the alarm still sounds.
         (Some(alarm), None) => value(alarm, Standing::Released),
         (None, _) => Value::Text(OFF.into()),
     };
@@ -121,7 +121,7 @@ pub(crate) fn replace(document: &Document, alarm: Option<&Alarm>, seed: u64) -> 
     changes
 }
 
-/// The changes that delete the raises that an older node has ended. They must not return when the summary changes again.
+/// The changes that delete the raises that an older node has ended. Otherwise they would return when the summary changes again.
 pub(crate) fn delete_ended(document: &Document) -> Changes {
     let ended_before = ended_before(document);
     let ended = all(document).filter(|raise| raise.counter < ended_before);
@@ -163,17 +163,16 @@ fn ended_before(document: &Document) -> u64 {
 /// A field for a new raise. It is chosen at random, so that the two sides of a partition rarely choose the same one.
 fn free_key(document: &Document, seed: u64) -> Option<Key> {
     let random = hash(&seed);
-    let used = Vec::from_iter(
-        document
-            .keys(TABLE)
-            .filter(|key| key.column.starts_with(RAISE)),
-    );
+    let used: Vec<_> = document
+        .keys(TABLE)
+        .filter(|key| key.column.starts_with(RAISE))
+        .collect();
     let new = Key::new(TABLE, ROW, &format!("{RAISE}{random:016x}"));
     if used.len() < MAX_FIELDS && !document.is_full() && document.field(&new).is_none() {
         return Some(new);
     }
     let is_vacant = |key: &&Key| key.row == ROW && document.get(TABLE, ROW, &key.column).is_none();
-    let vacant = Vec::from_iter(used.into_iter().filter(is_vacant));
+    let vacant: Vec<_> = used.into_iter().filter(is_vacant).collect();
     let index = (random as usize).checked_rem(vacant.len())?;
     Some(vacant[index].clone())
 }

@@ -1,8 +1,8 @@
 //! A table of the document with one field in each row.
 //!
-//! Tombstones are permanent, so a table that has reached its size reuses vacant rows. Until then every value gets a new random row, so
-//! additions on two sides of a partition do not collide. Afterwards an edit takes consecutive vacant rows from a random starting point, so
-//! that even two large edits rarely overlap.
+//! Tombstones are permanent, so a table that has reached its size limit reuses vacant rows. Below the limit, every value gets a new random
+//! row, so additions on two sides of a partition do not collide. At the limit, an edit takes consecutive vacant rows from a random starting
+//! point, so that even two large edits rarely overlap.
 
 use crate::refusal::Refusal;
 use lanradio_core::site::Document;
@@ -15,7 +15,7 @@ const ROW_NUMBERS: u32 = 1 << 24;
 pub(crate) struct Rows {
     pub(crate) table: &'static str,
     pub(crate) column: &'static str,
-    /// The size beyond which vacant rows are reused.
+    /// The number of rows, including tombstones, beyond which vacant rows are reused.
     pub(crate) size: usize,
 }
 

@@ -1,4 +1,4 @@
-//! The commands by which the program passes on what clients and other nodes send by HTTP.
+//! The engine's entry points for HTTP requests from clients and other nodes. Each one forwards to the station's node.
 
 use crate::engine::Engine;
 use crate::station::node::ProposalFormat;
@@ -13,7 +13,9 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, PlanDigest};
 
 impl Engine {
-    /// Submits a local user's change to the queue.
+    /// Submits a local user's change to the queue. `number` is the command's random id.
+    ///
+    /// Returns false if too many commands are waiting.
     pub fn handle_command(&mut self, number: u64, change: Change, now: Instant) -> bool {
         self.node.handle_command(number, change, now)
     }
@@ -29,13 +31,13 @@ impl Engine {
         self.node.handle_volume(number, room, change, now)
     }
 
-    /// The commands for `Node::handle_volume` that change all rooms together and keep their balance: `change` applies to the loudest
+    /// Returns the commands for `handle_volume` that change the volume of all rooms and keep their balance. `change` applies to the loudest
     /// room.
     pub fn plan_all_rooms(&mut self, number: u64, change: VolumeChange) -> Vec<RoomCommand> {
         self.node.plan_all_rooms(number, change)
     }
 
-    /// Ends the station for all nodes.
+    /// Ends the station for all nodes. Returns false if this node is neither the leader nor the lone survivor.
     pub fn handle_stop(&mut self, reason: EndReason, now: Instant) -> bool {
         self.node.handle_stop(reason, now)
     }
@@ -50,7 +52,7 @@ impl Engine {
         self.node.handle_proposal(format, bytes, now)
     }
 
-    /// The response to another node's request for a plan; none if this node holds a different one.
+    /// The response to another node's request for a plan; `None` if this node holds a different plan.
     pub fn plan_bytes(&mut self, request: PlanRequest, now: Instant) -> Option<Vec<u8>> {
         self.node.plan_bytes(request, now)
     }
@@ -65,7 +67,7 @@ impl Engine {
         self.node.handle_plan(digest, bytes, now)
     }
 
-    /// Reports that a request for packets has completed or failed.
+    /// Reports that a request for packets has completed or failed. `has_new` is true if it brought any new packet.
     pub fn handle_frames(&mut self, has_new: bool, now: Instant) {
         self.node.handle_frames(has_new, now);
     }

@@ -1,13 +1,15 @@
 //! Covering: a standby sends the frames that a silent leader has failed to send.
 //!
-//! When two frames in a row are missing, the best heir sends them, and then each further frame as it falls due, until it hears the leader
-//! again. This needs no vote and no change of role. The heir follows the plan that the leader last announced, for at most one horizon past
-//! the last frame that the leader itself sent under that plan, because later frames may have been changed. Each heir waits a little longer
-//! than the one before it, so that usually only one sends.
+//! When two consecutive frames are missing, the first heir sends them. It then sends each further frame as it falls due, until it hears the
+//! leader again. This needs no vote and no change of role. Each heir waits a little longer than the one before it, so that usually only one
+//! sends.
 //!
-//! A cover is sent one frame late, when the leader's next frame is due. An heir that merely lost two packets itself therefore repeats a
-//! frame only after the following one was on air, and then stops. ffmpeg drops such a duplicate as too old, but it would play a duplicate
-//! of the newest frame twice.
+//! The heir follows the plan that the leader last announced, but only up to the *horizon*: `CUSHION_FRAMES` past the last frame that the
+//! leader itself sent under that plan. The leader may have changed later frames.
+//!
+//! A cover is sent one frame late, when the leader's next frame is due. This matters if the leader is alive and the heir has merely lost
+//! two packets. The heir then sends a duplicate and stops, and the delay puts that duplicate behind the leader's next frame. ffmpeg drops
+//! such a duplicate as too old, whereas it would play a duplicate of the newest frame.
 //!
 //! A lone survivor covers without a horizon (*solo*). There is no other node that it could contradict, and listeners play solo frames only
 //! if they hear no leader.
@@ -27,13 +29,13 @@ use lanradio_wire::{FRAME, FrameIndex};
 
 /// The number of heirs that cover. The others only stand for election.
 pub(super) const COVERERS: usize = 3;
-/// How far behind the leader's grid a frame must be to count as missing.
+/// A frame counts as missing once it is this late by the leader's schedule.
 pub(super) const GUARD: Duration = Duration::from_millis(4);
-/// A voter sends no covers for this long, because they would cross the winner's first frames.
+/// A node sends no covers for this long after it grants a vote, because they would collide with the winner's first frames.
 pub(super) const WINNER_SPEAKS_WITHIN: Duration = Duration::from_millis(20);
 
 impl Node {
-    /// Runs one turn of a follower. Returns the next deadline.
+    /// Runs a follower's timers. Returns the next deadline.
     pub(super) fn tick_follower(&mut self, frames: &dyn Frames) -> Option<Instant> {
         if !matches!(self.role, Role::Following(_)) {
             return None;
@@ -42,10 +44,13 @@ impl Node {
             return Some(self.timers.listen_until);
         }
         self.assess(frames);
-        let claim = self.tick_election(frames);
-        let cover = self.cover(frames);
-        let succeed = self.succeed_by_offer();
-        [claim, cover, succeed].into_iter().flatten().min()
+        let election_at = self.tick_election(frames);
+        let cover_at = self.cover(frames);
+        let succession_at = self.succeed_by_offer();
+        [election_at, cover_at, succession_at]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// When this node should cover a frame; `None` if the frame is not planned.
@@ -53,7 +58,7 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return None;
         };
-        let late = match following.cover_state {
+        let delay = match following.cover_state {
             // A solo node has no leader to duplicate, and must leave no gap if the leader returns, so it does not wait an extra frame.
             CoverState::Solo(_) => GUARD,
             CoverState::Listening if self.session.plan.timeline.is_live_at(index) => {
@@ -64,7 +69,7 @@ impl Node {
         let due = following
             .clock()?
             .local(self.session.plan.timeline.slot(index)?);
-        let mut at = due + late;
+        let mut at = due + delay;
         if !self.has(Flaw::CoversBesideWinner) {
             at = at.max(following.covers_from);
         }
@@ -100,7 +105,7 @@ impl Node {
                     )
                     .is_none()
                 {
-                    return Some(self.latest + FRAME); // it has nothing to cover with
+                    return Some(self.latest + FRAME); // This node does not hold the frame.
                 }
                 self.begin_covering(first);
                 self.send_missing(self.horizon(base), Flags::COVER, frames)
@@ -113,7 +118,7 @@ impl Node {
         }
     }
 
-    /// The last frame that may be covered. The leader may have changed later ones.
+    /// The last frame that may be covered. `base` is the leader's newest frame under a plan that this node holds.
     fn horizon(&self, base: FrameIndex) -> Option<FrameIndex> {
         (!self.has(Flaw::NoHorizon)).then(|| base.plus(CUSHION_FRAMES))
     }
@@ -204,8 +209,8 @@ impl Node {
             }
             let in_time = self.latest < at + buffer;
             let plan = after_live.as_ref().unwrap_or(&self.session.plan.timeline);
-            let sends = in_time && !self.session.history.contains(index);
-            if sends
+            let should_send = in_time && !self.session.history.contains(index);
+            if should_send
                 && let Some(run) = plan.run_at(index)
                 && let Some(payload) = self.payload_by(plan, index, Use::Cover, frames)
             {

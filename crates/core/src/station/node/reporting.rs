@@ -53,7 +53,7 @@ impl Node {
         self.reporter.poll_timeout(&self.session.roster)
     }
 
-    /// Sends the count of cuts, unless it is 0: a leader of release 16134ff4 counts this message as unknown.
+    /// Sends the count of cuts. A count of 0 is left out, because a leader of release 16134ff4 counts this message as unknown.
     fn send_cuts(&mut self, leader: Option<SocketAddr>) {
         let cuts = Cuts {
             station: self.config.station,

@@ -1,8 +1,10 @@
 //! One node's part in repair: whom it asks for a missing frame, and which requests it answers.
 //!
-//! A missing frame comes from the node's own copy if possible. Otherwise the node asks the leader, or the heirs while the leader is
-//! silent, so repair continues during an election. Every holder answers with the same packet, and only for frames that have been on air.
-//! Nobody repairs a frame beyond the cover horizon, since the leader may have changed it.
+//! A missing frame comes from the node's own copy if possible. Otherwise the node asks the leader. While the leader is silent it asks the
+//! heirs, so repair continues during an election.
+//!
+//! Every node that holds a frame (a *holder*) answers with the same packet, and only once the frame has been on air. No node repairs a
+//! frame beyond the cover horizon, since the leader may have changed it.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -30,12 +32,12 @@ const ALIVE_WITHIN: Duration = FRAME.saturating_add(REORDER_WAIT);
 /// A leader that has been silent for this long is asked last.
 const ASK_LAST_AFTER: Duration = SILENT_AFTER;
 
-/// Both sides of repair for one station.
+/// The requesting and the answering side of repair, for one station.
 #[derive(Debug, Default)]
 pub(in crate::station) struct Repair {
     requests: NackScheduler,
     answers: Retransmitter,
-    /// The requests of subscribers, which are answered directly and outside the shared budget.
+    /// Requests from unicast subscribers. They are answered by unicast, and do not count against the shared retransmission budget.
     granted: BTreeSet<(FrameIndex, SocketAddr)>,
     ended: Option<Ended>,
 }
@@ -63,9 +65,9 @@ pub(in crate::station) enum Stance {
         heard_at: Instant,
     },
     Leading,
-    /// It follows no station, but may be playing out the end of one.
+    /// The node follows no station, but may still be playing the last frames of one that has ended.
     Waiting,
-    /// It requests nothing.
+    /// The node requests no repairs.
     Passive,
 }
 
@@ -83,7 +85,7 @@ pub(in crate::station) enum Action<P> {
 /// What a repair packet means to the node that received it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Repaired {
-    /// It must not be used: it comes from a stranger or another station, or was sent to this node without a request.
+    /// The packet must not be used: it comes from an unknown node or another station, or was sent to this node without a request.
     Refused,
     /// Other nodes requested it.
     Overheard,
@@ -97,7 +99,9 @@ pub enum Repaired {
 /// A station that has ended. Its last frames are still being played, and can be lost like any others.
 #[derive(Debug)]
 struct Ended {
+    /// When the last frame is played.
     played_at: Instant,
+    /// The nodes to ask, as they were when the station ended.
     holders: Vec<SocketAddr>,
     top: Option<FrameIndex>,
     settled_end: Option<FrameIndex>,
@@ -124,7 +128,7 @@ impl Repair {
         self.requests.handle_missing(missing, now);
     }
 
-    /// Handles a repair of frame `index`, which was addressed to this node or to the `group`.
+    /// Handles a repair packet for frame `index`. `group` is true if it was sent to the group rather than to this node.
     pub(in crate::station) fn handle_repair(
         &mut self,
         (from, index): (SocketAddr, FrameIndex),
@@ -132,14 +136,14 @@ impl Repair {
         (view, roster): (&View, &Roster),
         now: Instant,
     ) -> Repaired {
-        let is_source = match view.stance {
+        let is_expected_sender = match view.stance {
             Stance::Following { addr, .. } => addr == Some(from),
             _ => self
                 .ended
                 .as_ref()
                 .is_some_and(|ended| ended.holders.contains(&from)),
         };
-        if !is_source && !roster.peers().any(|(_, peer)| peer.addr == from) {
+        if !is_expected_sender && !roster.peers().any(|(_, peer)| peer.addr == from) {
             return Repaired::Refused;
         }
         self.handle_traffic(now);
@@ -169,7 +173,7 @@ impl Repair {
             .handle_nack(requester, nack.frames(), &repairable, now);
     }
 
-    /// Queues a request that a subscriber's own budget has paid for.
+    /// Queues a subscriber's request, which has already been charged to that subscriber's own budget.
     pub(in crate::station) fn handle_granted(
         &mut self,
         from: SocketAddr,
@@ -192,7 +196,7 @@ impl Repair {
         });
     }
 
-    /// Requests and answers what is due. `holds` says whether the node has a frame, and `packet` builds it.
+    /// Returns the requests and answers that are due. `holds` returns whether the node has a frame, and `packet` builds the frame's packet.
     pub(in crate::station) fn handle_timeout<P>(
         &mut self,
         (view, roster): (&View, &Roster),
@@ -202,6 +206,7 @@ impl Repair {
     ) -> Vec<Action<P>> {
         if let Some(top) = view.top {
             let needed = PREROLL + view.buffer.div_duration_f64(FRAME).ceil() as u64;
+            // While the leader is heard, other nodes ask it first, so this node is only a backup.
             let stands_by = view.silence(now).is_some_and(|time| time < ASK_LAST_AFTER);
             self.answers.handle_on_air(top, needed, stands_by, now);
         }
@@ -275,11 +280,11 @@ impl Repair {
         }
         let is_silent = view.silence(now).is_some_and(|time| time > ASK_LAST_AFTER);
         let holders = self.holders(view, roster, is_silent);
-        let alive = match view.stance {
+        let live_leader = match view.stance {
             Stance::Following { addr, heard_at, .. } if now.since(heard_at) < ALIVE_WITHIN => addr,
             _ => None,
         };
-        let holder = self.requests.choose(&holders, alive, now);
+        let holder = self.requests.choose(&holders, live_leader, now);
         self.requests.handle_asked(&missing, holder, now);
         if let Some(holder) = holder {
             for nack in Nack::of(view.station, view.node, &missing) {

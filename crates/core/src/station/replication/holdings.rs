@@ -1,7 +1,8 @@
 //! Tracking of what this node holds, and of which other nodes hold its own songs.
 //!
-//! Each node reports a *watermark*: the last encoded entry up to which it holds everything that is still to be played. A sender counts
-//! the nodes whose watermarks have passed each of its songs. Such a song is *safe*: it plays on if the sender dies.
+//! Each node reports a *watermark*, which works like a cumulative acknowledgement. It names an encoded entry, and means that the node holds
+//! everything that is still to be played up to and including that entry. The owner of a song counts the nodes whose watermarks have reached
+//! it. A song with such a holder is *safe*: it keeps playing if its owner dies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -17,12 +18,12 @@ use lanradio_wire::frames::Frames;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, TrackId};
 
-/// How often the holders of this node's songs are counted, while few songs are encoded.
+/// The base interval between counts of the holders of this node's songs. [`Holdings::weight`] stretches it for long queues.
 const COUNT_EVERY: Duration = Duration::from_millis(200);
 /// The shortest interval between two reports about one song.
 const REPORT_EVERY: Duration = Duration::from_secs(3);
 
-/// One of this node's songs has gained holders.
+/// A report that one of this node's songs has gained holders.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SafeSong {
     /// The song.
@@ -34,28 +35,35 @@ pub struct SafeSong {
 /// Tracks which nodes hold this node's songs.
 #[derive(Debug, Default)]
 pub struct Holdings {
-    /// The order that the known watermarks refer to.
+    /// The encodings, in the order that the known watermarks refer to.
     order: Vec<TrackId>,
-    /// The encodings in `order` that had lost packets. A watermark passes those even though the node does not hold them.
+    /// The encodings in `order` with lost packets. A watermark passes these even though its node does not hold them.
     lost: BTreeSet<TrackId>,
     /// The stamp of the queue from which `order` was taken, and the number of its last command.
     seen: (Stamp, Option<u64>),
     /// The holder counts of this node's songs that are still to be played, by encoding.
     safety: BTreeMap<TrackId, Safety>,
+    /// When the holders are counted next; `None` means at once.
     count_at: Option<Instant>,
+    /// When the owner watermarks are sent next; `None` means at once.
     notify_at: Option<Instant>,
 }
 
+/// The holder count of one song, and the state of its rate-limited reports.
 #[derive(Clone, Copy, Debug, Default)]
 struct Safety {
     holders: usize,
+    /// The count in the last report. It is reset when the song has no holders.
     reported: usize,
     reported_at: Option<Instant>,
 }
 
 impl Holdings {
-    /// If the queue has changed, returns whether that makes the known watermarks wrong: the encoded entries have another order, a lost
-    /// song has returned, or a command may have brought back songs that counted as played.
+    /// Handles a possible change of the queue. Returns `None` if the queue is unchanged, and otherwise whether the known watermarks are
+    /// stale.
+    ///
+    /// They are stale if the encoded entries were reordered, if a lost song is whole again, or after any command, since a command may bring
+    /// back songs that counted as played.
     pub fn handle_queue(&mut self, plan: &Plan) -> Option<bool> {
         let queue = plan.queue();
         let seen = (
@@ -65,26 +73,28 @@ impl Holdings {
         if self.seen == seen {
             return None;
         }
-        let was_commanded = std::mem::replace(&mut self.seen, seen).1 != seen.1;
-        let places: BTreeMap<TrackId, usize> = self.order.iter().copied().zip(0..).collect();
+        let has_new_command = self.seen.1 != seen.1;
+        self.seen = seen;
+        let old_places: BTreeMap<TrackId, usize> = self.order.iter().copied().zip(0..).collect();
         self.order = plan
             .holdings_order()
             .iter()
             .map(|entry| entry.encoding)
             .collect();
-        let has_returned = queue
+        let has_recovered_song = queue
             .encoded()
             .any(|entry| entry.is_whole() && self.lost.contains(&entry.encoding));
         let lost = queue
             .encoded()
             .filter(|entry| matches!(entry.loss, Some(Loss::From(_))));
         self.lost = lost.map(|entry| entry.encoding).collect();
-        let is_stale = was_commanded
-            || has_returned
-            || !self
-                .order
-                .is_sorted_by_key(|id| places.get(id).copied().unwrap_or(usize::MAX));
-        self.count_at.take_if(|_| is_stale);
+        let is_reordered = !self
+            .order
+            .is_sorted_by_key(|id| old_places.get(id).copied().unwrap_or(usize::MAX));
+        let is_stale = has_new_command || has_recovered_song || is_reordered;
+        if is_stale {
+            self.count_at = None;
+        }
         Some(is_stale)
     }
 
@@ -93,7 +103,7 @@ impl Holdings {
         1 + self.order.len() as u32 / 256
     }
 
-    /// Whether it is time to count the holders again. This sets no timer of its own.
+    /// Returns true if it is time to count the holders again. The caller polls this; there is no timeout for it.
     pub fn poll_due(&mut self, now: Instant) -> bool {
         let is_due = self.count_at.is_none_or(|at| now >= at);
         if is_due {
@@ -121,8 +131,11 @@ impl Holdings {
         (watermark, is_known && plan.queue().is_complete())
     }
 
-    /// The watermarks to send to individual owners now. They report what the general watermark cannot: songs beyond the first missing one,
-    /// and guests, which the watermark of a node with an older queue could pass although the node does not know them.
+    /// Returns the *owner watermarks* that are due, by owner. An owner watermark covers only the songs of one owner.
+    ///
+    /// It reports two things that the general watermark cannot. The first is songs beyond the first missing one. The second is *guests*,
+    /// the entries that play once within a loop: a node with an older queue does not know a guest, so its general watermark could pass the
+    /// guest although the node does not hold it.
     pub fn poll_owner_watermarks(
         &mut self,
         plan: &Plan,
@@ -130,17 +143,17 @@ impl Holdings {
         position: FrameIndex,
         frames: &dyn Frames,
     ) -> BTreeMap<NodeId, TrackId> {
-        let mut lacking = BTreeSet::new();
+        let mut incomplete_owners = BTreeSet::new();
         let mut watermarks = BTreeMap::new();
         if self.notify_at.is_some_and(|at| peers.now < at) {
             return watermarks;
         }
         self.notify_at = Some(peers.now + peers.roster.hello_every());
         for (entry, is_held) in holdings(plan, peers.me, position, frames) {
-            let adds_something = !lacking.is_empty() || plan.queue().is_guest(entry);
+            let is_needed = !incomplete_owners.is_empty() || plan.queue().is_guest(entry);
             if !is_held {
-                lacking.insert(entry.owner);
-            } else if adds_something && !lacking.contains(&entry.owner) {
+                incomplete_owners.insert(entry.owner);
+            } else if is_needed && !incomplete_owners.contains(&entry.owner) {
                 watermarks.insert(entry.owner, entry.encoding);
             }
         }
@@ -152,9 +165,10 @@ impl Holdings {
         let order = plan.holdings_order();
         let now = peers.now;
         let is_own = |entry: &Entry| entry.owner == peers.me;
-        if peers.roster.is_learning(now)
-            || self.safety.is_empty() && !order.iter().any(|entry| is_own(entry))
-        {
+        if peers.roster.is_learning(now) {
+            return Vec::new();
+        }
+        if self.safety.is_empty() && !order.iter().any(|entry| is_own(entry)) {
             return Vec::new();
         }
         let places: BTreeMap<TrackId, usize> =
@@ -162,39 +176,43 @@ impl Holdings {
         let has_guests = order
             .iter()
             .any(|entry| is_own(entry) && plan.queue().is_guest(entry));
-        let reached = |(node, peer): (NodeId, &Peer)| {
-            let named = peer
+        // The furthest place in `order` that a peer's watermarks reach. If this node owns a guest, only a watermark that names one of this
+        // node's entries counts, because any other may have skipped the guest.
+        let progress_of = |(node, peer): (NodeId, &Peer)| {
+            let watermarks = peer
                 .held_to
                 .into_iter()
                 .chain(self.owner_watermark(peer, peers));
-            let named = named.filter_map(|id| places.get(&id).copied());
-            let place = named
+            let place = watermarks
+                .filter_map(|id| places.get(&id).copied())
                 .filter(|place| !has_guests || is_own(order[*place]))
                 .max()?;
             (peers.is_present(node) && !peer.fell_silent).then_some((place, peer.addr.ip()))
         };
-        let mut reached: Vec<(usize, IpAddr)> = peers.roster.peers().filter_map(reached).collect();
+        let mut reached: Vec<(usize, IpAddr)> =
+            peers.roster.peers().filter_map(progress_of).collect();
         reached.sort_unstable();
         let before = std::mem::take(&mut self.safety);
         let own = order
             .iter()
             .enumerate()
             .filter(|(_, entry)| is_own(entry) && plan.is_to_come(entry.id, position));
-        let mut news = Vec::new();
+        let mut reports = Vec::new();
         for (place, entry) in own {
+            // The peers from `first` on hold this song. A song that is not whole has no holders.
             let first =
                 reached.partition_point(|(reached, _)| *reached < place || !entry.is_whole());
             let mut safety = before.get(&entry.encoding).copied().unwrap_or_default();
             if safety.update(reached.len() - first, now) {
                 let holders = reached[first..].iter().map(|(_, addr)| *addr).collect();
-                news.push(SafeSong {
+                reports.push(SafeSong {
                     entry: (*entry).clone(),
                     holders,
                 });
             }
             self.safety.insert(entry.encoding, safety);
         }
-        news
+        reports
     }
 
     /// The number of other nodes that hold all of one of this node's songs.
@@ -206,7 +224,7 @@ impl Holdings {
         safety.map_or(0, |safety| safety.holders)
     }
 
-    /// Discounts a leader that has fallen silent. Until the next count, it is assumed to have been a holder of every song.
+    /// Subtracts a leader that has fallen silent from every count. Until the next count, it is assumed to have held every song.
     pub fn handle_silent_leader(&mut self) {
         for safety in self.safety.values_mut() {
             safety.holders = safety.holders.saturating_sub(1);
@@ -215,8 +233,9 @@ impl Holdings {
 
     /// Whether `heir` holds every encoded song that is worth waiting for. False if no song is encoded.
     ///
-    /// A node with a long list always has a growing song, and no watermark passes that. Beyond it, the heir need not hold the songs of
-    /// other nodes that are still encoding, because those nodes will supply the next leader too.
+    /// A node with a long list is always encoding some song, and no watermark can pass a song that is still growing. The heir must hold
+    /// everything before the first such song. From there on, it need not hold the songs of other nodes that are still encoding, because
+    /// those nodes will supply the next leader too.
     pub fn holds_enough(&self, heir: NodeId, plan: &Plan, peers: Peers<'_>) -> bool {
         let Some(peer) = peers.roster.get(heir) else {
             return false;
@@ -229,7 +248,7 @@ impl Holdings {
             .map(|entry| entry.supplier())
             .filter(|node| *node != peers.me && !peers.has_dropped_out(*node))
             .collect();
-        let reachable = order.iter().take_while(|entry| !is_growing(entry)).count();
+        let finished = order.iter().take_while(|entry| !is_growing(entry)).count();
         let count_up_to = |watermark: Option<TrackId>| {
             let place = order
                 .iter()
@@ -239,15 +258,16 @@ impl Holdings {
         let held = count_up_to(peer.held_to);
         let own_held = count_up_to(self.owner_watermark(peer, peers));
         !order.is_empty()
-            && held >= reachable
+            && held >= finished
             && order.iter().enumerate().skip(held).all(|(place, entry)| {
+                let is_own_and_held = entry.owner == peers.me && place < own_held;
                 entry.is_encoded_by(heir)
-                    || entry.owner == peers.me && place < own_held
+                    || is_own_and_held
                     || still_encoding.contains(&entry.supplier())
             })
     }
 
-    /// The watermark that `peer` has sent for this node's songs, unless it has expired.
+    /// The owner watermark that `peer` has sent to this node, unless it has expired.
     fn owner_watermark(&self, peer: &Peer, peers: Peers<'_>) -> Option<TrackId> {
         let (watermark, heard_at) = peer.own_held_to?;
         let fresh_for = 3 * peers.roster.hello_every().max(COUNT_EVERY * self.weight());
@@ -274,26 +294,28 @@ impl Safety {
     }
 }
 
-/// Whether this node holds the next [`ELIGIBLE_FRAMES`] frames, or all that there are.
+/// Whether this node holds the next [`ELIGIBLE_FRAMES`] frames, or all remaining frames if there are fewer.
 pub fn holds_next(plan: &Plan, position: FrameIndex, frames: &dyn Frames) -> bool {
     let ready = plan.ready_end(position, ELIGIBLE_FRAMES, frames);
     let mut held = ready.since(position);
     if held >= ELIGIBLE_FRAMES || plan.timeline.closed_end().is_none_or(|end| ready < end) {
         return held >= ELIGIBLE_FRAMES;
     }
+    // This node holds the timeline to its end, so continue with the entries that will be scheduled next.
     let queue = plan.queue();
-    let cued = |id: EntryId| {
+    let start_frame = |id: EntryId| {
         queue
             .cued()
             .filter(|(cued, _)| *cued == id)
             .map_or(0, |(_, frame)| frame)
     };
     for entry in queue.playable().chain(queue.playable_fallback()) {
-        // Do not wait for an unencoded pick: its owner may be waiting to leave, and any successor can adopt it.
+        // Do not wait for a pick that is not encoded yet. Its owner may be waiting to leave, and any successor can look the song up and
+        // adopt it.
         if entry.is_pick() && entry.packets.is_none() {
             return true;
         }
-        let from = cued(entry.id);
+        let from = start_frame(entry.id);
         let more = frames.held_from(entry.encoding, from);
         held += more;
         if held >= ELIGIBLE_FRAMES || entry.frames().is_none_or(|frames| from + more < frames) {
@@ -303,20 +325,21 @@ pub fn holds_next(plan: &Plan, position: FrameIndex, frames: &dyn Frames) -> boo
     queue.state().adding.is_empty()
 }
 
-/// The encoded entries in order, each with whether this node holds all that is still to be played of it.
+/// The encoded entries in watermark order. The flag is true if this node holds all of the entry that is still to be played.
 fn holdings<'a>(
     plan: &'a Plan,
     me: NodeId,
     position: FrameIndex,
     frames: &'a dyn Frames,
 ) -> impl Iterator<Item = (&'a SharedEntry, bool)> {
-    let mut to_play: BTreeMap<Asset, u64> = BTreeMap::new();
-    for (asset, k) in plan
+    // The first packet that the timeline still needs of each asset.
+    let mut first_needed: BTreeMap<Asset, u64> = BTreeMap::new();
+    for (asset, packet) in plan
         .timeline
         .spans_from(position)
         .filter_map(|span| span.packet_at(position))
     {
-        to_play.entry(asset).or_insert(k);
+        first_needed.entry(asset).or_insert(packet);
     }
     plan.holdings_order().into_iter().map(move |entry| {
         let is_held = |(asset, length): (Asset, Option<u64>), first: u64| {
@@ -325,14 +348,14 @@ fn holdings<'a>(
             })
         };
         let audio = Asset::Audio(entry.encoding);
-        let is_whole = match to_play.get(&audio) {
+        let holds_rest = match first_needed.get(&audio) {
             _ if plan.queue().is_upcoming(entry.id) => {
                 entry.assets().all(|asset| is_held(asset, 0))
             }
             Some(first) => is_held((audio, entry.frames()), *first),
             None => true,
         };
-        (entry, is_whole)
+        (entry, holds_rest)
     })
 }
 
