@@ -120,7 +120,7 @@ impl Airing {
             self.ended_since = None;
         } else if history
             .ended
-            .is_some_and(|ending| self.is_obsolete(node, broadcast, ending, now))
+            .is_some_and(|ending| self.is_obsolete(node, broadcast, ending, context))
             && node.handle_stop(EndReason::Stopped, now)
         {
             return None;
@@ -209,14 +209,28 @@ impl Airing {
             && endings::is_untouched(node)
     }
 
-    fn is_obsolete(&self, node: &Node, broadcast: Broadcast, ending: Ending, now: Instant) -> bool {
+    fn is_obsolete(
+        &self,
+        node: &Node,
+        broadcast: Broadcast,
+        ending: Ending,
+        context: Context,
+    ) -> bool {
+        let Context { time_ms, now, .. } = context;
+        let began_ms =
+            time_ms.map(|time_ms| time_ms.saturating_sub(now.since(self.since).as_millis() as u64));
+        let ended = ending.side.and_then(|side| side.command);
+        // An end that came after the resume was not missed by the stored state. It comes from another side, so the rooms decide.
+        let has_ended_later = ended
+            .zip(began_ms)
+            .is_some_and(|(ended, began_ms)| ended.at_ms > began_ms);
         let has_outlived = self
             .origin
             .is_some_and(|origin| endings::outlives(&origin, ending));
         let running = Running {
             broadcast,
             side: self.side(node, COUNTS_AGAINST_STOP),
-            is_fresh: self.is_fresh(node, now),
+            is_fresh: self.is_fresh(node, now) && !has_ended_later,
         };
         !has_outlived && endings::is_obsolete(node, running, ending)
     }

@@ -243,6 +243,17 @@ fn old_stop_of_a_stray_room_does_not_silence_the_building() {
 }
 
 #[test]
+fn stop_of_a_stray_room_does_not_silence_a_building_that_has_just_resumed() {
+    let mut building = Building::new();
+    building.cut_off();
+    building.reboot_building();
+    building.world.run(20.0);
+    building.stop(STRAY);
+    building.heal();
+    assert!(building.common_song(&[0, 1, STRAY]).is_some());
+}
+
+#[test]
 fn stop_of_the_building_ends_the_music_of_a_stray_room() {
     for is_rebooted in [false, true] {
         let mut building = Building::new();
