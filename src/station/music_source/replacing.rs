@@ -4,6 +4,8 @@
 //! station stays on air meanwhile. The commands' numbers derive from the request's, so two nodes with the same request replace the queue
 //! only once.
 
+use std::collections::BTreeSet;
+
 use super::batches::{Addition, Batches};
 use lanradio_core::engine::Engine;
 use lanradio_core::station::Node;
@@ -77,7 +79,7 @@ impl Replacing {
         if matches!(self.stage, Stage::Adding) {
             let mut old = Vec::new();
             if !has_replaced(self.number, engine.node().plan().queue()) {
-                old = older_than(songs, engine.node().plan().queue());
+                old = older_than(songs, engine.node());
                 for song in &old {
                     engine.withdraw_song(*song);
                 }
@@ -106,15 +108,17 @@ impl Command {
     }
 }
 
-/// The songs that were added before `songs`. That includes the one that has just been skipped, which a loop would bring back. There may be
-/// many if the node has joined the station only for this request.
-fn older_than(songs: &[EntryId], queue: &Queue) -> Vec<EntryId> {
+/// The songs that are still to come or have just been skipped, and were added before `songs`. There may be many if the node has joined the
+/// station only for this request.
+fn older_than(songs: &[EntryId], node: &Node) -> Vec<EntryId> {
+    let plan = node.plan();
+    let queue = plan.queue();
     let first = songs.iter().find_map(|song| queue.get(*song));
     let added = first.map_or(0, |first| first.added);
     let is_old = |entry: &&SharedEntry| entry.added < added && entry.turn != Turn::Fallback;
-    queue
-        .entries()
-        .filter(is_old)
-        .map(|entry| entry.id)
-        .collect()
+    // A paused song is no longer scheduled once it has been skipped, but a loop would bring it back.
+    let skipped = queue.passed().find(is_old);
+    let coming = plan.scheduled(node.play_position()).chain(queue.upcoming());
+    let old = coming.filter(is_old).chain(skipped);
+    Vec::from_iter(old.map(|entry| entry.id).collect::<BTreeSet<_>>())
 }
