@@ -9,16 +9,17 @@ cd "$(dirname "$0")/.."
 test=(env CARGO_PROFILE_RELEASE_DEBUG_ASSERTIONS=true PROPTEST_RNG_SEED="$RANDOM"
     cargo test --workspace --locked --release --target-dir "${CARGO_TARGET_DIR:-target}/soak")
 
-new_seeds() { # simulates until a seed fails or the time is up, starting where no earlier soak has been
+new_seeds() { # TARGET TEST: simulates until a seed fails or the time is up, starting where no earlier soak has been
     local status=0
     LANRADIO_SEED=${LANRADIO_SEED:-$(date +%s)000} timeout "${SOAK_MINUTES:-10}m" \
-        "${test[@]}" --test sim -- --ignored --exact seeds::until_stopped --nocapture || status=$?
+        "${test[@]}" "$1" -- --ignored --exact "$2" --nocapture || status=$?
     [ "$status" = 124 ]
 }
 
 step env LANRADIO_SOAK=1 "${test[@]}" --no-fail-fast
 step "${test[@]}" --no-fail-fast --test files --test live soak:: -- --ignored
-step new_seeds
+step new_seeds --test=sim seeds::until_stopped
+LANRADIO_SOAK=1 step new_seeds --lib runtime::tests::simulation::until_stopped
 step lan_tests soak
 step cargo bench --locked --bench figures -- queue
 finish

@@ -17,6 +17,8 @@ mod site_library;
 mod song_cache;
 mod status;
 mod storage;
+mod timetable;
+mod tuning;
 mod uploads;
 mod world;
 

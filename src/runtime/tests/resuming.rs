@@ -218,6 +218,22 @@ fn resident_that_has_resumed_alone_joins_a_station_that_has_played_on() {
 }
 
 #[test]
+fn latecomer_with_an_older_state_joins() {
+    let mut cafe = Cafe::new();
+    cafe.world.kill(cafe.rooms[1]);
+    cafe.change(|id| Change::Play(id("c")));
+    cafe.world.run(2.0);
+    cafe.cut_power();
+    let rooms = [0, 1].map(|room| {
+        let room = cafe.boot(room);
+        cafe.world.run(8.0);
+        room
+    });
+    assert_eq!(rooms.map(|room| cafe.world[room].songs()), [["c"], ["c"]]);
+    assert!(cafe.world[rooms[1]].events("restored").is_empty());
+}
+
+#[test]
 fn latecomer_with_a_newer_state_joins_and_brings_its_edits() {
     let mut cafe = Cafe::new();
     cafe.world.kill(cafe.rooms[1]);

@@ -80,7 +80,7 @@ fn wait_track(node: &Process, title: &str) {
 }
 
 #[test]
-fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
+fn music_replaces_a_paused_queue_and_pauses_at_the_end_of_its_span() {
     let studio = studio();
     let hall = main_room(&studio, "--resident");
     let bar = start(&studio, "bar", "listen --output null");
@@ -93,21 +93,11 @@ fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
     wait_until("the end of the old queue", || {
         titles(&json(&studio, "/api/v1/queue")) == ["alto", "bass"]
     });
-    // Without an id, a skip this early may still mean the previous song.
-    let song = json(&studio, "/api/v1/queue")["songs"][0]["id"].take();
-    post(&studio, "next", &json!({ "song": song }));
-    wait_track(&bar, "bass");
-
-    // A node that starts now, and the turns of the other nodes, leave the skip alone.
-    let porch = start(&studio, "porch", "listen --output null");
-    sleep(Duration::from_secs(10));
     let queue = json(&studio, "/api/v1/queue");
     assert_eq!(
         (titles(&queue), &queue["repeat"]),
         (vec!["alto", "bass"], &json!("all"))
     );
-    assert_eq!(bar.events_named("track").last().unwrap()["title"], "bass");
-    assert!(porch.events_named("scheduled").is_empty());
 
     end_soon(&studio, &id, rule);
     let end = hall.wait_event_that("scheduled", |event| event["edge"] == "end");
@@ -115,7 +105,7 @@ fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
     wait_until("the pause", || {
         json(&studio, "/api/v1/queue")["paused"] == true
     });
-    assert!([hall, bar, office, porch].iter().all(Process::is_running));
+    assert!([hall, bar, office].iter().all(Process::is_running));
 }
 
 #[test]

@@ -107,30 +107,6 @@ fn paused_named_station_stays_paused_with_a_passphrase_and_without_multicast() {
 }
 
 #[test]
-fn stop_leaves_nothing_even_on_a_resident_that_was_down() {
-    let building = Building::new(2, 1, SONG_S);
-    let [present, absent] = [1, 2].map(|host| building.boot(host));
-    let sender = building.send(&["--loop"]);
-    building.wait_stored(&[1, 2], 1);
-    absent.kill();
-    building.command("stop");
-    sender.wait_for_code(0);
-    present.wait_event("off_air");
-    present.signal(Signal::SIGTERM);
-    present.wait_for_code(0);
-
-    let present = building.boot(1);
-    present.wait_joined();
-    let absent = building.boot(2);
-    absent.assert_silent();
-    cut_power([&*present, &absent]);
-    assert_eq!(
-        [1, 2].map(|host| building.files(host, "queues").len()),
-        [0, 0]
-    );
-}
-
-#[test]
 fn rebooted_services_continue_their_edited_loop_where_it_was() {
     let building = Building::new(1, 3, SONG_S);
     let service = || building.send(&["--resident", "--loop"]);
@@ -160,26 +136,6 @@ fn rebooted_services_continue_their_edited_loop_where_it_was() {
 }
 
 #[test]
-fn latecomer_with_an_older_state_joins() {
-    let building = Building::new(2, 3, SONG_S);
-    let [fresh, stale] = [1, 2].map(|host| building.boot(host));
-    let sender = building.send(&["--loop"]);
-    building.wait_stored(&[1, 2], 3);
-    stale.kill();
-    building.edit(&[1], "play 3");
-    wait_until("the third song", || {
-        fresh.heard().contains(&(2 * SONG_S + 1))
-    });
-    cut_power([&*fresh, &sender]);
-
-    let fresh = building.boot(1);
-    assert_eq!(fresh.wait_heard(1)[0] / SONG_S, 2);
-    let stale = building.boot(2);
-    assert_eq!(stale.wait_heard(1)[0] / SONG_S, 2);
-    assert_eq!(stale.events_named("restored").len(), 0);
-}
-
-#[test]
 fn rooms_that_start_before_their_switch_unite_on_the_newest_state_without_multicast() {
     let building = Building::new(2, 3, SONG_S);
     for host in &building.lan.hosts {
@@ -206,28 +162,6 @@ fn rooms_that_start_before_their_switch_unite_on_the_newest_state_without_multic
     let station = &fresh.wait_event("on_air")["station"];
     stale.wait_event_that("on_air", |event| event["station"] == *station);
     assert_eq!(fresh.events_named("off_air").len(), 0);
-}
-
-#[test]
-fn room_that_is_turned_off_and_on_continues_but_one_that_has_moved_does_not() {
-    let building = Building::new(1, 1, SONG_S);
-    let boot = || building.listen(1, &["--resident", "--name", "hall"]);
-    let (room, sender) = (boot(), building.send(&["--loop"]));
-    building.wait_stored(&[1], 1);
-    sender.kill();
-    room.wait_event("took_over");
-    room.wait_heard(2);
-    building.command("tune hall off");
-    room.wait_event("tuned");
-    building.command("tune hall -");
-    room.wait_event("restored");
-    let before = room.heard().len();
-    room.wait_heard(before + 2);
-
-    building.command("tune hall Bar");
-    room.signal(Signal::SIGTERM);
-    room.wait_for_code(0);
-    boot().assert_silent();
 }
 
 fn wait_restored(nodes: &[&Process]) -> serde_json::Value {

@@ -201,6 +201,8 @@ impl Building {
         self.world.kill(laptop);
         self.wait(3.0);
         side.model.music = Music::Playing;
+        side.model.stopped_at = None;
+        side.model.resumed_at = None;
     }
 
     /// Somebody uses one of the side's rooms for something.
@@ -286,7 +288,15 @@ impl Building {
 
     pub(super) fn stop(&mut self, side: &mut Side) -> Result<(), Violation> {
         side.model.music = Music::Off;
-        self.command(side, Rule::Music, |_| Stop)
+        side.model.stopped_at = Some(self.world.now);
+        self.note(format!("the music on network {} is stopped", side.network));
+        // Only the leader accepts it.
+        let mut processes = self.processes(side).into_iter();
+        if !processes.any(|process| self.world.ask(process, Stop).is_ok()) {
+            return violated(Rule::Music, "no room leads the station".into());
+        }
+        self.wait(SETTLES_S);
+        Ok(())
     }
 
     /// Makes a request at a room. Its refusal violates `rule`.
@@ -308,6 +318,7 @@ impl Building {
 
     fn change(&mut self, side: &mut Side, change: Change, music: Music) -> Result<(), Violation> {
         side.model.music = music;
+        side.model.resumed_at = None;
         self.command(side, Rule::Music, |number| ChangeQueue { number, change })
     }
 

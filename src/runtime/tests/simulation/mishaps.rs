@@ -95,7 +95,10 @@ impl Building {
         for _ in 0..self.choose(&[3, 6, 9]) {
             let side = &mut sides[self.choose(&[0, 1])];
             match self.choose(&[0, 1, 2, 3, 4, 5]) {
-                0 => self.reboot(side, &side.rooms.clone()),
+                0 => {
+                    side.model.resumed_at = Some(self.world.now);
+                    self.reboot(side, &side.rooms);
+                }
                 1 => {
                     let room = self.choose(&side.rooms);
                     self.reboot(side, &[room]);
@@ -124,7 +127,8 @@ impl Building {
         whole.rooms.extend(&stray.rooms);
         whole.model.merge(stray.model.clone());
         let observer = self.rooms[main.rooms[0]].process;
-        let before = (main.model.music != Music::Off).then(|| self.position(observer));
+        let is_open = main.model.may_follow_stop(&stray.model, self.world.now);
+        let before = (main.model.music != Music::Off && !is_open).then(|| self.position(observer));
         let met_at = self.world.now;
         self.connect(&whole);
         self.wait(UNITES_WITHIN_S);
@@ -144,6 +148,10 @@ impl Building {
             self.check_alarm_after_meeting(side, &whole, met_at)?;
         }
         self.end_alarm(&mut whole)?;
+        if is_open && self.observe_music(&whole, Rule::Music)? == Music::Off {
+            self.note("the building has followed the stop");
+            whole.model.music = Music::Off;
+        }
         self.check_music(&whole, Rule::Music)?;
         Ok(whole)
     }
@@ -167,6 +175,7 @@ impl Building {
         if self.choose(&[false, true]) {
             order = self.shuffled(&order);
         }
+        whole.model.resumed_at = Some(self.world.now);
         // All boxes are up within two minutes, so none holds an alarm back.
         for room in order {
             self.boot(room, whole);
@@ -322,9 +331,10 @@ impl Building {
     /// Every room has the true time, to within the error of the hardware clocks, and names `source`.
     fn check_time(&mut self, whole: &Side, source: Source) -> Result<(), Violation> {
         for process in self.processes(whole) {
+            let asked_at = self.world.now;
             let situation = self.ask(process, Rule::Clocks, GetSituation)?;
             let error_ms =
-                (situation.now.as_millisecond() - true_time(self.world.now).as_millisecond()).abs();
+                (situation.now.as_millisecond() - true_time(asked_at).as_millisecond()).abs();
             if situation.source != source || error_ms > 500 {
                 return violated(
                     Rule::Clocks,

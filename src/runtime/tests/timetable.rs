@@ -1,0 +1,44 @@
+//! Scheduled music.
+
+use jiff::tz::TimeZone;
+
+use super::{World, flags, looped};
+use crate::timetable::request::EditTimetable;
+use lanradio_timetable::{Action, Edit, Rule};
+use lanradio_wire::command::Change;
+
+#[test]
+fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
+    let mut world = World::with(&["old", "alto", "bass"]);
+    let hall = world.listen("hall", &flags());
+    let bar = world.listen("bar", &flags());
+    world.offer(hall, &["alto", "bass"]);
+    world.send("office", &["old"], &looped());
+    world.run(5.0);
+    world.change(hall, Change::Pause);
+
+    // The world begins at 06:16:40.
+    let action = Action::Play {
+        music: "Album".into(),
+        shuffle: false,
+    };
+    let edit = Box::new(Edit::AddRules {
+        rules: vec![Rule::new("06:00-06:18".parse().unwrap(), action)],
+        replaces: false,
+        zone: Some(TimeZone::get("UTC").unwrap()),
+    });
+    world.ask(bar, EditTimetable { number: 1, edit }).unwrap();
+    world.run(10.0);
+    assert_eq!(world.titles(bar), ["alto*", "bass"]);
+
+    // A node that starts now, and the turns of the other nodes, leave a skip alone.
+    world.change(bar, Change::Next(None));
+    let porch = world.listen("porch", &flags());
+    world.run(50.0);
+    assert_eq!(world[bar].songs(), ["old", "alto", "bass"]);
+    assert!(world[porch].events("scheduled").is_empty());
+    assert_eq!(world.queue(bar)["paused"], false);
+
+    world.run(20.0);
+    assert_eq!(world.queue(bar)["paused"], true);
+}
