@@ -60,11 +60,20 @@ impl Client<'_> {
         })
     }
 
-    /// Tries each node in turn. The one that answers moves to the front.
+    /// Asks the nodes that earlier requests have found, and searches again if none of them answers.
     fn send_to_site<R>(&mut self, request: &Request) -> Result<Response<R>, ClientError> {
-        if self.nodes.is_empty() {
-            self.nodes = find_nodes(self.session);
+        if !self.nodes.is_empty() {
+            let result = self.send_to_known(request);
+            if !self.nodes.is_empty() {
+                return result;
+            }
         }
+        self.nodes = find_nodes(self.session);
+        self.send_to_known(request)
+    }
+
+    /// Tries each node in turn. The one that answers moves to the front, and the list is cleared if none does.
+    fn send_to_known<R>(&mut self, request: &Request) -> Result<Response<R>, ClientError> {
         let mut failure = self.no_node();
         for at in 0..self.nodes.len() {
             let addr = self.nodes[at];
@@ -84,7 +93,6 @@ impl Client<'_> {
                 ))),
             };
         }
-        // The next request searches again.
         self.nodes.clear();
         Err(failure)
     }

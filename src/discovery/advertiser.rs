@@ -58,10 +58,11 @@ impl Advertiser {
         site: &Site,
     ) {
         let now = session.now();
-        if node.followed_term().is_none() {
-            let heard = site.neighbours().filter(|node| node.is_heard_on_group(now));
-            session.search.hosts.waiting_with = heard.map(|node| node.addr.ip()).collect();
-        }
+        let is_waiting = node.followed_term().is_none();
+        let heard = site
+            .neighbours()
+            .filter(|other| is_waiting && other.is_heard_on_group(now));
+        session.search.hosts.waiting_with = heard.map(|other| other.addr.ip()).collect();
         session.search.handle_tick(now);
         session.flush_search();
         if let Some((listed, _)) = &self.listed {

@@ -5,7 +5,7 @@
 
 mod fetchers;
 mod hosts;
-mod offers;
+mod mdns;
 mod servers;
 
 use std::sync::Arc;
@@ -47,7 +47,7 @@ pub(crate) struct Driver<'a> {
     published: Option<u64>,
     fetchers: fetchers::Fetchers,
     hosts: hosts::Hosts,
-    offers: offers::Offers,
+    advertisement: mdns::Advertisement,
     relays: Relays,
     keys: Option<Keys>,
 }
@@ -93,7 +93,7 @@ impl<'a> Driver<'a> {
             published: None,
             fetchers: fetchers::Fetchers::default(),
             hosts: hosts::Hosts::default(),
-            offers: offers::Offers::default(),
+            advertisement: mdns::Advertisement::default(),
             relays: Relays::new(servers.event_loop.clone(), servers.handle.node.clone()),
             keys: None,
             servers,
@@ -120,7 +120,9 @@ impl<'a> Driver<'a> {
     pub(crate) fn run(mut self) -> Result<(), AppError> {
         self.begin();
         loop {
-            self.services.complete_move(self.is_asked_to_stop())?;
+            if let Err(error) = self.services.complete_move(self.is_asked_to_stop()) {
+                return self.finish().and(Err(error));
+            }
             self.flush();
             if self.services.participant.is_done() {
                 return self.finish();
@@ -269,7 +271,7 @@ impl<'a> Driver<'a> {
         let participant = &mut self.services.participant;
         let node = participant.member.engine.node();
         session.tick(self.console);
-        self.offers
+        self.advertisement
             .handle_tick(session, &self.servers, node, self.console);
         let members = node.roster().peers().map(|(_, peer)| peer.addr.ip());
         session.update_hosts(members.collect(), self.console);

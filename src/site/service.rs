@@ -8,7 +8,7 @@ use super::backup;
 use super::edits::{Edits, NO_TICKET};
 use super::report::Report;
 use super::request::SiteCall;
-use crate::api::access::Role;
+use crate::api::access::Caller;
 use crate::api::remotes::Control;
 use crate::api::request::{Call, Done, PreparedResponse, Reply};
 use crate::api::role::Me;
@@ -30,6 +30,8 @@ pub(crate) enum Output {
     Respond(PreparedResponse),
     /// Respond with the site's report, to which the other services contribute.
     Report(Reply<Report>),
+    /// Respond with this client's role, which depends on the station's members.
+    Role(Caller, Reply<Me>),
     /// No speaker is called `old` any more. `new` addresses those that were.
     Renamed {
         old: String,
@@ -93,11 +95,11 @@ impl SiteService {
         }
     }
 
-    /// Handles the request of a client with this role.
+    /// Handles the request of `caller`.
     pub(crate) fn handle_call(
         &mut self,
         call: SiteCall,
-        role: Role,
+        caller: Caller,
         site: &mut Site,
         now: Instant,
     ) {
@@ -108,10 +110,7 @@ impl SiteService {
                 self.handle_edit(request.number, request.edit, reply, site, now);
             }
             SiteCall::GetSaved(call) => call.respond(|_| Ok(site.saved())),
-            SiteCall::GetRole(call) => call.reply.send(Ok(Me {
-                role,
-                wish_limit: site.guests().wish_limit,
-            })),
+            SiteCall::GetRole(call) => self.outputs.push_back(Output::Role(caller, call.reply)),
         }
     }
 

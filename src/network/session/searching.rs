@@ -129,7 +129,7 @@ impl Session {
             peers,
             remembered: remembered.unwrap_or_default(),
             members,
-            waiting_with: BTreeSet::new(),
+            waiting_with: std::mem::take(&mut self.search.hosts.waiting_with),
         };
     }
 

@@ -103,7 +103,7 @@ impl<P: Platform> Services<P> {
     }
 
     /// The role of an authorised request's client.
-    fn role(&self, caller: Caller) -> Role {
+    pub(super) fn role(&self, caller: Caller) -> Role {
         let is_neighbour = || self.session.system.is_neighbour(caller.addr.ip());
         self.participant
             .member
@@ -138,10 +138,9 @@ impl<P: Platform> Services<P> {
     }
 
     fn handle_site_call(&mut self, call: SiteCall, caller: Caller) {
-        let role = self.role(caller);
         let now = self.now();
         self.site_service
-            .handle_call(call, role, &mut self.site, now);
+            .handle_call(call, caller, &mut self.site, now);
     }
 
     fn handle_forward_call(&mut self, call: ForwardCall) {

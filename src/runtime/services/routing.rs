@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::{Output, Purpose, Services};
 use crate::announce::service::{self as announce, AnnounceService};
+use crate::api::role::Me;
 use crate::library::link as library;
 use crate::network::session::Platform;
 use crate::notice::Notice;
@@ -204,6 +205,10 @@ impl<P: Platform> Services<P> {
                 self.update_activity();
                 reply.send(Ok(self.site_report()));
             }
+            site_service::Output::Role(caller, reply) => reply.send(Ok(Me {
+                role: self.role(caller),
+                wish_limit: self.site.guests().wish_limit,
+            })),
             site_service::Output::Renamed { old, new } => {
                 self.with_timetable(|timetable, cx| timetable.handle_renamed(old, new, cx))
             }

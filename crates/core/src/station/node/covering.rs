@@ -32,7 +32,7 @@ pub(super) const COVERERS: usize = 3;
 /// A frame counts as missing once it is this late by the leader's schedule.
 pub(super) const GUARD: Duration = Duration::from_millis(4);
 /// A node sends no covers for this long after it grants a vote, because they would collide with the winner's first frames.
-pub(super) const WINNER_SPEAKS_WITHIN: Duration = Duration::from_millis(20);
+pub(super) const COVER_HOLD_OFF: Duration = Duration::from_millis(20);
 
 impl Node {
     /// Runs a follower's timers. Returns the next deadline.

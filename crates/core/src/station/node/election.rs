@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
-use super::covering::WINNER_SPEAKS_WITHIN;
+use super::covering::COVER_HOLD_OFF;
 use super::follower::CoverState;
 use super::leader::Lease;
 use super::roles::Role;
@@ -100,7 +100,7 @@ impl Node {
                 {
                     following.election.handle_granted(request, view.rank, now);
                     if request.round != Round::PreVote {
-                        following.covers_from = now + WINNER_SPEAKS_WITHIN;
+                        following.covers_from = now + COVER_HOLD_OFF;
                     }
                 }
                 self.send_control(Some(from), Message::Reply(response));

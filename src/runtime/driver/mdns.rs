@@ -1,4 +1,4 @@
-//! The services that this node offers to phones by mDNS.
+//! mDNS advertisement of this node's services, so that phones can find them.
 
 use std::net::IpAddr;
 
@@ -11,15 +11,20 @@ use lanradio_core::station::Node;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::mdns::Service;
 
-/// The mDNS responder of this node.
+/// This node's mDNS advertisement.
 #[derive(Default)]
-pub(super) struct Offers {
-    /// The responder, with the interface index and address that it was started on. The inner `None` means that it failed to start.
-    responder: Option<((u32, IpAddr), Option<Responder>)>,
+pub(super) struct Advertisement(Option<Binding>);
+
+/// A responder, and where it was started.
+struct Binding {
+    interface_index: u32,
+    address: IpAddr,
+    /// `None` if it failed to start. It is started again when the interface or the address changes.
+    responder: Option<Responder>,
 }
 
-impl Offers {
-    /// Advertises this node's services by mDNS. Call it once a second.
+impl Advertisement {
+    /// Advertises the current services on the current interface. Call it once a second.
     pub(super) fn handle_tick(
         &mut self,
         session: &Session,
@@ -27,29 +32,29 @@ impl Offers {
         node: &Node,
         console: &mut dyn Console,
     ) {
-        if !servers.has_remote_controls() || session.system.sockets.interface().loopback {
-            self.responder = None;
-            return;
-        }
         let interface = session.system.sockets.interface();
         let address = session.system.sockets.local_addr().ip();
-        let here = (interface.index, address);
-        let (instance, services) = services(session, servers, node);
-        self.responder.take_if(|(at, _)| *at != here);
-        let (_, responder) = self.responder.get_or_insert_with(|| {
-            let report = |error| {
+        if !servers.has_remote_controls() || interface.loopback {
+            self.0 = None;
+            return;
+        }
+        self.0
+            .take_if(|old| old.interface_index != interface.index || old.address != address);
+        let binding = self.0.get_or_insert_with(|| {
+            let started = Responder::start(&servers.event_loop, interface, address);
+            if let Err(error) = &started {
                 console.detail(&format!(
                     "phones will not discover this computer automatically: {error}"
-                ))
-            };
-            (
-                here,
-                Responder::start(&servers.event_loop, interface, address)
-                    .map_err(report)
-                    .ok(),
-            )
+                ));
+            }
+            Binding {
+                interface_index: interface.index,
+                address,
+                responder: started.ok(),
+            }
         });
-        if let Some(responder) = responder {
+        if let Some(responder) = &mut binding.responder {
+            let (instance, services) = services(session, servers, node);
             responder.offer(instance, services);
         }
     }
@@ -57,7 +62,7 @@ impl Offers {
 
 /// The name of this node's mDNS instance, and its services.
 fn services(session: &Session, servers: &Servers, node: &Node) -> (String, Vec<Service>) {
-    let own = session.system.sockets.local_addr().ip();
+    let own_ip = session.system.sockets.local_addr().ip();
     let name = sanitize(station_name(session, node));
     let instance = format!(
         "{} on {}",
@@ -69,7 +74,7 @@ fn services(session: &Session, servers: &Servers, node: &Node) -> (String, Vec<S
         None if node.config().standby => "standby",
         None => "listener",
     };
-    let about = vec![
+    let txt_records = vec![
         format!("station={name}"),
         format!("group={}", session.group),
         format!("version={}", crate::version::VERSION),
@@ -83,7 +88,7 @@ fn services(session: &Session, servers: &Servers, node: &Node) -> (String, Vec<S
         (
             "_lanradio._tcp.local",
             node.followed_term().map(|_| servers.api.local_addr()),
-            about,
+            txt_records,
         ),
         (
             "_mpd._tcp.local",
@@ -91,9 +96,9 @@ fn services(session: &Session, servers: &Servers, node: &Node) -> (String, Vec<S
             Vec::new(),
         ),
     ];
-    let reached = all.into_iter().filter_map(|(kind, at, text)| {
-        let port = port_for_others(at?, own);
+    let reachable = all.into_iter().filter_map(|(kind, addr, text)| {
+        let port = port_for_others(addr?, own_ip);
         (port != 0).then_some(Service { kind, port, text })
     });
-    (instance, reached.collect())
+    (instance, reachable.collect())
 }
