@@ -28,15 +28,15 @@ fuzz_target!(|input: &[u8]| {
 fn proposal(format: ProposalFormat, bytes: &[u8]) {
     let mut world = World::new(Part::Leader);
     for _ in 0..2 {
-        let before = world.subject.node.rejected().values().sum::<u64>();
-        let taken = world.subject.node.handle_proposal(format, bytes, world.now);
-        let after = world.subject.node.rejected().values().sum::<u64>();
+        let before = world.subject.node().rejected().values().sum::<u64>();
+        let taken = world.subject.handle_proposal(format, bytes, world.now);
+        let after = world.subject.node().rejected().values().sum::<u64>();
         assert_eq!(taken.is_err(), after > before, "refused and not counted");
         for _ in 0..10 {
             world.advance(20);
         }
     }
-    assert!(world.subject.node.plan().queue().len() <= MAX_ENTRIES);
+    assert!(world.subject.node().plan().queue().len() <= MAX_ENTRIES);
     // The lists of others are played to their ends, too, as far as anything of them comes.
     world.stand_still(40_000);
     for _ in 0..10 {

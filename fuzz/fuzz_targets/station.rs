@@ -189,8 +189,8 @@ impl World {
             quiet_since: start,
         };
         let leader = match part {
-            Part::Leader => &mut world.subject.node,
-            _ => &mut world.partner.node,
+            Part::Leader => &mut world.subject,
+            _ => &mut world.partner,
         };
         let id = EntryId(TRACK.0);
         leader.add_song(&NewSong {
@@ -249,14 +249,14 @@ impl World {
             10 => match bytes.byte()? % 3 {
                 0 => self.partner_lives = !self.partner_lives,
                 1 => self.subject.handle_contact(addr(1), STATION, self.now),
-                _ => self.subject.node.handle_frames(true, self.now),
+                _ => self.subject.handle_frames(true, self.now),
             },
             _ => {
                 let raw = bytes.some()?;
                 let digest = PlanDigest(u32::from_le_bytes([bytes.byte()?, 0, 0, 0]));
-                let _ = self.subject.node.handle_plan(digest, raw, self.now);
+                let _ = self.subject.handle_plan(digest, raw, self.now);
                 for format in [ProposalFormat::Current, ProposalFormat::Released] {
-                    let _ = self.subject.node.handle_proposal(format, raw, self.now);
+                    let _ = self.subject.handle_proposal(format, raw, self.now);
                 }
             }
         }
@@ -280,7 +280,7 @@ impl World {
     }
 
     fn term(&self) -> Term {
-        let known = self.subject.node.followed_term();
+        let known = self.subject.node().followed_term();
         known.unwrap_or(Term {
             counter: 1,
             leader: NodeId(1 << 32),
@@ -345,13 +345,13 @@ impl World {
     }
 
     fn forge_media(&mut self, bytes: &mut Bytes<'_>) -> Option<()> {
-        let next = self.subject.node.play_position().0;
+        let next = self.subject.node().play_position().0;
         let index = FrameIndex(bytes.near(next)? % LIMIT);
         let slot = Slot(bytes.near(index.0)?);
         let term = self.forged_term(bytes)?.short();
         let (flags, plan) = (Flags(bytes.byte()? & 15), bytes.byte()?);
         let plan = match plan {
-            0..128 => self.partner.node.plan().digest(),
+            0..128 => self.partner.node().plan().digest(),
             other => PlanDigest(u32::from(other)),
         };
         let numbering = Numbering::of(STATION);
@@ -441,7 +441,7 @@ impl World {
             2 => Message::Reply(VoteResponse {
                 station,
                 node,
-                candidate: self.subject.node.config().node,
+                candidate: self.subject.node().config().node,
                 attempt: u32::from(what),
                 round,
                 refusal: (what >= 128).then_some(Refusal::NewerPlan),
@@ -486,7 +486,7 @@ impl World {
                 self.partner.handle_timeout(self.now, &self.shelf);
                 self.take_partner_outputs();
             }
-            let before = (self.subject.node.state(), self.subject.node.term());
+            let before = (self.subject.node().state(), self.subject.node().term());
             self.subject.handle_timeout(self.now, &self.shelf);
             self.check_speech(before);
             self.take_outputs();
@@ -508,8 +508,8 @@ impl World {
                     self.subject_reads(channel(to), 1, &message.to_bytes());
                 }
                 Output::Fetch(Fetch::Plan { request, .. }) => {
-                    if let Some(plan) = self.subject.node.plan_bytes(request, now) {
-                        let _ = self.partner.node.handle_plan(request.digest, &plan, now);
+                    if let Some(plan) = self.subject.plan_bytes(request, now) {
+                        let _ = self.partner.handle_plan(request.digest, &plan, now);
                     }
                 }
                 _ => {}
@@ -520,13 +520,13 @@ impl World {
     /// A leader that is on air, and does not stand still, sends. (One that followed somebody goes on by that one's clock, and the forger
     /// may have been that one: it is not looked at any more.)
     fn check_speech(&mut self, before: (Option<State>, Option<Term>)) {
-        self.has_followed |= self.subject.node.state().is_none() && self.beat.is_some();
+        self.has_followed |= self.subject.node().state().is_none() && self.beat.is_some();
         if self.has_followed {
             return;
         }
         let playing = Some(State::Playing);
-        let goes_on = before.0 == playing && self.subject.node.state() == playing;
-        if !goes_on || before.1 != self.subject.node.term() {
+        let goes_on = before.0 == playing && self.subject.node().state() == playing;
+        if !goes_on || before.1 != self.subject.node().term() {
             self.quiet_since = self.quiet_since.max(self.now);
         }
         let quiet = self.now.since(self.quiet_since);
@@ -573,12 +573,12 @@ impl World {
                     }
                 }
                 Output::Fetch(Fetch::Plan { request, .. }) => {
-                    if let Some(plan) = self.partner.node.plan_bytes(request, now) {
-                        let _ = self.subject.node.handle_plan(request.digest, &plan, now);
+                    if let Some(plan) = self.partner.plan_bytes(request, now) {
+                        let _ = self.subject.handle_plan(request.digest, &plan, now);
                     }
                 }
                 Output::Fetch(Fetch::Frames { .. }) => {
-                    self.subject.node.handle_frames(false, now);
+                    self.subject.handle_frames(false, now);
                 }
                 _ => {}
             }
@@ -590,8 +590,8 @@ impl World {
         let multicast = self.sent.len() - unicast;
         assert!(unicast <= MAX_UNICAST_PER_SECOND, "{unicast} answers");
         assert!(multicast <= MAX_MULTICAST_PER_SECOND, "{multicast} to all");
-        assert!(self.subject.node.roster().len() <= MAX_NODES);
-        assert!(self.subject.node.roster().heirs().len() <= 8);
+        assert!(self.subject.node().roster().len() <= MAX_NODES);
+        assert!(self.subject.node().roster().heirs().len() <= 8);
     }
 
     /// No frame of a station is decided twice, or before an earlier one.
@@ -602,7 +602,7 @@ impl World {
         };
         let Some(station) = self
             .subject
-            .selector
+            .selector()
             .player()
             .map(|player| player.station())
         else {
@@ -622,7 +622,7 @@ impl World {
             (beat.plan, beat.number) = (name, beat.number + 1);
             self.hear(1, &Message::Heartbeat(Box::new(beat)));
         }
-        self.subject.node.handle_plan(name, plan, self.now).is_ok()
+        self.subject.handle_plan(name, plan, self.now).is_ok()
     }
 
     pub(crate) fn kill_partner(&mut self) {

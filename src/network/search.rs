@@ -48,7 +48,7 @@ const NODES_PER_SLOT: u64 = 3;
 /// The interval, in ticks, of the least urgent queries and announcements.
 const SLOW_TICKS: u64 = 5;
 
-/// What the node is doing, as far as it matters to the search. The driver derives it from the node on every turn.
+/// What the node is doing, as far as it matters to the search. The runtime derives it from the node on every turn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Activity {
     /// A short command, which answers nothing.

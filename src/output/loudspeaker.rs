@@ -15,10 +15,10 @@ use crate::output::room_memory::RoomMemory;
 use lanradio_core::playout::external_rtp::Output as ForeignDecision;
 use lanradio_core::playout::player::{Output as Decision, Player};
 use lanradio_core::playout::station_selector::StationSelector;
+use lanradio_core::site::Settings;
 use lanradio_sys::wait::Waker;
 use lanradio_timetable::alarm::Repeats;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::Channel;
 use lanradio_wire::site::clip::Sound;
 use lanradio_wire::time::{ClockMap, Instant};
 use lanradio_wire::{FrameIndex, TrackId};
@@ -156,8 +156,8 @@ impl Speaker for Loudspeaker {
         self.output.fill_timeout()
     }
 
-    fn set_channel(&mut self, channel: Channel) {
-        self.output.set_channel(channel);
+    fn set_room(&mut self, settings: &Settings) {
+        self.output.set_channel(settings.speaker.channel);
     }
 
     fn state(&self) -> SpeakerState {

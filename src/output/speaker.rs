@@ -8,10 +8,10 @@ use crate::error::AppError;
 use crate::notice::Notice;
 use lanradio_core::playout::station_selector::StationSelector;
 use lanradio_core::playout::{external_rtp, player};
+use lanradio_core::site::Settings;
 use lanradio_timetable::alarm::Repeats;
 use lanradio_wire::TrackId;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::Channel;
 use lanradio_wire::site::clip::Sound;
 use lanradio_wire::time::{ClockMap, Instant};
 
@@ -68,8 +68,8 @@ pub(crate) trait Speaker: ClipPlayer {
     fn poll_timeout(&self) -> Option<Instant>;
     /// Changes the volume, and stores it for the next run.
     fn set_volume(&mut self, volume: Volume);
-    /// Selects the channel that this speaker plays.
-    fn set_channel(&mut self, channel: Channel);
+    /// Applies the room's settings that shape the sound, such as its channel.
+    fn set_room(&mut self, settings: &Settings);
     /// Handles a change of the room's delay. A sound device jumps to the new time instead of drifting there.
     fn realign(&mut self);
     /// The counters and the device's state.

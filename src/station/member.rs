@@ -43,7 +43,7 @@ use lanradio_wire::presence::Ping;
 use lanradio_wire::room::Volume;
 use lanradio_wire::time::Instant;
 
-/// An action for the driver to perform.
+/// An action for the runtime to perform.
 #[derive(Debug)]
 pub(crate) enum Output {
     /// Send this RTP packet to the group.
@@ -92,7 +92,7 @@ pub(crate) enum Output {
     Tick,
 }
 
-/// This node's addresses and network state, as the driver last saw them.
+/// This node's addresses and network state, as the runtime last saw them.
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
     pub(crate) group: SocketAddr,

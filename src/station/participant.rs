@@ -1,13 +1,13 @@
 //! The state machine of a running command: its member, its sources of sound, and when it ends.
 //!
-//! It owns no socket, thread or clock, so tests run it in virtual time. One turn of its driver is:
+//! It owns no socket, thread or clock, so tests run it in virtual time. One turn of the runtime is:
 //!
 //! 1. [`Participant::handle_datagram`] for all that has arrived, and the other `handle_*` methods for all other input;
 //! 2. [`Participant::handle_timeout`];
 //! 3. [`Participant::poll_output`] until it returns `None`;
 //! 4. unless [`Participant::is_done`], sleep until [`Participant::poll_timeout`] or new input.
 //!
-//! If there was no input but datagrams, the driver tries [`Participant::handle_short_turn`] before it does the rest of 1 and 2.
+//! If there was no input but datagrams, the runtime tries [`Participant::handle_short_turn`] before it does the rest of 1 and 2.
 
 mod adding;
 mod bridging;
@@ -92,9 +92,9 @@ enum Phase {
 /// The state machine of a running command.
 pub(crate) struct Participant {
     pub(crate) member: Member,
-    /// The loudspeaker as the driver last saw it; `None` without one.
+    /// The loudspeaker as the runtime last saw it; `None` without one.
     pub(crate) speaker: Option<SpeakerState>,
-    /// Other nodes of its site are running, as the driver last saw it.
+    /// Other nodes of its site are running, as the runtime last saw it.
     pub(crate) has_site_peers: bool,
     role: Role,
     sources: Sources,
@@ -198,7 +198,7 @@ impl Participant {
     /// The fast path for a steady stream. Returns false if a full turn has to follow.
     pub(crate) fn handle_short_turn(&mut self, now: Instant) -> bool {
         self.now = now;
-        // The sources' threads do not wake the driver, so busy sources are polled with every frame.
+        // The sources' threads do not wake the runtime, so busy sources are polled with every frame.
         let are_sources_idle = self
             .sources
             .poll_timeout(now)
@@ -237,7 +237,7 @@ impl Participant {
         self.leave();
     }
 
-    /// Leaves the station in order to move to another one. The driver then calls [`Participant::restart`].
+    /// Leaves the station in order to move to another one. The runtime then calls [`Participant::restart`].
     pub(crate) fn handle_move(&mut self, now: Instant) {
         if matches!(self.phase, Phase::Running | Phase::StationEnded) {
             self.sources.music.handle_leave(&mut self.member);
@@ -267,7 +267,7 @@ impl Participant {
         matches!(self.phase, Phase::Done(Err(_)))
     }
 
-    /// The next action for the driver.
+    /// The next action for the runtime.
     pub(crate) fn poll_output(&mut self) -> Option<Output> {
         // Housekeeping comes after the frames, which have deadlines.
         self.next_output().or_else(|| {
@@ -295,7 +295,7 @@ impl Participant {
             .fold(self.next_tick, Instant::min)
     }
 
-    /// Whether a media packet must wake the driver, instead of waiting in its socket for the next turn.
+    /// Whether a media packet must wake the runtime, instead of waiting in its socket for the next turn.
     pub(crate) fn is_media_urgent(&self) -> bool {
         matches!(self.role, Role::Bridge(_)) || self.member.engine.is_media_urgent()
     }
@@ -316,7 +316,7 @@ impl Participant {
         matches!(self.role, Role::Listen { .. }) && self.member.engine.node().term().is_none()
     }
 
-    /// Whether the command has ended. The driver then calls [`Participant::handle_exit`].
+    /// Whether the command has ended. The runtime then calls [`Participant::handle_exit`].
     pub(crate) fn is_done(&self) -> bool {
         matches!(self.phase, Phase::Done(_))
     }
@@ -328,7 +328,7 @@ impl Participant {
         }
     }
 
-    /// Says goodbye, flushes the player and reports the final counters. The driver polls the outputs once more.
+    /// Says goodbye, flushes the player and reports the final counters. The runtime polls the outputs once more.
     pub(crate) fn handle_exit(&mut self, now: Instant) {
         self.now = now;
         let is_busy = matches!(self.phase, Phase::Done(Err(AppError::Busy(_))));

@@ -58,7 +58,7 @@ impl RoomSettings {
             .as_ref()
             .is_some_and(|before| before.speaker.delay_us != wanted.delay_us);
         if let Some(speaker) = speaker {
-            speaker.set_channel(wanted.channel);
+            speaker.set_room(settings);
             if has_new_volume {
                 speaker.set_volume(wanted.volume);
             }

@@ -100,11 +100,10 @@ fn proposal(frames: Option<u64>, title: &str, owner: u64) -> Proposal {
 /// A leader's plan as a released plan, a snapshot, a state and operations, and each of them cut off.
 pub(crate) fn plan_seeds() -> Vec<Vec<u8>> {
     let mut world = World::new(Part::Leader);
-    let before = world.subject.node.plan().queue().stamp();
+    let before = world.subject.node().plan().queue().stamp();
     let added = proposal(Some(100), "song", 1 << 32).to_bytes();
     let taken = world
         .subject
-        .node
         .handle_proposal(ProposalFormat::Current, &added, world.now);
     taken.expect("a proposal of its partner");
     world.advance(20);
@@ -114,10 +113,11 @@ pub(crate) fn plan_seeds() -> Vec<Vec<u8>> {
         Want::Since(before),
         Want::Released,
     ];
-    let node = &mut world.subject.node;
-    let digest = node.plan().digest();
+    let engine = &mut world.subject;
+    let digest = engine.node().plan().digest();
     let plans = wants.map(|want| {
-        node.plan_bytes(PlanRequest { digest, want }, world.now)
+        engine
+            .plan_bytes(PlanRequest { digest, want }, world.now)
             .expect("its own plan")
     });
     let cut_off = plans.each_ref().map(|plan| plan[..plan.len() / 4].to_vec());
@@ -171,7 +171,7 @@ fn node_corpus_reaches_every_part_and_every_doubt() {
         };
         let mut world = World::new(part);
         while world.step(&mut bytes) {}
-        said.extend(world.subject.node.rejected().keys());
+        said.extend(world.subject.node().rejected().keys());
     }
     for reason in [
         "confirm_stranger",
@@ -192,7 +192,7 @@ fn node_corpus_reaches_every_part_and_every_doubt() {
 fn http_corpus_reaches_submissions_plans_and_blocks_that_are_taken_and_that_are_not() {
     let is_taken = |format, bytes: &[u8]| {
         let mut world = World::new(Part::Leader);
-        let result = world.subject.node.handle_proposal(format, bytes, world.now);
+        let result = world.subject.handle_proposal(format, bytes, world.now);
         result.is_ok()
     };
     let mut said = BTreeSet::new();

@@ -19,7 +19,7 @@ use lanradio_wire::control::{Hello, Message};
 use lanradio_wire::directory::{Listing, Notice};
 use lanradio_wire::search::SearchMessage;
 
-/// The most queriers that are queued for the driver. The engine would not remember more.
+/// The most queriers that are queued for the runtime. The engine would not remember more.
 const MAX_ASKERS: usize = 16;
 
 /// The sources of [`Hosts`], and what the search has learnt for its callers.

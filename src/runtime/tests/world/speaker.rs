@@ -18,12 +18,12 @@ use crate::timetable::sounds::Packets;
 use crate::timetable::sounds::built_in::BuiltIn;
 use lanradio_core::playout::station_selector::StationSelector;
 use lanradio_core::playout::{external_rtp, player};
+use lanradio_core::site::Settings;
 use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::alarm::Repeats;
 use lanradio_timetable::sounds::Recording;
 use lanradio_wire::TrackId;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::Channel;
 use lanradio_wire::site::clip::Sound;
 use lanradio_wire::time::{ClockMap, Instant};
 
@@ -78,7 +78,7 @@ impl Speaker for RecordingSpeaker {
 
     fn set_volume(&mut self, _: Volume) {}
 
-    fn set_channel(&mut self, _: Channel) {}
+    fn set_room(&mut self, _: &Settings) {}
 
     fn realign(&mut self) {}
 
