@@ -7,6 +7,7 @@ pub(crate) mod backup;
 pub(crate) mod commands;
 pub(crate) mod edits;
 pub(crate) mod forwarder;
+mod introduction;
 pub mod report;
 pub mod request;
 pub(crate) mod routes;

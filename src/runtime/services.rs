@@ -148,6 +148,8 @@ impl<P: Platform> Services<P> {
     pub(crate) fn handle_timeout(&mut self) {
         self.receive_site_messages();
         let now = self.now();
+        let leader = room::leader_in_site(self.participant.member.engine.node());
+        self.site_service.handle_leader(leader, &mut self.site, now);
         self.site_service.handle_timeout(&mut self.site, now);
         self.flush_services();
 

@@ -3,9 +3,11 @@
 //! The replicated document itself is a [`Site`], which all services share.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
 
 use super::backup;
 use super::edits::{Edits, NO_TICKET};
+use super::introduction::Introduction;
 use super::report::Report;
 use super::request::SiteCall;
 use crate::api::access::Caller;
@@ -54,6 +56,8 @@ pub(crate) struct SiteService {
     online: BTreeMap<SpeakerId, String>,
     /// The site's revision at that time.
     online_revision: u64,
+    /// `None` unless the node follows a leader that takes part in a site.
+    introduction: Option<Introduction>,
     outputs: VecDeque<Output>,
 }
 
@@ -77,6 +81,7 @@ impl SiteService {
             merge: Merge::default(),
             online: BTreeMap::new(),
             online_revision: 0,
+            introduction: None,
             outputs: VecDeque::new(),
         };
         service.announce_guests(site, now);
@@ -158,6 +163,23 @@ impl SiteService {
     /// Notes a value that a merge has replaced.
     pub(crate) fn handle_replaced(&mut self, change: Replacement) {
         self.merge.push(change);
+    }
+
+    /// Makes sure that the site knows the leader at this address, which the node follows.
+    pub(crate) fn handle_leader(
+        &mut self,
+        leader: Option<SocketAddr>,
+        site: &mut Site,
+        now: Instant,
+    ) {
+        self.introduction
+            .take_if(|known| Some(known.leader) != leader);
+        if let Some(leader) = leader {
+            let introduction = self
+                .introduction
+                .get_or_insert_with(|| Introduction::new(leader, now));
+            introduction.handle_timeout(site, now);
+        }
     }
 
     /// Takes the results of the disk work, and handles the site's deadlines.

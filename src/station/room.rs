@@ -1,5 +1,7 @@
 //! This node as a room of its site: the settings that the site gives it, and what it tells the site about its station.
 
+use std::net::SocketAddr;
+
 use super::member::Member;
 use super::request::{ChangeVolume, PlanVolumes, StationCall};
 use crate::notice::Notice;
@@ -98,6 +100,12 @@ pub(crate) fn volume_edit(call: &StationCall, node: &Node, site: &Site) -> Optio
         }
         _ => None,
     }
+}
+
+/// The address of the leader that the node follows, unless that is of a release without sites, or behind a bridge.
+pub(crate) fn leader_in_site(node: &Node) -> Option<SocketAddr> {
+    let (id, addr) = node.leader()?;
+    (id.is_current() && id != node.config().node && !node.is_behind_bridge()).then_some(addr)
 }
 
 /// What the node's station is doing.

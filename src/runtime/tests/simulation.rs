@@ -94,18 +94,18 @@ fn restored_alarm_that_counts_as_live_sounds_in_the_building() {
         Flaw::RestoredAlarmIsLive,
         Rule::Alarm,
         Mishap::Separation,
-        0,
+        5,
     );
 }
 
 #[test]
 fn without_times_an_earlier_edit_wins() {
-    catches(Flaw::EditsHaveNoTime, Rule::Edits, Mishap::Separation, 0);
+    catches(Flaw::EditsHaveNoTime, Rule::Edits, Mishap::Separation, 3);
 }
 
 #[test]
 fn without_claims_the_smaller_side_displaces_the_building() {
-    catches(Flaw::ClaimsAreIgnored, Rule::Music, Mishap::Separation, 0);
+    catches(Flaw::ClaimsAreIgnored, Rule::Music, Mishap::Separation, 2);
 }
 
 #[test]

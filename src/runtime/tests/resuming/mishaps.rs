@@ -187,7 +187,7 @@ fn stored_version_decides_a_tie_without_a_trusted_time() {
     building.world.kill(building.rooms[1]);
     building.cut_off();
     building.reboot_stray();
-    for id in building.rooms {
+    for id in building.world.running() {
         building.world[id].services().session.system.clock.source = Source::Untrusted;
     }
     building.world.run(400.0);
