@@ -14,7 +14,7 @@ use crate::takeover::song::Song;
 
 const SECONDS: f64 = 12.0;
 
-/// Starts one sender for each of `senders`, which says whether it is of the earlier release, and kills them all in the middle of the first
+/// Starts one sender for each element of `senders`, which is true for the earlier release, and kills them all in the middle of the first
 /// song. The listener must play every song in full.
 fn take_over(senders: &[bool], listener_is_old: bool) {
     let old = released_binary();
@@ -26,7 +26,8 @@ fn take_over(senders: &[bool], listener_is_old: bool) {
     let listener = lan.start_program(program(listener_is_old), 0, "listener", &listen, |_| {});
     listener.wait_joined();
     let send = |(host, is_old): (usize, &bool)| {
-        let (name, arguments) = (format!("sender {host}"), ["send", BUFFER, &song]);
+        let name = format!("sender {host}");
+        let arguments = ["send", BUFFER, &song];
         let sender = lan.start_program(program(*is_old), host, &name, &arguments, |_| {});
         // The listener and the earlier senders hold its song.
         sender.wait_event_that("safe", |event| event["nodes"] == host);
@@ -37,7 +38,7 @@ fn take_over(senders: &[bool], listener_is_old: bool) {
     senders.iter().rev().for_each(Process::kill);
     listener.wait_event("took_over");
     listener.wait_for_code(0);
-    judge(
+    assert_songs_played_in_full(
         &listener,
         &wav::read_blocks(&lan.wav("listener")),
         senders.len(),
@@ -50,7 +51,8 @@ fn play_without_multicast(room_is_old: bool) {
     const SETTLING_BLOCKS: usize = 100;
     let old = released_binary();
     let program = |is_old| if is_old { old.as_str() } else { binary() };
-    let (lan, song) = (Lan::new(2), Song::of(SECONDS as usize));
+    let lan = Lan::new(2);
+    let song = Song::of(SECONDS as usize);
     lan.hosts[1].drop_group("5004-5006");
     let capture = Capture::at(&lan.hosts[1]);
     // The reference is encoded at today's default complexity, which differs from that of the releases.
@@ -76,7 +78,7 @@ fn play_without_multicast(room_is_old: bool) {
 
 /// The first release counts every message that it does not know, including those that a room of b316df9 sends too.
 fn assert_only_messages_of_b316df9_are_unknown(sender: &Process, capture: &Capture, room: &Host) {
-    /// The numbers of the first release's messages end here.
+    /// The highest message number of the first release.
     const TIME: u8 = 10;
     /// Loudness, Held and Goodbye.
     const FROM_A_ROOM_OF_B316DF9: [u8; 3] = [15, 16, 17];
@@ -100,7 +102,7 @@ pub(crate) fn released_binary() -> String {
         .expect("LANRADIO_RELEASED must name the binary of an earlier release")
 }
 
-fn judge(listener: &Process, heard: &[wav::Block], songs: usize) {
+fn assert_songs_played_in_full(listener: &Process, heard: &[wav::Block], songs: usize) {
     let blocks = songs * (SECONDS * 50.0) as usize;
     assert!(
         heard.len().abs_diff(blocks) <= 2 * songs,

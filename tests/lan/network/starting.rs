@@ -11,16 +11,16 @@ use testkit::{Host, Lan, binary, ip_inside, music, on, reference, run, wait_unti
 use super::common::{BUFFER, song, wait_frames, wait_warning};
 
 /// Leaves the choice of the interface to the program.
-fn unasked(command: &mut Command) {
+fn without_interface(command: &mut Command) {
     command.env_remove("LANRADIO_INTERFACE");
 }
 
-/// The addresses of `lan0` are not there yet, nor its routes.
+/// Removes the addresses and routes of `lan0`, as before DHCP has answered.
 fn take_addresses(host: &Host) {
     ip_inside(&host.namespace, &["addr", "flush", "dev", "lan0"]);
 }
 
-/// DHCP answers.
+/// Adds the address and the default route, as DHCP would.
 fn give_addresses(host: &Host) {
     let space = &host.namespace;
     let address = format!("{}/24", host.ip);
@@ -29,7 +29,7 @@ fn give_addresses(host: &Host) {
 }
 
 #[test]
-fn listeners_that_were_there_before_the_network_play_as_soon_as_it_comes() {
+fn listeners_started_before_the_network_play_once_it_is_up() {
     let lan = Lan::new(5);
     music::piece(48_000, 2, 3.0).save(&lan.dir.join("song.wav"), &[]);
     let sender = lan.start(0, "sender", &["send", "--loop", &lan.path("song.wav")]);
@@ -47,23 +47,23 @@ fn listeners_that_were_there_before_the_network_play_as_soon_as_it_comes() {
     beyond.wait_event("track");
     let silent = ["listen", "--output", "null"];
     let listeners = [
-        lan.start_with(1, "unasked", &silent, unasked),
+        lan.start_with(1, "unasked", &silent, without_interface),
         lan.start(2, "addressless", &silent),
         lan.start(3, "unplugged", &silent),
         lan.start_with(
             4,
             "ipv6",
             &[&silent[..], &["--group", group]].concat(),
-            unasked,
+            without_interface,
         ),
     ];
-    let told = [
+    let warnings = [
         "there is no network: lanradio reaches only this computer",
         "lan0 has no IPv4 address",
         "`lan0`; available interfaces: lo (127.0.0.1",
         "IPv6",
     ];
-    for (node, words) in listeners.iter().zip(told) {
+    for (node, words) in listeners.iter().zip(warnings) {
         wait_warning(node, words);
     }
     give_addresses(&lan.hosts[1]);
@@ -78,14 +78,14 @@ fn listeners_that_were_there_before_the_network_play_as_soon_as_it_comes() {
 }
 
 #[test]
-fn a_fixed_address_of_the_api_may_come_late() {
+fn api_binds_to_an_address_that_is_assigned_late() {
     let lan = Lan::new(1);
     let host = &lan.hosts[0];
     take_addresses(host);
     let api = SocketAddr::from((host.ip, 8_080));
     let at = api.to_string();
     let listen = ["listen", "--output", "null", "--http", &at];
-    let listener = lan.start_with(0, "listener", &listen, unasked);
+    let listener = lan.start_with(0, "listener", &listen, without_interface);
     wait_warning(&listener, "does not have the address 10.77.0.1:8080 yet");
     give_addresses(host);
     wait_until("it can be asked", || {
@@ -109,11 +109,16 @@ fn one_shot_commands_do_not_wait_for_an_interface() {
 }
 
 #[test]
-fn of_several_networks_the_one_that_gets_the_default_route_is_taken() {
+fn interface_that_gets_the_default_route_is_chosen() {
     let lan = Lan::new(1);
     let space = &lan.hosts[0].namespace;
     add_wifi_without_a_route(&lan.hosts[0]);
-    let listener = lan.start_with(0, "listener", &["listen", "--output", "null"], unasked);
+    let listener = lan.start_with(
+        0,
+        "listener",
+        &["listen", "--output", "null"],
+        without_interface,
+    );
     wait_warning(&listener, "waiting for a default route");
     ip_inside(space, &["route", "add", "default", "dev", "wlan0"]);
     listener.wait_stderr("on wlan0");
@@ -130,10 +135,15 @@ fn add_wifi_without_a_route(host: &Host) {
 }
 
 #[test]
-fn of_several_networks_without_a_route_none_is_guessed_at_the_start() {
+fn start_fails_with_several_interfaces_and_no_default_route() {
     let lan = Lan::new(1);
     add_wifi_without_a_route(&lan.hosts[0]);
-    let listener = lan.start_with(0, "listener", &["listen", "--output", "null"], unasked);
+    let listener = lan.start_with(
+        0,
+        "listener",
+        &["listen", "--output", "null"],
+        without_interface,
+    );
     listener.wait_for_code(1);
     let said = listener.stderr();
     for word in ["lan0 (10.77.0.1", "wlan0 (10.77.0.21", "--interface"] {
@@ -141,9 +151,9 @@ fn of_several_networks_without_a_route_none_is_guessed_at_the_start() {
     }
 }
 
-/// A sender that had no network was on air for its own machine only. Where a station is on air already, it joins that one.
+/// A sender without a network is on air only on its own machine. When the network comes up, it joins the station that is already there.
 #[test]
-fn a_sender_that_was_there_before_the_network_joins_the_station_that_it_finds() {
+fn sender_started_before_the_network_joins_the_existing_station() {
     let lan = Lan::new(3);
     music::piece(48_000, 2, 12.0).save(&lan.dir.join("first.wav"), &[]);
     music::piece(48_000, 2, 2.0).save(&lan.dir.join("second.wav"), &[]);
@@ -152,18 +162,18 @@ fn a_sender_that_was_there_before_the_network_joins_the_station_that_it_finds() 
         1,
         "early",
         &["send", "--loop", &lan.path("second.wav")],
-        unasked,
+        without_interface,
     );
     early.wait_event("track");
     let capture = Capture::start(&lan);
     let listener = lan.listen(2, "listener", &["--no-standby"]);
     let sender = lan.start(0, "sender", &["send", BUFFER, &lan.path("first.wav")]);
-    // A station is young for two seconds, and might yield to the other one in that time.
+    // During its first two seconds, a station might yield to the other one.
     wait_frames(&capture, 125);
     give_addresses(&lan.hosts[1]);
     wait_warning(&early, "the network is up: switching to lan0 (10.77.0.2)");
     early.wait_event_that("leader", |event| event["reason"] == "joined");
-    // What it sends plays after the song that was on.
+    // The early sender's song plays after the current one.
     let second = listener.wait_nth_event("track", 2);
     assert_eq!(second["title"], "second");
     sender.wait_for_code(0);
@@ -213,7 +223,7 @@ fn add_wifi(host: &Host) {
 
 /// The sender and one listener are undocked while the music plays, and docked again later.
 #[test]
-fn laptops_that_are_undocked_go_on_by_wifi_and_return_when_the_cable_stays() {
+fn undocked_laptops_switch_to_wifi_and_back_once_the_cable_is_stable() {
     let lan = Lan::new(3);
     let song = song(&lan, 50.0);
     let (docked, others) = lan.hosts.split_at(2);
@@ -223,13 +233,18 @@ fn laptops_that_are_undocked_go_on_by_wifi_and_return_when_the_cable_stays() {
     fn listen(output: &str) -> [&str; 5] {
         ["listen", "--once", "--no-standby", "--output", output]
     }
-    let moved = lan.start_with(1, "moved", &listen(&plays("moved")), unasked);
+    let moved = lan.start_with(1, "moved", &listen(&plays("moved")), without_interface);
     let still = lan.start(2, "still", &listen(&plays("still")));
     for listener in [&moved, &still] {
         listener.wait_joined();
     }
     // The kernel may take a second to report a lost carrier.
-    let sender = lan.start_with(0, "sender", &["send", "--buffer", "2500ms", &song], unasked);
+    let sender = lan.start_with(
+        0,
+        "sender",
+        &["send", "--buffer", "2500ms", &song],
+        without_interface,
+    );
     moved.wait_event("tuned_in");
     for host in docked {
         host.cut_cable();
@@ -285,7 +300,7 @@ fn plug_in_adapter(host: &Host) {
 }
 
 #[test]
-fn an_adapter_that_returns_with_its_address_of_the_link_can_be_asked_again() {
+fn replugged_adapter_with_the_same_link_local_address_answers_again() {
     let lan = Lan::new(2);
     music::piece(48_000, 2, 3.0).save(&lan.dir.join("song.wav"), &[]);
     let (home, other) = (&lan.hosts[0], &lan.hosts[1]);

@@ -12,7 +12,7 @@ use testkit::{Lan, measure, music, reference, wait_until, wav};
 use super::common::{BUFFER, BUFFER_MS, PLAIN, listen, song};
 
 #[test]
-fn second_sender_is_told_who_plays_what_and_the_first_is_not_disturbed() {
+fn second_sender_reports_what_is_playing_and_does_not_disturb_the_first() {
     let lan = Lan::new(3);
     music::piece(48_000, 2, 6.0).save(
         &lan.dir.join("blue.flac"),
@@ -92,7 +92,7 @@ fn of_two_founders_that_wake_from_a_stall_together_exactly_one_founds_the_statio
     start_two_senders(true);
 }
 
-/// With `stall`, both senders are stopped while they look for a station, and wake together when their time to listen is long over.
+/// With `stall`, both senders are stopped while they look for a station, and wake together long after that search has timed out.
 pub(super) fn start_two_senders(stall: bool) {
     // Long enough for one to join the other on a busy machine.
     const SECONDS: usize = 4;
@@ -138,7 +138,7 @@ pub(super) fn start_two_senders(stall: bool) {
 }
 
 #[test]
-fn pipe_that_starves_makes_a_pause_on_air_and_no_gap_in_the_sound() {
+fn starved_pipe_pauses_the_stream_without_losing_audio() {
     let lan = Lan::new(2);
     let bytes = music::piece(48_000, 2, 6.0).wav();
     let (now, later) = bytes.split_at(44 + 3 * 48_000 * 4);
@@ -149,7 +149,7 @@ fn pipe_that_starves_makes_a_pause_on_air_and_no_gap_in_the_sound() {
     });
     let mut pipe = sender.stdin.take().unwrap();
     pipe.write_all(now).unwrap();
-    // What the encoder keeps back until more comes is less than three frames. Then there are 2 s of nothing.
+    // The encoder holds back less than three frames until more input arrives. The pipe then stays empty for 2 s.
     wait_until("the first part", || capture.media_count() > 147);
     std::thread::sleep(Duration::from_secs(2));
     pipe.write_all(later).unwrap();
@@ -210,9 +210,9 @@ fn ipv6_group_plays_from_end_to_end() {
         &["send", BUFFER, "--group", GROUP, &lan.path("song.wav")],
     );
     sender.wait_for_code(0);
-    listeners
-        .iter()
-        .for_each(|listener| listener.wait_for_code(0));
+    for listener in &listeners {
+        listener.wait_for_code(0);
+    }
     let packets = capture.stop();
     assert!(
         packets.iter().all(|packet| packet.to.is_ipv6()),

@@ -28,7 +28,7 @@ fn counted(node: &Value) -> u64 {
 }
 
 #[test]
-fn a_listener_that_loses_a_tenth_is_named_with_what_it_loses_and_the_others_are_not() {
+fn status_reports_ten_percent_loss_for_the_lossy_listener_only() {
     let lan = Lan::new(3);
     let listen =
         |host: usize, name: &str| lan.listen(host, name, &["--name", name, "--no-standby", "-v"]);
@@ -55,19 +55,19 @@ fn a_listener_that_loses_a_tenth_is_named_with_what_it_loses_and_the_others_are_
         let stats = listeners[0].events_named("stats");
         stats.last().is_some_and(enough)
     });
-    let mut told = Value::Null;
+    let mut report = Value::Null;
     wait_until("the station knows it, too", || {
-        told = serde_json::from_str(&status(&lan, "--json")).unwrap();
-        enough(node(&told, "attic"))
+        report = serde_json::from_str(&status(&lan, "--json")).unwrap();
+        enough(node(&report, "attic"))
     });
     let text = status(&lan, "-v");
     let dropped = lan.hosts[1].stop_loss();
     println!("{dropped} packets dropped\n{text}");
-    // Of ten seconds, 50 packets are lost, give or take four times the root of it. What is late may be asked for, too.
-    let attic = node(&told, "attic");
+    // About 50 packets are lost in ten seconds, give or take four standard deviations. Late packets may be requested too.
+    let attic = node(&report, "attic");
     let percent = attic["loss_percent"].as_f64().unwrap();
     assert!((4.5..=16.0).contains(&percent), "{attic:#}");
-    // A frame that was only late is asked for where the machine stands still, and comes twice.
+    // If the machine stalls, a frame that is merely late is requested and arrives twice.
     let most = dropped as u64 + FETCHED + listeners[0].last_stat("duplicate");
     let all = counted(attic);
     assert!(all <= most, "{all} of {most}");
@@ -78,7 +78,7 @@ fn a_listener_that_loses_a_tenth_is_named_with_what_it_loses_and_the_others_are_
     assert_eq!(attic["suffers"], heard, "{attic:#}");
     let half_ms = attic["repair_ms_p50"].as_f64().unwrap();
     assert!(half_ms > 0.0, "{attic:#}");
-    let cellar = node(&told, "cellar");
+    let cellar = node(&report, "cellar");
     assert!(counted(cellar) < all / 2, "{cellar:#}");
     assert_eq!(cellar["suffers"], false, "{cellar:#}");
     let line = |name: &str| {
@@ -88,7 +88,7 @@ fn a_listener_that_loses_a_tenth_is_named_with_what_it_loses_and_the_others_are_
     assert!(line("attic").contains("loses "), "{text}");
     assert_eq!(line("attic").starts_with("! "), heard, "{text}");
     assert!(!line("cellar").starts_with('!'), "{text}");
-    // The lines below it show the repairs and the bursts.
+    // The lines below the attic's show the repairs and the bursts.
     let mut below = text.lines().skip_while(|line| !line.contains("attic"));
     for (label, word) in [
         ("repaired ", "by unicast"),

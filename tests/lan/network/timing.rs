@@ -60,7 +60,7 @@ pub(super) fn time_to_first_packet_ms() -> f64 {
 
 #[test]
 #[cfg_attr(not(debug_assertions), ignore = "needs a test hook of debug builds")]
-fn both_counters_wrap_in_the_middle_of_the_music_and_nobody_hears_it() {
+fn sequence_number_and_timestamp_wrap_inaudibly() {
     let lan = Lan::new(3);
     let song = song(&lan, 4.0);
     let capture = Capture::start(&lan);
@@ -88,7 +88,7 @@ fn both_counters_wrap_in_the_middle_of_the_music_and_nobody_hears_it() {
     };
     let (seq_wraps, ts_wraps) = (falls(|frame| u32::from(frame.seq)), falls(|frame| frame.ts));
     println!("sequence wraps at {seq_wraps:?}, timestamp at {ts_wraps:?}");
-    // The sequence wraps when asked; the timestamp within the same stretch.
+    // The sequence number wraps at the requested frame, and the timestamp no later than that.
     assert_eq!(seq_wraps, [100], "sequence wraps");
     assert!(
         matches!(ts_wraps[..], [10..=100]),
@@ -120,9 +120,9 @@ fn listener_that_joins_in_the_middle_is_exact_from_its_first_block() {
     });
     lan.run(0, "stop").exits(0);
     sender.wait_for_code(0);
-    listeners
-        .iter()
-        .for_each(|listener| listener.wait_for_code(0));
+    for listener in &listeners {
+        listener.wait_for_code(0);
+    }
     let frames = capture::media(&capture.stop());
     reference::assert_one_run(&frames);
     let expected = reference::decode(&frames);
@@ -164,7 +164,7 @@ pub(super) fn concealed_percent_at_40_ms(seconds: usize) -> f64 {
 }
 
 #[test]
-fn time_is_that_of_the_boot_clock_which_counts_suspend() {
+fn event_times_use_the_boot_clock_which_counts_suspend() {
     let lan = Lan::new(1);
     let listener = lan.start(
         0,
@@ -173,7 +173,7 @@ fn time_is_that_of_the_boot_clock_which_counts_suspend() {
     );
     listener.wait_for_code(3);
     let event = listener.events_named("stats").pop().unwrap();
-    // The first number of this file is the boot clock; the monotonic one is far from it on this host.
+    // The first number in this file is the boot clock. On this host, the monotonic clock is far from it.
     let uptime = run(on(&lan.hosts[0], "cat").arg("/proc/uptime")).stdout;
     let uptime = String::from_utf8(uptime).unwrap();
     let boot_s: f64 = uptime.split(' ').next().unwrap().parse().unwrap();

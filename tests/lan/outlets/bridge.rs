@@ -37,7 +37,8 @@ fn carries_repairs_and_outlives_sender_and_bridge(is_locked: bool) {
     }
     far.hosts[0].move_to(Ipv4Addr::new(10, 78, 0, 9));
     rising(&near.dir.join("music.wav"), 60);
-    let (capture, standby) = (Capture::start(&near), near.listen(1, "standby", &[]));
+    let capture = Capture::start(&near);
+    let standby = near.listen(1, "standby", &[]);
     let bridges = [2, 3].map(|host| bridge(&near, host, &far));
     let sender = near.start(
         0,
@@ -86,11 +87,11 @@ fn carries_repairs_and_outlives_sender_and_bridge(is_locked: bool) {
 }
 
 #[test]
-fn an_open_station_crosses() {
+fn open_station_crosses_the_bridge() {
     carries_repairs_and_outlives_sender_and_bridge(false);
 }
 
 #[test]
-fn a_station_with_a_passphrase_crosses() {
+fn station_with_a_passphrase_crosses_the_bridge() {
     carries_repairs_and_outlives_sender_and_bridge(true);
 }

@@ -18,7 +18,7 @@ const CONFIG: &str = "<icecast>
   <security><changeowner><user>nobody</user><group>daemon</group></changeowner></security>
 </icecast>";
 
-fn far(lan: &Lan, program: &str, line: &str) -> Process {
+fn spawn_on_server(lan: &Lan, program: &str, line: &str) -> Process {
     let mut command = on(&lan.hosts[3], program);
     command
         .args(line.split(' '))
@@ -34,7 +34,7 @@ fn prepare(lan: &Lan) -> Process {
     lan.lock();
     rising(&lan.dir.join("music.wav"), 60);
     std::fs::write(lan.dir.join("icecast.xml"), CONFIG).unwrap();
-    let server = far(
+    let server = spawn_on_server(
         lan,
         if Path::new("/usr/bin/icecast2").exists() {
             "icecast2"
@@ -55,10 +55,10 @@ fn connections(node: &Process) -> usize {
         .count()
 }
 
-/// A far listener of 4 s, that has begun to hear.
+/// Starts ffmpeg to record 4 s from Icecast, and waits for its first audio.
 fn listener(lan: &Lan, relay: &Process) -> Process {
     wait_until("it relays", || connections(relay) > 0);
-    let listener = far(
+    let listener = spawn_on_server(
         lan,
         "ffmpeg",
         "-reconnect_on_http_error 404 -i http://10.77.0.4:8000/school.opus -t 4 -f s16le -",
@@ -68,10 +68,11 @@ fn listener(lan: &Lan, relay: &Process) -> Process {
 }
 
 #[test]
-fn the_relay_goes_on_through_a_takeover_and_a_standby_goes_on_with_the_relay() {
+fn relay_survives_a_takeover_and_a_standby_replaces_a_killed_relay() {
     let lan = Lan::new(4);
     let _server = prepare(&lan);
-    let (capture, standby) = (Capture::start(&lan), lan.listen(1, "standby", &[]));
+    let capture = Capture::start(&lan);
+    let standby = lan.listen(1, "standby", &[]);
     let sender = lan.start(
         0,
         "sender",
@@ -136,10 +137,8 @@ fn a_relay_outlasts_a_new_passphrase_and_a_shutdown_but_not_ctrl_c() {
     };
     let relay = begin("relay");
     let file = lan.dir.join("lanradio.key");
-    let (old, new) = (
-        std::fs::read_to_string(&file).unwrap(),
-        "other words from now on\n",
-    );
+    let old = std::fs::read_to_string(&file).unwrap();
+    let new = "other words from now on\n";
     for (step, keys) in [format!("{old}{new}"), format!("{new}{old}"), new.into()]
         .iter()
         .enumerate()

@@ -31,7 +31,7 @@ fn any_node_streams_through_a_takeover_and_a_client_that_reconnects_hears_nothin
     assert_unbroken(&after, 2.0);
     assert!(stretches(&before)[0].1 < stretches(&after)[0].0 + 0.02);
     assert!(String::from_utf8_lossy(&bytes).contains("TITLE=music"));
-    // What was encoded anew would not give the room's samples.
+    // A re-encoded stream would not match the room's samples.
     let is_same = |heard: &[i16]| {
         heard
             .iter()

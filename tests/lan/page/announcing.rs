@@ -19,7 +19,7 @@ fn a_recording_from_the_page_is_heard_over_the_music() {
     room.await_tone(1_500.0, true);
     phone.wait("$('#announced').textContent.includes('Sent voice.wav')");
 
-    // The same for one room, which the card's own button stops.
+    // An announcement for a single room, stopped with the card's own button.
     room.await_tone(1_500.0, false);
     studio.tone("long.wav", 59_000, 2_500.0);
     phone.click("#announce option:last-child");
@@ -32,7 +32,7 @@ fn a_recording_from_the_page_is_heard_over_the_music() {
 }
 
 #[test]
-fn the_page_of_a_room_that_is_no_standby_stops_an_announcement() {
+fn page_of_a_room_without_standby_stops_an_announcement() {
     let studio = Studio::new();
     studio.tone("music.wav", 10_000, 400.0);
     studio.tone("voice.wav", 59_000, 1_500.0);

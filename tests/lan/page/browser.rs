@@ -13,8 +13,8 @@ use nix::unistd::Uid;
 use serde_json::{Value, json};
 use testkit::{TIMEOUT, require};
 
-/// It must not ask anybody on the internet for anything.
-const ALONE: [&str; 9] = [
+/// Chromium's flags. The browser must make no requests to the internet.
+const CHROMIUM_FLAGS: [&str; 9] = [
     "--headless",
     "--disable-gpu",
     "--disable-quic",
@@ -25,24 +25,24 @@ const ALONE: [&str; 9] = [
     "--window-size=1000,900",
     "--force-prefers-reduced-motion", // or a click could miss a sheet that is sliding in
 ];
-/// What an element is called in WebDriver's JSON.
+/// The key of an element reference in WebDriver's JSON.
 const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
 
-/// A Chromium with a profile of its own, and the driver that holds its strings. Both end with this.
+/// A Chromium with its own profile, and the driver that controls it. Both exit on drop.
 pub(crate) struct Browser {
     driver: Child,
-    /// The address of its session.
+    /// The URL of the WebDriver session.
     session: String,
     profile: PathBuf,
 }
 
 impl Browser {
-    /// Opens this address, on a screen of 360 × 740 pixels.
+    /// Opens `url` on a screen of 360 × 740 pixels.
     pub(crate) fn open(dir: &Path, url: &str) -> Browser {
         Browser::open_with(Command::new("chromedriver"), dir, url)
     }
 
-    /// The same by a driver with an environment of its own.
+    /// Like `open`, but starts `driver`, so that the caller can set its environment.
     pub(crate) fn open_with(mut driver: Command, dir: &Path, url: &str) -> Browser {
         require("chromium");
         require("chromedriver");
@@ -57,7 +57,7 @@ impl Browser {
         let port = port_of(&mut driver);
         let profile = dir.join(format!("chromium-{port}"));
         fs::create_dir(&profile).unwrap();
-        let mut args: Vec<String> = ALONE.map(String::from).into();
+        let mut args: Vec<String> = CHROMIUM_FLAGS.map(String::from).into();
         args.push(format!("--user-data-dir={}", profile.display()));
         if Uid::effective().is_root() {
             args.push("--no-sandbox".into());
@@ -110,20 +110,21 @@ impl Browser {
         let answer = request.send(about.to_string().as_bytes());
         let text = answer.unwrap().body_mut().read_to_string().unwrap();
         let answer: Value = serde_json::from_str(&text).unwrap();
-        match answer["value"]["error"].is_null() {
-            true => Ok(answer["value"].clone()),
-            false => Err(format!("{command} {about}: {text}")),
+        if answer["value"]["error"].is_null() {
+            Ok(answer["value"].clone())
+        } else {
+            Err(format!("{command} {about}: {text}"))
         }
     }
 
-    /// What a function with this body returns.
+    /// Runs `script` as the body of a function, and returns its result.
     pub(crate) fn run(&self, script: &str) -> Value {
         self.ask("/execute/sync", &json!({ "script": script, "args": [] }))
     }
 
     /// Repeats `attempt` until it succeeds. The page may be loading, redrawing, or moving to another node.
     #[track_caller]
-    fn persist<T>(&self, attempt: impl Fn() -> Result<T, String>) -> T {
+    fn retry<T>(&self, attempt: impl Fn() -> Result<T, String>) -> T {
         let until = Instant::now() + TIMEOUT;
         loop {
             match attempt() {
@@ -143,7 +144,7 @@ impl Browser {
         let script = format!(
             "const $ = css => document.querySelector(css), $$ = css => [...document.querySelectorAll(css)]; return ({expression}) || null"
         );
-        self.persist(|| {
+        self.retry(|| {
             match self.try_ask("/execute/sync", &json!({ "script": script, "args": [] }))? {
                 Value::Null => Err(format!("never {expression}")),
                 value => Ok(value),
@@ -178,7 +179,7 @@ impl Browser {
 
     #[track_caller]
     fn click_on(&self, expression: &str) {
-        self.persist(|| {
+        self.retry(|| {
             self.try_ask(
                 &format!("/element/{}/click", self.element(expression)),
                 &json!({}),
@@ -218,7 +219,7 @@ impl Browser {
         ));
     }
 
-    /// Puts a `pointer`, which is `mouse` or `touch`, on the middle of an element, and moves it right and down by so many pixels.
+    /// Presses a `pointer`, which is `mouse` or `touch`, on the middle of an element, and drags it right and down by the given pixels.
     #[track_caller]
     pub(crate) fn drag(&self, css: &str, pointer: &str, (right, down): (i32, i32)) {
         let origin = json!({ ELEMENT: self.element(&format!("$({css:?})")) });
@@ -239,7 +240,7 @@ impl Browser {
 
 impl Drop for Browser {
     fn drop(&mut self) {
-        // The driver ends its browser when it is told to, not when it dies.
+        // The driver closes its browser when the session is deleted, but not when it is killed.
         let _ = ureq::delete(&self.session).call();
         let _ = self.driver.kill();
         let _ = self.driver.wait();
@@ -247,7 +248,7 @@ impl Drop for Browser {
     }
 }
 
-/// The port that the driver says it has taken. Its pipe stays open, in case it says more.
+/// Reads the driver's port from its output. The pipe stays open in case the driver prints more.
 fn port_of(driver: &mut Child) -> u16 {
     let lines = BufReader::new(driver.stdout.as_mut().unwrap()).lines();
     let port = |line: String| {

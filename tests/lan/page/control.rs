@@ -6,7 +6,7 @@ use testkit::{Process, Studio};
 
 use crate::page::browser::Browser;
 
-/// Two rooms that hear two songs. The music is paused: so it waits for slow machines.
+/// Two rooms and a sender with two songs. The music is paused, so that it does not run ahead of a slow machine.
 pub(crate) struct Station {
     pub(crate) studio: Studio,
     pub(crate) rooms: [Process; 2],
@@ -14,7 +14,7 @@ pub(crate) struct Station {
 }
 
 impl Station {
-    /// The first song is called so.
+    /// Starts a station whose first song has this title.
     pub(crate) fn on_air(title: &str) -> Station {
         Station::in_studio(Studio::new(), title)
     }
@@ -35,9 +35,9 @@ impl Station {
             ))
         });
         let sender = studio.start("send a.wav b.wav --complexity 0 --events -");
-        rooms
-            .iter()
-            .for_each(|room| drop(room.wait_event("tuned_in")));
+        for room in &rooms {
+            room.wait_event("tuned_in");
+        }
         studio.run("pause").exits(0);
         sender.wait_event_that("safe", |event| event["title"] == "second");
         Station {
@@ -47,7 +47,7 @@ impl Station {
         }
     }
 
-    /// The address of its page, as the room tells people.
+    /// The address of a room's page, as the room prints it.
     pub(crate) fn address(&self, room: usize) -> String {
         self.rooms[room].wait_stderr("http://");
         let said = self.rooms[room].stderr();
@@ -55,7 +55,7 @@ impl Station {
         format!("http://{}", address.split_whitespace().next().unwrap())
     }
 
-    /// The page of one of the rooms in a browser of its own.
+    /// Opens a room's page in a new browser.
     pub(crate) fn open(&self, room: usize) -> Browser {
         Browser::open(&self.studio.dir, &self.address(room))
     }
@@ -64,7 +64,7 @@ impl Station {
 const BAR: &str = "[aria-label='Volume, bar']";
 
 #[test]
-fn what_is_done_at_one_page_is_seen_at_another() {
+fn changes_on_one_page_appear_on_another() {
     let station = Station::on_air("first");
     let phone = station.open(0);
     let desk = station.open(1);
@@ -117,7 +117,7 @@ fn what_is_done_at_one_page_is_seen_at_another() {
 }
 
 #[test]
-fn the_page_goes_on_at_another_node_when_its_own_dies() {
+fn page_moves_to_another_node_when_its_own_dies() {
     let station = Station::on_air("first");
     let page = station.open(0);
     page.tap("Rooms");

@@ -7,7 +7,7 @@ use std::net::TcpStream;
 
 use crate::page::control::Station;
 
-/// The answer's status to a request with these headers.
+/// Sends a request with these headers, and returns the status code.
 fn status(page: &str, request: &str, headers: &str) -> u16 {
     let address = page.trim_start_matches("http://").trim_end_matches('/');
     let mut stream = TcpStream::connect(address).unwrap();
@@ -88,10 +88,10 @@ fn another_origin_is_accepted_only_with_the_id_of_that_node() {
 }
 
 #[test]
-fn the_page_of_another_address_skips_nothing() {
+fn cross_origin_page_cannot_skip_or_read() {
     let station = Station::on_air("first");
     let browser = station.open(0);
-    // Of another port, which is another origin.
+    // Another port is another origin.
     let other = station.address(1);
     let skip = format!(
         "return fetch('{other}/api/v1/next', {{ method: 'POST', mode: 'no-cors' }}).then(() => 'sent', () => 'not sent')"

@@ -20,7 +20,7 @@ fn printed(station: &Station, line: &str) -> String {
 }
 
 #[test]
-fn the_password_is_typed_once_never_sent_and_goes_along_to_another_node() {
+fn password_is_typed_once_never_sent_and_carried_to_another_node() {
     let station = locked();
     let page = station.open(0);
     page.wait("$('#lock') && !$('#wrong')");
@@ -58,7 +58,7 @@ fn the_password_is_typed_once_never_sent_and_goes_along_to_another_node() {
 }
 
 #[test]
-fn the_address_in_the_code_opens_the_page_whose_hash_is_blake3() {
+fn qr_address_opens_the_page_and_its_blake3_matches() {
     let station = locked();
     let page = Browser::open(&station.studio.dir, &printed(&station, "qr"));
     page.shows("#title", &["first"]);

@@ -8,7 +8,7 @@ use testkit::{Process, Studio};
 
 use super::browser::Browser;
 
-/// Not on the usual page ports: when a room is killed, a node of another test would take its port and answer in its place.
+/// Starts a room. It avoids the usual page ports: when a room is killed, a node of another test would take its port and answer instead.
 fn room(studio: &Studio, name: &str, flags: &str) -> Process {
     studio.listener(&format!(
         "listen --output null --page 127.0.0.1:0 --name {name} {flags}"

@@ -9,7 +9,7 @@ use crate::takeover::song::Song;
 pub(crate) const INITIAL_BUDGET: usize = 100;
 
 #[test]
-fn ten_lossy_listeners_are_all_helped_with_half_the_stream_at_most() {
+fn ten_lossy_listeners_are_repaired_with_at_most_half_the_stream() {
     let scene = Scene::start(&Song::of(14), Roster::of(0, 10));
     let lossy = Lossy::start(&scene, Loss::Random(3));
     scene.end();

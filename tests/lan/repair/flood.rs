@@ -21,16 +21,16 @@ const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
 /// The spare host floods.
 pub(crate) const ROSTER: Roster = Roster::of(1, 2).with_spare(1);
 
-/// What the enemy knows: everything that was ever on the cable.
-struct Enemy {
+/// The flooding host's knowledge of the station, all of which it can read from the wire.
+struct Flooder {
     station: StationId,
     /// A media packet of the station.
     genuine: Vec<u8>,
-    /// How old the programme was when the flood began, in frames.
+    /// The age of the timeline when the flood began, in frames.
     now: u64,
 }
 
-impl Enemy {
+impl Flooder {
     fn datagram(&self, number: u32) -> Vec<u8> {
         match number % 4 {
             0 => self.request(number / 4),
@@ -39,7 +39,7 @@ impl Enemy {
         }
     }
 
-    /// A request of somebody who is no member, for frames on air, long gone, far away, or of another station.
+    /// A request from a non-member, for frames that are on air, long past, far ahead, or of another station.
     fn request(&self, number: u32) -> Vec<u8> {
         let first = match number % 8 {
             0 => 0,
@@ -54,7 +54,7 @@ impl Enemy {
         };
         Message::Nack(Nack {
             station,
-            // A new one each time, or the same again.
+            // Either a new node ID or a repeated one.
             node: NodeId(u64::from(if number.is_multiple_of(3) { 7 } else { number }) << 32 | 1),
             first: FrameIndex(first),
             bitmap: u64::MAX,
@@ -62,7 +62,7 @@ impl Enemy {
         .to_bytes()
     }
 
-    /// A repair that nobody asked for: old frames, those of another station, frames to come with another sound, no packet at all.
+    /// An unsolicited repair: an old frame, a frame of another station, a future frame with different audio, or garbage.
     fn repair(&self, number: u32) -> Vec<u8> {
         let mut packet = self.genuine.clone();
         match number % 4 {
@@ -96,14 +96,14 @@ pub(crate) fn flood_station(scene: &mut Scene, seconds: f64, per_second: u32) ->
     let targets = [group.repeat(2 * own.len()), own].concat();
     let mut packets = scene.observer.so_far();
     packets.retain(|packet| packet.to.port() == 5004);
-    let enemy = Enemy {
+    let flooder = Flooder {
         station: StationId(scene.frames()[0].ssrc),
         now: packets.len() as u64,
         genuine: packets.pop().unwrap().payload,
     };
     let socket = scene.host(scene.spare(0)).socket();
     flood(&socket, &targets, seconds, per_second, |number| {
-        enemy.datagram(number)
+        flooder.datagram(number)
     });
     taps
 }

@@ -12,10 +12,10 @@ use testkit::now_ns;
 const HEADER_BYTES: u64 = 44;
 const BLOCK_BYTES: u64 = 3_840;
 
-/// How many blocks each file had since when.
+/// For each file, the times at which it grew and its number of blocks at each.
 type Log = Vec<Vec<(i64, usize)>>;
 
-/// Watches WAV files grow. They need not be there yet.
+/// Watches WAV files grow. The files need not exist yet.
 pub(crate) struct Growth {
     log: Arc<Mutex<Log>>,
     stop: Arc<AtomicBool>,
@@ -29,7 +29,7 @@ impl Growth {
         let (sink, stopped) = (Arc::clone(&log), Arc::clone(&stop));
         let thread = std::thread::spawn(move || {
             while !stopped.load(Ordering::Relaxed) {
-                look(&paths, &sink);
+                poll_sizes(&paths, &sink);
                 std::thread::sleep(Duration::from_millis(1));
             }
         });
@@ -40,15 +40,15 @@ impl Growth {
         }
     }
 
-    /// When file number `file` was first seen with its block number `block`: at most a millisecond after it was written, unless
-    /// the machine stood still. None if it never was.
+    /// When `block` of `file` was first seen, or None if it never was. This is at most a millisecond after the write, unless the machine
+    /// stalled.
     pub(crate) fn written_ns(&self, file: usize, block: usize) -> Option<i64> {
         let log = self.log.lock().unwrap();
         let at = log[file].partition_point(|(_, blocks)| *blocks <= block);
         log[file].get(at).map(|(at_ns, _)| *at_ns)
     }
 
-    /// How many blocks it has.
+    /// The number of blocks seen in `file` so far.
     pub(crate) fn blocks(&self, file: usize) -> usize {
         let log = self.log.lock().unwrap();
         log[file].last().map_or(0, |(_, blocks)| *blocks)
@@ -64,7 +64,7 @@ impl Drop for Growth {
     }
 }
 
-fn look(paths: &[PathBuf], log: &Mutex<Log>) {
+fn poll_sizes(paths: &[PathBuf], log: &Mutex<Log>) {
     for (file, path) in paths.iter().enumerate() {
         let blocks = blocks_of(path);
         let mut log = log.lock().unwrap();
@@ -80,7 +80,7 @@ fn blocks_of(path: &Path) -> usize {
 }
 
 #[test]
-fn blocks_are_seen_when_they_are_written_and_half_ones_are_not() {
+fn only_complete_blocks_are_seen_and_not_before_they_are_written() {
     use std::io::Write as _;
     use testkit::wait_until;
     let path = std::env::temp_dir().join(format!("growth-{}.wav", std::process::id()));

@@ -9,8 +9,7 @@ use crate::takeover::wire::Wire;
 /// The decoder needs this many blocks after a concealed one to be exact again.
 pub(crate) const SHADOW: usize = 3;
 
-/// The fewest blocks that were concealed if these sound wrong: a hole is heard in its own block, and at most in the three after
-/// it.
+/// The fewest concealed blocks that explain the `different` ones. Concealment changes its own block and at most the next three.
 fn least_holes(different: &[usize]) -> usize {
     let mut holes = 0;
     let mut shadow = 0..0;
@@ -23,7 +22,8 @@ fn least_holes(different: &[usize]) -> usize {
     holes
 }
 
-/// What is wrong with blocks of which so many were concealed. (A block that was concealed always sounds wrong.)
+/// Describes the mismatch, if `concealed` concealed blocks cannot explain how `heard` differs from `expected`. A concealed block always
+/// differs.
 pub(crate) fn complaint(heard: &[Block], expected: &[Block], concealed: usize) -> Option<String> {
     if heard.len() != expected.len() {
         return Some(format!(
@@ -44,7 +44,7 @@ pub(crate) fn complaint(heard: &[Block], expected: &[Block], concealed: usize) -
     })
 }
 
-/// The listener on `host` wrote every frame as it was sent, except those that it reports as concealed. Returns their number.
+/// Asserts that the listener on `host` wrote every frame as it was sent, except those that it reports as concealed. Returns their number.
 pub(crate) fn assert_heard_or_concealed(scene: &Scene, host: usize, wire: &Wire) -> usize {
     let name = listener_name(host);
     let [concealed, received] =
@@ -60,7 +60,7 @@ pub(crate) fn count(node: &Process, field: &str) -> usize {
     node.last_stat(field) as usize
 }
 
-/// How much of one kind a node refused, by its last statistics.
+/// The number of packets that a node rejected for `reason`, according to its last statistics.
 pub(crate) fn rejected_by(node: &Process, reason: &str) -> u64 {
     let stats = node.events_named("stats");
     let last = stats.last().expect("stats");
@@ -68,7 +68,7 @@ pub(crate) fn rejected_by(node: &Process, reason: &str) -> u64 {
 }
 
 #[test]
-fn a_hole_is_heard_in_its_block_and_three_more_and_no_further() {
+fn concealed_block_explains_at_most_four_different_blocks() {
     let table: [(&[usize], usize); 7] = [
         (&[], 0),
         (&[7], 1),
@@ -83,17 +83,17 @@ fn a_hole_is_heard_in_its_block_and_three_more_and_no_further() {
     }
 }
 
-/// Each block sounds different.
+/// Returns `count` distinct blocks.
 fn sent(count: usize) -> Vec<Block> {
     (0..count).map(|index| [index as i16 + 1; 1920]).collect()
 }
 
 #[test]
-fn judge_believes_the_count_of_concealed_blocks_only_as_far_as_the_sound_bears_it_out() {
+fn concealed_count_must_match_the_audio() {
     let expected = sent(100);
     let mut heard = expected.clone();
     assert_eq!(complaint(&heard, &expected, 0), None);
-    // Nothing sounds wrong, and something was concealed.
+    // A concealed block is reported, but none differs.
     assert!(complaint(&heard, &expected, 1).is_some());
     for block in [30, 31, 50, 53] {
         heard[block] = [0; 1920];
@@ -105,7 +105,7 @@ fn judge_believes_the_count_of_concealed_blocks_only_as_far_as_the_sound_bears_i
             "{concealed}"
         );
     }
-    // A block twice, and one that is missing.
+    // A repeated block, then a missing one.
     let mut twice = expected.clone();
     twice.insert(40, expected[39]);
     assert!(complaint(&twice, &expected, 0).is_some());

@@ -10,7 +10,7 @@ use crate::takeover::wire::Wire;
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
 
-/// A second member of the group on a listener's host: the frames that it does not get did not pass the host's firewall.
+/// A second member of the group on a listener's host. Any frame that it misses was dropped by the host's firewall.
 pub(crate) struct Ear(UdpSocket);
 
 impl Ear {
@@ -18,12 +18,12 @@ impl Ear {
         Ear(host.ear(GROUP, MEDIA_PORT))
     }
 
-    /// Waits until it has heard a frame: what is dropped from then on is known.
+    /// Waits for the first frame. Every later drop is detected.
     pub(crate) fn wait_frame(&self) {
         wait_until("a frame", || self.0.peek(&mut [0; 4]).is_ok());
     }
 
-    /// The frames that were dropped since the ear listened, by index.
+    /// The indexes of the frames that were dropped since this socket joined the group.
     pub(crate) fn dropped(&self, wire: &Wire) -> BTreeSet<usize> {
         let mut passed = BTreeSet::new();
         let mut buffer = [0; 2048];
@@ -35,7 +35,7 @@ impl Ear {
         let all: BTreeSet<_> = once
             .map(|(index, frame)| (*index as usize, frame.seq))
             .collect();
-        // Before the first one it did not listen yet.
+        // The socket had not joined yet before the first frame that it received.
         let since = all.iter().position(|(_, seq)| passed.contains(seq));
         let since = since.expect("the ear heard something");
         let listened = all.iter().skip(since);
@@ -46,9 +46,8 @@ impl Ear {
     }
 }
 
-/// From now on nothing comes through by UDP for 100 ms, every 100 media packets (2 s), the first time after `phase` of them. It
-/// is all in the kernel: a media packet puts an element into a set where it stays for a while, and as long as it is there,
-/// everything is dropped.
+/// Drops all incoming UDP for 100 ms every 100 media packets (2 s), starting after `phase` of them. The kernel does the timing: a media
+/// packet adds an element with a timeout to a set, and everything is dropped until the element expires.
 pub(crate) fn start_holes(host: &Host, phase: usize) {
     // The fifth packet comes after 80 ms, the sixth after 100; the kernel's clock for such sets ticks every 4 or 10 ms.
     host.nft(&format!(

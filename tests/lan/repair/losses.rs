@@ -71,7 +71,7 @@ impl Lossy {
 }
 
 #[test]
-fn a_fifth_of_all_packets_lost_is_not_heard() {
+fn twenty_percent_loss_is_not_heard() {
     let scene = Scene::start(&Song::of(12), Roster::of(0, 3));
     let lossy = Lossy::start(&scene, Loss::Random(20));
     let wire = scene.assert_plays_to_the_end(0);

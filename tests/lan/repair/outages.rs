@@ -10,23 +10,23 @@ use crate::takeover::wire::Wire;
 
 const SECOND: i64 = 1_000_000_000;
 
-/// The listener to which nothing happens.
+/// The listener that has no outage.
 pub(crate) const STEADY: usize = 1;
-/// That one, and one for each kind of outage.
+/// The steady listener, and one for each kind of outage.
 pub(crate) const ROSTER: Roster = Roster::of(0, 1 + WAYS.len());
 
-/// How a listener is lost.
+/// A kind of outage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
     /// The switch's side of the cable goes down: the listener sees that its link is gone.
     SwitchDown,
     /// The listener's own interface goes down: its routes are gone, too.
     OwnDown,
-    /// The port is taken out of the switch: the link stays, and nothing comes.
+    /// The port is removed from the switch: the link stays up, but no packets arrive.
     Unplugged,
-    /// The process stands still, and its host goes on: its sockets fill.
+    /// The process is stopped while its host keeps running, so its sockets fill up.
     Stopped,
-    /// The process and the link stand still, as when a laptop sleeps.
+    /// The process is stopped and the link is down, as when a laptop sleeps.
     Asleep,
 }
 
@@ -59,7 +59,7 @@ impl Way {
             Way::SwitchDown => host.mend_cable(),
             Way::OwnDown => {
                 own_link(host, "up");
-                // As whatever configures a host's network does.
+                // Restore the route, as a network manager would.
                 let route = ["route", "add", "224.0.0.0/4", "dev", "lan0"];
                 ip_inside(&host.namespace, &route);
             }
@@ -90,11 +90,11 @@ pub(crate) struct Outage {
     from_ns: i64,
     /// Just before the first command that ends it.
     pub(crate) ending_ns: i64,
-    /// After the last one.
+    /// Just after the last command that ends it.
     ended_ns: i64,
 }
 
-/// Gives each listener its outage of a good 3 s, all at about the same time, and waits for the end of the song.
+/// Gives each listener its outage of about 3 s, all at about the same time, and waits for the end of the song.
 pub(crate) fn play_with_outages(scene: &Scene) -> (Wire, Vec<Outage>) {
     for host in scene.plain() {
         scene.nodes[host].wait_event("tuned_in");
@@ -134,7 +134,7 @@ fn listener_that_was_cut_off_or_stopped_misses_only_frames_of_its_outage() {
     let sent = wire.blocks();
     for outage in outages {
         assert_heard_or_concealed(&scene, outage.host, &wire);
-        // Frames may have been on their way when it began, and the link and the decoder need a moment after it.
+        // Frames may have been in flight when the outage began, and the link and the decoder need a moment to recover.
         let time_ns = outage.from_ns - SECOND / 2..outage.ended_ns + SECOND / 2;
         let mut wrong = reference::different(&scene.heard(outage.host), &sent);
         wrong.retain(|index| !time_ns.contains(&wire.frame(*index).at_ns));

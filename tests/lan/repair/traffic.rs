@@ -11,7 +11,7 @@ use lanradio_wire::site;
 use testkit::Host;
 use testkit::capture::{Capture, Frame, MEDIA_PORT, Packet};
 
-/// Datagrams of one kind; bytes of UDP payload.
+/// The number of datagrams of one kind, and their bytes of UDP payload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Share {
     pub(crate) packets: usize,
@@ -28,28 +28,28 @@ impl Share {
 /// All UDP that some hosts sent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Traffic {
-    /// To the media port.
+    /// Datagrams to the media port.
     pub(crate) media: Share,
-    /// Requests.
+    /// Repair requests.
     pub(crate) nacks: Share,
-    /// When.
+    /// The time of each request.
     pub(crate) nacked_ns: Vec<i64>,
-    /// How many frames were requested, each as often as it was.
+    /// The number of frames requested, including repeated requests.
     pub(crate) nacked: usize,
-    /// Answers to one host.
+    /// Repairs sent to one host.
     pub(crate) unicast: Share,
-    /// Answers to the group.
+    /// Repairs sent to the group.
     pub(crate) multicast: Share,
-    /// Everything else that was understood: heartbeats, hellos, RTCP and so on.
+    /// All other recognised datagrams: heartbeats, hellos, RTCP and so on.
     pub(crate) rest: Share,
-    /// What nobody understands.
+    /// Datagrams that could not be parsed.
     pub(crate) unknown: Share,
-    /// The frames that were in the answers.
+    /// The frames that the repairs carried.
     pub(crate) frames: Vec<Frame>,
 }
 
 impl Traffic {
-    /// What of `packets` comes from one of `hosts`.
+    /// Counts those `packets` that come from one of `hosts`.
     pub(crate) fn of(packets: &[Packet], hosts: &[IpAddr]) -> Traffic {
         let mut traffic = Traffic::default();
         for packet in packets {
@@ -67,7 +67,9 @@ impl Traffic {
             port if port == MEDIA_PORT + 1 => self.rest.add(packet),
             // The directory, mDNS and SAP.
             5_007 | 5_353 | 9_875 => self.rest.add(packet),
-            _ if is_search(&packet.payload) || is_of_site(&packet.payload) => self.rest.add(packet),
+            _ if is_search(&packet.payload) || is_site_packet(&packet.payload) => {
+                self.rest.add(packet)
+            }
             _ => match Message::parse(&packet.payload)
                 .or_else(|error| overhear(&packet.payload).ok_or(error))
             {
@@ -94,7 +96,7 @@ impl Traffic {
         }
     }
 
-    /// All answers.
+    /// Unicast and multicast repairs together.
     pub(crate) fn repairs(&self) -> Share {
         Share {
             packets: self.unicast.packets + self.multicast.packets,
@@ -121,7 +123,7 @@ impl Traffic {
         self
     }
 
-    /// Panics unless each answer is the frame that was on the media port, and all was understood.
+    /// Asserts that each repair matches the frame that was on the media port, and that every datagram was recognised.
     pub(crate) fn assert_right(&self, wire: &crate::takeover::wire::Wire) {
         assert_eq!(self.unknown, Share::default(), "unknown datagrams");
         for frame in &self.frames {
@@ -131,7 +133,7 @@ impl Traffic {
                 let ends = |frame: &Frame| frame.is_last_of_sound();
                 place(sent) == place(frame) && ends(sent) == ends(frame) && sent.opus == frame.opus
             };
-            // A programme of a test is shorter than 65,536 frames.
+            // A test plays fewer than 65,536 frames, so the sequence number identifies the frame.
             assert!(sent.any(same), "another frame than was sent: {frame:?}");
         }
     }
@@ -142,7 +144,7 @@ fn is_search(payload: &[u8]) -> bool {
     SearchMessage::is_one(payload) || Notice::parse(unchecked(payload).unwrap_or(payload)).is_ok()
 }
 
-/// Captures at the cable's end of several hosts: each sees what its host sends, also by unicast, and what comes there.
+/// Captures on the cables of several hosts. Each sees all that its host sends and receives, including unicast.
 pub(crate) struct Taps {
     taps: Vec<(IpAddr, Capture)>,
 }
@@ -188,6 +190,6 @@ impl Taps {
     }
 }
 
-fn is_of_site(datagram: &[u8]) -> bool {
+fn is_site_packet(datagram: &[u8]) -> bool {
     site::Packet::parse(unchecked(datagram).unwrap_or(datagram)).is_ok()
 }

@@ -12,7 +12,7 @@ use crate::repair::traffic::{Share, Taps};
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
 
-/// A media packet with so many bytes of sound.
+/// A media packet with `sound` as its payload.
 pub(crate) fn media(seq: u16, sound: &[u8]) -> Vec<u8> {
     let mut bytes = vec![0x90, 96];
     bytes.extend(seq.to_be_bytes());

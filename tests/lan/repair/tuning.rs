@@ -22,7 +22,7 @@ fn listener_that_starts_in_the_middle_of_a_song_plays_the_rest_exactly() {
     assert_tuned_in(&late, &scene.lan.wav("late"), &wire, tuned_in_at);
 }
 
-/// The frame at which a listener says that it started to play.
+/// The frame at which a listener reports that it started to play.
 pub(crate) fn first_frame(listener: &Process) -> usize {
     let events = listener.events_named("tuned_in");
     let [event] = &events[..] else {
@@ -31,7 +31,7 @@ pub(crate) fn first_frame(listener: &Process) -> usize {
     event["frame"].as_u64().unwrap() as usize
 }
 
-/// `file` holds everything from the listener's first frame to the end, exactly.
+/// Asserts that `file` holds exactly the frames from the listener's first one to the end.
 ///
 /// A listener starts at once with repairs of frames that are already due, so a stall at that moment makes it conceal some of them. It must
 /// then count them, and everything from frame `tuned_in_at` on, which was sent after it had tuned in, must still be exact.

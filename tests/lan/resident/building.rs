@@ -1,4 +1,4 @@
-//! Computers whose disks outlast their nodes, and a playlist whose pitch tells the position in it.
+//! Computers whose disks outlast their nodes, and a playlist whose pitch encodes the position in it.
 
 use std::cell::Cell;
 use std::f32::consts::TAU;
@@ -54,9 +54,10 @@ impl Building {
     /// Starts `lanradio send` with the whole folder.
     pub(super) fn send(&self, flags: &[&str]) -> Process {
         let music = self.lan.path("music");
-        let buffer = match flags.contains(&GENEROUS_BUFFER[0]) {
-            true => &[][..],
-            false => &GENEROUS_BUFFER,
+        let buffer: &[&str] = if flags.contains(&GENEROUS_BUFFER[0]) {
+            &[]
+        } else {
+            &GENEROUS_BUFFER
         };
         self.start(SENDER, &[&["send", &music], buffer, flags].concat())
     }
@@ -85,7 +86,7 @@ impl Building {
         self.lan.dir.join(format!("disk-{host}"))
     }
 
-    /// The finished files in the `queues` or `songs` of a host.
+    /// The finished files in a host's `queues` or `songs` folder.
     pub(super) fn files(&self, host: usize, folder: &str) -> Vec<PathBuf> {
         let entries = fs::read_dir(self.disk(host).join("resident/1").join(folder));
         let paths = entries
@@ -116,7 +117,10 @@ impl Building {
         let before: Vec<_> = hosts.iter().map(stored).collect();
         self.command(line);
         wait_until("the edit on disk", || {
-            (hosts.iter().zip(&before)).all(|(host, before)| stored(host) != *before)
+            hosts
+                .iter()
+                .zip(&before)
+                .all(|(host, before)| stored(host) != *before)
         });
     }
 
@@ -129,7 +133,7 @@ impl Building {
 }
 
 impl Room {
-    /// The seconds of the playlist that it has played so far, in order.
+    /// The seconds of the playlist that the room has played so far, in order.
     pub(super) fn heard(&self) -> Vec<usize> {
         let bytes = fs::read(&self.recording).unwrap_or_default();
         let data = bytes.windows(4).position(|word| word == b"data");
@@ -142,7 +146,7 @@ impl Room {
         heard
     }
 
-    /// Waits until it has played `count` seconds, and returns them.
+    /// Waits until the room has played `count` seconds, and returns them.
     #[track_caller]
     pub(super) fn wait_heard(&self, count: usize) -> Vec<usize> {
         // The events count the seconds, and are much cheaper to read than the recording.
@@ -154,7 +158,7 @@ impl Room {
         self.heard()[..count].into()
     }
 
-    /// Asserts that it plays nothing for longer than a resume may take.
+    /// Asserts that the room plays nothing for longer than a resume may take.
     #[track_caller]
     pub(super) fn assert_silent(&self) {
         std::thread::sleep(std::time::Duration::from_secs(6));
@@ -174,8 +178,12 @@ impl Deref for Room {
 /// Kills all nodes at the same moment.
 pub(super) fn cut_power<'a>(nodes: impl IntoIterator<Item = &'a Process>) {
     let nodes: Vec<_> = nodes.into_iter().collect();
-    nodes.iter().for_each(|node| node.signal(Signal::SIGKILL));
-    nodes.iter().for_each(|node| _ = node.wait());
+    for node in &nodes {
+        node.signal(Signal::SIGKILL);
+    }
+    for node in &nodes {
+        node.wait();
+    }
 }
 
 fn second_of_playlist(second: usize) -> impl Iterator<Item = f32> {
@@ -190,7 +198,9 @@ fn second_in(samples: &[i16]) -> Option<usize> {
         .step_by(2)
         .map(|sample| f64::from(*sample))
         .collect();
-    let crossings: Vec<f64> = (left.windows(2).enumerate())
+    let crossings: Vec<f64> = left
+        .windows(2)
+        .enumerate()
         .filter(|(_, pair)| pair[0] < 0.0 && pair[1] >= 0.0)
         .map(|(at, pair)| at as f64 + pair[0] / (pair[0] - pair[1]))
         .collect();

@@ -23,7 +23,7 @@ impl Card {
             .unwrap()
             .set_len(256 << 20)
             .unwrap();
-        // Otherwise the kernel would go on formatting it in the background.
+        // Otherwise the kernel would continue formatting it in the background.
         let options = "-qF -b 4096 -E lazy_itable_init=0,lazy_journal_init=0";
         run(Command::new("mkfs.ext4")
             .args(options.split(' '))
@@ -80,7 +80,8 @@ impl Drop for Freeze<'_> {
 fn full_disks_get_one_warning_each_and_the_music_plays() {
     let building = Building::new(1, 2, SONG_S);
     let _cards = [SENDER, 1].map(|host| Card::full(building.disk(host)));
-    let (room, sender) = (building.boot(1), building.send(&["--resident", "--loop"]));
+    let room = building.boot(1);
+    let sender = building.send(&["--resident", "--loop"]);
     assert_plays_on(&room, 12);
     for node in [&*room, &sender] {
         assert_one_warning(node, "No space left");
@@ -91,7 +92,8 @@ fn full_disks_get_one_warning_each_and_the_music_plays() {
 fn read_only_disk_resumes_what_it_holds() {
     let building = Building::new(1, 2, SONG_S);
     let card = Card::in_memory(building.disk(1), "64m");
-    let (room, sender) = (building.boot(1), building.send(&["--loop"]));
+    let room = building.boot(1);
+    let sender = building.send(&["--loop"]);
     building.wait_stored(&[1], 2);
     cut_power([&*room, &sender]);
     run(Command::new("mount")
@@ -106,7 +108,8 @@ fn read_only_disk_resumes_what_it_holds() {
 fn hanging_disk_stops_neither_the_music_nor_commands() {
     let building = Building::new(1, 3, SONG_S);
     let card = Card::ext4(&building, 1);
-    let (room, sender) = (building.boot(1), building.send(&["--loop"]));
+    let room = building.boot(1);
+    let sender = building.send(&["--loop"]);
     building.wait_stored(&[1], 3);
     let freeze = Freeze::of(&card);
     sender.signal(Signal::SIGTERM);
@@ -161,7 +164,7 @@ fn assert_plays_on(room: &Room, seconds: usize) {
     );
 }
 
-/// Warnings about other things than the disk, such as a busy machine, do not count.
+/// Asserts that there is exactly one warning about the disk, and that it contains `words`. Others, such as of a busy machine, do not count.
 #[track_caller]
 fn assert_one_warning(node: &Process, words: &str) {
     let warnings = node.events_named("warning");

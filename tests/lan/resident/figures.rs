@@ -63,7 +63,8 @@ fn bytes_written_per_day() {
     building.wait_stored(&[1], 2);
     sleep(WRITEBACK);
     let counters = || [written_by(&room), written_to(&building.disk(1))];
-    let (before, span_s) = (counters(), 2 * SONG_S as u64);
+    let before = counters();
+    let span_s = 2 * SONG_S as u64;
     sleep(Duration::from_secs(span_s));
     let after = counters();
     assert!(room.stderr().matches("now playing").count() >= 3 && after[0] > before[0]);

@@ -9,9 +9,9 @@ use testkit::{Process, seed, wait_until};
 use super::building::{Building, Room, SENDER, cut_power};
 
 const SONG_S: usize = 40;
-/// A resume may be this far behind.
+/// How far behind the last position heard a resume may start.
 const BEHIND_S: usize = 60;
-/// The leader is ahead of what a room plays by its buffer, and a room may have played nothing of the previous run.
+/// How far ahead a resume may start. The leader is a buffer ahead of the rooms, and a room may have played nothing of the previous run.
 const AHEAD_S: usize = 10;
 
 #[test]
@@ -19,7 +19,7 @@ fn twenty_power_cuts_at_random_moments() {
     cut_power_repeatedly(20, 4.0);
 }
 
-/// The sender is gone after the first cut. The later ones come at any time up to `longest_s` after the boot, also during the resume.
+/// The sender stays off after the first cut. Later cuts come at any time up to `longest_s` after the boot, even during the resume.
 pub(super) fn cut_power_repeatedly(cuts: usize, longest_s: f64) {
     const HOSTS: [usize; 3] = [1, 2, 3];
     const LAP_S: usize = 4 * SONG_S;
@@ -43,7 +43,9 @@ pub(super) fn cut_power_repeatedly(cuts: usize, longest_s: f64) {
                 "{heard:?} after {last}, before cut {cut}"
             );
         }
-        last = (heard.iter().max_by_key(|heard| heard.len()))
+        last = heard
+            .iter()
+            .max_by_key(|heard| heard.len())
             .and_then(|heard| heard.last().copied())
             .unwrap_or(last);
 
@@ -72,7 +74,9 @@ fn skip(building: &Building, hosts: &[usize], rooms: &[Room]) {
     building.edit(hosts, "next");
     for (room, first) in rooms.iter().zip(heard) {
         wait_until("the next song", || {
-            (room.heard().iter()).any(|second| second / SONG_S != first / SONG_S)
+            room.heard()
+                .iter()
+                .any(|second| second / SONG_S != first / SONG_S)
         });
     }
 }
@@ -110,7 +114,8 @@ fn paused_named_station_stays_paused_with_a_passphrase_and_without_multicast() {
 fn rebooted_services_continue_their_edited_loop_where_it_was() {
     let building = Building::new(1, 3, SONG_S);
     let service = || building.send(&["--resident", "--loop"]);
-    let (room, sender) = (building.boot(1), service());
+    let room = building.boot(1);
+    let sender = service();
     building.wait_stored(&[SENDER, 1], 3);
     building.command("remove 3");
     building.command("next");
@@ -123,7 +128,8 @@ fn rebooted_services_continue_their_edited_loop_where_it_was() {
     }
 
     let last = *room.heard().last().unwrap();
-    let (room, _sender) = (building.boot(1), service());
+    let room = building.boot(1);
+    let _sender = service();
     let first = room.wait_heard(1)[0];
     assert!(
         (SONG_S + 5..last + AHEAD_S).contains(&first),
@@ -152,13 +158,15 @@ fn rooms_that_start_before_their_switch_unite_on_the_newest_state_without_multic
     cut_power([&*fresh, &sender]);
 
     let hosts = &building.lan.hosts[1..];
-    hosts
-        .iter()
-        .for_each(|host| host.part_from(hosts.iter().filter(|other| other.ip != host.ip)));
+    for host in hosts {
+        host.part_from(hosts.iter().filter(|other| other.ip != host.ip));
+    }
     let [fresh, stale] = [1, 2].map(|host| building.boot(host));
     assert_eq!(fresh.wait_heard(3)[0] / SONG_S, 2);
     assert!(stale.wait_heard(3)[0] / SONG_S < 2);
-    hosts.iter().for_each(|host| host.join_again());
+    for host in hosts {
+        host.join_again();
+    }
     let station = &fresh.wait_event("on_air")["station"];
     stale.wait_event_that("on_air", |event| event["station"] == *station);
     assert_eq!(fresh.events_named("off_air").len(), 0);

@@ -27,7 +27,7 @@ impl Building {
         self.start_program(binary(), host, name, line)
     }
 
-    /// The same with another build of lanradio.
+    /// Like `start`, but with another build of lanradio.
     pub(super) fn start_program(
         &self,
         program: &str,
@@ -74,7 +74,7 @@ impl Building {
         Process::spawn_piped(command).finish()
     }
 
-    /// The standard output of such a run, which must succeed.
+    /// Runs `PROGRAM LINE`, which must succeed, and returns its standard output.
     #[track_caller]
     pub(super) fn output_of(&self, program: &str, host: usize, line: &str) -> String {
         String::from_utf8(self.run_program(program, host, line).exits(0).stdout).unwrap()
@@ -106,15 +106,19 @@ impl Building {
         self.run(host, &format!("tune {room} {word}"));
     }
 
-    /// Waits until the rooms that `host` lists satisfy `is_so`, and returns them.
+    /// Waits until the rooms that `host` lists satisfy `condition`, and returns them.
     #[track_caller]
-    pub(super) fn wait_rooms(&self, host: usize, is_so: impl Fn(&[Value]) -> bool) -> Vec<Value> {
+    pub(super) fn wait_rooms(
+        &self,
+        host: usize,
+        condition: impl Fn(&[Value]) -> bool,
+    ) -> Vec<Value> {
         let mut rooms = Vec::new();
         wait_until("the expected list of rooms", || {
             let listed = self.lan.run(host, "rooms --json").stdout;
             let mut site: Value = serde_json::from_slice(&listed).unwrap_or_default();
             rooms = serde_json::from_value(site["rooms"].take()).unwrap_or_default();
-            is_so(&rooms)
+            condition(&rooms)
         });
         rooms
     }

@@ -16,20 +16,22 @@ fn edits_on_both_sides_of_a_partition_survive_on_any_one_disk() {
     let bar = building.room(0, "bar", "--resident");
     let hall = building.room(1, "hall", "--resident");
     building.wait_rooms(2, |rooms| rooms.len() == 2);
-    // An edit of each row, so that both nodes have both rows before they part.
+    // Edit each row, so that both nodes have both rows before the partition.
     building.run(2, "volume bar 90");
     building.run(2, "volume hall 90");
     hosts[0].part_from(&hosts[1..]);
-    hosts[1..]
-        .iter()
-        .for_each(|host| host.part_from(&hosts[..1]));
+    for host in &hosts[1..] {
+        host.part_from(&hosts[..1]);
+    }
     building.wait_online(0, 1);
     building.run(0, "tune hall jazz");
     building.run(0, "volume bar 20");
     building.run(1, "rooms channel bar mono");
     building.run(1, "rooms delay hall 30ms");
 
-    hosts.iter().for_each(|host| host.join_again());
+    for host in hosts {
+        host.join_again();
+    }
     let has_all = |rooms: &[Value]| {
         matches!(rooms, [bar, hall] if bar["volume_percent"] == 20
             && bar["speakers"][0]["channel"] == "mono"
@@ -39,7 +41,7 @@ fn edits_on_both_sides_of_a_partition_survive_on_any_one_disk() {
     bar.wait_event_that("speaker", |event| event["channel"] == "mono");
     hall.wait_event_that("tuned", |event| event["station"] == "jazz");
     building.wait_rooms(2, has_all);
-    // This edit is confirmed only once a disk has all that came before it.
+    // This edit is confirmed only once a disk has all earlier edits.
     bar.kill();
     building.run(1, "site name Café");
     hall.kill();
@@ -75,7 +77,7 @@ fn cloned_card_and_second_listener_get_ids_of_their_own() {
     let ids =
         |rooms: &[Value]| -> Vec<Value> { rooms.iter().map(|room| room["id"].clone()).collect() };
     let nodes = start("a");
-    // Equal host names make no pair, and only the original is off.
+    // Nodes with the same host name are not paired into one room, and only the original is off.
     let rooms = building.wait_rooms(2, |rooms| {
         rooms.len() == 3 && rooms.iter().filter(|room| room["off"] == true).count() == 1
     });
@@ -117,8 +119,9 @@ fn wrong_passphrase_changes_nothing_and_is_found_by_the_doctor() {
     for doctor in [lan.run(2, DOCTOR), as_stranger(DOCTOR).finish()] {
         let report: Value = serde_json::from_slice(&doctor.exits(1).stdout).unwrap();
         let mut findings = report["findings"].as_array().unwrap().iter();
-        let is_it = |finding: &Value| finding["check"] == "key" && finding["level"] == "problem";
-        assert!(findings.any(is_it), "{report}");
+        let is_key_problem =
+            |finding: &Value| finding["check"] == "key" && finding["level"] == "problem";
+        assert!(findings.any(is_key_problem), "{report}");
     }
     assert_eq!(building.wait_online(2, 1)[0]["name"], "floor");
 }

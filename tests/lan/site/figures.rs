@@ -20,7 +20,9 @@ fn time_to_move_a_room() {
     let _jazz = building.station(1, "jazz", "");
     let names = ["bar", "hall", "yard"];
     let rooms = [0, 1, 2].map(|index| building.room(2 + index, names[index], "--resident"));
-    rooms.iter().for_each(|room| wait_playing(room, "main"));
+    for room in &rooms {
+        wait_playing(room, "main");
+    }
     main.kill();
     let timed = |index: usize, station: &str| {
         sleep(Duration::from_secs_f64(seed::between(1.5, 2.5)));

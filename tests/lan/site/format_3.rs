@@ -26,7 +26,7 @@ const SITE: [(&str, &str); 8] = [
     ("schedule", "Europe/Paris"),
     ("schedule --json", "2031-12-24"),
 ];
-/// The same for the rules, which the exported timetable has too.
+/// Commands, and what they must print of the rules. The exported timetable has these too.
 const RULES: [(&str, &str); 2] = [("schedule", "Last orders"), ("schedule", "08:00-17:00")];
 
 fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) {
@@ -89,7 +89,7 @@ fn backup_of_16134ff4_is_imported() {
 #[test]
 fn exported_timetable_of_16134ff4_is_imported() {
     let building = Building::new(1);
-    // A sheet only names its music and its sounds.
+    // An exported timetable holds only the names of its music and sounds.
     building.write_song("music/Jazz/first.wav", 1, SONG_HZ);
     let library = building.lan.path("music");
     let _room = building.room(
@@ -112,7 +112,8 @@ fn exported_timetable_of_16134ff4_is_imported() {
 #[test]
 #[ignore = "writes the fixture"]
 fn write_the_fixture() {
-    let (building, old) = (Building::new(2), released_binary());
+    let building = Building::new(2);
+    let old = released_binary();
     building.write_song("music/Jazz/first.wav", 3, 400.0);
     building.write_song("music/Jazz/second.wav", 5, SONG_HZ);
     building.write_song("closing.wav", 1, SOUND_HZ);

@@ -57,11 +57,13 @@ fn upload_plays_beside_a_neighbour_with_a_passphrase() {
 }
 
 #[test]
-fn box_from_a_desk_reports_the_setting_that_it_gives_up() {
+fn box_set_up_elsewhere_reports_the_setting_lost_in_the_merge() {
     let building = Building::new(3);
     let hosts = &building.lan.hosts;
     hosts[2].part_from(&hosts[..2]);
-    (hosts[..2].iter()).for_each(|host| host.part_from(&hosts[2..]));
+    for host in &hosts[..2] {
+        host.part_from(&hosts[2..]);
+    }
     let [_bar, _hall, gym] = [(0, "bar"), (1, "hall"), (2, "gym")]
         .map(|(host, name)| building.room(host, name, "--resident"));
     building.wait_online(0, 2);
@@ -69,7 +71,9 @@ fn box_from_a_desk_reports_the_setting_that_it_gives_up() {
     building.run(0, "site name School");
     building.run(2, "site max-volume 5");
 
-    hosts.iter().for_each(|host| host.join_again());
+    for host in hosts {
+        host.join_again();
+    }
     let given_up = json!({
         "table": "settings", "row": "site", "column": "max_volume", "before": 5, "after": null,
     });

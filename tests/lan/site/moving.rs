@@ -110,9 +110,10 @@ fn late_unicast_does_not_bring_a_moved_leader_back() {
         wait_playing(&hall, "main");
         main.kill();
         wait_until("a takeover", || leads(&bar) != leads(&hall));
-        let (name, mover, stayer) = match leads(&bar) {
-            true => ("bar", &bar, &hall),
-            false => ("hall", &hall, &bar),
+        let (name, mover, stayer) = if leads(&bar) {
+            ("bar", &bar, &hall)
+        } else {
+            ("hall", &hall, &bar)
         };
         building.tune(0, name, "jazz");
         wait_playing(mover, "jazz");

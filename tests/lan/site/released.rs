@@ -14,7 +14,9 @@ fn released_listener_is_a_room_that_cannot_be_moved() {
     let building = Building::new(3);
     let _main = building.station(0, "main", BUFFER);
     let listen = ["listen", "--output", "null", "--name", "attic"];
-    let attic = (building.lan).start_program(&released_binary(), 1, "attic", &listen, |_| {});
+    let attic = building
+        .lan
+        .start_program(&released_binary(), 1, "attic", &listen, |_| {});
     let _bar = building.room(2, "bar", "--resident");
     let rooms = building.wait_online(0, 2);
     assert_eq!([&rooms[0]["name"], &rooms[1]["name"]], ["attic", "bar"]);
@@ -40,7 +42,8 @@ impl MixedSite {
     const NAMES: [&str; 2] = ["old", "new"];
 
     fn new() -> MixedSite {
-        let (building, programs) = (Building::new(2), [released_binary(), binary().into()]);
+        let building = Building::new(2);
+        let programs = [released_binary(), binary().into()];
         let rooms = [0, 1].map(|host| {
             let name = MixedSite::NAMES[host];
             building.write_song(&format!("{name}/{name}song.wav"), 20, 440.0);
@@ -50,7 +53,9 @@ impl MixedSite {
             );
             building.start_program(&programs[host], host, name, &line)
         });
-        (0..2).for_each(|host| drop(building.wait_online(host, 2)));
+        for host in 0..2 {
+            building.wait_online(host, 2);
+        }
         MixedSite {
             building,
             programs,
@@ -66,7 +71,8 @@ impl MixedSite {
 
     #[track_caller]
     fn wait_output(&self, host: usize, line: &str, text: &str) {
-        (self.building).wait_output(&self.programs[host], host, line, text);
+        self.building
+            .wait_output(&self.programs[host], host, line, text);
     }
 }
 

@@ -1,6 +1,6 @@
 //! `--buffer auto` on a sound device: the music continues while the buffer shrinks and after it has grown.
 //!
-//! That neither clicks is proved in virtual time, by the tests of the player and of the device feed.
+//! The tests of the player and of the device feed show in virtual time that neither change clicks.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ fn the_buffer_shrinks_during_a_song_and_between_songs_and_grows_after_a_stall() 
         buffer_ms(&listener.wait_events("stats", count)[count - 1])
     };
 
-    // After ten seconds it shrinks from the station's second, by 150 µs a second.
+    // After ten seconds, the buffer shrinks from the station's 1 s by 150 µs a second.
     let recorder = server.record("lr");
     let sender = start(&studio, &server, 90_000, SEND_SONG);
     await_song(&recorder, 12.0);

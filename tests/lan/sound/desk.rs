@@ -26,14 +26,14 @@ impl Desk {
         Desk(server)
     }
 
-    /// A program that plays on one of them.
+    /// A command for `program` that plays on sink number `sink`.
     pub(super) fn client(&self, program: &str, sink: u32) -> Command {
         let mut command = self.0.client(program);
         command.env("PULSE_SINK", format!("aux{sink}"));
         command
     }
 
-    /// `lanradio LINE` on one of them; its microphone hears the first.
+    /// Starts `lanradio LINE` on sink number `sink`, with the first sink's monitor as its microphone.
     pub(super) fn node(&self, studio: &Studio, sink: u32, line: &str) -> Process {
         let mut command = super::command(studio, &self.0, 1_000 * sink, line);
         command
@@ -67,7 +67,7 @@ impl Desk {
 
 /// Twice a second, the distance in ms between `first` and `later`, searched within 100 ms of `about_ms`. Infinite where they do not match.
 pub(super) fn behind_ms(first: &[f32], later: &[f32], about_ms: usize) -> Vec<f64> {
-    // Short windows: while a servo settles, the two slide along each other.
+    // The windows are short, because the two signals drift against each other while a servo settles.
     let (about, reach) = (about_ms * RATE / 1_000, RATE / 10);
     (reach..later.len() - about - 2 * reach)
         .step_by(RATE / 2)

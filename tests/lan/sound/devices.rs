@@ -26,7 +26,7 @@ fn list_marks_the_default_device_and_the_interface_that_is_used() {
 }
 
 #[test]
-fn name_of_several_devices_is_refused_with_the_list_and_of_none_is_waited_for() {
+fn ambiguous_device_name_is_refused_and_unknown_one_is_waited_for() {
     let (studio, server) = (Studio::new(), Server::start());
     // Two more devices on the same server, whose names begin alike.
     let pcm = |name: &str| {
@@ -57,7 +57,7 @@ fn name_of_several_devices_is_refused_with_the_list_and_of_none_is_waited_for() 
         "listen --output attic --once --events -",
     );
     named_one.wait_stderr("lo");
-    // Said at once, not when the first programme begins.
+    // Reported at once, before anything is on air.
     missing.wait_stderr("no sound: ");
     start(&studio, &server, 1, "send tone.wav")
         .finish()
@@ -73,12 +73,15 @@ fn name_of_several_devices_is_refused_with_the_list_and_of_none_is_waited_for() 
         .exits(0)
         .says(&["attic", "kitchen_left", "no sound: "])
         .says(&["another device with --output", "lanradio devices"]);
-    let told = named(&missing.events(), "device");
-    assert!(told.len() == 1 && told[0]["state"] == "waiting", "{told:?}");
+    let reports = named(&missing.events(), "device");
+    assert!(
+        reports.len() == 1 && reports[0]["state"] == "waiting",
+        "{reports:?}"
+    );
 }
 
 #[test]
-fn another_default_device_is_followed() {
+fn change_of_the_default_device_is_followed() {
     let (studio, server) = (Studio::new(), Server::start());
     server.control("load-module module-null-sink sink_name=other norewinds=1 rate=48000 channels=2 format=float32le");
     song::write(&studio, 60);

@@ -40,7 +40,7 @@ fn clicks_and_dropouts() {
     .record();
 }
 
-/// Runs `lanradio LINE` on a device while `send` runs. Returns what sets its sound apart from the file that another listener writes.
+/// Runs `lanradio LINE` on a device while `send` runs. Returns the differences between its sound and the file that another listener writes.
 fn faults(line: &str, least_db: f64, send: impl FnOnce(&Studio, &Server)) -> Vec<String> {
     let (studio, server) = (Studio::new(), Server::start());
     song::write(&studio, 10);
@@ -104,7 +104,7 @@ fn pause_to_silence() {
     .record();
 }
 
-/// The stretches of sound that at least 0.5 s of silence separate.
+/// The stretches of sound, separated by at least 0.5 s of silence.
 fn parts(sound: &[f32]) -> Vec<Range<usize>> {
     let mut parts: Vec<Range<usize>> = vec![];
     for (k, _) in sound.iter().enumerate().filter(|(_, x)| x.abs() > 0.05) {

@@ -111,7 +111,7 @@ fn listening_page_stays_open_and_plays_on_when_its_node_dies() {
 }
 
 #[test]
-fn live_sound_with_a_short_buffer_plays_late_and_the_page_says_so() {
+fn live_sound_with_a_short_buffer_plays_late_and_the_page_reports_it() {
     let (studio, desk) = (Studio::new(), Desk::start());
     let (_sender, pipe) = studio.start_piped("send --live - --live-rate 48000 --buffer 80ms");
     card(pipe, &tone(1_000, 400.0), 0.0, || false);

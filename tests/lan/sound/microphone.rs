@@ -73,7 +73,7 @@ fn two_rooms_play_the_microphone_a_buffer_later_and_stay_together_after_a_kill()
 }
 
 #[test]
-fn what_this_computer_plays_is_sent_but_not_the_station_itself() {
+fn system_audio_is_sent_without_the_stations_own_output() {
     let (studio, server) = (Studio::new(), Server::start_with(&["hdmi", "lr"]));
     server.control("set-default-sink lr");
     studio.tone("voice.wav", 60_000, 400.0);
@@ -107,15 +107,13 @@ fn what_this_computer_plays_is_sent_but_not_the_station_itself() {
 }
 
 #[test]
-fn a_voice_is_over_the_music_which_comes_up_again_when_the_announcer_dies() {
+fn ducked_music_recovers_when_the_announcer_dies() {
     let (studio, server) = (Studio::new(), Server::start());
     studio.tone("music.wav", 60_000, 400.0);
     studio.tone("voice.wav", 60_000, 1_500.0);
-    let (room, _music, _speaker) = (
-        Room::new(&studio),
-        studio.start("send music.wav --buffer 1s"),
-        play(&server, &studio, "lr"),
-    );
+    let room = Room::new(&studio);
+    let _music = studio.start("send music.wav --buffer 1s");
+    let _speaker = play(&server, &studio, "lr");
     room.hear(0.2);
     let laptop = start(&studio, &server, 1, "announce --input");
     room.await_levels("the voice is over ducked music", |level| {

@@ -11,7 +11,7 @@ use testkit::{Process, Studio, wait_until};
 use crate::sound::{SEND_SONG, await_song, command, device_states, start};
 use testkit::sound_server::{RATE, Recorder, Server};
 
-/// Waits for a tenth of a second from now on whose peak on the right channel `is_right`, `count` times in a row.
+/// Waits for `count` consecutive tenths of a second, from now on, whose peak on the right channel satisfies `is_right`.
 #[track_caller]
 fn await_peaks(recorder: &Recorder, count: usize, is_right: impl Fn(f32) -> bool) {
     let (mut at, mut in_a_row) = (recorder.frames(), 0);

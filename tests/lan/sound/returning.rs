@@ -20,12 +20,13 @@ fn send(studio: &Studio, server: &Server) -> Process {
     start(studio, server, 1, SEND_SONG)
 }
 
-/// Waits for the song. Returns when it must have begun to be at this position now, in seconds after `epoch`.
+/// Waits for the song, and extrapolates from its current position when it began, in seconds after `epoch`.
 fn song_began_s(server: &Server, epoch: Instant) -> f64 {
     let recorder = server.record("lr");
     await_song(&recorder, 1.0);
     // The recording lags by a varying amount and is never ahead, so the earliest estimate of its start is the best one.
-    let (until, mut recording_began_s) = (recorder.frames() + 2 * RATE, f64::INFINITY);
+    let until = recorder.frames() + 2 * RATE;
+    let mut recording_began_s = f64::INFINITY;
     wait_until("two more seconds are recorded", || {
         let frames = recorder.frames();
         let estimate_s = epoch.elapsed().as_secs_f64() - frames as f64 / RATE as f64;
@@ -60,7 +61,8 @@ fn end(listener: Process) -> Vec<String> {
 #[test]
 fn sound_returns_after_the_server_was_killed() {
     let (studio, mut server) = (Studio::new(), Server::start());
-    let (listener, _sender) = (listen(&studio, &server), send(&studio, &server));
+    let listener = listen(&studio, &server);
+    let _sender = send(&studio, &server);
     let epoch = Instant::now();
     let undisturbed_s = song_began_s(&server, epoch);
     for round in 1..=2 {
@@ -82,7 +84,8 @@ fn sound_returns_after_the_server_was_killed() {
 #[test]
 fn sound_returns_after_the_server_hung_for_3_s() {
     let (studio, server) = (Studio::new(), Server::start());
-    let (listener, _sender) = (listen(&studio, &server), send(&studio, &server));
+    let listener = listen(&studio, &server);
+    let _sender = send(&studio, &server);
     let epoch = Instant::now();
     let undisturbed_s = song_began_s(&server, epoch);
     server.signal(Signal::SIGSTOP);

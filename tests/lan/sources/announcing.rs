@@ -9,10 +9,11 @@ use testkit::{Process, Studio};
 
 use super::signal::{Room, card, client, levels};
 
-/// The frames in which a voice speaks, which it has to do without a hole.
+/// The frames in which the voice at `hz` is heard. Asserts that it has no gap.
 #[track_caller]
 fn spoken(heard: &[i16], hz: f64) -> Range<usize> {
-    let (levels, speaks) = (levels(heard, hz), |level: &f64| *level > 12_000.0);
+    let levels = levels(heard, hz);
+    let speaks = |level: &f64| *level > 12_000.0;
     let frames = levels.iter().position(speaks).unwrap()..levels.iter().rposition(speaks).unwrap();
     assert!(
         levels[frames.clone()].iter().all(speaks),
@@ -60,7 +61,7 @@ fn the_music_ducks_and_the_voice_outlives_its_node_and_the_leader() {
 }
 
 #[test]
-fn live_sound_ducks_for_a_voice_that_is_put_as_the_manual_says() {
+fn live_sound_ducks_for_an_announcement_sent_by_http_put() {
     let studio = Studio::new();
     studio.tone("voice.wav", 2_000, 1_500.0);
     let room = Room::new(&studio);
@@ -88,7 +89,7 @@ fn live_sound_ducks_for_a_voice_that_is_put_as_the_manual_says() {
 }
 
 #[test]
-fn two_by_http_speak_one_after_the_other_into_a_pause() {
+fn two_http_announcements_play_in_turn_during_a_pause() {
     let studio = Studio::new();
     studio.tone("music.wav", 30_000, 400.0);
     let room = Room::new(&studio);
@@ -127,7 +128,7 @@ fn two_by_http_speak_one_after_the_other_into_a_pause() {
 }
 
 #[test]
-fn where_nothing_is_on_air_the_rooms_hear_a_chime_and_the_voice() {
+fn chime_and_voice_play_when_nothing_is_on_air() {
     let studio = Studio::new();
     studio.tone("voice.wav", 1_000, 1_500.0);
     let room = studio.listener("listen --once --output file:heard.wav");

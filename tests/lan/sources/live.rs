@@ -65,7 +65,7 @@ fn a_stalled_source_is_silence_and_after_a_kill_the_song_fades_in_where_it_was()
 }
 
 #[test]
-fn nothing_is_dropped_of_a_program_that_writes_as_fast_as_it_is_read() {
+fn writer_without_a_clock_loses_no_audio() {
     for format in ["-ar 44100 -f s16le", "-ar 32000 -ac 1 -f wav"] {
         let studio = Studio::new();
         rising(&studio.path("music.wav"), 3);
@@ -176,7 +176,7 @@ fn samples_of_32_bits_are_muted_with_a_remedy_and_play_with_live_format() {
 }
 
 #[test]
-fn what_cannot_be_live_is_refused_with_a_remedy() {
+fn invalid_live_source_is_refused_with_a_remedy() {
     let studio = Studio::new();
     studio.tone("song.wav", 100, 400.0);
     studio

@@ -8,8 +8,8 @@ use testkit::{Process, Studio};
 use super::signal::{SECOND, ffmpeg, levels};
 
 #[test]
-fn songs_are_measured_or_believed_and_never_clipped_unless_that_is_switched_off() {
-    // How a song is made; its original level, and its normalised level.
+fn loudness_is_normalised_by_measurement_or_tags_without_clipping_unless_disabled() {
+    // Each song's ffmpeg arguments, original level and normalised level.
     let songs = [
         ("quiet.wav", -32.0, -18.0),
         ("loud.flac", -3.0, -18.0),

@@ -22,7 +22,8 @@ fn make_fifo(path: &Path) {
 
 /// Opens a named pipe as shairport-sync does: it retries without blocking until there is a reader, and then writes with blocking.
 fn open_fifo(path: &Path) -> File {
-    let (mut options, mut file) = (OpenOptions::new(), None);
+    let mut options = OpenOptions::new();
+    let mut file = None;
     options.write(true).custom_flags(OFlag::O_NONBLOCK.bits());
     wait_until("a reader of the pipe", || {
         file = options.open(path).ok();
@@ -64,7 +65,7 @@ fn librespot_on_standard_input_gives_way_when_paused_and_survives_a_skip() {
     let (sender, mut pipe) = studio
         .start_piped("send music.wav --loop --live - --live-rate 48000 --live-idle 1s --buffer 1s");
     room.await_tone(MUSIC_HZ, true);
-    // It has no clock, and keeps standard output open during a pause.
+    // librespot has no clock, and keeps standard output open during a pause.
     pipe.write_all(&raw(&tone(1_500, 1_500.0))).unwrap();
     room.await_tone(1_500.0, true);
     room.await_tone(MUSIC_HZ, true);
@@ -94,7 +95,7 @@ fn shairport_sync_is_heard_from_its_first_sound_and_after_it_recreates_its_pipe(
     let _sender = studio
         .start("send music.wav --loop --live pipe --live-rate 48000 --live-idle 1s --buffer 1s");
     room.await_tone(MUSIC_HZ, true);
-    // It begins with a burst of silence, continues in real time, and never closes the pipe.
+    // shairport-sync begins with a burst of silence, continues in real time, and never closes the pipe.
     let mut kept_open = Vec::new();
     for hz in [1_500.0, 2_500.0] {
         let mut pipe = open_fifo(&path);

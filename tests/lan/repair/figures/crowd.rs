@@ -31,7 +31,7 @@ fn fifty_listeners_without_a_copy_at_10_percent_loss() {
         rooms.map(|room| room.last_stat(field) as f64).sum()
     };
     let before = ["concealed", "received"].map(total);
-    // Only the sender's cable is tapped, because a capture costs CPU time of whoever sends.
+    // Only the sender's cable is tapped, because a capture costs the sending process CPU time.
     let taps = Taps::at(&scene.lan.hosts[..=SENDER]);
     std::thread::sleep(MEASURED);
     let after = ["concealed", "received"].map(total);

@@ -8,13 +8,13 @@ use crate::repair::losses::{Loss, Lossy};
 use crate::takeover::scene::{Roster, Scene, in_parallel};
 use crate::takeover::song::Song;
 
-/// Long enough for three listeners to play 10,000 frames under loss, so that a goal of 0.01 % can be told from none.
+/// Long enough for three listeners to play 10,000 frames under loss, so that 0.01 % can be distinguished from zero.
 const SONG_S: usize = 74;
 /// Repairs may have this many times the bytes of the packets that were lost.
 const MAX_OVERHEAD: f64 = 1.5;
 const RTP_HEADER_BYTES: usize = 32;
 
-/// What three listeners without a copy made of their loss.
+/// The effect of loss on three listeners without a copy.
 struct Outcome {
     concealed_percent: f64,
     overhead: f64,

@@ -19,7 +19,7 @@ const STARTS: usize = 20;
 const START_EVERY_S: f64 = 1.7;
 /// A listener fades out its last blocks when it is told to leave.
 const FADED_BLOCKS: usize = 2;
-/// How far apart two listeners in step may write the same block, as seen by a watch that looks every millisecond.
+/// How far apart two listeners in step may write the same block, when their files are polled every millisecond.
 const IN_STEP_MS: f64 = 10.0;
 const BUFFER_MS: f64 = 500.0;
 
