@@ -13,7 +13,7 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// The first screen, and the pages that it leads to.
+/// The README, CONTRIBUTING.md and the pages under `docs`, each with its text.
 fn pages() -> Vec<(PathBuf, String)> {
     let docs = fs::read_dir(root().join("docs")).unwrap();
     let docs = docs.map(|entry| entry.unwrap().path());
@@ -24,7 +24,7 @@ fn pages() -> Vec<(PathBuf, String)> {
         .collect()
 }
 
-/// How a heading is named in a link.
+/// The anchor by which a link refers to a heading.
 fn anchor(heading: &str) -> String {
     let kept = heading.trim().to_lowercase();
     let kept = kept
@@ -60,7 +60,7 @@ fn links_lead_to_pages_and_headings_that_exist() {
     assert!(dead.is_empty(), "{dead:#?}");
 }
 
-/// Flags of other programs stand in the same examples: only lines and words that speak of lanradio count.
+/// The examples also show flags of other programs, so only lines and table cells that mention lanradio are checked.
 #[test]
 fn flags_that_the_manual_names_exist() {
     let cli = Cli::command();
@@ -109,11 +109,11 @@ fn every_event_has_its_row() {
     assert!(missing.is_empty(), "{missing:?}");
 }
 
-/// Numbers, and whether they are milliseconds: "5 s" is not 5,000.
+/// Numbers, each with a flag that marks a duration in milliseconds, so that "5 s" does not equal a plain 5,000.
 type Amounts = Vec<(u64, bool)>;
 
-/// As the manual writes them: `250 ms`, `1,200`, `2 MiB`, `40 to 5,000`.
-fn told(value: &str) -> Option<Amounts> {
+/// Parses amounts as the manual writes them: `250 ms`, `1,200`, `2 MiB`, `40 to 5,000`.
+fn parse_documented(value: &str) -> Option<Amounts> {
     let amount = |part: &str| {
         let (number, unit) = part.split_once(' ').unwrap_or((part, ""));
         let (factor, is_time) = match unit {
@@ -134,8 +134,8 @@ fn told(value: &str) -> Option<Amounts> {
         .collect()
 }
 
-/// As the code does: `Duration::from_millis(250)`, `1_200`, `2 << 20`, `40..=5_000`, `300.0`.
-fn meant(expression: &str) -> Option<Amounts> {
+/// Parses amounts as the code writes them: `Duration::from_millis(250)`, `1_200`, `2 << 20`, `40..=5_000`, `300.0`.
+fn parse_declared(expression: &str) -> Option<Amounts> {
     let amount = |part: &str| {
         let units = [("from_millis", 1), ("from_secs", 1_000)];
         let time = units.into_iter().find_map(|(unit, factor)| {
@@ -177,7 +177,9 @@ fn constants_of_the_protocol_are_those_of_the_code() {
         let assigned = declared.and_then(|(_, rest)| rest.split_once('='));
         let expression = assigned.and_then(|(_, rest)| rest.split_once(';'));
         let expression = expression.map_or("nothing", |(expression, _)| expression.trim());
-        if told(value).is_none() || told(value) != meant(expression) {
+        if parse_documented(value).is_none()
+            || parse_documented(value) != parse_declared(expression)
+        {
             wrong.push(format!("{name} is {expression}, not {value}"));
         }
     }

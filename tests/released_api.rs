@@ -1,4 +1,4 @@
-//! A program that was written for the first release (commit 6c19b42): it compiles as it was, sends a song and hears it.
+//! A program written for the first release (commit 6c19b42). It must compile unchanged, send a song and hear it.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -21,7 +21,7 @@ use lanradio::wire::ids::{Numbering, ShortTerm};
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{FrameIndex, PlanDigest, Slot, StationId, TrackId};
 
-/// Says nothing.
+/// A console that prints nothing.
 struct Silent;
 
 impl Console for Silent {
@@ -38,7 +38,7 @@ fn folder() -> PathBuf {
     folder
 }
 
-/// A tone of 440 Hz, as a WAV file.
+/// Writes a tone of 440 Hz as a WAV file.
 fn write_tone(path: &Path, seconds: u32) {
     let samples = 48_000 * seconds;
     let mut bytes = b"RIFF".to_vec();
@@ -102,7 +102,7 @@ fn a_song_becomes_packets_and_packets_become_sound() {
     assert_eq!(later.since(earlier), Duration::from_millis(20));
 }
 
-// These compile by the names of then.
+// The first release's names must still compile.
 const _: fn(Ask) -> Message = Message::Ask;
 const _: fn(Reply) -> Message = Message::Reply;
 const _: fn() -> Standing = Standing::default;

@@ -30,7 +30,8 @@ fn bridge(near: &Lan, host: usize, far: &Lan) -> Process {
 }
 
 fn carries_repairs_and_outlives_sender_and_bridge(is_locked: bool) {
-    let (near, mut far) = (Lan::new(4), Lan::new(1));
+    let near = Lan::new(4);
+    let mut far = Lan::new(1);
     if is_locked {
         near.lock();
         far.lock();

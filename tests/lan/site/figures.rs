@@ -33,7 +33,8 @@ fn time_to_move_a_room() {
         let at: jiff::Timestamp = tuned_in["at"].as_str().unwrap().parse().unwrap();
         (at.as_nanosecond() as i64 - asked_ns) as f64 / 1e6
     };
-    let (mut of_leader, mut of_follower) = (Vec::new(), Vec::new());
+    let mut of_leader = Vec::new();
+    let mut of_follower = Vec::new();
     for _ in 0..MOVES {
         wait_until("a leader", || rooms.iter().any(leads));
         let leader = rooms.iter().position(leads).unwrap();

@@ -14,7 +14,8 @@ use testkit::sound_server::Server;
 
 #[test]
 fn the_buffer_shrinks_during_a_song_and_between_songs_and_grows_after_a_stall() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     song::write(&studio, 60);
     let listen = "listen --no-standby --buffer auto --events -";
     let listener = start(&studio, &server, 1_000, listen);

@@ -10,7 +10,8 @@ use testkit::sound_server::Server;
 
 #[test]
 fn list_marks_the_default_device_and_the_interface_that_is_used() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     let finished = start(&studio, &server, 1, "devices").finish().exits(0);
     let text = String::from_utf8(finished.stdout).unwrap();
     let (outputs, networks) = text.split_once("\n\n").unwrap();
@@ -27,7 +28,8 @@ fn list_marks_the_default_device_and_the_interface_that_is_used() {
 
 #[test]
 fn ambiguous_device_name_is_refused_and_unknown_one_is_waited_for() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     // Two more devices on the same server, whose names begin alike.
     let pcm = |name: &str| {
         let hint = format!("hint {{ show on description \"Speakers {name}\" }}");
@@ -82,7 +84,8 @@ fn ambiguous_device_name_is_refused_and_unknown_one_is_waited_for() {
 
 #[test]
 fn change_of_the_default_device_is_followed() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     server.control("load-module module-null-sink sink_name=other norewinds=1 rate=48000 channels=2 format=float32le");
     song::write(&studio, 60);
     let _listener = start(&studio, &server, 1, "listen");

@@ -42,7 +42,8 @@ fn clicks_and_dropouts() {
 
 /// Runs `lanradio LINE` on a device while `send` runs. Returns the differences between its sound and the file that another listener writes.
 fn faults(line: &str, least_db: f64, send: impl FnOnce(&Studio, &Server)) -> Vec<String> {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     song::write(&studio, 10);
     let writer = start(&studio, &server, 7, "listen --once --output file:sent.wav");
     writer.wait_stderr("lo");
@@ -65,7 +66,8 @@ fn faults(line: &str, least_db: f64, send: impl FnOnce(&Studio, &Server)) -> Vec
 #[ignore = "measured by make figures"]
 fn pause_to_silence() {
     const PAUSES: usize = 21;
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     studio.tone("a.wav", 60_000, 440.0);
     let _room = start(&studio, &server, 1_000, "listen");
     let file = studio.listener("listen --once --output file:out.wav --events -");

@@ -38,7 +38,8 @@ pub(super) fn send(studio: &Studio, seconds: usize) {
 #[test]
 fn the_device_plays_the_stream_of_another_program() {
     const SECONDS: usize = 6;
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     let line = "listen --once --buffer 1s --events -";
     let listener = start(&studio, &server, 1_000, line);
     listener.wait_stderr("lo");

@@ -34,7 +34,8 @@ pub(super) struct Pair {
 
 impl Pair {
     pub(super) fn start() -> Pair {
-        let (studio, desk) = (Studio::new(), Desk::start());
+        let studio = Studio::new();
+        let desk = Desk::start();
         noise(&studio, "music.wav", 20);
         let sender = studio.start("send music.wav --loop --buffer 1s");
         let (room, phone) = listen_here(&studio, &desk);
@@ -64,7 +65,8 @@ impl Pair {
 
 #[test]
 fn a_hidden_page_hears_an_announcement() {
-    let (studio, desk) = (Studio::new(), Desk::start());
+    let studio = Studio::new();
+    let desk = Desk::start();
     studio.tone("music.wav", 30_000, 400.0);
     studio.tone("voice.wav", 4_000, 1_500.0);
     let _sender = studio.start("send music.wav --loop --buffer 1s");
@@ -80,7 +82,8 @@ fn a_hidden_page_hears_an_announcement() {
 
 #[test]
 fn listening_page_stays_open_and_plays_on_when_its_node_dies() {
-    let (studio, desk) = (Studio::new(), Desk::start());
+    let studio = Studio::new();
+    let desk = Desk::start();
     studio.run("key").exits(0);
     studio.tone("music.wav", 30_000, 400.0);
     studio.tone("phone.wav", 30_000, 1_500.0);
@@ -112,7 +115,8 @@ fn listening_page_stays_open_and_plays_on_when_its_node_dies() {
 
 #[test]
 fn live_sound_with_a_short_buffer_plays_late_and_the_page_reports_it() {
-    let (studio, desk) = (Studio::new(), Desk::start());
+    let studio = Studio::new();
+    let desk = Desk::start();
     let (_sender, pipe) = studio.start_piped("send --live - --live-rate 48000 --buffer 80ms");
     card(pipe, &tone(1_000, 400.0), 0.0, || false);
     let (_room, phone) = listen_here(&studio, &desk);

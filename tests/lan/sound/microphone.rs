@@ -28,7 +28,8 @@ pub(super) struct Measured {
 
 /// Sends a microphone to two rooms. Measures for `seconds`, then kills the sender and measures for five more.
 pub(super) fn measure(input: &str, buffer_ms: usize, settle_s: usize, seconds: usize) -> Measured {
-    let (studio, desk) = (Studio::new(), Desk::start());
+    let studio = Studio::new();
+    let desk = Desk::start();
     noise(&studio, "voice.wav", 120);
     noise(&studio, "music.wav", 20);
     let rooms = [1, 2].map(|sink| desk.node(&studio, sink, "listen --events -"));
@@ -74,7 +75,8 @@ fn two_rooms_play_the_microphone_a_buffer_later_and_stay_together_after_a_kill()
 
 #[test]
 fn system_audio_is_sent_without_the_stations_own_output() {
-    let (studio, server) = (Studio::new(), Server::start_with(&["hdmi", "lr"]));
+    let studio = Studio::new();
+    let server = Server::start_with(&["hdmi", "lr"]);
     server.control("set-default-sink lr");
     studio.tone("voice.wav", 60_000, 400.0);
     start(&studio, &server, 1, "send --input lr.monitor --listen")
@@ -108,7 +110,8 @@ fn system_audio_is_sent_without_the_stations_own_output() {
 
 #[test]
 fn ducked_music_recovers_when_the_announcer_dies() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     studio.tone("music.wav", 60_000, 400.0);
     studio.tone("voice.wav", 60_000, 1_500.0);
     let room = Room::new(&studio);

@@ -9,7 +9,8 @@ use testkit::sound_server::Server;
 
 #[test]
 fn the_sender_plays_on_its_own_device_and_reports_its_sync_in_the_status() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     song::write(&studio, 60);
     let recorder = server.record("lr");
     let line = format!("{SEND_SONG} --listen --events -");
@@ -45,7 +46,8 @@ fn has_same_sync(stats: &Value, node: &Value) -> bool {
 
 #[test]
 fn a_sender_without_a_sound_device_names_a_remedy_and_sends() {
-    let (studio, server) = (Studio::new(), Server::prepare());
+    let studio = Studio::new();
+    let server = Server::prepare();
     studio.tone("tone.wav", 3_000, 440.0);
     let line = "send tone.wav --buffer 1s --listen --events -";
     let sender = start(&studio, &server, 1, line).finish().exits(0);

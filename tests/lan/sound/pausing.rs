@@ -34,7 +34,8 @@ fn await_silence(recorder: &Recorder, seconds: usize) {
 #[test]
 fn every_part_is_played_after_a_short_and_after_a_long_pause_of_the_sender() {
     const PART_S: usize = 4;
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     let listener = start(&studio, &server, 1_000, "listen --once --events -");
     listener.wait_stderr("lo");
     let mut command = command(&studio, &server, 1, "send - --buffer 1s");
@@ -69,7 +70,8 @@ fn every_part_is_played_after_a_short_and_after_a_long_pause_of_the_sender() {
 
 #[test]
 fn pause_silences_the_device_and_play_resumes_at_the_same_position() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     song::write(&studio, 60);
     let _room = start(&studio, &server, 1_000, "listen");
     let recorder = server.record("lr");
@@ -95,7 +97,8 @@ fn pause_silences_the_device_and_play_resumes_at_the_same_position() {
 /// An underrun in the last 50 ms is a click too, so the median of five listeners is judged. Without a fade, 98 % of all endings click.
 #[test]
 fn ctrl_c_ends_the_sound_without_a_click() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     // So low that the tone itself moves by at most 0.007 from one sample to the next.
     studio.tone("tone.wav", 10_000, 50.0);
     let _sender = start(&studio, &server, 1, "send tone.wav --loop --buffer 1s");

@@ -12,7 +12,8 @@ const SECONDS: usize = 6;
 
 #[test]
 fn the_device_plays_what_was_sent() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     song::write(&studio, SECONDS);
     let listener = start(&studio, &server, 1_000, "listen --once --events -");
     listener.wait_stderr("lo");
@@ -37,7 +38,8 @@ fn assert_whole(playback: &Playback, events: &[Value]) {
 #[test]
 fn a_device_at_44_1_khz_plays_at_the_right_pitch() {
     const DEVICE_HZ: usize = 44_100;
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     server.control("load-module module-null-sink sink_name=cd norewinds=1 rate=44100 channels=2 format=float32le");
     song::write(&studio, SECONDS);
     let mut listener = command(&studio, &server, 1_000, "listen --once --events -");
@@ -54,7 +56,8 @@ fn a_device_at_44_1_khz_plays_at_the_right_pitch() {
 
 #[test]
 fn two_listeners_play_on_one_server_each_at_its_own_volume() {
-    let (studio, server) = (Studio::new(), Server::start_with(&["half", "quarter"]));
+    let studio = Studio::new();
+    let server = Server::start_with(&["half", "quarter"]);
     song::write(&studio, SECONDS);
     let start_on = |sink: &str, percent: u32, offset_s| {
         let line = format!("listen --once --volume {percent} --events -");
@@ -77,7 +80,8 @@ fn two_listeners_play_on_one_server_each_at_its_own_volume() {
 
 #[test]
 fn the_device_is_released_after_10_s_off_air_and_reopened_for_the_next_song() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     studio.tone("short.wav", 1_000, 440.0);
     song::write(&studio, SECONDS);
     let listener = start(&studio, &server, 500, "listen --events -");

@@ -60,7 +60,8 @@ fn end(listener: Process) -> Vec<String> {
 
 #[test]
 fn sound_returns_after_the_server_was_killed() {
-    let (studio, mut server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let mut server = Server::start();
     let listener = listen(&studio, &server);
     let _sender = send(&studio, &server);
     let epoch = Instant::now();
@@ -83,7 +84,8 @@ fn sound_returns_after_the_server_was_killed() {
 
 #[test]
 fn sound_returns_after_the_server_hung_for_3_s() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     let listener = listen(&studio, &server);
     let _sender = send(&studio, &server);
     let epoch = Instant::now();
@@ -98,7 +100,8 @@ fn sound_returns_after_the_server_hung_for_3_s() {
 
 #[test]
 fn a_device_that_is_absent_at_the_start_plays_when_it_appears() {
-    let (studio, mut server) = (Studio::new(), Server::prepare());
+    let studio = Studio::new();
+    let mut server = Server::prepare();
     let listener = listen(&studio, &server);
     // Reported at once, although nothing is on air.
     listener.wait_event("device");

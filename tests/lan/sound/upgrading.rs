@@ -22,7 +22,8 @@ const VOLUME: (&str, &str) = (
 
 #[test]
 fn released_volume_and_device_clock_survive_becoming_resident_and_a_reset() {
-    let (studio, server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let server = Server::start();
     let state = studio.path("state/lanradio");
     fs::create_dir_all(&state).unwrap();
     for (name, text) in [CLOCK, VOLUME] {

@@ -16,9 +16,10 @@ const DIRECT: (&str, &str) = ("NO_PROXY", "*");
 /// Bytes of sound between two titles.
 const METAINT: usize = 4_000;
 
-/// Answers each request, of which it is given the path; the server's address.
+/// Starts a server that calls `answer` with the path and the connection of each request. Returns the server's address.
 fn serve(answer: impl Fn(&str, TcpStream) -> io::Result<()> + Send + Sync + 'static) -> String {
-    let (listener, answer) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(answer));
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let answer = Arc::new(answer);
     let address = format!("http://{}", listener.local_addr().unwrap());
     thread::spawn(move || {
         for client in listener.incoming().flatten() {
@@ -34,7 +35,7 @@ fn serve(answer: impl Fn(&str, TcpStream) -> io::Result<()> + Send + Sync + 'sta
     address
 }
 
-/// A radio of 30 s in real time. Each connection begins 4 s back; the first one breaks off, and the next two stall.
+/// A radio that plays for 30 s in real time. Each connection starts 4 s in the past. The first one breaks off, and the next two stall.
 struct Radio {
     header: Vec<u8>,
     pieces: Vec<Vec<u8>>,
@@ -82,14 +83,10 @@ impl Radio {
     }
 
     fn play(&self, mut client: TcpStream) -> io::Result<()> {
-        let (began, number) = (
-            self.began.get_or_init(Instant::now),
-            self.connections.fetch_add(1, Ordering::Relaxed),
-        );
-        let (each, connected) = (
-            30.0 / self.pieces.len() as f64,
-            began.elapsed().as_secs_f64(),
-        );
+        let began = self.began.get_or_init(Instant::now);
+        let number = self.connections.fetch_add(1, Ordering::Relaxed);
+        let each = 30.0 / self.pieces.len() as f64;
+        let connected = began.elapsed().as_secs_f64();
         client.write_all(&self.header)?;
         for (n, piece) in self
             .pieces
@@ -136,13 +133,13 @@ fn plays_through_a_break_and_two_stalls(format: &str, titles: &[&str]) {
     sender.wait_event("track");
     room.hear(14.0);
     assert_unbroken(&room.heard(), 13.6);
-    let told: Vec<_> = sender
+    let reported: Vec<_> = sender
         .events_named("track")
         .iter()
         .filter(|track| track["artist"] == "Zoë")
         .map(|track| track["title"].clone())
         .collect();
-    assert_eq!(told, titles);
+    assert_eq!(reported, titles);
 }
 
 #[test]
@@ -171,7 +168,7 @@ fn opus_has_no_gap() {
 }
 
 #[test]
-fn a_file_that_breaks_off_is_whole_and_each_link_of_its_chain_has_its_title() {
+fn interrupted_download_plays_in_full_with_the_title_of_each_chained_stream() {
     let studio = Studio::new();
     rising(&studio.path("music.wav"), 3);
     let file = ["One", "Two"]
@@ -265,12 +262,11 @@ fn https_plays_only_from_a_server_that_is_trusted() {
 }
 
 #[test]
-fn nobody_but_the_command_line_names_an_address() {
-    let (studio, server) = (Studio::new(), TcpListener::bind("127.0.0.1:0").unwrap());
-    let (room, address) = (
-        Room::new(&studio),
-        format!("http://{}/a.mp3", server.local_addr().unwrap()),
-    );
+fn url_in_an_upload_is_never_fetched() {
+    let studio = Studio::new();
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let room = Room::new(&studio);
+    let address = format!("http://{}/a.mp3", server.local_addr().unwrap());
     for route in [
         "songs?name=a.m3u".to_owned(),
         format!("songs?name={address}"),
@@ -293,7 +289,8 @@ fn the_fallback_plays_before_a_radio_is_reached_and_after_its_sender_has_died() 
     studio.tone("spare.wav", 20_000, 400.0);
     studio.tone("music.wav", 30_000, 1_500.0);
     let radio = Arc::new(OnceLock::<Radio>::new());
-    let (on_air, requests) = (Arc::clone(&radio), AtomicUsize::new(0));
+    let on_air = Arc::clone(&radio);
+    let requests = AtomicUsize::new(0);
     let server = serve(move |_, mut client| match on_air.get() {
         Some(radio) => radio.play(client),
         None if requests.fetch_add(1, Ordering::Relaxed) == 0 => write!(

@@ -12,15 +12,15 @@ use testkit::measure::percentile;
 use testkit::sound::{raw_samples, strength, wav};
 use testkit::{Process, Studio, run};
 
-/// Values in a second, and in a frame.
+/// The number of interleaved samples in a second, and in a frame.
 pub(crate) const SECOND: usize = 96_000;
 pub(crate) const FRAME: usize = 1_920;
-/// A room is looked at every 100 ms of sound, for 30 s.
-const LOOKS: usize = 300;
+/// A room is checked after every 100 ms of sound, for at most 30 s.
+const MAX_CHECKS: usize = 300;
 const LOWEST_HZ: f64 = 1_000.0;
 const HZ_A_SECOND: f64 = 100.0;
 
-/// Writes so many seconds of the music.
+/// Writes `seconds` of the rising tone to `path`.
 pub(crate) fn rising(path: &Path, seconds: usize) {
     let value = |n| {
         let t = (n / 2) as f64 / 48_000.0;
@@ -37,7 +37,7 @@ pub(crate) fn rising(path: &Path, seconds: usize) {
     .unwrap();
 }
 
-/// For each tenth of a second, where in the music its middle is, in seconds. Lower tones and silence are negative.
+/// The position in the music, in seconds, at the middle of each tenth of a second. Lower tones and silence give negative values.
 pub(crate) fn positions(sound: &[i16]) -> Vec<f64> {
     let position = |tenth: &[i16]| {
         let left: Vec<f64> = tenth
@@ -62,7 +62,7 @@ pub(crate) fn positions(sound: &[i16]) -> Vec<f64> {
     sound.chunks_exact(SECOND / 10).map(position).collect()
 }
 
-/// From where to where the music plays without a gap or a jump, each time that it does.
+/// The start and end positions of each stretch in which the music plays without a gap or a jump.
 pub(crate) fn stretches(sound: &[i16]) -> Vec<(f64, f64)> {
     let positions = positions(sound);
     let runs = positions
@@ -72,7 +72,7 @@ pub(crate) fn stretches(sound: &[i16]) -> Vec<(f64, f64)> {
         .collect()
 }
 
-/// Asserts that it is one stretch of at least so many seconds.
+/// Asserts that `sound` is a single stretch of at least `seconds`.
 #[track_caller]
 pub(crate) fn assert_unbroken(sound: &[i16], seconds: f64) {
     let stretches = stretches(sound);
@@ -86,7 +86,7 @@ pub(crate) fn is_silent(sound: &[i16]) -> bool {
     sound.iter().all(|value| value.unsigned_abs() < 100)
 }
 
-/// How strong a tone is in each frame.
+/// The level of the tone at `hz` in each frame.
 pub(crate) fn levels(sound: &[i16], hz: f64) -> Vec<f64> {
     sound
         .chunks_exact(FRAME)
@@ -111,7 +111,7 @@ impl Room {
         raw_samples(&self.0.stdout())
     }
 
-    /// Waits until it has played so much more.
+    /// Waits until the room has played another `seconds`.
     pub(crate) fn hear(&self, seconds: f64) {
         self.0
             .wait_stdout_bytes(self.0.stdout().len() + (seconds * 2.0 * SECOND as f64) as usize);
@@ -122,7 +122,7 @@ impl Room {
     pub(crate) fn await_tone(&self, hz: f64, sounds: bool) {
         let mut from = self.0.stdout().len() / 4 * 4;
         let mut in_a_row = 0;
-        let comes = (0..LOOKS).any(|_| {
+        let comes = (0..MAX_CHECKS).any(|_| {
             self.hear(0.1);
             let levels = levels(&raw_samples(&self.0.stdout()[from..]), hz);
             from += levels.len() * 2 * FRAME;
@@ -148,7 +148,7 @@ impl Room {
     /// Waits until `are_right` accepts the [levels](Room::level) of the tones that it asks for.
     #[track_caller]
     pub(crate) fn await_levels(&self, what: &str, are_right: impl Fn(&dyn Fn(f64) -> f64) -> bool) {
-        let comes = (0..LOOKS).any(|_| {
+        let comes = (0..MAX_CHECKS).any(|_| {
             self.hear(0.1);
             are_right(&|hz| self.level(hz))
         });
@@ -156,8 +156,8 @@ impl Room {
     }
 }
 
-/// Writes `sound` round and round as a sound card would that is fast by `ppm`, for as long as it is read. Pieces of 10 ms for which it
-/// `stalls` are left out.
+/// Writes `sound` in a loop at the pace of a sound card that is fast by `ppm`, until the pipe is closed. A piece of 10 ms is left out
+/// whenever `stalls` returns true.
 pub(crate) fn card(
     mut pipe: impl Write + Send + 'static,
     sound: &[i16],
@@ -179,7 +179,7 @@ pub(crate) fn card(
     });
 }
 
-/// Runs ffmpeg in the studio's folder; what it writes to standard output.
+/// Runs ffmpeg in the studio's folder, and returns its standard output.
 pub(crate) fn ffmpeg(studio: &Studio, line: &str) -> Vec<u8> {
     run(Command::new("ffmpeg")
         .args(["-v", "error"])
@@ -190,7 +190,7 @@ pub(crate) fn ffmpeg(studio: &Studio, line: &str) -> Vec<u8> {
     .stdout
 }
 
-/// An HTTP client that goes straight there, and takes any status.
+/// An HTTP client that uses no proxy and accepts any status.
 pub(crate) fn client() -> ureq::Agent {
     ureq::Agent::config_builder()
         .proxy(None)

@@ -24,7 +24,7 @@ fn an_hour(ppm: f64) {
     let (_room, mut heard) = Process::spawn_unread(studio.command(["listen", "--output", "-"]));
     let (live, pipe) = studio.start_piped("send --live - --live-rate 48000 --complexity 3");
     card(pipe, &second, ppm, || false);
-    // Without the pages of files, which the kernel takes back as it likes: that would hide growth.
+    // Only anonymous memory counts. The kernel reclaims file pages at will, which would hide growth.
     let own_kib = || {
         let status = std::fs::read_to_string(format!("/proc/{}/status", live.pid())).unwrap();
         let mut words = status
@@ -32,8 +32,10 @@ fn an_hour(ppm: f64) {
             .skip_while(|word| *word != "RssAnon:");
         words.nth(1).unwrap().parse::<i64>().unwrap()
     };
-    let (mut clicks, mut gaps, mut early_kib, mut bytes) =
-        (Vec::<f64>::new(), Vec::<usize>::new(), 0, [0; 2 * FRAME]);
+    let mut clicks = Vec::<f64>::new();
+    let mut gaps = Vec::<usize>::new();
+    let mut early_kib = 0;
+    let mut bytes = [0; 2 * FRAME];
     for frame in 0..SECONDS * 50 {
         heard.read_exact(&mut bytes).unwrap();
         let sound = raw_samples(&bytes);
@@ -54,7 +56,7 @@ fn an_hour(ppm: f64) {
             early_kib = own_kib();
         }
     }
-    // The delay changes by as much as two clicks are not whole seconds of the card apart.
+    // The delay changes by the amount by which the interval between two clicks differs from whole seconds of the card's clock.
     let steps = clicks
         .windows(2)
         .map(|two| two[1] - two[0])

@@ -9,8 +9,8 @@ use testkit::{Lan, Process, music, run};
 
 use super::{start, wait_sound};
 
-/// What one of its four cores of 1 GHz does in a second, in millions, if it takes two cycles for each instruction.
-const OF_A_CORE: f64 = 500.0;
+/// Millions of instructions a second on one of the Pi's four 1 GHz cores, at two cycles per instruction.
+const CORE_MIPS: f64 = 500.0;
 const SONG_S: f64 = 15.0;
 const PLUGIN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lan/systems/count.c");
 
@@ -49,8 +49,8 @@ fn one_core_of_a_pi_zero_2_encodes_faster_than_it_plays_and_listens_with_a_tenth
         counted(&lan, system, &["add", &mp3]).wait_for_code(0);
         let encodes = millions(&lan) / SONG_S;
         for (what, value, most) in [
-            ("listen as a standby, to a file", listens, OF_A_CORE / 10.0),
-            ("encode an MP3 of 44.1 kHz", encodes, OF_A_CORE),
+            ("listen as a standby, to a file", listens, CORE_MIPS / 10.0),
+            ("encode an MP3 of 44.1 kHz", encodes, CORE_MIPS),
         ] {
             assert!(value > 1.0, "qemu counted nothing");
             figures.push(Figure {

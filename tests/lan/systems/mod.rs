@@ -13,7 +13,7 @@ use testkit::{Lan, Process, wait_until};
 
 const EMULATE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/emulate.sh");
 
-/// The program that was packed for `amd64`, `arm64`, `armhf` or `windows`.
+/// The packaged program for `amd64`, `arm64`, `armhf` or `windows`.
 fn program(system: &str) -> PathBuf {
     let packages = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("packages");
     packages.join(system).join(match system {
@@ -22,7 +22,7 @@ fn program(system: &str) -> PathBuf {
     })
 }
 
-/// Starts it, emulated, on host number `host`; its files are called `SYSTEM-HOST`. Only one host at a time can have wine.
+/// Starts the program for `system` under emulation on `host`. Its files are called `SYSTEM-HOST`. Only one host at a time can run wine.
 fn start(
     lan: &Lan,
     (system, host): (&str, usize),
@@ -48,7 +48,7 @@ fn start(
     )
 }
 
-/// Waits until the sound of a listener has grown by so many seconds.
+/// Waits until a listener's recording has grown by `seconds`.
 fn wait_sound(wav: &Path, seconds: u64) {
     let size = || wav.metadata().map_or(0, |file| file.len());
     let before = size();

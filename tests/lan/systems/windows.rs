@@ -22,7 +22,7 @@ const WINDOWS: (&str, usize) = ("windows", 0);
 
 #[test]
 #[ignore = "run by make release-check"]
-fn it_needs_no_library_that_windows_lacks() {
+fn imports_only_libraries_that_windows_has() {
     const OF_WINDOWS: &str = "advapi32 api-ms-win- bcrypt combase crypt32 iphlpapi kernel32 mmdevapi msvcrt ntdll ole32 oleaut32 propsys rpcrt4 user32 userenv ws2_32";
     let headers = run(Command::new("x86_64-w64-mingw32-objdump")
         .arg("-p")
@@ -63,7 +63,7 @@ fn frames_leave_on_time_and_ctrl_c_hands_over() {
     );
     let frames = capture::media_from(&capture.stop(), lan.hosts[0].ip);
     let off_ms = deviations_ms(&frames);
-    // No frame leaves before it is due, so the earliest shows when that is.
+    // No frame leaves before it is due, so the earliest one marks the due time.
     let p99_us = 1e3 * (percentile(&off_ms, 99.0) - percentile(&off_ms, 0.0));
     Figure {
             topic: Topic::Latency,
@@ -78,7 +78,7 @@ fn frames_leave_on_time_and_ctrl_c_hands_over() {
 
 #[test]
 #[ignore = "run by make release-check"]
-fn what_is_lost_is_repaired_beside_another_station_on_the_port() {
+fn loss_is_repaired_beside_another_station_on_the_same_port() {
     let lan = Lan::new(3);
     music::piece(48_000, 2, 15.0).save(&lan.dir.join("song.wav"), &[]);
     programme::of(5).save(&lan.dir.join("other.wav"), &[]);
@@ -118,7 +118,7 @@ fn what_is_lost_is_repaired_beside_another_station_on_the_port() {
 
 #[test]
 #[ignore = "run by make release-check"]
-fn it_finds_a_network_that_comes_late_and_plays_what_a_phone_sends_to_its_page() {
+fn finds_a_late_network_and_plays_an_upload_to_its_page() {
     let lan = Lan::new(2);
     lan.hosts[0].pull_out();
     let unnamed = |command: &mut Command| _ = command.env_remove("LANRADIO_INTERFACE");
@@ -156,7 +156,7 @@ fn it_finds_a_network_that_comes_late_and_plays_what_a_phone_sends_to_its_page()
 
 #[test]
 #[ignore = "run by make release-check"]
-fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
+fn plays_a_minute_without_a_gap_in_step_with_linux() {
     let apart_us = play_beside_linux(&Lan::new(3));
     Figure {
         topic: Topic::Sync,
@@ -171,12 +171,13 @@ fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
     .record();
 }
 
-/// How far the two are apart in each window of a minute.
+/// The offset in µs between the Windows and the Linux listener, in each window of one minute's recording.
 fn play_beside_linux(lan: &Lan) -> Vec<f64> {
     const SONG_SECONDS: usize = 78;
     let programme = programme::of(SONG_SECONDS);
     programme.save(&lan.dir.join("song.wav"), &[]);
-    let (bus, capture) = (Bus::start(), Capture::start(lan));
+    let bus = Bus::start();
+    let capture = Capture::start(lan);
     // wine counts its position from the start of a stream, which the sink hears up to a block later.
     let recorder = bus.record_in_blocks(5);
     let listen = ["listen", "--once", "--no-standby"];

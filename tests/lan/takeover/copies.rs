@@ -28,9 +28,10 @@ fn sender_killed_while_it_is_copied_leaves_what_was_copied() {
         assert!(wire.len() as u64 >= held, "sent {}: {copy}", wire.len());
     }
     let sent = wire.blocks();
-    let (reason, aftermath) = match sent.len() == scene.song.payloads.len() {
-        true => ("ended", 0),
-        false => ("source_lost", AFTERMATH_BLOCKS),
+    let (reason, aftermath) = if sent.len() == scene.song.payloads.len() {
+        ("ended", 0)
+    } else {
+        ("source_lost", AFTERMATH_BLOCKS)
     };
     for host in scene.listeners() {
         let (heard, name) = (scene.heard(host), format!("host {host}"));

@@ -12,7 +12,7 @@ use crate::takeover::wire::Wire;
 
 const KILLS: usize = 30;
 /// Stations that play at the same time, each on its own network, to save time.
-const ABREAST: usize = 5;
+const PARALLEL_STATIONS: usize = 5;
 
 /// What one `kill -9` of a leader cost.
 struct Kill {
@@ -101,8 +101,12 @@ fn kill_leaders(flags: &[&str]) -> Vec<Kill> {
     let song = Song::of(7);
     let mut kills = Vec::new();
     while kills.len() < KILLS {
-        let mut scenes = in_parallel(0..ABREAST, |_| Scene::measured(&song, Roster::USUAL, flags));
-        scenes.iter().for_each(|scene| scene.wait_copies_and_s(1.5));
+        let mut scenes = in_parallel(0..PARALLEL_STATIONS, |_| {
+            Scene::measured(&song, Roster::USUAL, flags)
+        });
+        for scene in &scenes {
+            scene.wait_copies_and_s(1.5);
+        }
         let kill = |scene: &mut Scene| {
             // Anywhere within a frame, and between two heartbeats.
             sleep_until(now_ns() + seed::between(1e8, 3e8) as i64);

@@ -59,7 +59,7 @@ pub(crate) fn assert_leader_hands_over(scene: &mut Scene, signal: Signal) -> usi
     successor
 }
 
-/// The old leader led up to the frame that the event names and no further, and the node that it names led afterwards.
+/// Asserts that the old leader led only up to the frame that the event names, and that the named successor led afterwards.
 fn assert_turn(scene: &Scene, old: usize, handover: &serde_json::Value) {
     let turn = handover["frame"].as_i64().expect("a frame");
     let to = handover["to"].as_str().expect("a node id");

@@ -69,7 +69,7 @@ pub(crate) fn record(scene: &Scene) -> testkit::Process {
     ffmpeg
 }
 
-/// ffmpeg decoded consecutive frames of the song, with none missing, and its output is their sound. Returns their indexes.
+/// Asserts that ffmpeg decoded consecutive frames of the song, and that its output is their sound. Returns their indexes.
 ///
 /// ffmpeg decodes a frame twice if a late leader's copy arrives right after the cover. So a frame that was sent twice may appear twice.
 pub(crate) fn assert_recorded(scene: &Scene, wire: &Wire) -> Vec<usize> {

@@ -75,7 +75,7 @@ impl Loop {
         copies.map(|copy| copy["track"].to_string()).collect()
     }
 
-    /// The witness has concealed nothing, including what is still in its buffer now.
+    /// Asserts that the witness has concealed nothing, including the frames that are still in its buffer.
     fn assert_no_gap(&self) {
         let seconds = self.witness.events_named("stats").len();
         let stats = self.witness.wait_nth_event("stats", seconds + 3);
@@ -112,7 +112,7 @@ fn restarted_sender_finds_its_loop() {
             sender.stderr().contains("sent earlier from this computer")
         });
     }
-    // Long enough for another one to be copied.
+    // Long enough for a duplicate track to be copied.
     sender.wait_nth_event("stats", 3);
     assert_eq!(scene.copied().len(), 3, "{:?}", scene.copied());
     assert_eq!(scene.songs(), ["song-0", "song-1", "song-2"]);
@@ -145,7 +145,7 @@ fn song_sent_to_a_loop_plays_once_and_its_sender_exits() {
     scene.wait_copies(2);
     let guest = scene.send(&[], &song);
     guest.wait_for_code(0);
-    // It would come again within two songs.
+    // If the song had joined the loop, it would play again within two songs.
     let played = scene.witness.events_named("track").len();
     scene.witness.wait_nth_event("track", played + 3);
     let played = scene.witness.events_named("track").into_iter();

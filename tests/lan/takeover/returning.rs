@@ -37,7 +37,7 @@ fn leader_that_was_stopped_sends_no_old_frames_and_steps_down() {
     let old = all.filter(|(frame, index)| {
         frame.at_ns >= resumed_ns && frame.from.ip() == scene.ip_of(leader) && **index < missed
     });
-    // It may have been stopped just as it was sending one.
+    // The leader may have been stopped just as it was sending a frame.
     let old: Vec<_> = old.map(|(_, index)| index).collect();
     assert!(old.len() <= 1, "old frames: {old:?}");
 }
@@ -60,7 +60,7 @@ fn both_sides_of_a_partition_play_and_have_one_leader_afterwards() {
     }
 }
 
-/// No other listener heard that `absent` was away. It stepped down, and stayed until the end of the song.
+/// Asserts that no other listener heard the absence of `absent`, and that it stepped down and stayed until the end of the song.
 fn assert_rejoins(scene: &Scene, absent: usize, returned_ns: i64) -> Wire {
     scene.end();
     let wire = scene.wire();

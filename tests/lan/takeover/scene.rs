@@ -148,12 +148,12 @@ impl Scene {
         Wire::of(self.frames())
     }
 
-    /// Waits until the song has been on the air for so long.
+    /// Waits until the song has been on air for `seconds`.
     pub(crate) fn sleep_until_s(&self, seconds: f64) {
         sleep_until(self.began_ns + (seconds * 1e9) as i64);
     }
 
-    /// Waits until every standby holds the whole song, and the song has been on the air for at least so long.
+    /// Waits until every standby holds the whole song, and the song has been on air for at least `seconds`.
     pub(crate) fn wait_copies_and_s(&self, seconds: f64) {
         wait_until("complete copies", || {
             self.standbys().all(|host| self.nodes[host].has_copy())
@@ -214,8 +214,8 @@ impl Scene {
         }
     }
 
-    /// Waits for the end of the song. All of it must have been sent, by one node again some time after `settled_after_ns`, and every
-    /// remaining listener must have played every frame.
+    /// Waits for the end of the song. All of it must have been sent, a single node must have been sending at some time after
+    /// `settled_after_ns`, and every remaining listener must have played every frame.
     pub(crate) fn assert_plays_to_the_end(&self, settled_after_ns: i64) -> Wire {
         self.end();
         let wire = self.wire();
@@ -224,7 +224,7 @@ impl Scene {
         wire
     }
 
-    /// The whole song and nothing else.
+    /// Expects the whole song and nothing else.
     pub(crate) fn expected(&self, settled_after_ns: i64) -> Expected<'_> {
         Expected {
             payloads: self.song.payloads.iter().map(Vec::as_slice).collect(),
@@ -238,7 +238,7 @@ impl Scene {
         wav::read_blocks(&self.lan.wav(&listener_name(host)))
     }
 
-    /// The listeners on `hosts` wrote exactly what was sent, and concealed nothing.
+    /// Asserts that the listeners on `hosts` wrote exactly what was sent, and concealed nothing.
     pub(crate) fn assert_heard(&self, hosts: &[usize], wire: &Wire) {
         let sent = wire.blocks();
         for &host in hosts {
@@ -262,7 +262,7 @@ impl Scene {
         event["reason"].as_str().unwrap().to_owned()
     }
 
-    /// Cuts the network between the nodes of `side` and all other nodes, for so long. Returns the time during which the cut was complete.
+    /// Cuts the network between the nodes of `side` and all others for `duration`. Returns the time during which the cut was complete.
     pub(crate) fn partition(&self, side: &[usize], duration: Duration) -> Range<i64> {
         let hosts = &self.lan.hosts[..self.nodes.len()];
         let numbers = || 0..hosts.len();
@@ -286,9 +286,10 @@ pub(crate) fn listener_name(host: usize) -> String {
 
 fn listen(lan: &Lan, host: usize, roster: Roster) -> Process {
     let name = listener_name(host);
-    let output = match roster.records {
-        true => format!("file:{}", lan.wav(&name).display()),
-        false => "null".to_owned(),
+    let output = if roster.records {
+        format!("file:{}", lan.wav(&name).display())
+    } else {
+        "null".to_owned()
     };
     let mut arguments = vec!["listen", "--once", "--output", &output];
     if host > roster.standbys {

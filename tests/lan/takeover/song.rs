@@ -15,12 +15,12 @@ pub(crate) struct Song {
 }
 
 impl Song {
-    /// The song of so many seconds: always the same.
+    /// A deterministic song of this length.
     pub(crate) fn of(seconds: usize) -> Arc<Song> {
         Song::encoded(music::piece(48_000, 2, seconds as f64))
     }
 
-    /// A different song: the same with its channels swapped.
+    /// A different song: that of `of`, with its channels swapped.
     pub(crate) fn other(seconds: usize) -> Arc<Song> {
         let mut music = music::piece(48_000, 2, seconds as f64);
         music.channels.reverse();

@@ -77,7 +77,7 @@ fn host_of(scene: &Scene, node: &Value) -> usize {
     scene.host_of(address.ip())
 }
 
-/// `status --json` has all its fields, with plausible values.
+/// Asserts that `status --json` has all its fields, with plausible values.
 fn assert_fields(scene: &Scene, status: &Value) {
     assert!(status["station"].is_string(), "{status}");
     assert!(status["name"].is_string(), "{status}");

@@ -134,7 +134,7 @@ impl Wire {
         reference::decode_payloads(self.first.values().map(|at| &self.frames[*at].opus))
     }
 
-    /// There is one source and one timeline: the timestamp follows the index, and only the first frame has the marker.
+    /// Checks for one source and one timeline: the timestamp follows the index, and only the first frame has the marker.
     fn wrong_headers(&self) -> Vec<String> {
         let head = &self.frames[0];
         let wrong = |(frame, index): (&Frame, &i64)| {
@@ -182,7 +182,8 @@ impl Wire {
     /// A leader sends each frame of its term once, and all other nodes mark what they send (invariant R2 in `docs/protocol.md`).
     fn unmarked_repeats(&self) -> Vec<String> {
         let mut complaints = Vec::new();
-        let (mut sent, mut leaders) = (BTreeSet::new(), BTreeMap::new());
+        let mut sent = BTreeSet::new();
+        let mut leaders = BTreeMap::new();
         let all = self.frames.iter().zip(&self.indexes);
         for (frame, index) in all.filter(|(frame, _)| frame.flags & (COVER | SOLO) == 0) {
             let (term, from) = ((frame.term_counter, frame.leader), frame.from);

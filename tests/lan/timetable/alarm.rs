@@ -26,7 +26,7 @@ fn boot(lan: &Lan, host: usize, name: &str, flags: &[&str]) -> Process {
     })
 }
 
-/// The blocks that a room has recorded so far in which this frequency is loud.
+/// The number of blocks that a room has recorded so far in which this frequency is loud.
 fn blocks_with(lan: &Lan, name: &str, hz: f64) -> usize {
     let bytes = fs::read(lan.wav(name)).unwrap_or_default();
     let data = bytes.windows(4).position(|word| word == b"data");
@@ -45,7 +45,7 @@ fn wait_repeats(lan: &Lan, name: &str) {
 }
 
 #[test]
-fn it_survives_its_node_and_a_power_cut_and_a_cleared_one_does_not_return() {
+fn alarm_survives_its_node_and_a_power_cut_and_stays_cleared() {
     let lan = Lan::new(4);
     lan.lock();
     music::tones(48_000, &[MESSAGE_HZ; 2], 1.0).save(&lan.dir.join("leave.wav"), &[]);
@@ -85,9 +85,10 @@ fn it_survives_its_node_and_a_power_cut_and_a_cleared_one_does_not_return() {
 }
 
 #[test]
-fn sound_devices_play_it_together_also_after_a_move_and_a_late_start() {
+fn devices_play_the_alarm_in_step_after_a_move_and_a_late_start() {
     const SOUND_S: usize = 30;
-    let (lan, bus) = (Lan::new(4), Bus::start());
+    let lan = Lan::new(4);
+    let bus = Bus::start();
     let sound = wav::bytes(RATE as u32, &[noise(SOUND_S * RATE), noise(SOUND_S * RATE)]);
     fs::write(lan.dir.join("noise.wav"), sound).unwrap();
     music::tones(48_000, &[440.0; 2], 50.0).save(&lan.dir.join("music.wav"), &[]);
@@ -101,9 +102,9 @@ fn sound_devices_play_it_together_also_after_a_move_and_a_late_start() {
     };
     let rooms = [room(0), room(1)];
     let _music = lan.start(3, "S", &["send", &lan.path("music.wav"), "--loop"]);
-    rooms
-        .iter()
-        .for_each(|room| _ = room.wait_event("tuned_in"));
+    for room in &rooms {
+        room.wait_event("tuned_in");
+    }
     let line = format!("alarm {}", lan.path("noise.wav"));
     lan.run(3, &line).exits(0);
     lan.run(3, "tune N1 off").exits(0);

@@ -14,7 +14,7 @@ use crate::resident::disks::Card;
 
 const SECOND_NS: i64 = 1_000_000_000;
 
-/// Hosts with a resident room each, which has the name `roomN`.
+/// Hosts that each run a resident room called `roomN`.
 struct School {
     lan: Lan,
     /// Makes the names of the logs unique.
@@ -44,7 +44,7 @@ impl School {
         room
     }
 
-    /// Adds a bell that is due in so many seconds, and returns that time.
+    /// Adds a bell that is due in `seconds`, and returns its due time.
     fn add_bell(&self, seconds: i64) -> i64 {
         self.lan.run(0, "schedule zone UTC").exits(0);
         let due = Timestamp::from_second(now_ns() / SECOND_NS + seconds).unwrap();
@@ -83,7 +83,9 @@ fn rooms_that_are_cut_off_ring_and_their_logs_come_back() {
     school.lan.lock();
     let (hosts, rooms) = (&school.lan.hosts, [0, 1, 2].map(|host| school.boot(host)));
     school.add_bell(8);
-    (0..3).for_each(|host| school.wait_record(host));
+    for host in 0..3 {
+        school.wait_record(host);
+    }
     hosts[2].cut_cable();
     for room in &rooms {
         assert_eq!(room.wait_event("bell")["outcome"], "rang");
@@ -122,7 +124,8 @@ fn after_a_power_cut_a_bell_rings_late_unless_it_has_rung_or_the_disk_is_full() 
 #[test]
 fn a_closed_device_is_opened_for_a_bell_and_a_sender_that_listens_rings_too() {
     const RIGHT: usize = 1;
-    let (school, bus) = (School::new(2), Bus::start());
+    let school = School::new(2);
+    let bus = Bus::start();
     let (lan, music) = (&school.lan, school.lan.path("left.wav"));
     let channels = [noise(30 * RATE), vec![0.0; 30 * RATE]];
     std::fs::write(&music, wav::bytes(RATE as u32, &channels)).unwrap();

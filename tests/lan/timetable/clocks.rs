@@ -25,7 +25,7 @@ fn wait_time(lan: &Lan, host: usize, ahead_s: i64) {
     });
 }
 
-/// Adds a bell that is due in some seconds of the true time.
+/// Adds a bell that is due in six seconds by the real clock.
 fn add_bell(lan: &Lan, host: usize) {
     lan.run(host, "schedule zone UTC").exits(0);
     let due_s = (now_ns() / 1_000_000_000 + 6) % 86_400;
@@ -35,7 +35,7 @@ fn add_bell(lan: &Lan, host: usize) {
 }
 
 #[test]
-fn box_in_the_1970s_rings_by_a_clock_that_has_just_died() {
+fn box_in_the_1970s_rings_on_time_after_its_time_source_dies() {
     let lan = Lan::new(2);
     lan.wait_links();
     let (hall, _clock) = room(&lan, 0, "Hall", FakeClock::DECADES_BEHIND_S);
@@ -55,7 +55,9 @@ fn wrong_clock_is_outvoted_and_named() {
     lan.wait_links();
     let rooms = [(0, "Gym", 3_600), (1, "Hall", 0), (2, "Office", 0)]
         .map(|(host, name, ahead_s)| room(&lan, host, name, ahead_s));
-    (0..3).for_each(|host| wait_time(&lan, host, 0));
+    for host in 0..3 {
+        wait_time(&lan, host, 0);
+    }
     add_bell(&lan, 0);
     for (room, _) in &rooms {
         assert_eq!(room.wait_event("bell")["outcome"], "rang");
@@ -76,5 +78,7 @@ fn step_of_the_only_trusted_clock_reaches_every_room() {
     wait_time(&lan, 0, -7_200);
     lan.run(0, "schedule add 08:00 --volume 30").exits(0);
     clock.set(0);
-    (0..2).for_each(|host| wait_time(&lan, host, 0));
+    for host in 0..2 {
+        wait_time(&lan, host, 0);
+    }
 }

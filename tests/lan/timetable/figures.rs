@@ -13,13 +13,13 @@ use crate::insync::bus::{Bus, PLAYERS, Recording};
 /// The station of each room. Nothing is on air on the last one.
 const STATIONS: [&str; PLAYERS] = ["hall", "hall", "bar", "quiet"];
 const SECOND_NS: i64 = 1_000_000_000;
-/// The manual promises the millisecond from 20 s after the start.
+/// The manual promises sync within a millisecond from 20 s after the start.
 const FIRST_AFTER_S: i64 = 22;
 const EVERY_S: i64 = 10;
-/// So many bells ring undisturbed, and then as many after a crash.
+/// The number of bells that ring undisturbed. As many again ring after a crash.
 const BELLS: usize = 3;
 const BELL_S: usize = 2;
-/// The part of the bell that is looked for, 50 ms from its first quarter second on, and how far from its time: 250 ms.
+/// The search looks for 50 ms of the bell, starting a quarter of a second in, within 250 ms of the expected time.
 const WINDOW_AT: usize = RATE / 4;
 const WINDOW: usize = 2_400;
 const REACH: isize = 12_000;
@@ -27,7 +27,8 @@ const REACH: isize = 12_000;
 #[test]
 #[ignore = "measured by make figures"]
 fn start_of_a_bell() {
-    let (lan, bus) = (Lan::new(PLAYERS + 2 * (BELLS + 1)), Bus::start());
+    let lan = Lan::new(PLAYERS + 2 * (BELLS + 1));
+    let bus = Bus::start();
     let bell = noise(BELL_S * RATE);
     // The music is silence, so that the recording holds only the bells.
     for (name, sound) in [("music.wav", &vec![0.0; 20 * RATE]), ("bell.wav", &bell)] {
@@ -112,7 +113,7 @@ fn senders(lan: &Lan, number: usize, station: &str) -> Vec<Process> {
     (first_host..=first_host + BELLS).map(start).collect()
 }
 
-/// The rooms are no standbys, so one of the senders leads.
+/// Removes the leader from `senders` and returns it. The rooms are not standbys, so one of the senders leads.
 fn take_leader(senders: &mut Vec<Process>) -> Process {
     let leads = |sender: &Process| {
         let last = sender.events_named("leader").pop().unwrap();

@@ -9,7 +9,7 @@ use testkit::{Host, Lan, Process, music, wait_until};
 
 const HOUR: i64 = 3_600;
 
-/// The time of day in UTC, so many seconds from now.
+/// The time of day in UTC, `in_s` seconds from now.
 fn time(in_s: i64) -> String {
     (Timestamp::now() + SignedDuration::from_secs(in_s))
         .strftime("%T")
@@ -42,7 +42,7 @@ fn start(lan: &Lan, host: usize, run: &str, line: &str) -> Process {
     node
 }
 
-/// The same for a resident with the library.
+/// Like `start`, but for a resident with the library.
 fn resident(lan: &Lan, host: usize, run: &str, line: &str) -> Process {
     start(
         lan,
@@ -97,7 +97,11 @@ fn a_queue_that_is_resumed_after_closing_time_is_paused() {
     wait_track(&hall, "alto");
     wait_until("the queue on disk", || {
         let files = fs::read_dir(lan.dir.join("disk0/resident/1/queues"));
-        (files.into_iter().flatten().flatten()).any(|file| file.path().extension().is_none())
+        files
+            .into_iter()
+            .flatten()
+            .flatten()
+            .any(|file| file.path().extension().is_none())
     });
     hall.kill();
     sleep(
@@ -117,10 +121,16 @@ fn both_sides_of_a_partition_get_the_music_and_it_is_queued_once() {
     let lan = lan(2);
     let rooms = [0, 1].map(|n| resident(&lan, n, &format!("N{n}"), "listen --output null"));
     add(&lan, &format!("{}-{} --play Jazz", time(-HOUR), time(HOUR)));
-    rooms.iter().for_each(|room| wait_track(room, "alto"));
+    for room in &rooms {
+        wait_track(room, "alto");
+    }
     add(&lan, &format!("{}-{} --play Rock", time(8), time(HOUR)));
-    (0..2).for_each(|n| lan.hosts[n].part_from([&lan.hosts[1 - n]]));
-    rooms.iter().for_each(|room| wait_track(room, "drums"));
+    for n in 0..2 {
+        lan.hosts[n].part_from([&lan.hosts[1 - n]]);
+    }
+    for room in &rooms {
+        wait_track(room, "drums");
+    }
 
     lan.hosts.iter().for_each(Host::join_again);
     wait_until("one leader", || {

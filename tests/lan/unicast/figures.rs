@@ -18,7 +18,7 @@ use crate::takeover::song::Song;
 const ROOMS: usize = 5;
 const KILLS: usize = 30;
 /// Stations that play at the same time, each on its own network, to save time.
-const ABREAST: usize = 5;
+const PARALLEL_STATIONS: usize = 5;
 
 #[test]
 #[ignore = "measured by make figures"]
@@ -56,9 +56,9 @@ fn kill_leaders(blocked: usize) -> (usize, usize) {
     let song = Song::of(7);
     let sent = decode(&song);
     let (mut gaps, mut disputed) = (0, 0);
-    for _ in 0..KILLS / ABREAST {
+    for _ in 0..KILLS / PARALLEL_STATIONS {
         // The networks are built first and the recordings read last, so that neither disturbs a station that plays.
-        let lans = in_parallel(0..ABREAST, |_| {
+        let lans = in_parallel(0..PARALLEL_STATIONS, |_| {
             let lan = Lan::new(1 + ROOMS);
             lan.hosts[1..][..blocked]
                 .iter()
@@ -161,7 +161,8 @@ fn multicast_stops_and_returns() {
 fn from_starting_listen_to_sound_without_multicast() {
     const STARTS: usize = 10;
     const COMPARED_BLOCKS: usize = 20;
-    let (lan, song) = (Lan::new(1 + STARTS), Song::of(40));
+    let lan = Lan::new(1 + STARTS);
+    let song = Song::of(40);
     let sent = decode(&song);
     lan.hosts.iter().for_each(Host::block_multicast);
     let sender = lan.start(SENDER, "sender", &["send", &song.save(&lan, "song")]);
@@ -201,9 +202,11 @@ fn from_starting_listen_to_sound_without_multicast() {
 #[ignore = "measured by make figures"]
 fn multicast_in_bursts() {
     const SONG: Duration = Duration::from_secs(20);
-    let (lan, song) = (Lan::new(4), Song::of(SONG.as_secs() as usize));
+    let lan = Lan::new(4);
+    let song = Song::of(SONG.as_secs() as usize);
     let _access_point = AccessPoint::start(&lan, &lan.hosts[1..], DTIM_3);
-    let (at_switch, at_room) = (Capture::start(&lan), Capture::at(&lan.hosts[1]));
+    let at_switch = Capture::start(&lan);
+    let at_room = Capture::at(&lan.hosts[1]);
     let station = Station::start(lan, &song, &[], STANDBY);
     station.assert_plays_to_the_end(&song);
     let frames = song.payloads.len();

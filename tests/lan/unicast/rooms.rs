@@ -11,7 +11,8 @@ use crate::takeover::song::Song;
 
 #[test]
 fn room_without_multicast_plays_through_a_kill_with_a_passphrase() {
-    let (lan, song) = (Lan::new(3), Song::of(12));
+    let lan = Lan::new(3);
+    let song = Song::of(12);
     lan.lock();
     lan.hosts[1].block_multicast();
     let station = Station::start(lan, &song, &GENEROUS_BUFFER, STANDBY);
@@ -33,7 +34,8 @@ fn room_without_multicast_plays_through_a_kill_with_a_passphrase() {
 
 #[test]
 fn station_without_any_multicast_elects_one_leader_and_stays_one_station() {
-    let (lan, song) = (Lan::new(4), Song::of(40));
+    let lan = Lan::new(4);
+    let song = Song::of(40);
     lan.hosts.iter().for_each(Host::block_multicast);
     let station = Station::start(lan, &song, &GENEROUS_BUFFER, STANDBY);
     station.wait_copies_and_frames(50);
@@ -87,7 +89,8 @@ fn live_sound_is_exact_in_rooms_that_lose_40_percent_of_multicast() {
 
 #[test]
 fn send_unicast_puts_no_audio_on_multicast_even_after_a_takeover() {
-    let (lan, song) = (Lan::new(3), Song::of(12));
+    let lan = Lan::new(3);
+    let song = Song::of(12);
     let capture = Capture::start(&lan);
     let flags = [&GENEROUS_BUFFER[..], &["--unicast"]].concat();
     let station = Station::start(lan, &song, &flags, STANDBY);

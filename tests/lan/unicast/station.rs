@@ -136,7 +136,7 @@ impl Station {
     }
 }
 
-/// What a room that gets every frame of `song` plays.
+/// The blocks that a room plays if it gets every frame of `song`.
 pub(super) fn decode(song: &Song) -> Vec<Block> {
     reference::decode_payloads(song.payloads.iter())
 }

@@ -72,7 +72,8 @@ fn from_starting_listen_to_sound() {
     assert!(percentile(&took_ms, 90.0) <= 200.0, "{took_ms:.0?} ms");
 
     let sent = wire.blocks();
-    let (mut first_apart_ms, mut later_apart_ms) = (Vec::new(), Vec::new());
+    let mut first_apart_ms = Vec::new();
+    let mut later_apart_ms = Vec::new();
     for (file, _, first) in visits {
         let mut heard = wav::read_blocks(&scene.lan.wav(&newcomer(file)));
         heard.truncate(heard.len() - FADED_BLOCKS);
