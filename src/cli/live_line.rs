@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn song_comes_first_and_the_rest_as_far_as_there_is_room() {
+    fn song_comes_first_and_the_rest_is_shown_if_it_fits() {
         let table = [
             (
                 79,
@@ -331,7 +331,7 @@ mod tests {
             assert!(shown(columns).width() <= columns);
             assert_eq!(shown(columns).trim_end(), expected, "{columns}");
         }
-        // A listener that leads nobody shows the same, without the others.
+        // A listener that does not lead shows the same line, without the number of listeners.
         let statistics = Statistics::default();
         let expected = "♪ Girl from Ipanema – Stan Getz  0:08 / 5:21 · next: Take Five";
         assert_eq!(line(&hearing(&statistics), false, 79), expected);
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn who_leads_tells_who_has_trouble() {
+    fn leader_shows_which_listeners_have_trouble() {
         let table = [
             (audience(0, 0, "", false), " · nobody listening"),
             (audience(14, 0, "", false), " · 14 listening"),
@@ -417,10 +417,12 @@ mod tests {
     }
 
     #[test]
-    fn figures_are_for_those_who_ask_and_a_perfect_network_has_lost_nothing() {
-        // What was on air before is fetched when one tunes in.
+    fn figures_are_shown_only_on_request_and_initial_fetch_is_not_loss() {
+        // A listener that tunes in fetches the frames that were sent before it joined.
         let mut statistics = Statistics::default();
-        (0..13).for_each(|_| statistics.count_received(Via::Replica));
+        for _ in 0..13 {
+            statistics.count_received(Via::Replica);
+        }
         let status = hearing(&statistics);
         let short = line(&status, false, usize::MAX);
         assert!(!short.contains("13") && !short.contains("480"), "{short}");
@@ -439,7 +441,9 @@ mod tests {
             ..Statistics::default()
         };
         for (count, via) in [(3, Via::Replica), (9, Via::Unicast)] {
-            (0..count).for_each(|_| statistics.count_received(via));
+            for _ in 0..count {
+                statistics.count_received(via);
+            }
         }
         for came in [true, false, false, false, false, false, true] {
             statistics.loss_bursts.handle_frame(came);
@@ -467,7 +471,7 @@ mod tests {
         assert_eq!(lines(&well, 3_600), 1);
         assert_eq!(lines(&lossy, 10), 1);
         assert_eq!(lines(&gaps, 10), 1);
-        // What comes and goes is one trouble; its end is told when it is over for good.
+        // Intermittent trouble counts as one episode. Its end is logged only once it has stayed away.
         for _ in 0..20 {
             assert_eq!(lines(&well, 30) + lines(&gaps, 5), 0);
         }

@@ -70,10 +70,10 @@ mod tests {
         }
     }
 
-    /// A terminal as far as this needs one: lines of text, folded where they are wider than it is.
+    /// A minimal terminal: lines of text that wrap at its width.
     struct Terminal {
         columns: usize,
-        /// Lines that are too wide are folded when it gets narrower, as most terminals do; the others cut them.
+        /// True if the terminal rewraps long lines when it is narrowed, as most do. Otherwise it truncates them.
         folds: bool,
         lines: Vec<Vec<char>>,
         /// Where the cursor is in the last line.
@@ -109,13 +109,13 @@ mod tests {
         fn resize(&mut self, columns: usize) {
             self.columns = columns;
             if !self.folds {
-                self.lines
-                    .iter_mut()
-                    .for_each(|line| line.truncate(columns));
+                for line in &mut self.lines {
+                    line.truncate(columns);
+                }
             }
         }
 
-        /// What is on the screen, without what is empty.
+        /// The lines on the screen that are not blank.
         fn shown(&self) -> Vec<String> {
             let lines = self
                 .lines

@@ -48,7 +48,7 @@ mod tests {
     use crate::output::wav::tests::Folder;
 
     #[test]
-    fn every_editor_saves_the_same_text() {
+    fn text_is_the_same_in_every_encoding_and_line_ending() {
         let folder = Folder::new();
         let marked = "\u{feff}name = Küche\r\nloop\r\n";
         let wide: Vec<_> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();

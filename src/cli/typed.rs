@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_apart_belongs_to_its_flag() {
+    fn separate_address_or_unit_is_joined_to_its_flag() {
         let table: [(&[&str], &[&str]); 9] = [
             (
                 &["listen", "--mpd", "[::1]:6601", "--once"],
@@ -237,7 +237,7 @@ mod tests {
                 &["send", "-b", "500", "ms", "a.mp3"],
                 &["send", "-b", "500 ms", "a.mp3"],
             ),
-            // Files may be called so.
+            // These words may be file names.
             (&["send", "500", "ms"], &["send", "500", "ms"]),
             (&["send", "--name", "s", "s"], &["send", "--name", "s", "s"]),
             (&["send", "s"], &["send", "s"]),
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn flags_may_stand_before_the_command() {
+    fn flags_may_precede_the_command() {
         let table: [(&[&str], &[&str]); 6] = [
             (&["-v", "listen"], &["listen", "-v"]),
             (
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn who_names_no_command_is_told_what_to_type() {
+    fn missing_or_unknown_command_gets_a_suggestion() {
         let cli = Cli::command();
         let answer = |line: &[&str]| answer(&read(line), &cli);
         for line in [&["listen"][..], &["help"], &["-h"], &["--version"], &[]] {

@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_in_a_song_is_written_as_people_write_it() {
+    fn seek_positions_are_read_as_people_write_them() {
         let table = [
             ("90", SeekTo::At(90_000)),
             ("1:30", SeekTo::At(90_000)),

@@ -100,7 +100,7 @@ fn laptop() -> Vec<OutputDevice> {
 }
 
 #[test]
-fn a_device_of_windows_is_found_by_what_stands_in_brackets() {
+fn windows_device_is_found_by_the_text_in_brackets() {
     let all = [
         ("{1}", "Speakers (Realtek Audio)"),
         ("{2}", "Speakers (USB Audio)"),
@@ -186,7 +186,7 @@ fn two_pieces_of_hardware_described_alike_are_two_devices() {
 }
 
 #[test]
-fn converters_stand_in_nobodys_way_and_are_found_in_full() {
+fn converters_match_only_their_full_name() {
     let mut all = devices();
     all.extend(listed(&[
         ("speex", "Rate Converter"),
@@ -199,7 +199,7 @@ fn converters_stand_in_nobodys_way_and_are_found_in_full() {
 }
 
 #[test]
-fn name_of_none_is_refused_with_the_list_of_what_there_is() {
+fn unknown_name_is_refused_with_a_list_of_devices() {
     let devices = laptop();
     let none = find(&devices, "attic").unwrap_err().to_string();
     for id in [
@@ -217,7 +217,7 @@ fn name_of_none_is_refused_with_the_list_of_what_there_is() {
 }
 
 #[test]
-fn names_that_users_of_alsa_know_are_understood() {
+fn customary_alsa_names_are_understood() {
     let devices = raspberry_pi();
     for (wanted, id) in [
         ("hw:1,0", "hw:CARD=Headphones,DEV=0"),

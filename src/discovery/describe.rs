@@ -94,7 +94,7 @@ mod tests {
     use lanradio_wire::election::Succession;
     use lanradio_wire::{FrameIndex, NodeId, PlanDigest, StationId, Term};
 
-    /// What a leader says before frame `next`; its track began with frame `first`, if one plays.
+    /// A leader's heartbeat before frame `next`. `first` is the first frame of the current track, if one is playing.
     fn beat(counter: u32, next: u64, first: Option<u64>) -> Heartbeat {
         let track = first.map(|first| TrackInfo {
             first: FrameIndex(first),
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn the_version_rises_with_what_plays_and_who_leads_and_at_no_other_time() {
+    fn version_rises_only_when_the_track_or_the_term_changes() {
         let station = [
             (beat(1, 0, None), true),
             (beat(1, 0, Some(0)), true),

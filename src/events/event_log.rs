@@ -158,7 +158,7 @@ mod tests {
     use crate::output::wav::tests::Folder;
 
     #[test]
-    fn lines_are_appended_to_what_is_there() {
+    fn lines_are_appended_to_an_existing_file() {
         let folder = Folder::new();
         let path = folder.path("events.jsonl");
         std::fs::write(&path, "old\n").unwrap();
@@ -193,15 +193,15 @@ mod tests {
         let mut log = EventLog::open(&path).unwrap();
         let mut reader = File::open(&path).unwrap();
         drop(both);
-        let (written, told) = crossbeam_channel::unbounded();
+        let (written, progress) = crossbeam_channel::unbounded();
         let writer = lanradio_sys::thread::spawn("writer", move || {
             for n in 0..LINES {
                 assert_eq!(log.write_line(&format!("{n:0100}")).unwrap(), Written::Done);
                 written.send(()).unwrap();
             }
         });
-        // Reads when nothing more goes in.
-        while told
+        // Start reading only once the writer has blocked.
+        while progress
             .recv_timeout(std::time::Duration::from_millis(50))
             .is_ok()
         {}
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn line_after_a_half_one_starts_on_its_own() {
+    fn line_after_a_partial_write_starts_on_a_new_line() {
         let folder = Folder::new();
         let path = folder.path("events");
         let mut log = EventLog::open(&path).unwrap();

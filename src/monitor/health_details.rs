@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_zero_or_not_told_is_left_out() {
+    fn zero_and_unreported_figures_are_left_out() {
         let none = health(Some((&Report::default(), 1.0)), 0);
         let old = serde_json::from_value(json!({"name": "bar", "loss_bursts": {"1": 0, "x": 7}}))
             .unwrap();
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_early_or_late_has_a_sign_and_what_is_neither_a_plus() {
+    fn offsets_are_signed_and_zero_has_a_plus() {
         let table = [
             (0.0, "+0.00 ms"),
             (-0.004, "+0.00 ms"),
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn times_have_two_digits_or_so() {
+    fn times_have_about_two_significant_digits() {
         let table = [
             (0.0, "0.0 ms"),
             (4.21, "4.2 ms"),

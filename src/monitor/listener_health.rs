@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn words_say_what_is_lost_what_of_it_is_heard_and_what_comes_too_late() {
+    fn summary_names_loss_audible_gaps_and_late_frames() {
         let table = [
             ((0, 0, 0, 0), "waiting for music", false),
             ((500, 0, 0, 0), "no gaps", false),
@@ -222,9 +222,9 @@ mod tests {
             ((500, 500, 500, 0), "no sound: no audio is arriving", true),
             ((500, 49, 2, 0), "loses 9.8 %, 0.4 % heard as gaps", true),
             ((5_000, 2, 2, 0), "loses under 0.1 %, heard as gaps", true),
-            // They came and do not decode.
+            // The frames arrived but could not be decoded.
             ((500, 0, 25, 0), "loses 5 %, heard as gaps", true),
-            // A copy that came late of a frame that was concealed before.
+            // A late copy of a frame that had already been concealed.
             ((500, 0, 0, 1), "no gaps", false),
         ];
         for ((frames, missed, concealed, late), words, heard) in table {
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_device_that_runs_dry_is_heard_too() {
+    fn device_underruns_count_as_audible_trouble() {
         for (missed, times, words) in [
             (0, 1, "the sound device stuttered once"),
             (0, 7, "the sound device stuttered 7 times"),
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_worse_than_no_sound_whatever_came_by_the_network() {
+    fn no_sound_outranks_any_network_trouble() {
         for (frames, concealed) in [(0, 0), (500, 0), (500, 3), (1, 0)] {
             let mut report = lately(frames, concealed, concealed, 0);
             report.lately = silenced(report.lately);
@@ -279,13 +279,13 @@ mod tests {
                 (here.severity, here.words.as_str()),
                 (Severity::NoSound, "no sound")
             );
-            // What is told over the network says it, too, and to every release.
+            // The silenced report is still valid on the wire, so every release can read it.
             assert_eq!(report.check(), Ok(()));
         }
     }
 
     #[test]
-    fn trouble_here_names_the_network_and_a_little_that_is_repaired_is_none() {
+    fn local_trouble_names_the_network_and_ignores_slight_repaired_loss() {
         let table = [
             ((500, 0, 0, 0), None),
             ((500, 4, 0, 0), None),
@@ -308,14 +308,14 @@ mod tests {
         ];
         for ((frames, missed, concealed, late), said) in table {
             let trouble = trouble(&lately(frames, missed, concealed, late), false);
-            let told = trouble.as_ref();
-            let told = told.map(|trouble| (trouble.severity, trouble.words.as_str()));
-            assert_eq!(told, said);
+            let found = trouble.as_ref();
+            let found = found.map(|trouble| (trouble.severity, trouble.words.as_str()));
+            assert_eq!(found, said);
         }
     }
 
     #[test]
-    fn without_a_report_all_is_null_and_said_to_be() {
+    fn without_a_report_all_figures_are_null() {
         let value = report_json(None, None);
         for (field, value) in value.as_object().unwrap() {
             assert_eq!(value.is_null(), field != "fares", "{field}");
@@ -324,26 +324,26 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_tells_of_each_node_all_that_the_node_tells_of_itself() {
-        let told = stats_json(&Statistics::default(), StatsState::default());
+    fn leader_status_has_the_fields_of_a_nodes_own_statistics() {
+        let own = stats_json(&Statistics::default(), StatsState::default());
         let status = report_json(Some(&Report::default()), Some(0.0));
-        // The leader and its term are the station's; the reasons are too many for a report.
+        // The leader and the term belong to the station, and the reasons for rejection are too many to fit in a report.
         let of_the_node_alone = ["leader", "term", "rejected_by"];
-        for field in told.as_object().unwrap().keys() {
-            let is_told = status.get(field).is_some();
+        for field in own.as_object().unwrap().keys() {
+            let is_reported = status.get(field).is_some();
             assert_eq!(
-                is_told,
+                is_reported,
                 !of_the_node_alone.contains(&field.as_str()),
                 "{field}"
             );
         }
         for counted in ["repaired_by", "loss_bursts"] {
-            assert_eq!(status[counted], told[counted]);
+            assert_eq!(status[counted], own[counted]);
         }
     }
 
     #[test]
-    fn figures_of_a_report_are_those_that_were_told() {
+    fn health_figures_match_the_report() {
         let mut report = lately(500, 60, 1, 0);
         report.totals.received = 10_000;
         report.totals.repaired_by_replica = 1;
@@ -387,7 +387,7 @@ mod tests {
         for (field, said) in table {
             assert_eq!(value[field], said, "{field}");
         }
-        // What only sends loses nothing, as it plays nothing, and is in step with nothing.
+        // A node that only sends plays nothing, so it has no loss, sync or drift figures.
         let sends = report_json(Some(&Report::default()), Some(0.0));
         for field in ["sync_us", "drift_ppm"] {
             assert!(sends[field].is_null(), "{field}");
@@ -402,7 +402,7 @@ mod tests {
     type Counted<'a> = (usize, usize, &'a str, bool);
 
     #[test]
-    fn the_worst_of_an_audience_is_named() {
+    fn worst_listener_is_named() {
         let underruns = |times| {
             let mut report = lately(500, 0, 0, 0);
             report.lately.underruns = times;

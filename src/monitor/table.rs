@@ -199,7 +199,7 @@ mod tests {
         report
     }
 
-    /// The same, which is heard so much too late, in µs.
+    /// Adds timing to `report`: the sound is heard `sync_us` late.
     fn late(report: Report, sync_us: i32) -> Report {
         let timing = Some(Timing {
             sync_us,
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn those_that_have_trouble_are_counted_marked_and_on_top_the_worst_first() {
+    fn nodes_with_trouble_are_counted_marked_and_listed_worst_first() {
         let mut mute = listener(0, 0);
         mute.lately = silenced(mute.lately);
         let lines = lines(
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn all_figures_of_those_that_do_well_are_there_for_the_asking() {
+    fn figures_of_healthy_nodes_are_shown_on_request() {
         let mut sends = listener(7, 0);
         sends.listens = false;
         let nodes = [
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn what_plays_and_comes_is_named_and_a_long_list_is_counted() {
+    fn current_and_next_songs_are_named_and_a_long_queue_is_counted() {
         let track = |title: &str| json!({"title": title, "artist": "", "duration_ms": 1_000});
         let queue: Vec<_> = (1..=8).map(|n| track(&format!("Song {n}"))).collect();
         let status = read(json!({
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn the_number_of_listeners_is_said_in_a_few_words() {
+    fn summary_counts_listeners_and_problems() {
         let (good, bad) = (listener(3, 0), listener(3, 3));
         let table: [(&[&Report], &str); 4] = [
             (&[], ""),
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn the_answer_of_an_older_leader_is_shown_as_far_as_it_goes() {
+    fn status_from_an_older_leader_is_shown_without_the_missing_fields() {
         let old = json!({"name": "bar", "role": "listener", "rank": null, "replica_percent": 7, "received": 5, "lost": 0, "concealed": 1, "buffer_ms": 500});
         let lines = lines(&[old], false);
         let row = " bar   listener  –         7 %     500 ms  –     –";

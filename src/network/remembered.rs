@@ -148,7 +148,7 @@ mod tests {
         let full = merged(&both, &hosts(21..=28), 120);
         assert_eq!(keys(&full), hosts((11..=18).chain(21..=28)));
         assert_eq!(keys(&merged(&full, &hosts([]), 141)), hosts(21..=28));
-        // A clock that has not been set yet forgets nothing.
+        // No host expires while the clock has not been set.
         assert_eq!(merged(&full, &hosts([]), 0), full);
     }
 

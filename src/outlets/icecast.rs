@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_mount_or_would_add_a_header_is_refused() {
+    fn invalid_mount_or_header_injection_is_refused() {
         for text in [
             "http://a/b",
             "icecast://a",

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_output_has_a_volume_and_what_is_none_is_not_believed() {
+    fn each_output_has_its_own_volume_and_invalid_files_are_ignored() {
         let folder = std::env::temp_dir().join(format!("lr-rooms-{}", std::process::id()));
         let of = |output| folder.join("below").join(file_name(output));
         let volume = Volume {

@@ -365,11 +365,13 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn full_part_goes_on_in_the_next() {
+    fn recording_continues_in_a_new_file_when_one_is_full() {
         let folder = Folder::new();
         let path = folder.path("a.wav");
         let mut wav = WavFile::create(&path, HEADER_BYTES + 2 * BLOCK_BYTES + 1).unwrap();
-        (0..5).for_each(|value| wav.write_block(&block(value)).unwrap());
+        for value in 0..5 {
+            wav.write_block(&block(value)).unwrap();
+        }
         assert_eq!(samples(&path), [block(0), block(1)].concat());
         assert_eq!(
             samples(&folder.path("a-2.wav")),
@@ -388,7 +390,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn part_number_stands_before_the_extension() {
+    fn part_number_precedes_the_extension() {
         for (first, second) in [
             ("a.wav", "a-2.wav"),
             ("d.x/a", "d.x/a-2"),
@@ -460,10 +462,14 @@ pub(crate) mod tests {
             "{error}"
         );
         assert_eq!(samples(&path), [block(0), block(1)].concat());
-        (0..TRY_EVERY).for_each(|_| wav.write_block(&block(3)).unwrap());
+        for _ in 0..TRY_EVERY {
+            wav.write_block(&block(3)).unwrap();
+        }
         assert_eq!(samples(&path), [block(0), block(1)].concat());
         ROOM.store(u64::MAX, Ordering::SeqCst);
-        (0..TRY_EVERY).for_each(|_| wav.write_block(&block(4)).unwrap());
+        for _ in 0..TRY_EVERY {
+            wav.write_block(&block(4)).unwrap();
+        }
         assert_eq!(samples(&path), [block(0), block(1), block(4)].concat());
     }
 }

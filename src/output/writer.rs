@@ -455,9 +455,11 @@ mod tests {
 
     /// A full disk may have room again later, so `write_all` continues and leaves the handling of a failure to its callback.
     #[test]
-    fn a_writer_that_failed_gets_what_follows() {
+    fn writer_still_gets_blocks_after_a_failure() {
         let (sender, blocks) = bounded::<Block>(3);
-        (0..3).for_each(|_| sender.send(Box::new([0; FRAME_VALUES])).unwrap());
+        for _ in 0..3 {
+            sender.send(Box::new([0; FRAME_VALUES])).unwrap();
+        }
         drop(sender);
         let (reporter, reports) = bounded(4);
         let waker = lanradio_sys::wait::Waiter::new().unwrap().waker();
@@ -498,8 +500,12 @@ mod tests {
         for (sink, kept) in table {
             let (mut output, blocks) = output(sink);
             let due = Due::now(Instant::default());
-            (0..=PIPE_BACKLOG).for_each(|_| output.write(&mut [0.0; FRAME_VALUES], due));
-            (0..500).for_each(|_| output.write_silence(due));
+            for _ in 0..=PIPE_BACKLOG {
+                output.write(&mut [0.0; FRAME_VALUES], due);
+            }
+            for _ in 0..500 {
+                output.write_silence(due);
+            }
             output.write(&mut [0.5; FRAME_VALUES], due);
             assert_eq!((blocks.len(), output.underruns()), (kept, 0));
             assert_ne!(blocks.iter().nth(kept - 1).unwrap()[0], 0);
@@ -507,11 +513,13 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_that_hangs_holds_up_nobody_and_the_hole_is_told_once() {
+    fn hung_disk_does_not_block_and_the_gap_is_reported_once() {
         let (mut output, blocks) = output(Sink::File);
         let due = Due::now(Instant::default());
         let mut write = |count| {
-            (0..count).for_each(|_| output.write(&mut [0.0; FRAME_VALUES], due));
+            for _ in 0..count {
+                output.write(&mut [0.0; FRAME_VALUES], due);
+            }
             (output.underruns(), output.poll_failure())
         };
         assert_eq!(write(QUEUE_BLOCKS), (0, None));

@@ -95,7 +95,9 @@ mod tests {
         let file = || Arc::new(Spool::new(None, 0).unwrap());
         let queued = file();
         uploads.insert(SongId(0), Arc::clone(&queued));
-        (1..=MAX_SPOOLS as u64).for_each(|id| uploads.insert(SongId(id), file()));
+        for id in 1..=MAX_SPOOLS as u64 {
+            uploads.insert(SongId(id), file());
+        }
         let kept = uploads.files();
         let has = [0, 1, MAX_SPOOLS as u64].map(|id| kept.contains_key(&SongId(id)));
         assert_eq!(has, [true, false, true]);

@@ -65,7 +65,8 @@ fn hello() -> Hello {
 fn search(activity: Activity) -> Search {
     let mut search = Search::new(here(1).group, TOKEN);
     search.hosts.own = Some(host(1));
-    (search.hosts.peers, search.hosts.remembered) = (vec![host(2)], vec![host(3)]);
+    search.hosts.peers = vec![host(2)];
+    search.hosts.remembered = vec![host(3)];
     search.set_activity(activity, at(0));
     search
 }
@@ -114,7 +115,7 @@ fn leader_of_another_group_becomes_a_contact_after_tuning_unless_it_is_gone() {
 }
 
 #[test]
-fn leader_announces_itself_anew_when_the_network_comes() {
+fn leader_announces_itself_again_when_the_network_comes_up() {
     let mut search = search(leading(false));
     let first = announced(&mut search);
     search.handle_network(at(9_000));
@@ -163,7 +164,9 @@ fn waiting_node_keeps_asking_and_a_follower_does_not() {
         (Activity::Following(None), [0; 3]),
     ] {
         let mut search = search(activity);
-        (1..=10).for_each(|second| search.handle_tick(at(second * 1_000)));
+        for second in 1..=10 {
+            search.handle_tick(at(second * 1_000));
+        }
         let sent = sent(&mut search);
         let counts = [Broadcast, Host(host(2)), Host(host(3))].map(|wanted| {
             let is_it = |one: &&Transmit| matches!(one, Transmit::Search(to, _) if *to == wanted);
@@ -212,11 +215,15 @@ fn leader_announces_often_at_first_and_where_multicast_is_doubtful() {
         let mut search = search(leading(doubts_multicast));
         let first = [Broadcast, Host(host(1)), Host(host(2)), Host(host(3))];
         assert_eq!(announced(&mut search), first);
-        (1..100).for_each(|turn| search.set_activity(leading(doubts_multicast), at(turn * 20)));
+        for turn in 1..100 {
+            search.set_activity(leading(doubts_multicast), at(turn * 20));
+        }
         assert_eq!(announced(&mut search), [Broadcast; 3]);
 
         search.hosts.members.insert(host(2));
-        (2..12).for_each(|second| search.handle_tick(at(second * 1_000)));
+        for second in 2..12 {
+            search.handle_tick(at(second * 1_000));
+        }
         let announced = announced(&mut search);
         let counts = [Broadcast, Host(host(2)), Host(host(3))]
             .map(|wanted| announced.iter().filter(|to| **to == wanted).count());

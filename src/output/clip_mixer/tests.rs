@@ -50,12 +50,14 @@ fn steepest(samples: &[f32]) -> f32 {
 fn voice_begins_at_its_sample_and_is_unchanged() {
     let packets = tone(1);
     let [_, right] = play(&mut mixer_with(&packets, 0.0), 0..110, MUSIC);
-    let (mut decoder, mut frame) = (Decoder::new().unwrap(), [0.0; FRAME_VALUES]);
+    let mut decoder = Decoder::new().unwrap();
+    let mut frame = [0.0; FRAME_VALUES];
     let decoded = packets.iter().flat_map(|packet| {
         decoder.decode(packet, &mut frame).unwrap();
         frame.into_iter().skip(1).step_by(2)
     });
-    let (decoded, start): (Vec<f32>, _) = (decoded.collect(), samples(START_US) as usize);
+    let decoded: Vec<f32> = decoded.collect();
+    let start = samples(START_US) as usize;
     assert!(right[..start].iter().all(|value| *value == 0.0));
     assert!(right[start..start + decoded.len()] == decoded);
 }

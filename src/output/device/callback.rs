@@ -271,14 +271,19 @@ mod tests {
     }
 
     #[test]
-    fn errors_without_end_are_broken_and_errors_between_callbacks_are_not() {
-        let (health, mut trouble) = (DeviceHealth::default(), Trouble::default());
+    fn only_continuous_errors_mark_the_device_as_broken() {
+        let health = DeviceHealth::default();
+        let mut trouble = Trouble::default();
         for _ in 0..50 {
-            (0..20).for_each(|_| trouble.handle_error(&health));
+            for _ in 0..20 {
+                trouble.handle_error(&health);
+            }
             health.callbacks.fetch_add(1, Ordering::Relaxed);
         }
         assert!(!health.broken.load(Ordering::Relaxed));
-        (0..=100).for_each(|_| trouble.handle_error(&health));
+        for _ in 0..=100 {
+            trouble.handle_error(&health);
+        }
         assert!(health.broken.load(Ordering::Relaxed));
     }
 }

@@ -337,22 +337,22 @@ mod tests {
     use crate::output::device::clock::DeviceKind;
 
     const RATES: [u32; 3] = [44_100, 48_000, 96_000];
-    /// A fade of 5 ms moves by 0.003 a sample at 48 kHz, at this volume; a cut by all of it.
+    /// At this volume and 48 kHz, a 5 ms fade changes by 0.003 per sample, whereas a cut jumps by the whole volume.
     const VOLUME: f32 = 0.5;
     const SMOOTH: f32 = 0.01;
-    /// What the device takes at a time, how long that takes to be heard, and how long before it is heard a block is written, in ms.
+    /// The device's period, its output latency, and how long before its play time a block is written, in ms.
     const PERIOD_MS: usize = 20;
     const LATENCY_MS: u64 = 20;
     const LEAD_MS: u64 = 80;
 
-    /// A feed, and the device that it feeds: what that played, left side only.
+    /// A feed and the simulated device behind it, which records the left channel of its output.
     struct Device {
         feed: DeviceFeed,
         ring: HeapCons<f32>,
         ticks: TickSender,
         health: Arc<DeviceHealth>,
         rate: u32,
-        /// Frames that it took before the first block was due.
+        /// The number of frames that the device consumed before the first block was due.
         before: usize,
         taken: u64,
         /// When the next block is to be heard.
@@ -384,21 +384,22 @@ mod tests {
                 due: Instant::default(),
                 played: vec![],
             };
-            // As much as it takes to know the device.
+            // Enough callbacks for the device clock to find its position.
             device.take(10 * PERIOD_MS);
-            (device.played, device.before) = (vec![], device.taken as usize);
+            device.played = vec![];
+            device.before = device.taken as usize;
             device.due = device.now() + Duration::from_millis(LEAD_MS);
             device
         }
 
-        /// What time it is, by what the device has taken.
+        /// The current time, derived from the frames that the device has consumed.
         fn now(&self) -> Instant {
             Instant::from_micros(7_000_000 + self.taken * 1_000_000 / u64::from(self.rate))
         }
 
-        /// One block, which is `late_us` too late.
+        /// Writes one block that is `late_us` late.
         fn write_block(&mut self, block: &mut [f32; FRAME_VALUES], late_us: i64) {
-            // As the speaker does it.
+            // The speaker also does this before each block.
             self.feed.take_underrun();
             let (at, now) = (self.due.offset_by(-late_us), self.now());
             let due = Due {
@@ -416,12 +417,12 @@ mod tests {
             }
         }
 
-        /// The next block is heard that much later.
+        /// Delays the next block's play time by `ms`.
         fn wait(&mut self, ms: u64) {
             self.due += Duration::from_millis(ms);
         }
 
-        /// The device takes that much.
+        /// Lets the device consume `ms` of sound.
         fn take(&mut self, ms: usize) {
             for _ in 0..ms / PERIOD_MS {
                 let frames = PERIOD_MS * self.rate as usize / 1_000;
@@ -433,7 +434,7 @@ mod tests {
             }
         }
 
-        /// Blocks in real time.
+        /// Writes and plays blocks at the pace of real time.
         fn play(&mut self, blocks: usize) {
             for _ in 0..blocks {
                 self.write(1, 0);
@@ -441,7 +442,7 @@ mod tests {
             }
         }
 
-        /// Silence with a click in it; when that is to be heard.
+        /// Plays silence with one click in it, and returns when the click should be heard.
         fn play_a_click(&mut self) -> Instant {
             let mut sounds_at = self.due;
             for n in 0..60 {
@@ -517,7 +518,7 @@ mod tests {
     }
 
     #[test]
-    fn sound_that_is_interrupted_fades_out_without_what_follows_and_in_again_at_its_place() {
+    fn interrupted_sound_fades_out_without_the_next_block_and_resumes_in_place() {
         for rate in RATES {
             let mut device = Device::new(rate);
             let tone = |k: usize| (k as f32 * 0.013).sin() * VOLUME;
@@ -532,7 +533,7 @@ mod tests {
                 }
             };
             play(&mut device, 0..50);
-            // The next block comes 160 ms after this one, and the device has sound for 80.
+            // The next block comes 160 ms after this one, but only 80 ms of sound are buffered.
             device.feed.interrupt();
             device.feed.interrupt();
             device.take(140);
@@ -543,7 +544,7 @@ mod tests {
             device.assert_smooth(0);
             assert!(device.is_loud(quiet) && !device.feed.take_underrun());
             let heard = device.played.iter().filter(|x| x.abs() > 1e-3).count();
-            // What waits in the ring is heard later.
+            // The sound that is still in the ring has not been heard yet.
             let expected = (100 * 20 - 60) * rate as usize / 1_000;
             assert!(
                 heard.abs_diff(expected) < rate as usize / 100,
@@ -553,10 +554,10 @@ mod tests {
     }
 
     #[test]
-    fn what_the_device_wanted_just_before_the_first_block_is_not_missing() {
+    fn callback_just_before_the_first_block_is_not_an_underrun() {
         let mut device = Device::new(48_000);
         assert!(!device.feed.take_underrun());
-        // It asks between the look at what is missing and the block.
+        // The callback runs between the underrun check and the write.
         device.take(PERIOD_MS);
         device.wait(PERIOD_MS as u64);
         let due = Due {
@@ -566,7 +567,7 @@ mod tests {
         };
         device.feed.write(&mut [VOLUME; FRAME_VALUES], due);
         assert!(device.feed.in_step().is_some() && !device.feed.take_underrun());
-        // What it wants from then on is.
+        // From now on, missing frames are an underrun.
         device.take(500);
         assert!(device.feed.take_underrun());
     }
@@ -625,7 +626,7 @@ mod tests {
             device.write(3, 0);
             device.feed.pause();
             device.take(300);
-            // Three blocks, half of a fade of 5 ms less.
+            // Three blocks, minus half of a 5 ms fade.
             let heard = device.played.iter().filter(|x| **x > VOLUME / 2.0).count();
             let expected = rate as usize * 115 / 2_000;
             assert!(
@@ -665,23 +666,23 @@ mod tests {
     }
 
     #[test]
-    fn what_follows_a_move_is_heard_at_its_instant_however_small_that_is() {
+    fn sound_is_on_time_after_a_clock_move_of_any_size() {
         for rate in RATES {
             for late_us in [-20_000, -7_500, -6_500, -1_600, 1_600, 20_000] {
                 let mut device = Device::new(rate);
                 device.play(50);
-                // Its clock tells of a move.
+                // Pretend that the device clock has reported a move.
                 device.feed.moves_seen = u32::MAX;
                 device.due = device.due.offset_by(-late_us);
                 let sounds_at = device.play_a_click();
-                // The silence before it is a whole number of samples, too.
+                // The padding before the click is also rounded to whole samples.
                 device.assert_clicks_at(sounds_at, 1.5);
             }
         }
     }
 
     #[test]
-    fn what_comes_before_the_device_is_known_is_left_out() {
+    fn blocks_are_skipped_until_the_device_position_is_known() {
         let mut device = Device::new(48_000);
         device.feed.process_ticks();
         device.feed.clock = DeviceClock::new(48_000, None);
@@ -691,7 +692,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_in_the_ring_fades_out_at_its_instant_or_at_once_if_that_is_over() {
+    fn buffered_sound_fades_out_at_the_given_time_or_at_once_if_it_has_passed() {
         for (back_ms, silent_ms) in [(150, 430), (500, 340)] {
             let mut device = Device::new(48_000);
             device.write(25, 0);
@@ -699,7 +700,9 @@ mod tests {
             device
                 .feed
                 .hush(device.due - Duration::from_millis(back_ms));
-            (0..5).for_each(|_| device.write_block(&mut [0.0; FRAME_VALUES], 0));
+            for _ in 0..5 {
+                device.write_block(&mut [0.0; FRAME_VALUES], 0);
+            }
             device.take(300);
             let last = device.played.iter().rposition(|x| x.abs() > 1e-4).unwrap();
             assert!((last / 48).abs_diff(silent_ms) <= 1, "{last}");

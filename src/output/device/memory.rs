@@ -157,7 +157,7 @@ mod tests {
         assert_eq!(memory.recall("hw:0", 48_000), Some(of(1.0)));
         let files = fs::read_dir(folder.join("below")).unwrap().count();
         assert_eq!(files, 4, "and nothing else is left there");
-        // What is known worse does not replace it.
+        // A less certain estimate does not replace the stored one.
         let worse = Learned {
             sigma_ppm: 20.0,
             ..of(50.0)
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_rate_is_as_good_as_none() {
+    fn invalid_file_counts_as_no_rate() {
         let (memory, folder) = memory("wrong");
         let learned = Learned {
             slow_ppm: 5.0,

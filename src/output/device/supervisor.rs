@@ -311,7 +311,7 @@ mod tests {
         Instant::from_micros(1_000_000 + ms * 1_000)
     }
 
-    /// What is to be done at that time, if the open device does so well.
+    /// Reports `health` and fires the timeout at `ms`. Returns the resulting action.
     fn look(watch: &mut DeviceSupervisor, ms: u64, health: Health) -> Option<Action> {
         watch.handle_health(at_ms(ms), health);
         watch.handle_timeout(at_ms(ms));
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn device_that_is_missing_at_the_start_is_told_at_once_and_not_opened_before_it_is_wanted() {
+    fn device_missing_at_the_start_is_reported_at_once_and_not_opened_until_wanted() {
         let mut watch = checked();
         assert!(watch.handle_failed(at_ms(0)));
         let mut checks = 0;
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn device_that_has_come_back_while_nothing_is_on_air_is_missing_no_more() {
+    fn device_that_returns_while_nothing_is_on_air_is_no_longer_missing() {
         let mut watch = checked();
         assert!(!watch.handle_found(), "it never was");
         assert_eq!(watch.poll_timeout(), None);
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_device_is_tried_four_times_a_second_then_slower_and_told_once() {
+    fn missing_device_is_tried_four_times_a_second_then_slower_and_reported_once() {
         let mut watch = checked();
         let mut tries = vec![];
         let mut news = 0;
@@ -401,7 +401,7 @@ mod tests {
         assert_eq!(pauses[..20], [250; 20]);
         assert!(pauses[20..].iter().all(|pause| *pause == 750), "{pauses:?}");
         assert!(tries.len() <= 42, "{tries:?}");
-        // Once it was there and played, its absence is news again.
+        // Once the device has played, its absence is reported again.
         assert!(watch.handle_opened(at_ms(20_000)));
         assert_eq!(look(&mut watch, 22_000, after(50)), None);
         assert_eq!(look(&mut watch, 22_250, BROKEN), LOST);
@@ -409,18 +409,18 @@ mod tests {
     }
 
     #[test]
-    fn device_that_takes_nothing_for_a_second_is_lost_and_not_a_moment_before() {
+    fn device_is_lost_after_exactly_a_second_without_callbacks() {
         let mut watch = open();
         assert_eq!(look(&mut watch, 4_000, after(7)), None);
         assert_eq!(look(&mut watch, 4_999, after(7)), None);
         assert_eq!(look(&mut watch, 5_000, after(7)), LOST);
-        // It is tried at once.
+        // The supervisor tries to reopen the device at once.
         assert_eq!(watch.poll_timeout(), Some(at_ms(5_000)));
         assert_eq!(look(&mut watch, 5_000, after(0)), Some(Action::Open));
     }
 
     #[test]
-    fn device_that_has_just_been_opened_may_take_its_time() {
+    fn newly_opened_device_has_a_longer_timeout() {
         let mut watch = open();
         assert_eq!(look(&mut watch, 100, after(3)), None);
         assert_eq!(look(&mut watch, 2_999, after(3)), None);
@@ -428,23 +428,27 @@ mod tests {
     }
 
     #[test]
-    fn device_with_errors_only_is_lost_at_the_next_look() {
+    fn broken_device_is_lost_at_the_next_check() {
         let mut watch = open();
         assert_eq!(watch.poll_timeout(), Some(at_ms(250)));
         assert_eq!(look(&mut watch, 250, BROKEN), LOST);
     }
 
-    /// A minute with a device that opens and then delivers errors only, until `good_ms`: what people are told, and the tries.
+    /// Simulates a minute with a device that, until `good_ms`, breaks soon after each opening. Returns the notifications and the number of
+    /// attempts to open it.
     fn flapping(good_ms: u64) -> (Vec<&'static str>, usize) {
         let mut watch = checked();
-        let (mut reported, mut tries, mut opened_ms) = (vec![], 0, 0);
+        let mut reported = vec![];
+        let mut tries = 0;
+        let mut opened_ms = 0;
         for ms in 0..60_000 {
             watch.handle_wanted(at_ms(ms));
             let is_broken = ms < good_ms && ms > opened_ms + 200;
             let health = if is_broken { BROKEN } else { after(ms) };
             match look(&mut watch, ms, health) {
                 Some(Action::Open) => {
-                    (tries, opened_ms) = (tries + 1, ms);
+                    tries += 1;
+                    opened_ms = ms;
                     if watch.handle_opened(at_ms(ms)) {
                         reported.push("opened");
                     }
@@ -459,21 +463,21 @@ mod tests {
     }
 
     #[test]
-    fn device_that_opens_and_has_errors_only_is_told_once_and_tried_ever_more_rarely() {
+    fn flapping_device_is_reported_once_and_retried_with_backoff() {
         let (reported, tries) = flapping(60_000);
         assert_eq!(reported, ["opened", "lost"]);
         assert!((14..=20).contains(&tries), "{tries}");
     }
 
     #[test]
-    fn device_that_came_and_went_is_news_again_when_it_plays() {
+    fn flapping_device_is_reported_as_returned_once_it_plays() {
         let (reported, tries) = flapping(20_000);
         assert_eq!(reported, ["opened", "lost", "returned"]);
         assert!(tries <= 10, "{tries}");
     }
 
     #[test]
-    fn device_is_let_go_10_s_after_the_last_sound_and_opened_for_the_next() {
+    fn device_is_released_10_s_after_the_last_sound_and_opened_for_the_next() {
         let mut watch = open();
         watch.handle_wanted(at_ms(500));
         assert_eq!(look(&mut watch, 10_499, after(300)), None);
@@ -502,7 +506,7 @@ mod tests {
     }
 
     #[test]
-    fn looks_do_not_come_back_to_back() {
+    fn next_check_is_always_in_the_future() {
         let mut watch = open();
         for ms in [0, 100, 250, 250, 251] {
             look(&mut watch, ms, after(ms));

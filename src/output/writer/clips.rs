@@ -238,7 +238,8 @@ mod tests {
     /// A file output with a clip scheduled from 1 s to 3 s.
     fn file() -> (Output, Receiver<Block>) {
         let (mut file, blocks) = output(Sink::File);
-        let (id, packets) = (TrackId([1; 16]), tone(2));
+        let id = TrackId([1; 16]);
+        let packets = tone(2);
         let frames = Some(packets.len() as u64);
         file.mixer().extend(id, packets);
         file.mixer()
@@ -362,7 +363,9 @@ mod tests {
             is_muted: false,
         });
         // The music stalls, ends, and continues on other boundaries.
-        (700..1_000).for_each(|at| file.fill(ms(at)));
+        for at in 700..1_000 {
+            file.fill(ms(at));
+        }
         run(&mut file, 1_000..1_207, false);
         run(&mut file, 1_207..6_007, true);
         file.end_alarm();

@@ -62,10 +62,12 @@ impl Released {
     fn hear(&mut self, packet: &[u8], now_ms: u64) {
         match Records::of(&self.offer).hear(packet, false) {
             Some(Reaction::Announce) if self.owed == 0 => {
-                (self.owed, self.next_ms) = (1, self.next_ms.max(now_ms + 120));
+                self.owed = 1;
+                self.next_ms = self.next_ms.max(now_ms + 120);
             }
             Some(Reaction::GiveWay) => {
-                (self.offer.conflicts, self.owed) = (self.offer.conflicts + 1, 2);
+                self.offer.conflicts += 1;
+                self.owed = 2;
             }
             _ => {}
         }
@@ -73,7 +75,8 @@ impl Released {
 
     fn poll(&mut self, now_ms: u64) -> Option<Vec<u8>> {
         (self.owed > 0 && now_ms >= self.next_ms).then(|| {
-            (self.owed, self.next_ms) = (self.owed - 1, now_ms + 1_000);
+            self.owed -= 1;
+            self.next_ms = now_ms + 1_000;
             Records::of(&self.offer).announcement()
         })
     }
@@ -115,7 +118,8 @@ impl Link {
 
     fn start(&mut self, host: u8, services: Vec<Service>) {
         let seed = self.seed * 100 + self.nodes.len() as u64;
-        (self.nodes).push(Responder::new([10, 0, 0, host].into(), seed));
+        self.nodes
+            .push(Responder::new([10, 0, 0, host].into(), seed));
         self.offer(self.nodes.len() - 1, services);
     }
 
@@ -135,7 +139,8 @@ impl Link {
     fn run(&mut self, ms: u64) {
         for _ in 0..ms {
             self.now_ms += 1;
-            let (now, mut arrived) = (self.now(), std::mem::take(&mut self.in_flight));
+            let now = self.now();
+            let mut arrived = std::mem::take(&mut self.in_flight);
             arrived.retain(|_| !self.is_cut);
             for node in &mut self.nodes {
                 for packet in &arrived {
@@ -153,7 +158,9 @@ impl Link {
                 }
             }
             if let Some(released) = &mut self.released {
-                (arrived.iter()).for_each(|packet| released.hear(packet, self.now_ms));
+                for packet in &arrived {
+                    released.hear(packet, self.now_ms);
+                }
                 self.in_flight.extend(released.poll(self.now_ms));
             }
         }
@@ -161,7 +168,8 @@ impl Link {
 
     /// True if the first node answers a plain resolver.
     fn resolves(&mut self, name: &str, kind: u8) -> bool {
-        let (now, resolver) = (self.now(), ([10, 0, 0, 99], 40_000).into());
+        let now = self.now();
+        let resolver = ([10, 0, 0, 99], 40_000).into();
         self.nodes[0].handle_datagram(&query(name, kind), resolver, now);
         let last = self.nodes[0].outputs.back();
         let is_answered = matches!(last, Some(Output::Unicast(to, _)) if *to == resolver);
@@ -196,7 +204,8 @@ fn three_probes_precede_two_announcements() {
         let mut link = Link::new(seed);
         link.start(1, vec![page(7_777)]);
         link.run(5_000);
-        let (first, records) = (link.sent[0].0, page_records(1, 0));
+        let first = link.sent[0].0;
+        let records = page_records(1, 0);
         assert!(first <= 250);
         let probes = [0, 250, 500].map(|ms| (first + ms, records.probe()));
         let announcements = [750, 1_750].map(|ms| (first + ms, records.announcement()));
@@ -220,7 +229,8 @@ fn a_name_is_neither_answered_nor_withdrawn_before_it_is_established() {
 
 #[test]
 fn a_missing_type_is_denied_at_once() {
-    let (mut link, records) = (Link::settled(0), page_records(1, 0));
+    let mut link = Link::settled(0);
+    let records = page_records(1, 0);
     link.in_flight.push(query("lanradio-10-0-0-1.local", AAAA));
     link.run(3_000);
     let host = Vec::from_iter(records.names().take(1).cloned());
@@ -296,7 +306,8 @@ fn one_node_is_renamed_when_two_networks_join() {
 #[test]
 fn a_stray_conflict_causes_probing_but_no_new_name() {
     let mut link = Link::settled(0);
-    (link.in_flight).push(Records::of(&offer(1, 0, vec![page(80)])).announcement());
+    link.in_flight
+        .push(Records::of(&offer(1, 0, vec![page(80)])).announcement());
     link.run(1);
     assert!(!link.resolves_page() && link.resolves("lanradio-10-0-0-1.local", A));
     link.run(1_500);
@@ -309,7 +320,8 @@ fn a_response_before_the_first_probe_or_from_another_port_is_no_conflict() {
     let mut link = Link::new(0);
     link.start(1, vec![page(7_777)]);
     for port in [PORT, 40_000, 40_000] {
-        let (now, from) = (link.now(), ([10, 0, 0, 2], port).into());
+        let now = link.now();
+        let from = ([10, 0, 0, 2], port).into();
         link.nodes[0].handle_datagram(&page_records(2, 0).announcement(), from, now);
         link.run(300);
     }
@@ -373,7 +385,8 @@ fn a_rename_withdraws_only_the_services_that_the_rival_lacks() {
 #[test]
 fn an_entry_that_another_computer_withdraws_is_announced_again() {
     let mut link = Link::settled(0);
-    (link.in_flight).extend(page_records(2, 0).goodbye(&Records::default()));
+    link.in_flight
+        .extend(page_records(2, 0).goodbye(&Records::default()));
     link.run(900);
     assert_eq!(link.sent, [(4_001, page_records(1, 0).announcement())]);
 }
@@ -419,7 +432,8 @@ fn after_fifteen_conflicts_each_attempt_waits_five_seconds() {
         while link.sent.len() <= usize::from(conflicts) {
             link.run(1);
         }
-        (link.in_flight).push(page_records(2, conflicts).announcement());
+        link.in_flight
+            .push(page_records(2, conflicts).announcement());
     }
     for (number, pair) in link.times(|_| true).windows(2).enumerate() {
         let expected = if number < 14 { 0..300 } else { 5_000..5_300 };

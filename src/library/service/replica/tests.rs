@@ -1,4 +1,4 @@
-//! Sites of replicas in virtual time. The content of a volume is its digest.
+//! Tests of library replication between nodes, in virtual time. A volume's digest stands in for its content.
 
 use super::*;
 
@@ -32,7 +32,9 @@ impl Site {
     /// Node 1 offers version 1 of the music to the others.
     fn offering(nodes: u64, is_lasting: bool) -> Site {
         let mut site = Site::default();
-        (1..=nodes).for_each(|node| _ = site.node(node));
+        for node in 1..=nodes {
+            site.node(node);
+        }
         site.node(1)
             .handle_scan(version(MUSIC, 1, State::Ready, is_lasting));
         site.run(1);
@@ -40,7 +42,9 @@ impl Site {
     }
 
     fn node(&mut self, node: u64) -> &mut Replica<u64> {
-        (self.nodes.entry(node)).or_insert_with(|| Replica::new(NodeId(node)))
+        self.nodes
+            .entry(node)
+            .or_insert_with(|| Replica::new(NodeId(node)))
     }
 
     fn scan(&mut self, node: u64, digest: u64, state: State) {
@@ -101,7 +105,7 @@ impl Site {
         found.cloned().map(Fetched::Volume)
     }
 
-    /// Asserts that every living node holds just this.
+    /// Asserts that every live node holds exactly these versions.
     #[track_caller]
     fn assert_all(&self, expected: &[(u64, State)]) {
         for (node, replica) in self
@@ -159,7 +163,7 @@ fn node_that_restarts_without_its_disk_does_not_empty_the_volume() {
 }
 
 #[test]
-fn goodbye_takes_along_all_but_library_folders_even_if_a_node_misses_it() {
+fn goodbye_removes_all_but_library_folders_even_if_a_node_misses_it() {
     for (is_lasting, left) in [(false, &[][..]), (true, &[(1, State::Away)])] {
         let mut site = Site::offering(3, is_lasting);
         site.node(2).handle_goodbye(NodeId(1));
@@ -221,7 +225,7 @@ fn latest_version_of_an_away_volume_wins() {
 }
 
 #[test]
-fn dead_holder_is_passed_over_before_the_site_notices() {
+fn dead_holder_is_skipped_before_the_site_notices() {
     let mut site = Site::offering(3, true);
     site.kill(1);
     site.dead.insert(2);
@@ -256,7 +260,7 @@ fn steps_of_a_scan_are_not_stored_and_keep_the_complete_version_listed() {
 }
 
 #[test]
-fn size_is_bounded_and_offers_displace_what_is_away() {
+fn size_is_bounded_and_offers_displace_away_volumes() {
     let mut site = Site::default();
     site.node(9);
     for node in 1..=4 {

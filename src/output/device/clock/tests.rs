@@ -14,7 +14,7 @@ fn run(device: &mut Device, clock: &mut DeviceClock, seconds: f64, mut each: imp
     }
 }
 
-/// The worst of the last `seconds`, and what the rate is off by at last.
+/// Runs for `seconds`. Returns the largest position error in µs and the final rate error in ppm.
 fn worst(device: &mut Device, clock: &mut DeviceClock, seconds: f64) -> (f64, f64) {
     let (mut worst_us, mut off_ppm) = (0.0, 0.0);
     run(device, clock, seconds, |off_us, ppm| {
@@ -32,7 +32,7 @@ const NOISES: [Noise; 4] = [
 ];
 
 #[test]
-fn a_device_that_errs_by_milliseconds_for_seconds_is_known_to_some_ten_microseconds() {
+fn position_error_stays_bounded_despite_excursions_that_last_seconds() {
     for noise in NOISES {
         for seed in 0..20 {
             for slow_ppm in [-400.0, -40.0, 0.0, 350.0] {
@@ -45,7 +45,7 @@ fn a_device_that_errs_by_milliseconds_for_seconds_is_known_to_some_ten_microseco
                     Noise::White(_) => 100.0,
                     Noise::Excursions(most) if most <= 500.0 => 200.0,
                     Noise::Excursions(most) if most <= 2_000.0 => 600.0,
-                    // A machine on which nothing has time left.
+                    // An overloaded machine.
                     Noise::Excursions(_) => 3_000.0,
                     _ => unreachable!("none of these"),
                 };
@@ -59,7 +59,7 @@ fn a_device_that_errs_by_milliseconds_for_seconds_is_known_to_some_ten_microseco
 }
 
 #[test]
-fn a_device_that_was_never_heard_is_learned_within_a_minute_or_two() {
+fn unknown_device_is_learned_within_two_minutes() {
     for slow_ppm in [-450.0, -40.0, 40.0, 450.0] {
         for seed in 0..10 {
             let mut device = Device::new(slow_ppm, Noise::Excursions(300.0), seed);
@@ -75,7 +75,7 @@ fn a_device_that_was_never_heard_is_learned_within_a_minute_or_two() {
 }
 
 #[test]
-fn nothing_is_known_before_the_callbacks_that_count() {
+fn position_is_unknown_before_the_anchor_ticks() {
     let mut device = Device::new(0.0, Noise::White(30.0), 1);
     let mut clock = DeviceClock::new(RATE, None);
     for callback in 1..=IGNORED_TICKS as usize + ANCHOR_TICKS {
@@ -90,7 +90,7 @@ fn nothing_is_known_before_the_callbacks_that_count() {
 }
 
 #[test]
-fn a_device_that_stood_still_is_known_again_after_a_second() {
+fn position_recovers_a_second_after_a_stall() {
     for us in [12_000.0, 45_000.0, 200_000.0, 2e6] {
         for noise in NOISES {
             let mut device = Device::new(50.0, noise, 7);
@@ -110,7 +110,7 @@ fn a_device_that_stood_still_is_known_again_after_a_second() {
 }
 
 #[test]
-fn a_stream_that_ran_empty_is_known_again_with_the_callbacks_after_the_first_three() {
+fn position_recovers_with_the_anchor_ticks_after_an_underrun() {
     for us in [3_000.0, 40_000.0, 150_000.0] {
         for noise in NOISES {
             let mut device = Device::new(50.0, noise, 7);
@@ -133,7 +133,7 @@ fn a_stream_that_ran_empty_is_known_again_with_the_callbacks_after_the_first_thr
             let (worst_us, _) = worst(&mut device, &mut clock, 5.0);
             let bound_us = match noise {
                 Noise::White(_) => 200.0,
-                // It may begin within one.
+                // The stream may restart during an excursion.
                 Noise::Excursions(most) => 200.0 + most,
                 _ => unreachable!("none of these"),
             };
@@ -143,7 +143,7 @@ fn a_stream_that_ran_empty_is_known_again_with_the_callbacks_after_the_first_thr
 }
 
 #[test]
-fn what_is_told_in_the_first_ten_seconds_may_go_astray() {
+fn position_errors_in_the_first_ten_seconds_are_ignored() {
     for (most_us, seed) in [(-2_500.0, 1), (1_500.0, 2), (800.0, 3)] {
         let mut device = Device::new(-60.0, Noise::White(20.0), seed);
         let mut clock = DeviceClock::new(RATE, Some(known(-61.0)));
@@ -151,7 +151,7 @@ fn what_is_told_in_the_first_ten_seconds_may_go_astray() {
         let mut worst_us = 0.0;
         while device.leaves_us < began_us + 25e6 {
             let mut tick = device.call();
-            // As sound servers do: right at first, astray within three seconds, and back in ten.
+            // Like a sound server's, the position is right at first, drifts off within three seconds, and is right again after ten.
             let at_s = (device.leaves_us - began_us) / 1e6;
             tick.leaves_us += match at_s {
                 at_s if at_s < 0.8 => 0.0,
@@ -169,15 +169,17 @@ fn what_is_told_in_the_first_ten_seconds_may_go_astray() {
 }
 
 #[test]
-fn who_asks_late_at_first_and_tells_what_is_astray_has_not_moved() {
+fn late_first_callbacks_with_wrong_positions_are_not_a_move() {
     for seed in 0..10 {
         let mut device = Device::new(-20.0, Noise::White(20.0), seed);
         let mut clock = DeviceClock::new(RATE, None);
-        let (began_us, mut callbacks, mut worst_us) = (device.leaves_us, 0, 0.0);
+        let began_us = device.leaves_us;
+        let mut callbacks = 0;
+        let mut worst_us = 0.0;
         while device.leaves_us < began_us + 12e6 {
             let mut tick = device.call();
             callbacks += 1;
-            // Seen on a busy machine: 3.8 ms late, all of the first ones.
+            // Observed on a busy machine: all of the first callbacks are 3.8 ms late.
             if callbacks <= 10 {
                 tick.called_us += 3_800.0;
             }
@@ -198,7 +200,7 @@ fn who_asks_late_at_first_and_tells_what_is_astray_has_not_moved() {
 }
 
 #[test]
-fn a_server_that_goes_at_another_rate_after_a_pause_is_followed() {
+fn rate_change_after_a_pause_is_followed() {
     for seed in 0..10 {
         let mut device = Device::new(-5.0, Noise::White(20.0), seed);
         let mut clock = DeviceClock::new(RATE, None);
@@ -215,7 +217,7 @@ fn a_server_that_goes_at_another_rate_after_a_pause_is_followed() {
 }
 
 #[test]
-fn a_way_that_has_become_longer_is_noticed_within_half_a_minute() {
+fn latency_change_is_noticed_within_half_a_minute() {
     for us in [-20_000.0, 1_000.0, 80_000.0] {
         let mut device = Device::new(-20.0, Noise::White(50.0), 3);
         let mut clock = DeviceClock::new(RATE, Some(known(-20.0)));
@@ -229,7 +231,7 @@ fn a_way_that_has_become_longer_is_noticed_within_half_a_minute() {
 
 #[test]
 fn a_rate_that_changes_is_followed() {
-    // NTP corrects our clock, by up to 500 ppm; a device gets warm.
+    // NTP slews the local clock by up to 500 ppm, and a device's rate changes as it warms up.
     for (change_ppm, most_us) in [
         (20.0, 600.0),
         (-100.0, 1_200.0),
@@ -244,12 +246,12 @@ fn a_rate_that_changes_is_followed() {
                 device.slow_ppm += change_ppm;
                 let (worst_us, _) = worst(&mut device, &mut clock, 40.0);
                 let (later_us, off_ppm) = worst(&mut device, &mut clock, 60.0);
-                let told = format!(
+                let context = format!(
                     "{change_ppm} ppm, {seed}, {noise:?}: {worst_us:.0} us, later {later_us:.0} us, {off_ppm:.1} ppm"
                 );
                 assert!(
                     worst_us < most_us && later_us < 350.0 && off_ppm.abs() < 5.0,
-                    "{told}"
+                    "{context}"
                 );
             }
         }
@@ -257,7 +259,7 @@ fn a_rate_that_changes_is_followed() {
 }
 
 #[test]
-fn a_device_that_takes_a_second_in_four_parts_is_known() {
+fn device_with_bursts_of_four_callbacks_a_second_is_tracked() {
     let mut clock = DeviceClock::new(RATE, None);
     for callback in 0..60u64 {
         let lump_us = 5e12 + (callback / 4) as f64 * 1e6;
@@ -274,7 +276,7 @@ fn a_device_that_takes_a_second_in_four_parts_is_known() {
 }
 
 #[test]
-fn what_makes_no_sense_is_survived() {
+fn nonsensical_ticks_do_not_panic() {
     let mut clock = DeviceClock::new(0, Some(known(1e9)));
     let odd = [0.0, -1e300, 1e300, f64::MAX, 7.0];
     for frames in [0, 5, 2, u64::MAX, 0] {
@@ -291,7 +293,7 @@ fn what_makes_no_sense_is_survived() {
 }
 
 #[test]
-fn what_is_learned_is_known_at_the_next_beginning() {
+fn learned_rate_is_used_at_the_next_start() {
     let mut device = Device::new(80.0, Noise::White(30.0), 4);
     let mut clock = DeviceClock::new(RATE, None);
     run(&mut device, &mut clock, 12.0, |_, _| {});
@@ -309,7 +311,7 @@ fn what_is_learned_is_known_at_the_next_beginning() {
 }
 
 #[test]
-fn a_device_that_takes_a_second_at_a_time_is_known_after_some_callbacks() {
+fn device_with_one_callback_a_second_is_tracked_after_a_few() {
     let mut clock = DeviceClock::new(RATE, None);
     let mut known_after = None;
     for callback in 0..40u64 {
@@ -330,8 +332,8 @@ fn a_device_that_takes_a_second_at_a_time_is_known_after_some_callbacks() {
 }
 
 #[test]
-fn the_model_of_a_late_first_answer_tells_what_pulseaudio_16_told() {
-    // Seconds of frames, and ms off the truth, after an answer that was 12.6 ms late.
+fn model_of_a_late_first_answer_matches_pulseaudio_16() {
+    // Seconds played and position error in ms, recorded after an answer that was 12.6 ms late.
     let recorded = [
         (0.5, -10.3),
         (1.1, -2.3),

@@ -6,24 +6,24 @@ use super::*;
 use crate::output::device::clock::DeviceClock;
 use crate::output::device::clock::model::{Device, LATENCY_US, Noise, PERIOD, known};
 
-/// Pinned: how far what is heard is off.
+/// The pinned table of playback errors.
 const TABLE: &str = include_str!("../servo_table.txt");
 const FRAME_US: f64 = 20_000.0;
-/// Blocks are written so long before they are heard.
+/// How long before its play time a block is written.
 const LEAD_US: f64 = LATENCY_US + PERIOD as f64 / 0.048 + 40_000.0;
 
-/// A listener: blocks that are due on the station clock, a ring, and a device that takes from it.
+/// A simulated listener: blocks that are due by the station clock, a ring buffer, and a device that reads from the ring.
 struct Room {
     device: Device,
     clock: DeviceClock,
     servo: Servo,
-    /// How much faster than the local clock the station's goes.
+    /// How much faster the station clock runs than the local clock.
     station_ppm: f64,
     due_us: f64,
-    /// Frames that were put into the ring, with the part of one that is left over.
+    /// The number of whole frames written to the ring. `left_over` is the remaining fraction of a frame.
     written: u64,
     left_over: f64,
-    /// Frames of silence that the device played for want of others.
+    /// Frames of silence that the device played because the ring was empty.
     missing: u64,
     most_queued: u64,
     moves: u32,
@@ -52,7 +52,7 @@ impl Room {
         }
     }
 
-    /// The next block; how much later than it should its first sample leaves, in truth, if it is played.
+    /// Handles the next block. Returns how late its first sample really leaves the device, in µs, or `None` if it is not played.
     fn block(&mut self) -> Option<f64> {
         let now_us = self.due_us - LEAD_US;
         while self.device.calls_us() <= now_us {
@@ -96,7 +96,7 @@ impl Room {
         Some(late_us)
     }
 
-    /// What is heard in so many seconds is off by, in µs.
+    /// Runs for `seconds`, and returns the error of each played block in µs.
     fn run(&mut self, seconds: u64) -> Vec<f64> {
         (0..seconds * 50).filter_map(|_| self.block()).collect()
     }
@@ -113,13 +113,13 @@ fn worst(values: &[f64]) -> f64 {
 }
 
 #[test]
-fn five_milliseconds_and_fifty_ppm_off_are_mended_within_half_a_minute_unheard() {
+fn errors_of_5_ms_and_50_ppm_are_corrected_inaudibly_within_half_a_minute() {
     for seed in 0..10 {
         for (off_us, wrong_ppm) in [(5_000.0, 50.0), (-5_000.0, 50.0), (5_000.0, -50.0)] {
-            // Nothing is known of the device, and it is off by so much.
+            // The device's rate is unknown, and is off by `wrong_ppm`.
             let device = Device::new(wrong_ppm, Noise::White(100.0), seed);
             let mut room = Room::new(device, None, 0.0);
-            // It has just begun to play, and all is to be heard earlier or later.
+            // Just after playback has begun, the schedule shifts by `off_us`.
             room.run(1);
             room.due_us += off_us;
             let (missing, cuts) = (room.missing, room.cuts);
@@ -137,8 +137,8 @@ fn five_milliseconds_and_fifty_ppm_off_are_mended_within_half_a_minute_unheard()
 }
 
 #[test]
-fn answers_of_the_sound_server_that_come_late_make_a_wrong_place_for_no_longer_than_20_s() {
-    // One in fifty by up to 20 ms, one in ten by up to 10 ms.
+fn late_sound_server_answers_disturb_the_position_for_at_most_20_s() {
+    // One answer in fifty is up to 20 ms late, or one in ten is up to 10 ms late.
     for noise in [
         Noise::Smoothed(0.02, 20_000.0),
         Noise::Smoothed(0.1, 10_000.0),
@@ -158,7 +158,7 @@ fn answers_of_the_sound_server_that_come_late_make_a_wrong_place_for_no_longer_t
 }
 
 #[test]
-fn a_late_first_answer_is_made_up_for_by_one_early_cut_or_if_it_is_little_unheard() {
+fn late_first_answer_is_corrected_by_an_early_cut_or_inaudibly_if_small() {
     for (late_us, is_cut, most_us, settles_s) in [
         (2_500.0, false, 2_700.0, 20),
         (4_500.0, false, 4_700.0, 20),
@@ -172,17 +172,18 @@ fn a_late_first_answer_is_made_up_for_by_one_early_cut_or_if_it_is_little_unhear
             room.run(1);
             let cuts = room.cuts;
             let [early_us, settled_us] = [settles_s - 1, 60].map(|s| worst(&room.run(s)));
-            let told = format!("{late_us} {slow_ppm}: {early_us:.0} us, then {settled_us:.0} us");
-            assert!(early_us < most_us && settled_us < 1_000.0, "{told}");
-            // The beginning counts as one.
-            assert_eq!(cuts > 1, is_cut, "{told}");
-            assert!(room.cuts == cuts || settles_s > 20, "{told}");
+            let context =
+                format!("{late_us} {slow_ppm}: {early_us:.0} us, then {settled_us:.0} us");
+            assert!(early_us < most_us && settled_us < 1_000.0, "{context}");
+            // The start of playback counts as one cut.
+            assert_eq!(cuts > 1, is_cut, "{context}");
+            assert!(room.cuts == cuts || settles_s > 20, "{context}");
         }
     }
 }
 
 #[test]
-fn samples_are_heard_when_the_table_says() {
+fn playback_errors_match_the_pinned_table() {
     let mut table = String::from(
         "How far what is heard is off, from 30 s to 10 min after the device was opened, in microseconds: root mean square and worst of\n\
          all, of 60 runs (devices 400 ppm fast, right, 400 ppm slow; the station's clock 200 ppm slow, right, fast).\n\n",
@@ -237,12 +238,12 @@ fn days_pass_without_a_sample_missing_or_too_many() {
             assert!(worst(&day[50 * 300..]) < 500.0, "{} us", worst(&day));
         }
         assert_eq!((room.missing, room.cuts), (missing, cuts));
-        // The latency without the device's part, and a block.
+        // The ring holds at most the lead minus the device's own latency, plus one block.
         assert!(room.most_queued < 48 * 120, "{}", room.most_queued);
     }
 }
 
-/// Plays for `seconds` on a card with a coarse position. Returns the earliest and the latest that the sound is after its first 20 s.
+/// Plays for `seconds` on a card with a coarse position. Returns the earliest and latest offset of the sound after the first 20 s.
 fn play_without_a_cut(noise: Noise, seed: u64, seconds: u64) -> (f64, f64) {
     let slow_ppm = (seed * 37 % 200) as f64 - 100.0;
     let mut room = Room::new(Device::new(slow_ppm, noise, seed), None, 30.0);
@@ -287,14 +288,14 @@ fn cards_with_any_steps_have_no_cut_and_up_to_10_ms_are_within_a_millisecond_of_
 }
 
 #[test]
-fn a_device_that_stood_still_costs_one_cut_and_is_in_step_again() {
+fn stalled_device_costs_one_cut_and_is_in_step_again() {
     for us in [45_000.0, 200_000.0, 2e6] {
         let device = Device::new(50.0, Noise::White(50.0), 7);
         let mut room = Room::new(device, Some(50.0), 20.0);
         room.run(120);
         room.device.stand_still(us);
         if us > 1e6 {
-            // It was the machine that stood still.
+            // The whole machine stalled, not only the device.
             room.due_us += us;
         }
         room.run(3);
@@ -306,7 +307,7 @@ fn a_device_that_stood_still_costs_one_cut_and_is_in_step_again() {
 }
 
 #[test]
-fn what_is_too_late_is_left_out_and_what_begins_is_placed_exactly() {
+fn late_blocks_are_skipped_and_the_first_block_is_placed_exactly() {
     let mut servo = Servo::default();
     let skip = |fade_out| Placement::Skip { fade_out };
     let placed = |ms: u64, fade_out, ppm| Placement::Play {
@@ -319,7 +320,7 @@ fn what_is_too_late_is_left_out_and_what_begins_is_placed_exactly() {
     assert_eq!(servo.error_us(), None);
     assert_eq!(servo.handle_block(-5_000.0, 7.0), placed(5, false, 7.0));
     assert!(servo.is_playing() && servo.error_us() == Some(0.0));
-    // Up to 30 ms the rate changes, slowly.
+    // Errors of up to 30 ms are corrected by changing the rate slowly.
     for (n, error_us) in [30_000.0, 29_000.0, 28_000.0].into_iter().enumerate() {
         let Placement::Play { pad, ppm, .. } = servo.handle_block(error_us, 7.0) else {
             panic!("{error_us}");

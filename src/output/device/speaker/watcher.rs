@@ -231,7 +231,7 @@ mod tests {
     use crate::output::device::clock::DeviceKind;
 
     #[test]
-    fn device_at_a_rate_that_we_cannot_make_counts_as_missing() {
+    fn device_with_an_unsupported_rate_counts_as_missing() {
         let error_at = |rate| {
             let feed = Feed {
                 ring: HeapRb::new(2).split().0,
