@@ -1,4 +1,4 @@
-//! What the servers' tests share.
+//! Helpers shared by the servers' tests.
 
 use crate::announce::request::ClipCall;
 use crate::api::calls::AnyCall;

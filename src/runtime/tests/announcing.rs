@@ -1,4 +1,4 @@
-//! Announcements, and what `announce` and `add` say when nobody hears them.
+//! Tests of announcements, and of what `announce` and `add` report when no room hears them.
 
 use super::Flags;
 use super::{Id, World, flags, no_standby, track_id};

@@ -17,7 +17,7 @@ use lanradio_wire::room::Volume;
 pub(super) struct Flags {
     pub(super) standby: bool,
     pub(super) looped: bool,
-    /// The buffer of a station that it founds.
+    /// The buffer of any station that the node founds.
     pub(super) buffer: Duration,
     pub(super) listener_buffer: BufferChoice,
     pub(super) quorum: Option<u16>,
@@ -30,12 +30,12 @@ pub(super) struct Flags {
     /// The disk of a resident.
     pub(super) card: Option<Card>,
     pub(super) disk_cache_bytes: Option<u64>,
-    /// `--library`.
+    /// True for `--library`.
     pub(super) keeps_running: bool,
     pub(super) passphrase: Option<Passphrase>,
-    /// The system clock of its computer.
+    /// The system clock of the node's computer.
     pub(super) clock: WallClock,
-    /// The network that its computer is plugged into.
+    /// The network that the node's computer is plugged into.
     pub(super) network: usize,
 }
 

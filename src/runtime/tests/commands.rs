@@ -1,4 +1,4 @@
-//! Queue commands and keys, as the listeners hear them.
+//! Tests of queue commands and keys, judged by what the listeners hear.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -58,9 +58,9 @@ fn two_edits_and_a_pause_survive_the_leader_whenever_it_dies() {
             standbys.iter().all(|id| world[*id].copied() == 4)
         });
         world.change(rooms[0], Change::Pause);
-        standbys
-            .iter()
-            .for_each(|id| _ = world.wait_event(*id, "paused"));
+        for id in &standbys {
+            world.wait_event(*id, "paused");
+        }
 
         let edits = [Change::Next(None), Change::Remove(world.song(sender, "c"))];
         let answers = rooms.into_iter().zip(edits).map(|(room, change)| {
@@ -137,7 +137,7 @@ fn guests_can_look_but_not_command() {
 }
 
 #[test]
-fn space_pauses_and_the_live_lines_say_so() {
+fn space_pauses_and_the_live_lines_show_it() {
     let mut world = World::with(&["a"]);
     let room = world.listen("room", &flags());
     let sender = world.send("kitchen", &["a"], &flags());

@@ -1,6 +1,6 @@
 //! Files and encoders in memory.
 //!
-//! A song is only a length. Its packets name the song and the frame, so a test can tell exactly what was heard. An address is a radio,
+//! A song has only a length. Its packets name the song and the frame, so a test can tell exactly what was heard. Any URL is a radio stream,
 //! whose frames are numbered by the clock.
 
 use std::cell::RefCell;
@@ -66,7 +66,7 @@ struct Files {
     is_away: bool,
     /// The number of the frame that every radio is about to broadcast.
     broadcast: u64,
-    /// By title: the settings of its last encoder, and how many frames all of them have made.
+    /// For each title, the settings of its latest encoder and the number of frames that all of its encoders have produced.
     encoded: BTreeMap<String, (Encoding, u64)>,
 }
 
@@ -139,7 +139,8 @@ impl Disk {
 
 impl Workers for Disk {
     fn scan(&self, songs: Songs) -> Result<Receiver<Found>, AppError> {
-        let (state, (to, found)) = (&mut *self.0.borrow_mut(), unbounded());
+        let state = &mut *self.0.borrow_mut();
+        let (to, found) = unbounded();
         let fallback = songs.fallback.into_iter().map(|item| (item, true));
         for (item, is_fallback) in songs
             .files
@@ -179,8 +180,9 @@ impl Workers for Disk {
     }
 
     fn encode(&self, track: TrackId, item: Item, encoding: Encoding) -> Result<Encoder, AppError> {
-        let (state, (to, encoded), (answers, next)) =
-            (&mut *self.0.borrow_mut(), bounded(1_000), bounded(1));
+        let state = &mut *self.0.borrow_mut();
+        let (to, encoded) = bounded(1_000);
+        let (answers, next) = bounded(1);
         let mut encoder = FakeEncoder {
             to,
             next,

@@ -56,19 +56,15 @@ fn check_stats(stats: &Value) {
     assert_eq!(stats["repaired"], repaired, "{stats}");
     let lengths: Vec<&String> = stats["loss_bursts"].as_object().unwrap().keys().collect();
     assert_eq!(lengths, ["1", "17-32", "2", "3-4", "33+", "5-8", "9-16"]);
-    let (bursts, longest) = (
-        sum(&stats["loss_bursts"]),
-        stats["longest_burst"].as_u64().unwrap(),
-    );
+    let bursts = sum(&stats["loss_bursts"]);
+    let longest = stats["longest_burst"].as_u64().unwrap();
     assert_eq!(bursts == 0, longest == 0, "{stats}");
     assert!(
         bursts.max(longest) <= repaired + stats["concealed"].as_u64().unwrap(),
         "{stats}"
     );
-    let (median, high) = (
-        stats["repair_ms_p50"].as_f64(),
-        stats["repair_ms_p99"].as_f64(),
-    );
+    let median = stats["repair_ms_p50"].as_f64();
+    let high = stats["repair_ms_p99"].as_f64();
     assert!(
         median.is_some() == high.is_some() && median <= high,
         "{stats}"
@@ -89,7 +85,9 @@ fn stats_come_once_a_second_with_totals() {
         world.now.since(began).as_secs() + 1,
         "one a second, and one at the end"
     );
-    stats.iter().for_each(|stats| check_stats(stats));
+    for stats in &stats {
+        check_stats(stats);
+    }
     assert!(stats.is_sorted_by_key(|stats| stats["received"].as_u64()));
     assert_eq!(stats.last().unwrap()["received"], 200);
     let leader = &world[room].events("leader")[0]["leader"];
@@ -120,7 +118,7 @@ fn buffer_that_adapts_below_the_safe_size_is_reported_once() {
         ..no_standby()
     };
     let [short, bounded] = [20, 100].map(|min_ms| world.listen_once("room", &adapting(min_ms)));
-    // An adaptive buffer starts at the size of the station's.
+    // An adaptive buffer starts at the size of the station's buffer.
     world.send(
         "kitchen",
         &["a"],

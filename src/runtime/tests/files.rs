@@ -1,4 +1,4 @@
-//! Files that go away, are damaged, or are very many or very long.
+//! Tests with files that disappear, are damaged, or are very numerous or very long.
 
 use super::{Flags, World, flags, looped};
 use crate::station::participant::Place;
@@ -6,11 +6,11 @@ use lanradio_wire::command::Change;
 
 /// A world with `count` songs of this length, and their names.
 fn folder(count: usize, seconds: u64) -> (World, Vec<String>) {
-    let (world, names) = (
-        World::new(),
-        (0..count).map(|n| format!("s{n}")).collect::<Vec<_>>(),
-    );
-    names.iter().for_each(|name| world.disk.put(name, seconds));
+    let world = World::new();
+    let names = (0..count).map(|n| format!("s{n}")).collect::<Vec<_>>();
+    for name in &names {
+        world.disk.put(name, seconds);
+    }
     (world, names)
 }
 

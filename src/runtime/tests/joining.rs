@@ -61,7 +61,9 @@ fn leader_leaves_after_its_own_files_while_another_sender_is_still_encoding() {
     let mut world = World::new();
     world.disk.put("a", 10);
     let list = ["b", "c", "d", "e", "f", "g"];
-    list.iter().for_each(|song| world.disk.put(song, 200));
+    for song in &list {
+        world.disk.put(song, 200);
+    }
     let room = world.listen("room", &flags());
     let leader = world.send("kitchen", &["a"], &flags());
     world.wait_event(room, "tuned_in");
@@ -89,7 +91,7 @@ fn station_with_a_quorum_plays_only_while_enough_nodes_agree() {
     world.wait_event(sender, "warning");
     assert!(world[sender].warnings()[0].contains("2 computers must agree"));
     assert!(world[sender].events("on_air").is_empty());
-    // Any node counts, also one that never takes over. Its own wish for a quorum has no effect.
+    // Any node counts towards the quorum, even one that never takes over. Its own quorum setting has no effect.
     let first = world.listen(
         "hall",
         &Flags {
@@ -152,7 +154,9 @@ fn leaving_sender_that_misses_a_successors_first_heartbeats_loses_no_song() {
     let mut world = World::new();
     world.disk.put("a", 60);
     let list = ["b", "c", "d", "e", "f", "g"];
-    list.iter().for_each(|song| world.disk.put(song, 200));
+    for song in &list {
+        world.disk.put(song, 200);
+    }
     let first_heir = Flags {
         priority: flags().priority + 1,
         ..flags()

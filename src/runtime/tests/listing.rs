@@ -104,7 +104,8 @@ fn watched_queue_is_listed_again_only_when_it_changes() {
     world.wait_event(sender, "track");
     world.run(10.0);
     let waiter = Waiter::new().unwrap();
-    let (board, mut publisher) = (NewsBoard::new(waiter.waker()), Publisher::default());
+    let board = NewsBoard::new(waiter.waker());
+    let mut publisher = Publisher::default();
     let _watcher = board.watch();
     let mut publish = |world: &mut World| {
         let now = world.now;
@@ -115,7 +116,8 @@ fn watched_queue_is_listed_again_only_when_it_changes() {
         let plan = world[sender].member().engine.node().plan();
         (plan.digest(), plan.queue().stamp())
     };
-    let (mut first, mut listings) = (publish(&mut world), 0);
+    let mut first = publish(&mut world);
+    let mut listings = 0;
     for _ in 0..100 {
         let before = edition(&mut world);
         world.run(0.2);

@@ -21,7 +21,7 @@ const TONES: [u32; 3] = [500, 1_000, 1_500];
 const DITHER: u32 = 0;
 const PIECE: Duration = Duration::from_millis(10);
 
-/// What a frame holds.
+/// The content of a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Heard {
     Music,
@@ -35,23 +35,26 @@ struct Writer {
     sender: Id,
     pipe: Sender<Captured>,
     rate: u32,
-    /// What it has yet to write, and the earliest time for each.
+    /// The items still to be written, each with the earliest time at which it may be written.
     script: VecDeque<(Instant, Captured)>,
 }
 
 impl Writer {
     fn open(&mut self, rate: u32) {
         self.rate = rate;
-        (self.script).push_back((Instant::default(), Captured::Opened(rate)));
+        self.script
+            .push_back((Instant::default(), Captured::Opened(rate)));
     }
 
     fn close(&mut self) {
-        (self.script).push_back((Instant::default(), Captured::Closed));
+        self.script
+            .push_back((Instant::default(), Captured::Closed));
     }
 
-    /// Writes in real time from `start` on, or as fast as it is read.
+    /// Writes a tone in real time from `start` on or, without `start`, as fast as the pipe is read.
     fn write(&mut self, hz: u32, seconds: f64, start: Option<Instant>) {
-        let (rate, pairs) = (self.rate, self.rate / 100);
+        let rate = self.rate;
+        let pairs = self.rate / 100;
         let sample = |n: u32| match hz {
             DITHER => (n % 3) as f32 / 32_768.0,
             _ => 0.5 * (TAU * (n % rate * hz % rate) as f32 / rate as f32).sin(),
@@ -59,13 +62,15 @@ impl Writer {
         for piece in 0..(seconds * 100.0).round() as u32 {
             let samples = (piece * pairs..(piece + 1) * pairs).flat_map(|n| [sample(n); 2]);
             let at = start.map_or(Instant::default(), |start| start + PIECE * piece);
-            (self.script).push_back((at, Captured::Samples(samples.collect(), at)));
+            self.script
+                .push_back((at, Captured::Samples(samples.collect(), at)));
         }
     }
 
     fn advance(&mut self, now: Instant) {
         while !self.pipe.is_full() && self.script.front().is_some_and(|(at, _)| *at <= now) {
-            let _sender_has_exited = self.pipe.send(match self.script.pop_front().unwrap().1 {
+            // The send fails if the sender has exited.
+            let _ = self.pipe.send(match self.script.pop_front().unwrap().1 {
                 Captured::Samples(samples, _) => Captured::Samples(samples, now),
                 other => other,
             });
@@ -84,7 +89,7 @@ struct Scene {
 }
 
 impl Scene {
-    /// A live sender, which joins a sender of music if there is one.
+    /// Starts a live sender, which joins a sender of music if `has_music`.
     fn new(has_music: bool, idle: Duration) -> Scene {
         let mut world = World::with(&["song"]);
         let room = world.listen("room", &flags());
@@ -136,7 +141,9 @@ impl Scene {
     fn run(&mut self, seconds: f64) {
         for _ in 0..(seconds * 100.0).round() as u32 {
             let now = self.world.now;
-            self.writers.iter_mut().for_each(|one| one.advance(now));
+            for one in &mut self.writers {
+                one.advance(now);
+            }
             self.world.run(PIECE.as_secs_f64());
             self.listen();
         }
@@ -172,7 +179,9 @@ impl Scene {
         let tones = stretches.iter().filter(|(heard, _)| *heard != Music);
         assert!(
             stretches.iter().map(|(heard, _)| heard).eq(order)
-                && (tones.zip(seconds)).all(|((_, heard), wanted)| (heard - wanted).abs() < 0.03),
+                && tones
+                    .zip(seconds)
+                    .all(|((_, heard), wanted)| (heard - wanted).abs() < 0.03),
             "{stretches:?}"
         );
     }
@@ -189,10 +198,13 @@ fn classify(packet: &[u8], decoder: &mut Decoder) -> Heard {
     // The fake music decodes to noise while it fades, so a tone must hold a good part of the energy.
     let is_present = |hz: &u32| {
         let step = TAU * *hz as f32 / 48_000.0;
-        let (re, im) = (left.iter().zip(0_u16..)).fold((0.0, 0.0), |(re, im), (x, n)| {
-            let (sin, cos) = (step * f32::from(n)).sin_cos();
-            (re + x * cos, im + x * sin)
-        });
+        let (re, im) = left
+            .iter()
+            .zip(0_u16..)
+            .fold((0.0, 0.0), |(re, im), (x, n)| {
+                let (sin, cos) = (step * f32::from(n)).sin_cos();
+                (re + x * cos, im + x * sin)
+            });
         let amplitude = 2.0 * f32::hypot(re, im) / left.len() as f32;
         amplitude > 0.2 && amplitude * amplitude * left.len() as f32 / 2.0 > 0.35 * energy
     };

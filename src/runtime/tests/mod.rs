@@ -68,7 +68,9 @@ impl World {
     /// A world with these songs, each one minute long.
     fn with(songs: &[&str]) -> World {
         let world = World::new();
-        songs.iter().for_each(|song| world.disk.put(song, 60));
+        for song in songs {
+            world.disk.put(song, 60);
+        }
         world
     }
 
@@ -130,10 +132,8 @@ impl World {
         seconds: Option<u64>,
         place: upload::Place,
     ) -> Uploaded {
-        let (mut file, content) = (
-            Spool::new(None, 100).unwrap(),
-            self.random.bits().to_string(),
-        );
+        let mut file = Spool::new(None, 100).unwrap();
+        let content = self.random.bits().to_string();
         file.write(content.as_bytes()).unwrap();
         let path = file.path().to_owned();
         self.disk.put_at(&path, name, seconds);
@@ -288,13 +288,13 @@ impl Host {
             .collect()
     }
 
-    /// How many warnings it has given about its disk.
+    /// The number of warnings that the node has given about its disk.
     fn disk_warnings(&self) -> usize {
         let is_about_disk = |text: &&str| text.contains("disk") || text.contains("newer lanradio");
         self.warnings().into_iter().filter(is_about_disk).count()
     }
 
-    /// The number of songs of which it has reported a complete copy.
+    /// The number of songs for which the node has reported a complete copy.
     fn copied(&self) -> usize {
         let complete = self
             .events("replica")
@@ -310,7 +310,7 @@ impl Host {
         self.lines.iter().any(|line| line.contains(words))
     }
 
-    /// What it has played, as runs of consecutive frames: the song, the first frame and the number of frames.
+    /// The frames that the node has played, as consecutive runs: the song, the first frame and the number of frames.
     fn runs(&self) -> Vec<(&str, u64, u64)> {
         let mut runs: Vec<(&str, u64, u64)> = Vec::new();
         for frame in self.heard.iter().flatten() {
@@ -326,7 +326,7 @@ impl Host {
         runs
     }
 
-    /// The songs that it has played, in order.
+    /// The songs that the node has played, in order.
     fn songs(&self) -> Vec<&str> {
         self.runs().into_iter().map(|(song, ..)| song).collect()
     }

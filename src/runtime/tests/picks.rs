@@ -1,4 +1,4 @@
-//! Playing from the library: places in the queue, long lists, and commands that stay for it.
+//! Tests of playing from the library: positions in the queue, long lists, and commands that keep running to serve the library.
 
 mod adoption;
 mod folders;
@@ -21,17 +21,17 @@ const SONGS: [&str; 6] = ["a", "b", "c", "x", "y", "z"];
 /// Two rooms with nothing on air. The first offers [`SONGS`], each of this length.
 fn rooms(seconds: u64) -> (World, Id, Id) {
     let mut world = World::new();
-    SONGS.iter().for_each(|song| world.disk.put(song, seconds));
-    let (hall, bar) = (
-        world.listen("hall", &flags()),
-        world.listen("bar", &flags()),
-    );
+    for song in &SONGS {
+        world.disk.put(song, seconds);
+    }
+    let hall = world.listen("hall", &flags());
+    let bar = world.listen("bar", &flags());
     world.offer(hall, &SONGS);
     world.run(1.0);
     (world, hall, bar)
 }
 
-/// The same, five seconds after a sender has begun to play a, b and c.
+/// The rooms from `rooms`, five seconds after a sender has begun to play a, b and c.
 fn on_air(seconds: u64, sender_flags: &Flags) -> (World, Id, Id, Id) {
     let (mut world, hall, bar) = rooms(seconds);
     let sender = world.send("kitchen", &SONGS[..3], sender_flags);
@@ -39,10 +39,12 @@ fn on_air(seconds: u64, sender_flags: &Flags) -> (World, Id, Id, Id) {
     (world, hall, bar, sender)
 }
 
-/// Fills the library of a node with this many songs of a minute.
+/// Fills a node's library with `count` one-minute songs.
 fn offer_many(world: &mut World, node: Id, count: usize) -> Vec<String> {
     let files: Vec<String> = (0..count).map(|n| format!("song{n:05}")).collect();
-    files.iter().for_each(|file| world.disk.put(file, 60));
+    for file in &files {
+        world.disk.put(file, 60);
+    }
     world.offer(node, &files);
     files
 }
@@ -103,7 +105,7 @@ fn picks_go_next_before_a_song_or_at_the_end_in_their_order() {
 }
 
 #[test]
-fn now_plays_at_once_and_keeps_what_was_waiting() {
+fn play_now_starts_at_once_and_keeps_the_waiting_songs() {
     for is_paused in [false, true] {
         for at_leader in [false, true] {
             let (mut world, hall, bar, sender) = on_air(20, &flags());
@@ -128,7 +130,7 @@ fn now_plays_at_once_and_keeps_what_was_waiting() {
 }
 
 #[test]
-fn now_ends_a_radio_of_the_same_node_without_waiting_for_it() {
+fn play_now_ends_a_radio_of_the_same_node_without_waiting_for_it() {
     let (mut world, hall, bar) = rooms(20);
     let radio = save_radio(&mut world);
     assert_eq!(world.enqueue(bar, radio).unwrap().title, "Jazz");
@@ -211,7 +213,7 @@ fn unavailable_songs_and_forbidden_addresses_are_refused() {
 }
 
 #[test]
-fn only_songs_that_are_next_to_their_album_get_its_gain() {
+fn album_gain_applies_only_to_adjacent_songs_of_an_album() {
     let (mut world, _, bar) = rooms(60);
     let ids = world.pick(bar, &["y", "z", "b", "a"], When::End).ids;
     let in_album = ids

@@ -1,4 +1,4 @@
-//! Radios are heard live, whatever came before their turn.
+//! Tests that a radio is heard live, whatever played before its turn.
 
 use super::{Id, World, flags, looped};
 use lanradio_wire::command::Change;
@@ -104,7 +104,7 @@ fn a_radio_behind_the_songs_of_another_sender_is_not_recorded_meanwhile() {
     assert_eq!(world.disk.encoders(), 0);
     world.run(60.0);
     assert_eq!(world[room].songs(), ["song", "song", "song", JAZZ]);
-    // It is connected 15 s before its turn.
+    // The sender connects to the radio 15 s before its turn.
     let (_, first, count) = *world[room].runs().last().unwrap();
     assert!(world.disk.broadcast() - (first + count) < 1_100);
 }

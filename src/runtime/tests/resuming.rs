@@ -29,7 +29,9 @@ impl Cafe {
     fn with(seed: u64, flags: &Flags) -> Cafe {
         let mut world = World::new();
         world.random = Random::new(seed);
-        SONGS.iter().for_each(|song| world.disk.put(song, 120));
+        for song in &SONGS {
+            world.disk.put(song, 120);
+        }
         let cards = [Card::default(), Card::default()];
         let rooms = cards
             .each_ref()
@@ -61,7 +63,8 @@ impl Cafe {
     }
 
     fn change(&mut self, change: impl FnOnce(&mut dyn FnMut(&str) -> TrackId) -> Change) {
-        let (world, room) = (&mut self.world, self.rooms[0]);
+        let world = &mut self.world;
+        let room = self.rooms[0];
         let change = change(&mut |title| world.song(room, title));
         world.change(room, change);
         world.run(0.5);
@@ -162,7 +165,8 @@ fn clean_shutdown_in_either_order_resumes_where_it_was() {
             cafe.world[id].is_stopping = true;
             cafe.world.wait_success(id);
         }
-        let (position, room) = (cafe.position(1), cafe.boot(1));
+        let position = cafe.position(1);
+        let room = cafe.boot(1);
         cafe.assert_continues(room, &position);
         assert!(cafe.world[room].runs()[0].1 + 150 > position.1);
     }
@@ -184,7 +188,7 @@ fn newest_state_among_those_present_wins() {
 }
 
 #[test]
-fn residents_that_start_before_their_switch_unite_on_the_newest_state() {
+fn residents_that_boot_before_the_network_unite_on_the_newest_state() {
     for stale in [0, 1] {
         let mut cafe = Cafe::new();
         cafe.world.kill(cafe.rooms[stale]);
@@ -259,9 +263,10 @@ fn stop_and_the_end_of_the_queue_leave_nothing_even_on_a_resident_that_was_down(
         let mut cafe = Cafe::with(1, &flags());
         let witness = cafe.world.listen("witness", &no_standby());
         cafe.world.kill(cafe.rooms[1]);
-        match is_stopped {
-            true => cafe.stop(),
-            false => cafe.world.run(490.0),
+        if is_stopped {
+            cafe.stop();
+        } else {
+            cafe.world.run(490.0);
         }
         assert_eq!(cafe.cards[0].names("queues"), [""; 0]);
         cafe.cut_power();
@@ -287,7 +292,7 @@ fn resident_that_has_resumed_stops_when_it_learns_of_the_stop_unless_somebody_ha
     for is_used in [false, true] {
         let mut cafe = Cafe::new();
         cafe.world.kill(cafe.rooms[0]);
-        // The stop then counts for one room, like the station that is resumed.
+        // After this wait, the stop has the weight of one room, as does the resumed station.
         cafe.world.run(5.0);
         cafe.stop();
         cafe.cut_power();
@@ -365,7 +370,8 @@ fn new_song_that_is_sent_at_any_moment_of_the_resume_plays() {
 
 #[test]
 fn resident_sender_resumes_alone_and_plays_the_rest_once() {
-    let (mut world, card) = (World::with(&SONGS), Card::default());
+    let mut world = World::with(&SONGS);
+    let card = Card::default();
     let sender = world.send("sender", &SONGS, &resident(&card));
     world.run(115.0);
     world.kill(sender);
@@ -383,11 +389,13 @@ fn resident_sender_resumes_alone_and_plays_the_rest_once() {
 
 #[test]
 fn fallback_survives_and_an_announcement_does_not_erase_the_queue() {
-    let (mut world, card) = (World::with(&["a", "fallback"]), Card::default());
+    let mut world = World::with(&["a", "fallback"]);
+    let card = Card::default();
     let mut sources = world.sources(&flags());
     let [files, fallback] = ["a", "fallback"].map(|song| vec![PathBuf::from(song).into()]);
     sources.music.encoding.has_fallback = true;
-    (sources.music)
+    sources
+        .music
         .list(Songs {
             files,
             fallback,
@@ -399,7 +407,9 @@ fn fallback_survives_and_an_announcement_does_not_erase_the_queue() {
         world.start("sender", &flags(), Role::Send, sources),
     ];
     world.run(10.0);
-    nodes.into_iter().for_each(|id| world.kill(id));
+    for id in nodes {
+        world.kill(id);
+    }
     world.announce(3);
     world.run(0.5);
     let room = world.listen("room", &resident(&card));
@@ -427,7 +437,8 @@ fn station_with_a_quorum_resumes_when_enough_nodes_are_back() {
 
 #[test]
 fn queue_without_songs_is_kept_and_continues_with_a_sender_that_boots_later() {
-    let (mut world, card) = (World::with(&SONGS), Card::default());
+    let mut world = World::with(&SONGS);
+    let card = Card::default();
     let uncached = Flags {
         disk_cache_bytes: Some(0),
         ..resident(&card)
@@ -437,7 +448,9 @@ fn queue_without_songs_is_kept_and_continues_with_a_sender_that_boots_later() {
         world.send("sender", &SONGS, &looped()),
     ];
     world.run(115.0);
-    nodes.into_iter().for_each(|id| world.kill(id));
+    for id in nodes {
+        world.kill(id);
+    }
     let room = world.listen("room", &uncached);
     world.run(320.0);
     assert!(world[room].member().engine.node().term().is_none());
@@ -453,9 +466,12 @@ fn queue_without_songs_is_kept_and_continues_with_a_sender_that_boots_later() {
 
 #[test]
 fn node_that_runs_out_of_copies_does_not_end_the_stored_queue() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     let songs: Vec<String> = (0..30).map(|number| format!("s{number}")).collect();
-    songs.iter().for_each(|song| world.disk.put(song, 4));
+    for song in &songs {
+        world.disk.put(song, 4);
+    }
     let small = Flags {
         cache_bytes: 40_000,
         ..flags()
@@ -466,7 +482,9 @@ fn node_that_runs_out_of_copies_does_not_end_the_stored_queue() {
         world.send("sender", &songs, &small),
     ];
     world.run(10.0);
-    nodes.into_iter().for_each(|id| world.kill(id));
+    for id in nodes {
+        world.kill(id);
+    }
     world.run(120.0);
     assert_eq!(world[laptop].events("off_air")[0]["reason"], "source_lost");
     for is_first in [true, false] {
@@ -495,7 +513,7 @@ fn station_that_was_resumed_long_ago_does_not_yield_to_a_new_one() {
 }
 
 #[test]
-fn clean_resume_says_nothing_of_unavailable_songs() {
+fn clean_resume_reports_no_unavailable_songs() {
     let mut cafe = Cafe::new();
     cafe.cut_power();
     let room = cafe.boot(0);

@@ -17,10 +17,10 @@ use lanradio_core::station::queue::SourceId;
 /// The folder that a node offers.
 pub(super) const FOLDER: &str = "/music";
 
-/// What the nodes offer.
+/// The volumes that the nodes offer.
 #[derive(Default)]
 pub(super) struct Offers {
-    /// Each with its node, and whether it is available.
+    /// Each volume with its node, and whether it is available.
     volumes: Vec<(Id, Arc<Volume>, bool)>,
 }
 
@@ -30,7 +30,8 @@ impl World {
         let mut volume = VolumeBuilder::new(VolumeId(self.random.bits()));
         for (file, track) in files.iter().map(AsRef::as_ref).zip(1..) {
             let (source, frames) = self.scan(file);
-            (self.disk).put_at(&Path::new("library").join(file), file, Some(frames / 50));
+            self.disk
+                .put_at(&Path::new("library").join(file), file, Some(frames / 50));
             let record = Record {
                 id: SongId(source.location()),
                 source: source.0,
@@ -67,7 +68,10 @@ impl World {
         for id in self.running() {
             let own = volumes.iter().filter(|(node, ..)| *node == id);
             let own = own.map(|(_, volume, state)| (PathBuf::from(FOLDER), volume.clone(), *state));
-            (self[id].member().site_library).set_for_test(catalog.clone(), own.collect());
+            self[id]
+                .member()
+                .site_library
+                .set_for_test(catalog.clone(), own.collect());
         }
     }
 

@@ -10,7 +10,9 @@ const MEMORY_BYTES: u64 = 40_000;
 
 fn loop_of(world: &World, count: usize) -> Vec<String> {
     let songs: Vec<String> = (0..count).map(|number| format!("s{number:02}")).collect();
-    songs.iter().for_each(|song| world.disk.put(song, SECONDS));
+    for song in &songs {
+        world.disk.put(song, SECONDS);
+    }
     songs
 }
 
@@ -43,7 +45,8 @@ fn assert_two_laps(world: &mut World, room: Id, songs: &[String]) {
 
 #[test]
 fn loop_that_exceeds_the_memory_outlives_its_sender_under_a_plain_leader_and_after_a_power_cut() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     let songs = loop_of(&world, 60);
     let plain = world.listen(
         "plain",
@@ -66,7 +69,9 @@ fn loop_that_exceeds_the_memory_outlives_its_sender_under_a_plain_leader_and_aft
     assert!(world[plain].member().engine.node().term().is_some());
     assert!(world[keeper].member().library.bytes_held() < 2 * MEMORY_BYTES);
 
-    [plain, keeper].into_iter().for_each(|id| world.kill(id));
+    for id in [plain, keeper] {
+        world.kill(id);
+    }
     let keeper = world.listen("keeper", &small(resident(&card)));
     world.run(5.0);
     assert_two_laps(&mut world, keeper, &songs);
@@ -91,14 +96,17 @@ fn loop_that_exceeds_the_memory_outlives_its_sender_under_a_plain_leader_and_aft
 
 #[test]
 fn resident_that_joins_late_stores_the_current_song_while_later_ones_are_being_encoded() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     world.disk.put("a", 180);
     world.disk.put("b", 1_800);
     let sender = world.send("sender", &["a", "b"], &flags());
     world.run(20.0);
     let room = world.listen("room", &resident(&card));
     world.run(5.0);
-    [room, sender].into_iter().for_each(|id| world.kill(id));
+    for id in [room, sender] {
+        world.kill(id);
+    }
     let room = world.listen("room", &resident(&card));
     world.run(5.0);
     assert_eq!(world[room].songs(), ["a"]);
@@ -106,12 +114,15 @@ fn resident_that_joins_late_stores_the_current_song_while_later_ones_are_being_e
 
 #[test]
 fn any_stored_song_can_be_chosen_and_one_that_nobody_has_is_skipped() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     let songs = loop_of(&world, 30);
     let keeper = world.listen("keeper", &small(resident(&card)));
     let sender = world.send("sender", &songs, &small(flags()));
     world.run(130.0);
-    [keeper, sender].into_iter().for_each(|id| world.kill(id));
+    for id in [keeper, sender] {
+        world.kill(id);
+    }
     let keeper = world.listen("keeper", &small(resident(&card)));
     world.run(5.0);
     let play = |world: &mut World, title| {
@@ -133,7 +144,8 @@ fn any_stored_song_can_be_chosen_and_one_that_nobody_has_is_skipped() {
 
 #[test]
 fn resident_sender_encodes_a_song_again_only_if_its_file_or_the_bitrate_has_changed() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     let songs = loop_of(&world, 30);
     let encodings =
         |world: &World, song: &str| world.disk.frames_encoded(song) as f64 / (SECONDS * 50) as f64;
@@ -142,9 +154,10 @@ fn resident_sender_encodes_a_song_again_only_if_its_file_or_the_bitrate_has_chan
     world.run(2.0);
     assert_two_laps(&mut world, room, &songs);
     for is_stopped in [false, true] {
-        match is_stopped {
-            true => world.ask(sender, Stop).unwrap(),
-            false => world.kill(sender),
+        if is_stopped {
+            world.ask(sender, Stop).unwrap();
+        } else {
+            world.kill(sender);
         }
         world.run(10.0);
         sender = world.send("sender", &songs, &small(resident(&card)));
@@ -175,17 +188,17 @@ fn resident_sender_encodes_a_song_again_only_if_its_file_or_the_bitrate_has_chan
 
 #[test]
 fn damaged_songs_are_never_played_and_are_replaced_from_another_resident() {
-    let (mut world, cards) = (World::new(), [Card::default(), Card::default()]);
+    let mut world = World::new();
+    let cards = [Card::default(), Card::default()];
     let songs = loop_of(&world, 20);
     let rooms = cards
         .each_ref()
         .map(|card| world.listen("room", &small(resident(card))));
     let sender = world.send("sender", &songs, &small(flags()));
     world.run(100.0);
-    rooms
-        .into_iter()
-        .chain([sender])
-        .for_each(|id| world.kill(id));
+    for id in rooms.into_iter().chain([sender]) {
+        world.kill(id);
+    }
     for (at, name) in cards[0].names("songs").into_iter().enumerate() {
         let mut contents = cards[at % 2].contents();
         let (_, bytes) = contents.files.get_mut(&name).unwrap();
@@ -209,7 +222,8 @@ fn damaged_songs_are_never_played_and_are_replaced_from_another_resident() {
 
 #[test]
 fn sender_encodes_a_damaged_song_again_and_leaves_a_newer_file_alone() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     let songs = loop_of(&world, 5);
     let sender = world.send("sender", &songs, &small(resident(&card)));
     world.run(10.0);
@@ -236,7 +250,8 @@ fn sender_encodes_a_damaged_song_again_and_leaves_a_newer_file_alone() {
 
 #[test]
 fn cache_that_is_too_small_keeps_its_limit_and_the_next_songs_without_rewriting_every_lap() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     let songs = loop_of(&world, 20);
     let limited = |songs: u64| Flags {
         disk_cache_bytes: Some((songs + 1) * 4_096),
@@ -254,7 +269,9 @@ fn cache_that_is_too_small_keeps_its_limit_and_the_next_songs_without_rewriting_
         card.names("songs").len() <= 17 && written <= 2 * 20,
         "{written}"
     );
-    nodes.into_iter().for_each(|id| world.kill(id));
+    for id in nodes {
+        world.kill(id);
+    }
     let room = world.listen("room", &limited(3));
     world.run(5.0);
     assert!(card.names("songs").len() <= 4 && !world[room].songs().is_empty());

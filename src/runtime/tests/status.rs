@@ -1,4 +1,4 @@
-//! What senders, standbys and new leaders report about themselves and their station.
+//! Tests of the status that senders, standbys and new leaders report about themselves and their station.
 
 use std::time::Duration;
 
@@ -52,7 +52,7 @@ fn following_sender_reports_the_station_that_it_follows() {
         stats,
         &json!({ "leader": status["leader"], "term": status["term"], "buffer_ms": 500 }),
     );
-    // Its own API shows the station's values, not those that it was started with.
+    // The follower's own API shows the station's values, not those that the follower was started with.
     let own = world.status(follower);
     for field in ["station", "name", "leader", "term", "quorum", "buffer_ms"] {
         assert_eq!(own[field], status[field], "{field}");
@@ -92,7 +92,9 @@ fn leading_listener_reports_the_buffer_of_the_station_and_its_own() {
 fn each_of_many_copied_tracks_is_checked_and_reported() {
     let mut world = World::with(&["first"]);
     let names: Vec<_> = (1..90).map(|n| n.to_string()).collect();
-    names.iter().for_each(|name| world.disk.put(name, 1));
+    for name in &names {
+        world.disk.put(name, 1);
+    }
     let files: Vec<&str> = ["first"]
         .into_iter()
         .chain(names.iter().map(String::as_str))

@@ -26,7 +26,7 @@ pub(super) enum Fault {
     /// Writes fail, and an append leaves half of its bytes.
     Full,
     ReadOnly,
-    /// No job ends.
+    /// No job ever finishes.
     Hangs,
 }
 
@@ -34,10 +34,10 @@ pub(super) enum Fault {
 pub(super) struct Contents {
     /// The format version and the bytes of each file.
     pub(super) files: BTreeMap<String, (u32, Vec<u8>)>,
-    /// Identifies the computer that it belongs to.
+    /// Identifies the computer that the disk belongs to.
     serial_number: Option<u64>,
     pub(super) fault: Fault,
-    /// The power fails during the next write. This number decides how far that gets.
+    /// If set, the power fails during the next write, and this number decides how much of it reaches the disk.
     pub(super) tears_at: Option<usize>,
     /// The bytes written to queues, in whole blocks.
     pub(super) queue_bytes: usize,
@@ -57,7 +57,7 @@ impl Card {
             .collect()
     }
 
-    /// The serial number of its computer, which is `new` for a card that has never been used.
+    /// The serial number of the card's computer. A card that has never been used adopts `new`.
     pub(super) fn serial_number(&self, new: u64) -> u64 {
         *self.contents().serial_number.get_or_insert(new)
     }
@@ -113,7 +113,8 @@ impl Disk for Card {
             .filter(|_| contents.fault != Fault::ReadOnly);
         let (_, file) = file.ok_or_else(|| failure(name, ErrorKind::NotFound))?;
         let first_block = file.len() / BLOCK_BYTES;
-        let (end, is_full) = (file.len() + bytes.len(), contents.fault == Fault::Full);
+        let end = file.len() + bytes.len();
+        let is_full = contents.fault == Fault::Full;
         if name.starts_with("queues/") {
             contents.queue_bytes += (end.div_ceil(BLOCK_BYTES) - first_block) * BLOCK_BYTES;
         }
@@ -123,9 +124,10 @@ impl Disk for Card {
         if contents.tears_at.is_some_and(|at| at % 2 == 0) {
             file.resize(end, 0);
         }
-        match is_full {
-            true => Err(failure(name, ErrorKind::StorageFull)),
-            false => Ok(()),
+        if is_full {
+            Err(failure(name, ErrorKind::StorageFull))
+        } else {
+            Ok(())
         }
     }
 

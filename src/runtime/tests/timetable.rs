@@ -31,7 +31,7 @@ fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
     world.run(10.0);
     assert_eq!(world.titles(bar), ["alto*", "bass"]);
 
-    // A node that starts now, and the turns of the other nodes, leave a skip alone.
+    // Neither a node that starts now nor the other nodes, when their turn comes, undo a skip.
     world.change(bar, Change::Next(None));
     let porch = world.listen("porch", &flags());
     world.run(50.0);

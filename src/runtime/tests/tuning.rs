@@ -6,7 +6,8 @@ use lanradio_core::site::Edit;
 
 #[test]
 fn room_that_is_turned_off_and_on_continues_but_one_that_has_moved_does_not() {
-    let (mut world, card) = (World::with(&["a"]), Card::default());
+    let mut world = World::with(&["a"]);
+    let card = Card::default();
     let room = world.listen("hall", &resident(&card));
     let sender = world.send("sender", &["a"], &looped());
     world.until("the song on disk", |_| card.names("songs").len() == 1);

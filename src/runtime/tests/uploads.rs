@@ -84,10 +84,8 @@ fn upload_that_is_reported_safe_survives_its_node() {
     for receiver in [flags(), no_standby()] {
         let mut world = World::new();
         world.disk.put("a", 10);
-        let (receiver, room) = (
-            world.listen("receiver", &receiver),
-            world.listen("room", &flags()),
-        );
+        let receiver = world.listen("receiver", &receiver);
+        let room = world.listen("room", &flags());
         world.send("kitchen", &["a"], &flags());
         world.wait_event(room, "tuned_in");
         let upload = world.upload(receiver, "wish", Some(200), END);
@@ -131,7 +129,9 @@ fn upload_of_two_days_is_encoded_as_needed_blocks_nothing_and_stops_when_removed
 fn upload_at_the_end_of_a_long_playlist_of_its_node_is_safe_at_once() {
     let songs: Vec<_> = (0..20).map(|n| n.to_string()).collect();
     let mut world = World::new();
-    songs.iter().for_each(|song| world.disk.put(song, 300));
+    for song in &songs {
+        world.disk.put(song, 300);
+    }
     world.listen("room", &flags());
     let sender = world.send("kitchen", &songs, &flags());
     world.run(10.0);

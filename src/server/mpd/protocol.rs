@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_has_words_and_quotation_marks_keep_blanks_in_them() {
+    fn line_is_split_into_words_and_quotes_keep_spaces() {
         let table: [(&str, &[&str]); 8] = [
             ("status", &["status"]),
             ("play 3", &["play", "3"]),
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_names_the_command_and_stays_in_its_line() {
+    fn ack_names_the_command_and_is_a_single_line() {
         let ack = Ack::new(AckCode::NotThere, "no song\nOK\n");
         assert_eq!(ack.line(3, "playid"), "ACK [50@3] {playid} no songOK\n");
         let long = "ü".repeat(5_000);

@@ -24,7 +24,7 @@ use lanradio_wire::NodeId;
 use lanradio_wire::command::Change;
 use lanradio_wire::command::Refusal;
 
-/// A server, and what is asked of the node. News are written before anything is said.
+/// An MPD server with a mock node that records its requests. A test must publish the news before a client sends a command.
 struct Scene {
     server: MpdServer,
     backend: Backend,
@@ -32,7 +32,7 @@ struct Scene {
     _waiter: Waiter,
 }
 
-/// A picture that comes in two parts.
+/// A picture that is large enough to be sent in two parts.
 fn cover() -> Picture {
     let head = [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1A, b'\n'];
     Picture::of(&[&head[..], &[b'x'; 9_992]].concat()).unwrap()
@@ -94,11 +94,12 @@ impl Scene {
         let (backend, requests) = Backend::new(waiter.waker());
         let any = (Ipv4Addr::LOCALHOST, 0).into();
         let server = MpdServer::start(&EventLoop::start().unwrap(), any, backend.clone()).unwrap();
-        let (tell, asked) = mpsc::channel();
+        let (record, asked) = mpsc::channel();
         let answer = move || {
             for envelope in requests {
                 let call = MockCall::of(envelope.call);
-                let _test_is_over = tell.send(in_words(&call));
+                // The send fails once the test is over.
+                let _ = record.send(in_words(&call));
                 respond(call);
             }
         };
@@ -116,7 +117,7 @@ impl Scene {
         self.backend.news.write(news(queue, rooms));
     }
 
-    /// Somebody who has connected and been greeted.
+    /// Connects a client and reads the server's greeting.
     fn client(&self) -> Client {
         let stream = TcpStream::connect(self.server.local_addr()).unwrap();
         let mut client = Client(BufReader::new(stream));
@@ -138,7 +139,7 @@ impl Client {
         self.0.get_mut().write_all(text.as_bytes()).unwrap();
     }
 
-    /// What is said up to `OK` or a refusal.
+    /// Reads a response, up to and including its `OK` or `ACK` line.
     fn answer(&mut self) -> Vec<String> {
         let mut lines = vec![self.line()];
         while !lines
@@ -157,19 +158,18 @@ impl Client {
 }
 
 #[test]
-fn who_waits_hears_what_has_changed_since_it_knew() {
+fn idle_reports_the_changes_that_a_client_has_not_seen() {
     let scene = Scene::new();
     let (mut client, mut other) = (scene.client(), scene.client());
     scene.write(queue("Ab"));
     assert!(client.ask("status\n").contains(&"state: play".into()));
     client.say("idle\n");
-    let paused = true;
     scene.write(Queue {
-        paused,
+        paused: true,
         ..queue("Ab")
     });
     assert_eq!(client.answer(), ["changed: player", "OK"]);
-    // What comes while a client does something else is kept for it.
+    // Changes that happen while a client is not idle are kept for its next `idle`.
     scene.write(queue("aBc"));
     assert_eq!(
         client.ask("idle playlist\nnoidle\n"),
@@ -198,14 +198,14 @@ fn who_waits_hears_what_has_changed_since_it_knew() {
             "OK"
         ]
     );
-    // A new one knows what there is.
+    // A new client starts from the current state, with no pending changes.
     let mut late = scene.client();
     assert_eq!(late.ask("idle\nnoidle\n"), ["OK"]);
     assert!(late.ask("playlistinfo\n").contains(&"Id: 3".into()));
 }
 
 #[test]
-fn commands_are_asked_of_the_node_one_after_the_other() {
+fn commands_of_a_list_reach_the_node_in_order() {
     let scene = Scene::new();
     let mut client = scene.client();
     scene.write(queue("aBcd"));
@@ -333,13 +333,14 @@ fn a_picture_comes_in_parts() {
 }
 
 #[test]
-fn who_is_rude_or_one_too_many_is_hung_up_on() {
+fn protocol_violation_or_excess_connection_is_disconnected() {
     let scene = Scene::new();
     let mut rude = scene.client();
     scene.write(queue("A"));
     rude.say("POST / HTTP/1.1\r\n\r\nnext\n");
     let mut rest = Vec::new();
-    let _reset = rude.0.read_to_end(&mut rest);
+    // The read may end with a connection reset.
+    let _ = rude.0.read_to_end(&mut rest);
     assert!(rest.is_empty() && scene.asked.try_recv().is_err());
     let clients: Vec<Client> = (0..MAX_CONNECTIONS / 2).map(|_| scene.client()).collect();
     let mut refused = Client(BufReader::new(

@@ -265,7 +265,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_other_computers_ask_for_is_known_by_its_path() {
+    fn requests_between_nodes_are_recognised_by_their_path() {
         for path in ["/tracks/00", "/plan/00abcd", "/programme", "/queue"] {
             assert!(is_for_nodes(path), "{path}");
         }

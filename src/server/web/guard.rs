@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_that_anybody_can_give_are_not_known() {
+    fn public_domain_names_are_foreign_unless_configured() {
         let names = ["radio.example.org".to_owned()];
         for own in [
             "192.168.1.7:7777",
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_page_at_the_same_address_changes_something() {
+    fn origin_must_match_the_host() {
         let headers = |host: &str, origin: Option<&str>| {
             let mut headers = HeaderMap::new();
             headers.insert(header::HOST, host.parse().unwrap());

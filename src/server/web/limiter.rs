@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pages_take_no_place_of_others_and_one_address_at_most_half() {
+    fn pages_have_their_own_limit_and_one_address_gets_at_most_half() {
         let limits = Limits {
             connections: 12,
             nodes: 2,
@@ -179,10 +179,12 @@ mod tests {
         };
         let mut limiter = ConnectionLimiter::new(limits);
         let [a, b, c] = [1, 2, 3].map(|last| IpAddr::from([192, 0, 2, last]));
-        let (page, frames) = ("/api/v1/events", "/tracks/00?from=7");
+        let page = "/api/v1/events";
+        let frames = "/tracks/00?from=7";
         let visitors: Vec<Admission> = (0..6).map_while(|_| limiter.admit(a)).collect();
         assert!(visitors.len() == 6 && limiter.admit(a).is_none());
-        let of_a: Vec<Permit> = (visitors.iter())
+        let of_a: Vec<Permit> = visitors
+            .iter()
             .filter_map(|visitor| visitor.permit_for(page))
             .collect();
         assert_eq!(of_a.len(), 2);

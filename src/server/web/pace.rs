@@ -45,9 +45,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_comes_after_others_waits_until_they_have_theirs() {
+    fn reservation_waits_for_earlier_ones() {
         let pace = RateLimiter::default();
-        let (now, quarter) = (Instant::from_micros(1_000_000), 1 << 20);
+        let now = Instant::from_micros(1_000_000);
+        let quarter = 1 << 20;
         let wait_ms = |now| pace.reserve(quarter, now).as_millis();
         assert_eq!([wait_ms(now), wait_ms(now), wait_ms(now)], [0, 250, 500]);
         let later = now + Duration::from_secs(2);

@@ -245,7 +245,7 @@ mod tests {
     /// The first load may take 150 kB. The rest is for the HTTP headers and the first events.
     const MAX_SENT_BYTES: usize = 90_000;
 
-    /// The status and the body that a client gets which accepts these encodings.
+    /// The status and body of the response to a client that accepts `encodings`.
     fn fetch(digest: &str, name: &str, encodings: &str) -> (u16, Vec<u8>) {
         let headers = HeaderMap::from_iter([(header::ACCEPT_ENCODING, encodings.parse().unwrap())]);
         let response = file(Path((digest.into(), name.into())), headers)

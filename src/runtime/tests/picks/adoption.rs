@@ -1,4 +1,4 @@
-//! Picks outlive their owner.
+//! Tests that songs picked from the library keep playing after the node that added them has gone.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::{JAZZ, SONGS, everything, is_playing, offer_many, on_air, rooms, save
 use crate::library::request::{Enqueue, When};
 use lanradio_wire::command::Change;
 
-/// Asserts that a room has played the first of these songs of a minute, whole and in order.
+/// Asserts that a room has played the first `count` of these one-minute songs, whole and in order.
 #[track_caller]
 fn assert_unbroken(world: &World, room: Id, files: &[String], count: usize) {
     let runs = world[room].runs();
@@ -31,9 +31,10 @@ fn picks_play_on_without_a_gap_when_their_owner_dies_or_leaves() {
         let files = offer_many(&mut world, hall, 1_200);
         world.enqueue(bar, everything(1)).unwrap();
         world.run(10.0);
-        match is_killed {
-            true => world.kill(bar),
-            false => world[bar].is_stopping = true,
+        if is_killed {
+            world.kill(bar);
+        } else {
+            world[bar].is_stopping = true;
         }
         world.run(10.0);
         assert!(!world[bar].is_running());
@@ -130,10 +131,12 @@ fn a_saved_radio_continues_when_the_node_that_fetched_it_is_gone() {
         let radio = save_radio(&mut world);
         world.enqueue(bar, radio).unwrap();
         world.run(20.0);
-        let (heard, since) = (world[hall].heard.len(), world.now);
-        match is_killed {
-            true => world.kill(bar),
-            false => world[bar].is_stopping = true,
+        let heard = world[hall].heard.len();
+        let since = world.now;
+        if is_killed {
+            world.kill(bar);
+        } else {
+            world[bar].is_stopping = true;
         }
         world.run(30.0);
         let played =
@@ -150,14 +153,17 @@ fn a_saved_radio_continues_when_the_node_that_fetched_it_is_gone() {
 
 #[test]
 fn a_resident_adopts_the_picks_after_a_power_cut() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     let hall = world.listen("hall", &resident(&card));
     let bar = world.listen("bar", &flags());
     let files = offer_many(&mut world, hall, 100);
     world.run(2.0);
     world.enqueue(bar, everything(1)).unwrap();
     world.run(110.0);
-    [hall, bar].into_iter().for_each(|node| world.kill(node));
+    for node in [hall, bar] {
+        world.kill(node);
+    }
     let encoded = world.disk.frames_encoded(&files[1]);
     let hall = world.listen("hall", &resident(&card));
     world.run(90.0);

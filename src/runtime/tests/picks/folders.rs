@@ -1,4 +1,4 @@
-//! A loop and a fallback follow their folders.
+//! Tests that a loop and a fallback follow changes to their folders.
 
 use std::path::PathBuf;
 
@@ -14,14 +14,16 @@ fn sending(is_fallback: bool) -> (World, Id, Id) {
     let (mut world, hall, _) = rooms(10);
     world.offer(hall, &[""; 0]);
     let names = ["a", "c", "x"];
-    let (files, folders) = (
-        names.map(|file| PathBuf::from(file).into()).into(),
-        vec![FOLDER.into()],
-    );
+    let files = names.map(|file| PathBuf::from(file).into()).into();
+    let folders = vec![FOLDER.into()];
     let mut songs = Songs::default();
-    match is_fallback {
-        true => (songs.fallback, songs.fallback_folders) = (files, folders),
-        false => (songs.files, songs.folders, songs.is_looped) = (files, folders, true),
+    if is_fallback {
+        songs.fallback = files;
+        songs.fallback_folders = folders;
+    } else {
+        songs.files = files;
+        songs.folders = folders;
+        songs.is_looped = true;
     }
     let mut sources = world.sources(&flags());
     sources.music.encoding.has_fallback = is_fallback;

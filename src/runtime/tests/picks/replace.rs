@@ -1,4 +1,4 @@
-//! Songs that replace the queue, as the timetable's do.
+//! Tests of requests that replace the queue, as the timetable's requests do.
 
 use super::super::{World, flags, looped, no_standby};
 use super::{everything, is_playing, offer_many, on_air, rooms, save_radio};
@@ -14,7 +14,7 @@ fn loop_of(world: &mut World, songs: &[&str]) -> Enqueue {
 }
 
 #[test]
-fn they_loop_in_place_of_whatever_played() {
+fn replacement_loops_in_place_of_whatever_played() {
     let changes = [Change::Resume, Change::Pause, Change::Repeat(Repeat::One)];
     for (sender_flags, change) in [flags, looped]
         .into_iter()
@@ -42,7 +42,7 @@ fn they_loop_in_place_of_whatever_played() {
 }
 
 #[test]
-fn they_start_a_station_and_replace_a_radio_and_each_other() {
+fn replacement_starts_a_station_and_replaces_a_loop_or_a_radio() {
     let (mut world, hall, bar) = rooms(10);
     let enqueue = loop_of(&mut world, &["a", "b"]);
     world.enqueue(bar, enqueue).unwrap();
@@ -92,7 +92,9 @@ fn another_node_completes_the_request_whenever_the_first_one_dies() {
         world.enqueue(porch, enqueue).unwrap();
         world.run(40.0);
         let mut titles = world.titles(hall);
-        titles.iter_mut().for_each(|title| title.truncate(1));
+        for title in &mut titles {
+            title.truncate(1);
+        }
         assert_eq!(titles, ["x", "y"], "{step}");
         assert!(is_playing(&world, hall, "x") || is_playing(&world, hall, "y"));
     }
@@ -130,7 +132,7 @@ fn a_long_list_replaces_another_one() {
 }
 
 #[test]
-fn a_pause_outlasts_one_for_want_of_listeners() {
+fn explicit_pause_outlasts_an_automatic_pause_without_listeners() {
     let mut world = World::new();
     world.disk.put("a", 60);
     let host = world.start("host", &flags(), Role::Library, world.sources(&flags()));

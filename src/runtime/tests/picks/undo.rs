@@ -107,7 +107,7 @@ fn a_long_queue_returns_in_its_order() {
 }
 
 #[test]
-fn a_song_that_its_owner_withdraws_is_nothing_to_undo() {
+fn withdrawal_by_a_songs_owner_cannot_be_undone() {
     let (mut world, hall, bar) = rooms(60);
     let ids = world.pick(bar, &["a", "b"], When::End).ids;
     world.run(2.0);

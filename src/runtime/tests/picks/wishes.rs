@@ -1,4 +1,4 @@
-//! Wishes: their place, and the limit for each guest.
+//! Tests of song requests (wishes): their position in the queue, and the limit for each guest.
 
 use super::super::{Id, World, looped};
 use super::on_air;

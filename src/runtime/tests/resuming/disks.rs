@@ -25,7 +25,8 @@ fn failing_disk_never_stops_the_music_and_is_used_again_when_it_recovers() {
 
 #[test]
 fn sender_whose_disk_hangs_from_the_start_plays() {
-    let (mut world, card) = (World::with(&["a"]), Card::default());
+    let mut world = World::with(&["a"]);
+    let card = Card::default();
     card.contents().fault = Fault::Hangs;
     let room = world.listen("room", &flags());
     world.send("sender", &["a"], &resident(&card));
@@ -35,7 +36,8 @@ fn sender_whose_disk_hangs_from_the_start_plays() {
 
 #[test]
 fn sender_waits_for_a_slow_disk_and_keeps_the_pause() {
-    let (mut world, card) = (World::with(&SONGS), Card::default());
+    let mut world = World::with(&SONGS);
+    let card = Card::default();
     let sender = world.send("sender", &SONGS, &resident(&card));
     world.run(10.0);
     world.change(sender, Change::Pause);
@@ -58,7 +60,7 @@ fn resumed_station_waits_for_songs_from_a_slow_disk() {
     let position = cafe.position(0);
     cafe.cut_power();
     let room = cafe.boot(0);
-    (cafe.world).until("the resume", |world| {
+    cafe.world.until("the resume", |world| {
         world[room].member().engine.node().is_resuming()
     });
     cafe.cards[0].contents().fault = Fault::Hangs;
@@ -101,7 +103,8 @@ fn power_cuts_at_random_instants_lose_neither_the_position_nor_an_edit() {
         println!("seed {seed}");
         let mut cafe = Cafe::with(seed, &looped());
         cafe.change(|id| Change::Remove(id("b")));
-        let (order, lap) = (["a", "c", "d"], 3 * 6_000);
+        let order = ["a", "c", "d"];
+        let lap = 3 * 6_000;
         let place = |song: &str, frame: u64| {
             order.iter().position(|other| *other == song).unwrap() as u64 * 6_000 + frame
         };
@@ -109,11 +112,10 @@ fn power_cuts_at_random_instants_lose_neither_the_position_nor_an_edit() {
         let mut last = place(&song, frame);
         for _ in 0..8 {
             let mut seconds = |most: u64| (cafe.world.random.bits() % (most * 1_000)) as f64 / 1e3;
-            let (gap, is_short) = (seconds(2), seconds(2) < 1.0);
-            let (uptime, first) = (
-                seconds(if is_short { 3 } else { 80 }),
-                usize::from(seconds(2) < 1.0),
-            );
+            let gap = seconds(2);
+            let is_short = seconds(2) < 1.0;
+            let uptime = seconds(if is_short { 3 } else { 80 });
+            let first = usize::from(seconds(2) < 1.0);
             cafe.cut_power();
             cafe.boot(first);
             cafe.world.run(gap);
@@ -144,9 +146,12 @@ fn power_cuts_at_random_instants_lose_neither_the_position_nor_an_edit() {
 
 #[test]
 fn long_queue_is_not_rewritten_and_a_day_takes_less_than_11_mb() {
-    let (mut world, card) = (World::new(), Card::default());
+    let mut world = World::new();
+    let card = Card::default();
     let songs: Vec<String> = (0..3_000).map(|number| format!("song {number}")).collect();
-    songs.iter().for_each(|song| world.disk.put(song, 180));
+    for song in &songs {
+        world.disk.put(song, 180);
+    }
     world.send(
         "sender",
         &songs,

@@ -1,10 +1,10 @@
-//! Long separations, and power cuts after which the boxes have different queues.
+//! Tests of long network partitions, and of power cuts that leave the boxes with different queues.
 
 use super::*;
 use lanradio_wire::site::time::Source;
 
 const HOUR_S: f64 = 3_600.0;
-/// Two sides are one station by then.
+/// The time within which the two sides of a healed partition merge into one station.
 const UNITES_WITHIN_S: f64 = 15.0;
 
 /// Three resident rooms that play a loop from their disks. The last one gets cut off.
@@ -59,12 +59,16 @@ impl Building {
 
     /// Restarts both rooms that are not cut off at once.
     fn reboot_building(&mut self) {
-        (0..STRAY).for_each(|room| self.boot(room));
+        for room in 0..STRAY {
+            self.boot(room);
+        }
         self.world.run(5.0);
     }
 
     fn cut_power(&mut self) {
-        self.rooms.into_iter().for_each(|id| self.world.kill(id));
+        for id in self.rooms {
+            self.world.kill(id);
+        }
         self.world.run(1.0);
     }
 
@@ -88,7 +92,9 @@ impl Building {
     #[track_caller]
     fn common_song(&mut self, rooms: &[usize]) -> Option<String> {
         let ids = Vec::from_iter(rooms.iter().map(|room| self.rooms[*room]));
-        ids.iter().for_each(|id| self.world[*id].heard.clear());
+        for id in &ids {
+            self.world[*id].heard.clear();
+        }
         self.world.run(2.0);
         let last = |id: &Id| {
             self.world[*id]
@@ -134,8 +140,12 @@ fn building_keeps_its_song_however_long_a_room_was_away_and_whoever_has_rebooted
         println!("{building_boots} and {stray_boots} reboots, {apart_s} s");
         let mut building = Building::new();
         building.cut_off();
-        (0..building_boots).for_each(|_| building.reboot_building());
-        (0..stray_boots).for_each(|_| building.reboot_stray());
+        for _ in 0..building_boots {
+            building.reboot_building();
+        }
+        for _ in 0..stray_boots {
+            building.reboot_stray();
+        }
         building.world.run(apart_s);
         building.assert_building_wins(|building| building.change(STRAY, |_| Change::Pause, "a"));
     }
@@ -222,7 +232,9 @@ fn stop_of_a_stray_room_does_not_silence_the_building_even_after_a_power_cut() {
         building.world.run(400.0);
         building.assert_building_wins(|building| building.stop(STRAY));
         building.cut_power();
-        (0..3).rev().for_each(|room| building.boot(room));
+        for room in (0..3).rev() {
+            building.boot(room);
+        }
         building.world.run(UNITES_WITHIN_S);
         assert_eq!(building.common_song(&[0, 1, STRAY]).as_deref(), Some("c"));
     }
@@ -282,13 +294,17 @@ fn music_continues_when_a_box_with_an_old_queue_boots_first() {
         building.world.run(20.0);
         if !is_stopped {
             building.change(0, Change::Play, "new");
-            (SONGS.iter()).for_each(|song| building.change(0, Change::Remove, song));
+            for song in &SONGS {
+                building.change(0, Change::Remove, song);
+            }
         }
         building.world.kill(sender);
         building.cut_power();
         building.boot(STRAY);
         building.world.run(head_start_s);
-        (0..STRAY).for_each(|room| building.boot(room));
+        for room in 0..STRAY {
+            building.boot(room);
+        }
         building.world.run(UNITES_WITHIN_S);
         let song = building.common_song(&[0, 1, STRAY]);
         assert_eq!(

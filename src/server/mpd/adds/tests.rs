@@ -1,4 +1,4 @@
-//! Tests of what is added, where, and in how many requests.
+//! Tests of adding songs: which songs are added, at what position, and in how many requests.
 
 use futures_util::FutureExt;
 
@@ -25,7 +25,7 @@ fn songs(ids: &[u64]) -> Vec<SongId> {
 }
 
 #[test]
-fn songs_folders_queries_and_playlists_are_added_without_what_cannot_play() {
+fn songs_folders_queries_and_playlists_are_added_without_unplayable_songs() {
     let table: [(&str, &[u64]); 9] = [
         ("addid Ann/Blue/a.flac", &[4]),
         ("add Ann", &[2, 3, 4, 5]),

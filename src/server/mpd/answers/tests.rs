@@ -28,15 +28,14 @@ fn said(view: &View, line: &str) -> String {
 const B: &str = "62626262626262626262626262626262.opus";
 
 #[test]
-fn status_says_what_plays_and_how() {
+fn status_reports_the_current_song_and_the_playback_options() {
     let mut view = view("aBc");
     let playing = "volume: 80\nrepeat: 0\nrandom: 0\nsingle: 0\nconsume: 0\npartition: default\nplaylist: 1\nplaylistlength: 3\n\
         state: play\nsong: 1\nsongid: 2\ntime: 41:203\nelapsed: 41.234\nduration: 203.402\naudio: 48000:16:2\nnextsong: 2\nnextsongid: 3\n";
     assert_eq!(said(&view, "status"), playing);
-    let (paused, repeat) = (true, Repeat::One);
     let held = Queue {
-        paused,
-        repeat,
+        paused: true,
+        repeat: Repeat::One,
         ..queue("aX")
     };
     view.show(news(held, vec![]));
@@ -51,7 +50,7 @@ fn status_says_what_plays_and_how() {
 }
 
 #[test]
-fn songs_are_told_with_their_places() {
+fn songs_are_listed_with_their_positions() {
     let view = view("aBc");
     let song = format!("file: {B}\nArtist: Miles\nTitle: b\nTime: 203\nduration: 203.402\n");
     let entry = format!("{song}Pos: 1\nId: 2\n");
@@ -114,7 +113,7 @@ fn each_role_is_offered_only_its_commands() {
 }
 
 #[test]
-fn titles_stay_in_their_lines() {
+fn titles_cannot_inject_lines() {
     let mut queue = queue("A");
     let mut song = queue.songs[0].clone();
     song.title = "a\nOK\nfile: b\r\u{85}".into();

@@ -23,9 +23,9 @@ const SONGS: [&str; 8] = [
 pub(in crate::server::mpd) fn catalog_of(records: &[Record], away: &[Record]) -> Catalog {
     let volume = |id, records: &[Record]| {
         let mut builder = VolumeBuilder::new(VolumeId(id));
-        records
-            .iter()
-            .for_each(|record| builder.push(record).unwrap());
+        for record in records {
+            builder.push(record).unwrap();
+        }
         Arc::new(builder.build())
     };
     Catalog::new(
@@ -34,7 +34,7 @@ pub(in crate::server::mpd) fn catalog_of(records: &[Record], away: &[Record]) ->
     )
 }
 
-/// [`SONGS`], of which the last is unavailable. Each lasts 40.6 s, and was changed on the day of its id.
+/// A catalog of [`SONGS`], of which the last is unavailable. Each song lasts 40.6 s, and song N was modified on day N of 1970.
 pub(in crate::server::mpd) fn catalog() -> Catalog {
     let record = |(id, song): (u64, &str)| {
         let fields: Vec<&str> = song.split('|').collect();
@@ -57,7 +57,7 @@ pub(in crate::server::mpd) fn catalog() -> Catalog {
     catalog_of(&records[..7], &records[7..])
 }
 
-/// That catalog, with a [`queue`] of these letters.
+/// A database of the test catalog, with a [`queue`] of these letters.
 pub(in crate::server::mpd) fn database(letters: &str) -> Database {
     Database {
         catalog: Arc::new(catalog()),

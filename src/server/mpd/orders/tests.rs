@@ -25,7 +25,7 @@ fn read(view: &View, line: &str) -> Result<Vec<Change>, Ack> {
 }
 
 #[test]
-fn orders_are_changes_of_songs() {
+fn queue_commands_become_changes_by_song_id() {
     // Of these, a and b were played, and c plays.
     let view = view("abCde");
     let table: [(&str, Vec<Change>); 21] = [
@@ -117,7 +117,7 @@ fn play_restarts_the_current_song_unless_it_has_just_begun() {
 }
 
 #[test]
-fn rooms_are_turned_together_and_switched_one_by_one() {
+fn volume_applies_to_all_rooms_and_outputs_mute_single_rooms() {
     let view = view("A");
     let (bar, hall) = (NodeId(3), NodeId(4));
     let mute = |room, is_muted| vec![Action::Room(room, VolumeChange::Mute(is_muted))];
@@ -142,7 +142,7 @@ fn rooms_are_turned_together_and_switched_one_by_one() {
 }
 
 #[test]
-fn what_the_station_cannot_do_is_refused() {
+fn impossible_commands_are_refused() {
     let view = view("abCde");
     for (line, code) in [
         ("play 5", AckCode::Argument),
@@ -162,7 +162,7 @@ fn what_the_station_cannot_do_is_refused() {
 }
 
 #[test]
-fn repeat_and_single_are_three_ways_to_play() {
+fn repeat_and_single_map_to_three_repeat_modes() {
     let mut view = view("abCde");
     for (repeat, line, expected) in [
         (Repeat::All, "single 1", Some(Repeat::One)),

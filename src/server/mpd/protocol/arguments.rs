@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_fit_into_what_clients_have_for_them() {
+    fn numbers_must_fit_a_signed_32_bit_integer() {
         let table = [
             ("0", Some(0)),
             ("2147483647", Some(i32::MAX as u32)),
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn ranges_have_an_end_that_is_not_in_them() {
+    fn ranges_exclude_their_end() {
         let table = [
             ("3", Some(3..4)),
             ("3:5", Some(3..5)),
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn places_are_counted_from_the_beginning_or_from_what_plays() {
+    fn positions_are_absolute_or_relative_to_the_current_song() {
         let table = [
             ("4", Some(Place::At(4))),
             ("+0", Some(Place::After(0))),

@@ -163,10 +163,11 @@ impl Conversation {
 mod tests {
     use super::*;
 
-    /// All that comes of these bytes, however they are cut.
+    /// Parses `bytes` into turns, and checks that the result is the same when they arrive in small pieces.
     fn hear(bytes: &[u8]) -> Result<Vec<Turn>, ProtocolError> {
         let cut = |size: usize| {
-            let (mut conversation, mut turns) = (Conversation::default(), Vec::new());
+            let mut conversation = Conversation::default();
+            let mut turns = Vec::new();
             for piece in bytes.chunks(size) {
                 conversation.handle_bytes(piece);
                 while let Some(turn) = conversation.poll()? {
@@ -200,12 +201,12 @@ mod tests {
     }
 
     #[test]
-    fn only_who_waits_can_wait_no_more() {
+    fn noidle_is_ignored_unless_the_client_is_idle() {
         let wait = |line: &str| Turn::Idle(line.into());
         let turns = vec![wait("idle player"), Turn::NoIdle, wait("idle")];
         let said = b"noidle\nidle player\nnoidle\nnoidle\nidle\n";
         assert_eq!(hear(said), Ok(turns));
-        // The news and "noidle" have met on their way.
+        // A change notification and `noidle` cross in transit.
         let mut conversation = Conversation::default();
         conversation.handle_bytes(b"idle\n");
         assert_eq!(conversation.poll(), Ok(Some(wait("idle"))));
@@ -216,10 +217,10 @@ mod tests {
     }
 
     #[test]
-    fn who_speaks_otherwise_is_hung_up_on() {
+    fn protocol_violations_are_errors() {
         let long = [&[b'a'; MAX_LINE_BYTES + 1][..], b"\n"].concat();
         let many = [&b"command_list_begin\n"[..], &b"ping\n".repeat(80_000)].concat();
-        for (said, rudeness) in [
+        for (said, error) in [
             (&b"GET / HTTP/1.1\r\n"[..], ProtocolError::OtherProtocol),
             (b"P", ProtocolError::OtherProtocol),
             (b"ping\n\n", ProtocolError::OtherProtocol),
@@ -230,7 +231,7 @@ mod tests {
             (&long, ProtocolError::LongLine),
             (&many, ProtocolError::LongList),
         ] {
-            assert_eq!(hear(said), Err(rudeness));
+            assert_eq!(hear(said), Err(error));
         }
     }
 }

@@ -268,7 +268,7 @@ mod tests {
         Song("3.opus", "Don't", "Éd \"Sheeran\"", "x", 0),
     ];
 
-    /// The songs that are found, by their number.
+    /// The numbers of the songs that match, counted from 1.
     fn found(words: &[&str], is_search: bool) -> Result<Vec<usize>, Ack> {
         let words: Vec<String> = words.iter().map(|word| word.to_string()).collect();
         let filter = Filter::read(&mut Arguments(&words), is_search)?;
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_filter_is_refused_with_its_place() {
+    fn invalid_filter_is_refused_with_the_reason() {
         let deep = "(".repeat(60_000);
         let wide = format!("({})", ["(title == 'a')"; 65].join(" AND "));
         for (words, why) in [

@@ -10,13 +10,13 @@ use lanradio_core::station::queue::SourceId;
 use lanradio_wire::command::Repeat;
 
 impl View {
-    /// Updates it, with the tests' library.
+    /// Updates the view with `news` and the test catalog.
     pub(in crate::server::mpd) fn show(&mut self, news: News) {
         self.update(news, &catalog(), 0);
     }
 }
 
-/// A queue of songs with these letters, of which the one in capitals plays, and has done so for 41 s.
+/// A queue with one song for each letter. The song in upper case has been playing for 41 s.
 ///
 /// The song x is a stream, and z is the library's "Zed".
 pub(in crate::server::mpd) fn queue(letters: &str) -> Queue {
@@ -93,7 +93,7 @@ fn ids(view: &View) -> Vec<u32> {
 }
 
 #[test]
-fn a_song_keeps_its_number_wherever_it_is() {
+fn song_keeps_its_id_when_it_moves() {
     let mut view = view("Abc");
     assert_eq!((ids(&view), view.version), (vec![1, 2, 3], 1));
     for (letters, expected, version) in [
@@ -147,7 +147,8 @@ fn cleared_songs_are_hidden_until_they_get_another_turn() {
 
 #[test]
 fn an_entry_changes_when_the_library_finds_its_song() {
-    let (mut view, news) = (empty(), news(queue("aZ"), vec![]));
+    let mut view = empty();
+    let news = news(queue("aZ"), vec![]);
     view.update(news.clone(), &Catalog::default(), 1);
     view.update(news, &catalog(), 2);
     let entries: Vec<_> = view
@@ -175,7 +176,7 @@ fn output_ids_are_row_numbers_as_rooms_come_and_go() {
 }
 
 #[test]
-fn numbers_of_what_left_long_ago_are_forgotten() {
+fn ids_of_songs_that_left_long_ago_are_forgotten() {
     let mut numbers = Numbers::starting_at(i32::MAX as u32);
     assert_eq!(numbers.of([7, 8].into_iter()), [i32::MAX as u32, 0]);
     numbers.of(0..MAX_REMEMBERED + 1);
@@ -184,7 +185,7 @@ fn numbers_of_what_left_long_ago_are_forgotten() {
 }
 
 #[test]
-fn what_has_changed_is_told_apart() {
+fn each_change_is_reported_for_its_subsystems() {
     let mut view = view("Ab");
     let rooms = || vec![room("bar", Some(80)), room("hall", Some(40))];
     let later = |queue: Queue, ms: u64| Queue {

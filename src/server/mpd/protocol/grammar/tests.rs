@@ -13,7 +13,7 @@ fn at(position: usize) -> Songs {
 }
 
 #[test]
-fn the_queue_is_changed_in_many_words() {
+fn playback_queue_picture_and_volume_commands_are_parsed() {
     let plain = [
         ("next", Change::Next(None)),
         ("pause 1", Change::Pause),
@@ -57,7 +57,7 @@ fn the_queue_is_changed_in_many_words() {
 }
 
 #[test]
-fn what_clients_say_when_they_connect_is_understood() {
+fn commands_that_clients_send_on_connecting_are_parsed() {
     for line in [
         "consume 0",
         "crossfade 0",
@@ -79,7 +79,7 @@ fn what_clients_say_when_they_connect_is_understood() {
 }
 
 #[test]
-fn what_cannot_be_done_is_refused_with_the_reason() {
+fn invalid_and_unsupported_commands_are_refused_with_the_reason() {
     for (line, code, why) in [
         ("", AckCode::Unknown, ""),
         (
