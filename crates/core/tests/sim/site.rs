@@ -1,6 +1,6 @@
 //! The site: many [`lanradio_core::site::Site`]s on a virtual network, each with a virtual disk.
 //!
-//! * `world`: hosts and virtual time; `network`: what is between them; `disk`: torn writes, failures and hangs
+//! * `world`: hosts and virtual time; `network`: the links between hosts; `disk`: torn writes, failures and hangs
 //! * `seeds`: random edits and faults, checked against the invariants D1 to D5, and planted flaws that those must catch
 //! * `rooms`: names, ids, flags and offline rooms; `edits`: partitions, stale editors and confirmations
 //! * `mishaps`: long separations, wrong clocks, and boxes from other sites

@@ -71,7 +71,7 @@ fn a_listener_that_joins_after_an_edit_takes_over() {
     }
 }
 
-/// Plans that host 1 requests in the next `seconds`.
+/// The number of plans that host 1 requests in the next `seconds`.
 fn plan_requests(world: &mut World, seconds: u64) -> u64 {
     world.counts.remove("plan requests");
     world.run_for(seconds * SECOND);
@@ -106,7 +106,9 @@ fn last_of(nodes: usize, looped: bool, wait_us: u64) -> (World, usize) {
         looped,
         ..Feed::of(&[3_000; 3])
     });
-    (1..nodes).for_each(|_| _ = world.add_listener(true));
+    for _ in 1..nodes {
+        world.add_listener(true);
+    }
     for _ in 1..nodes {
         world.run_for(3 * SECOND);
         world.strike(&Fault::Crash(world.leaders()[0]));
@@ -160,7 +162,9 @@ fn the_last_node_can_be_stopped() {
 fn a_command_at_an_isolated_node_does_not_change_the_station() {
     let mut world = World::new(3);
     world.add_sender(&Feed::of(&[3_000; 2]));
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     world.run_for(3 * SECOND);
     world.strike(&Fault::Partition(vec![0, 0, 0, 1]));
     world.run_for(2 * SECOND);

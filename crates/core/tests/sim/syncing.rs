@@ -7,9 +7,9 @@ use crate::simulator::faults::Fault;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
-/// When clocks are known.
+/// The time after which every host has a settled estimate of the station clock.
 const SETTLED: u64 = 30 * SECOND;
-/// What a switched network takes, in µs.
+/// The range of delays on a switched network, in µs.
 const WIRED_US: (u64, u64) = (60, 120);
 
 /// A sender and some listeners, some of which could take over.
@@ -17,19 +17,23 @@ fn station(seed: u64, frames: u64) -> World {
     let mut world = World::new(seed);
     world.network.delay_us = WIRED_US;
     world.add_sender(&Feed::of(&[frames]));
-    (0..3).for_each(|_| _ = world.add_listener(true));
-    (0..2).for_each(|_| _ = world.add_listener(false));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
+    for _ in 0..2 {
+        world.add_listener(false);
+    }
     world
 }
 
-/// What the station clock shows now, as a host knows it, in µs.
+/// A host's current estimate of the station clock, in µs.
 fn shown(world: &World, host: usize) -> Option<f64> {
     let host = &world.hosts[host];
     let clock = host.engine.node().station_clock().filter(|_| host.up)?;
     Some(clock.station_us(host.clock.local(world.now_us)) as f64)
 }
 
-/// How far apart are what the hosts say, in µs?
+/// The largest difference between the hosts' estimates of the station clock, in µs.
 fn spread_us(world: &World) -> f64 {
     let up = (0..world.hosts.len()).filter(|host| world.hosts[*host].up);
     let shown = up.map(|host| shown(world, host).expect("every host knows the station clock"));
@@ -40,7 +44,7 @@ fn spread_us(world: &World) -> f64 {
 }
 
 #[test]
-fn half_a_minute_after_it_tuned_in_everybody_shows_the_same_time() {
+fn all_hosts_agree_on_the_station_clock_after_half_a_minute() {
     for seed in seeds(3, 12) {
         let mut world = station(seed, 3_000);
         world.run_for(SETTLED);
@@ -70,7 +74,7 @@ fn a_frame_is_played_at_the_same_instant_everywhere() {
 }
 
 #[test]
-fn ten_leaders_killed_in_a_row_step_no_clock_and_add_up_to_no_bias() {
+fn ten_takeovers_in_a_row_cause_no_clock_step_and_no_bias() {
     let mut all_off_us = Vec::new();
     for seed in 0..size(4, 12) {
         let mut world = station(seed, 12_000);
@@ -94,7 +98,7 @@ fn ten_leaders_killed_in_a_row_step_no_clock_and_add_up_to_no_bias() {
                 let (Some(before), Some(now)) = (before, shown(&world, host)) else {
                     continue;
                 };
-                // The station's second is the founder's.
+                // The station clock runs at the rate of the founder's clock.
                 let step_us = now - before - passed_us * (1.0 + founder.ppm as f64 * 1e-6);
                 assert!(
                     step_us.abs() <= 300.0,
@@ -115,7 +119,7 @@ fn ten_leaders_killed_in_a_row_step_no_clock_and_add_up_to_no_bias() {
         );
         all_off_us.push(off_us);
     }
-    // Each leader errs by some 80 us, this way or that way: only what all have in common adds up.
+    // Each leader is off by about 80 us in either direction. Only a bias that all of them share accumulates.
     let mean =
         |values: &mut dyn Iterator<Item = f64>| values.sum::<f64>() / all_off_us.len() as f64;
     let bias_us = mean(&mut all_off_us.iter().copied());
@@ -127,7 +131,7 @@ fn ten_leaders_killed_in_a_row_step_no_clock_and_add_up_to_no_bias() {
 }
 
 #[test]
-fn a_leader_whose_clock_is_set_is_replaced_and_nobody_hears_it() {
+fn leader_whose_clock_is_stepped_is_replaced_without_moving_the_station_clock() {
     for (seed, ms) in [(1, 45), (2, 200), (3, 2_000), (4, -45), (5, -200)] {
         let mut world = station(seed, 6_000);
         world.run_for(SETTLED);
@@ -148,7 +152,7 @@ fn a_leader_whose_clock_is_set_is_replaced_and_nobody_hears_it() {
         for (before, host) in before.iter().zip(1..) {
             let now = shown(&world, host).expect("known");
             let off_us = now - before - passed_us;
-            // 200 ppm in half a minute, and no more.
+            // The bound allows for a drift of 200 ppm over half a minute, and no more.
             assert!(
                 off_us.abs() <= 7_000.0,
                 "{ms} ms: host {host} is off by {off_us} us"
@@ -160,7 +164,7 @@ fn a_leader_whose_clock_is_set_is_replaced_and_nobody_hears_it() {
 }
 
 #[test]
-fn a_listener_whose_clock_stood_still_is_in_step_again_soon() {
+fn listener_whose_clock_was_frozen_resynchronises_quickly() {
     for seed in seeds(2, 4) {
         let mut world = station(seed, 6_000);
         world.run_for(SETTLED);

@@ -6,24 +6,26 @@ use crate::scale::size;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
-/// How long it is counted.
+/// The length of the measurement.
 const MINUTE_S: u64 = 60;
-/// By then everybody is known and everything is copied, also where nodes say hello every ten seconds.
+/// By this time all nodes know each other and have copied everything, even if they send a Hello only every ten seconds.
 const SETTLED_S: u64 = 30;
-/// What UDP and IPv4 add to each message.
+/// The size of the UDP and IPv4 headers of each message.
 const HEADER_BYTES: f64 = 28.0;
 
-/// What 128 kbit/s are.
+/// The bytes per second of a 128 kbit/s stream.
 const MUSIC_BYTES: f64 = 16_000.0;
 
 /// Messages and bytes by kind.
 type Sent = BTreeMap<&'static str, (u64, u64)>;
 
-/// A minute of a settled station that plays: one sender, all others stand by.
+/// The messages sent in one minute by a settled, playing station with one sender. All other nodes are standbys.
 fn minute_of(nodes: usize) -> Sent {
     let mut world = World::new(nodes as u64);
     world.add_sender(&Feed::of(&[(SETTLED_S + MINUTE_S + 10) * 50]));
-    (1..nodes).for_each(|_| _ = world.add_listener(true));
+    for _ in 1..nodes {
+        world.add_listener(true);
+    }
     world.run_for(SETTLED_S * SECOND);
     let all = |host: &crate::simulator::host::Host| host.engine.node().roster().len() + 1 == nodes;
     assert!(world.hosts.iter().all(all), "everybody is known");
@@ -45,7 +47,7 @@ fn per_second(sent: &Sent, kind: &str) -> f64 {
 }
 
 #[test]
-fn hellos_and_reports_of_all_nodes_together_stay_at_20_a_second_and_heirs_are_eight() {
+fn hellos_and_reports_are_capped_at_20_a_second_and_only_eight_heirs_confirm() {
     for &nodes in size(&[50][..], &[50, 200]) {
         let sent = minute_of(nodes);
         let hellos = per_second(&sent, "hellos");
@@ -84,9 +86,9 @@ fn control_traffic_of_a_settled_station_is_less_than_half_of_the_music() {
     }
 }
 
-/// A standby has to know in time whether its leader lives; who only listens is woken by heartbeats, and does everything else then.
+/// A standby must notice a dead leader in time. A plain listener is woken by heartbeats, and does all its other work then.
 #[test]
-fn a_listener_wakes_when_something_is_due_and_not_for_each_of_50_frames_a_second() {
+fn listener_wakes_for_deadlines_and_not_for_every_frame() {
     let mut world = World::new(5);
     world.add_sender(&Feed::of(&[(SETTLED_S + MINUTE_S + 10) * 50]));
     let listeners = [
@@ -94,7 +96,9 @@ fn a_listener_wakes_when_something_is_due_and_not_for_each_of_50_frames_a_second
         (world.add_listener(false), 30.0),
     ];
     world.run_for(SETTLED_S * SECOND);
-    world.hosts.iter_mut().for_each(|host| host.wakes = 0);
+    for host in &mut world.hosts {
+        host.wakes = 0;
+    }
     world.run_for(MINUTE_S * SECOND);
     for (listener, most) in listeners {
         let wakes = world.hosts[listener].wakes as f64 / MINUTE_S as f64;
@@ -104,19 +108,25 @@ fn a_listener_wakes_when_something_is_due_and_not_for_each_of_50_frames_a_second
     }
 }
 
-/// So many listeners that hold nothing, each of which loses one packet in twenty by itself, and so do their questions; some others
-/// stand by. What is repaired, and what is concealed of all, both in per cent.
+/// Runs a minute with independent 5 % loss on every link, which also affects repair requests. The `listeners` hold no copies, and the
+/// `standbys` do. Returns the percentages of frames that were repaired and that the listeners concealed.
 fn a_minute_of_loss(listeners: usize, standbys: usize) -> (f64, f64) {
     let mut world = World::new(listeners as u64);
     world.add_sender(&Feed::of(&[(2 * SETTLED_S + MINUTE_S + 10) * 50]));
-    (0..listeners).for_each(|_| _ = world.add_listener(false));
-    (0..standbys).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..listeners {
+        world.add_listener(false);
+    }
+    for _ in 0..standbys {
+        world.add_listener(true);
+    }
     world.run_for(SETTLED_S * SECOND);
     world.network.loss_permille = 50;
-    // What was saved before is spent by then.
+    // Any repair budget saved up before the loss began is spent after this.
     world.run_for(SETTLED_S * SECOND);
     world.sent.clear();
-    world.hosts.iter_mut().for_each(|host| host.heard.clear());
+    for host in &mut world.hosts {
+        host.heard.clear();
+    }
     world.run_for(MINUTE_S * SECOND);
     assert!(world.violations.is_empty(), "{:?}", world.violations);
     let frames = (MINUTE_S * 50) as f64;
@@ -130,12 +140,12 @@ fn a_minute_of_loss(listeners: usize, standbys: usize) -> (f64, f64) {
     (repaired, residual)
 }
 
-/// One in twenty by itself, of many: of nearly each frame somebody has none. Half of the stream is not enough for everybody, and goes
-/// where several miss the same.
+/// With many listeners and independent 5 % loss, nearly every frame is missed by some listener. The repair budget of half the stream cannot
+/// serve them all, so it goes to the frames that several listeners miss.
 #[test]
 fn repairs_for_a_crowd_are_at_most_half_of_the_stream_and_go_where_they_help_most() {
-    // Of fifty, a frame is lost by three or more in 46 of 100 times. If these are repaired and no others, 1.5 % are still missing, and
-    // what is lost of the repairs.
+    // With fifty listeners, 46 % of the frames are lost by three or more. If only those are repaired, 1.5 % are still missing, plus the
+    // repairs that are lost themselves.
     let table = [
         (1, 0, 0.0),
         (3, 0, 0.0),
@@ -154,14 +164,16 @@ fn repairs_for_a_crowd_are_at_most_half_of_the_stream_and_go_where_they_help_mos
     }
 }
 
-/// A heartbeat causes one full turn, and so does each message that answers it. Frames and an heir's watch for them cause none.
+/// A heartbeat causes one full turn, and so does each message that answers it. Frames, and an heir's timeout for them, cause none.
 #[test]
 fn steady_stream_needs_only_short_turns_between_heartbeats() {
     let mut world = World::new(5);
     world.add_sender(&Feed::of(&[(SETTLED_S + MINUTE_S + 10) * 50]));
     let standby = world.add_listener(true);
     world.run_for(SETTLED_S * SECOND);
-    world.hosts.iter_mut().for_each(|host| host.full_turns = 0);
+    for host in &mut world.hosts {
+        host.full_turns = 0;
+    }
     world.run_for(MINUTE_S * SECOND);
     let turns = [0, standby].map(|host| world.hosts[host].full_turns as f64 / MINUTE_S as f64);
     assert!(turns[0] <= 30.0 && turns[1] <= 19.0, "{turns:?} a second");

@@ -25,7 +25,7 @@ impl World {
         self.has_repaired(number, &packet);
     }
 
-    /// A packet that is no part of the stream: an answer to another host, or from a host's own copy.
+    /// Checks a packet that is not part of the stream: a repair for another host, or one from the host's own copy.
     pub(crate) fn has_repaired(&mut self, number: usize, packet: &MediaPacket<'_>) {
         self.count("repairs", 1);
         let (station, index) = place(packet);
@@ -42,7 +42,7 @@ impl World {
         self.has_said(number, packet);
     }
 
-    /// S3: of one station, term and index everybody says the same, by whichever way.
+    /// S3: all hosts send the same frame for a given station, term and index, on whichever channel.
     pub(crate) fn has_said(&mut self, number: usize, packet: &MediaPacket<'_>) {
         let (station, index) = place(packet);
         let (term, said) = (packet.element.term, said(packet));
@@ -56,11 +56,13 @@ impl World {
                 self.violate("S3", text);
             }
             Some(_) => {}
-            None => drop(self.checks.said.insert(key, (said, number))),
+            None => {
+                self.checks.said.insert(key, (said, number));
+            }
         }
     }
 
-    /// Everything before frame `next` was on air, or would have been.
+    /// Records that every frame before `next` was on air, or would have been.
     pub(crate) fn has_passed(&mut self, station: StationId, next: FrameIndex) {
         if let Some(last) = next.0.checked_sub(1).map(FrameIndex) {
             let top = self.checks.tops.entry(station).or_insert(last);
@@ -68,12 +70,13 @@ impl World {
         }
     }
 
-    /// A frame goes to the media port: whoever leads says it once, and whoever else does says that it stands in.
+    /// R2: a leader sends each frame to the media port once, and any other sender flags the frame as cover or solo.
     pub(crate) fn is_on_air(&mut self, number: usize, packet: &MediaPacket<'_>) {
         let (station, index) = place(packet);
         let element = packet.element;
         self.has_passed(station, index.plus(1));
-        let (key, planned) = ((station, element.plan.0, index), (said(packet), number));
+        let key = (station, element.plan.0, index);
+        let planned = (said(packet), number);
         self.checks.planned.entry(key).or_insert(planned);
         if element.flags.has(Flags::COVER) || element.flags.has(Flags::SOLO) {
             return;

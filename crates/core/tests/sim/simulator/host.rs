@@ -45,7 +45,7 @@ impl Shelf {
         self.0.retain(|track, _| is_kept(*track));
     }
 
-    /// How many frames it has.
+    /// The number of frames stored.
     pub(crate) fn frames(&self) -> u64 {
         self.0
             .values()
@@ -53,13 +53,13 @@ impl Shelf {
             .sum::<usize>() as u64
     }
 
-    /// One past the last frame that it has of the track of which it has most.
+    /// The highest end of any track, where the end is one past the last stored frame.
     pub(crate) fn most(&self) -> u64 {
         let ends = self.0.keys().map(|track| self.end(*track));
         ends.max().unwrap_or(0)
     }
 
-    /// Frames of a track from `first` on, as they are there without a hole.
+    /// Up to `most` frames of a track, from `first` to the next hole.
     pub(crate) fn copy_from(&self, track: TrackId, first: u64, most: usize) -> Vec<[u8; 12]> {
         let held = self.held_from(track, first);
         (first..first + held)
@@ -70,7 +70,7 @@ impl Shelf {
 }
 
 impl Frames for Shelf {
-    /// A voice drowns the music.
+    /// A voice replaces the music entirely.
     fn mix(
         &self,
         index: FrameIndex,
@@ -116,17 +116,17 @@ impl Replica for Shelf {
     }
 }
 
-/// What one frame of one track sounds like: its name.
+/// The payload of a frame: the first four bytes of the track id, then the frame number.
 pub(crate) fn payload(track: TrackId, k: u64) -> Vec<u8> {
     [&track.0[..4], &k.to_be_bytes()[..]].concat()
 }
 
-/// The beginning of an id, as a sound has it.
+/// The first four bytes of a track id, as they appear in a `Sound`.
 pub(crate) fn name(track: TrackId) -> u32 {
     u32::from_be_bytes(track.0[..4].try_into().expect("four bytes"))
 }
 
-/// Which frame of which track sounds like this.
+/// Decodes the track and the frame number from a payload.
 pub(crate) fn sound(payload: &[u8]) -> Sound {
     let track: [u8; 4] = payload[..4].try_into().expect("our own payload");
     let k: [u8; 8] = payload[4..12].try_into().expect("our own payload");
@@ -142,7 +142,7 @@ pub(crate) fn place(node: &Node, index: FrameIndex) -> Option<(TrackId, u64)> {
     Some(asset.address(k))
 }
 
-/// A local clock: off by an offset, and faster or slower by some millionths.
+/// A local clock, with an offset and a drift in ppm.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LocalClock {
     pub(crate) offset_us: i64,
@@ -172,11 +172,11 @@ impl LocalClock {
 pub(crate) enum Heard {
     Played(FrameIndex, Sound),
     Concealed(FrameIndex),
-    /// It was played in silence.
+    /// The frame was played muted.
     Hushed(FrameIndex),
-    /// Playing begins again, with a frame that was decided before.
+    /// Playback restarts at a frame that the player had already decided.
     Rewound,
-    /// Nothing is played any more.
+    /// Playback has ended.
     OffAir,
 }
 
@@ -188,13 +188,13 @@ pub(crate) struct Host {
     pub(crate) source: Source,
     pub(crate) clock: LocalClock,
     pub(crate) up: bool,
-    /// Until when it stands still, in true time.
+    /// The true time until which the host is suspended.
     pub(crate) paused_until: u64,
-    /// No packet is stamped earlier: its clock stood still until then.
+    /// The earliest arrival time of a packet. The host's clock was frozen until then.
     pub(crate) not_before: Instant,
-    /// How much later than asked for it wakes at least.
+    /// The minimum delay of each wake-up.
     pub(crate) late_us: u64,
-    /// What waits in its sockets.
+    /// The packets waiting in its sockets.
     pub(crate) inbox: Vec<Packet>,
     pub(crate) heard: Vec<Heard>,
     /// How often its player changed to another leader.
@@ -202,13 +202,13 @@ pub(crate) struct Host {
     pub(crate) off_air: Option<String>,
     /// How often it was started.
     pub(crate) lives: u32,
-    /// How often it woke up since then.
+    /// The number of wake-ups since the last start.
     pub(crate) wakes: u64,
     /// The wake-ups for which a short turn was not enough.
     pub(crate) full_turns: u64,
-    /// What is noted for the invariants.
+    /// Observations for the invariants.
     pub(crate) watch: Watch,
-    /// What it tells of itself.
+    /// Produces the host's receiver reports.
     pub(crate) teller: Teller,
 }
 
@@ -221,7 +221,7 @@ impl Host {
         SocketAddr::from(([10, 0, 0, number as u8 + 1], HTTP_PORT))
     }
 
-    /// Starts, for the first time or again: nothing is remembered but what is on the disk, which is nothing.
+    /// Starts or restarts a host. It has no disk, so no state survives a restart.
     pub(crate) fn start(
         config: Config,
         listens: bool,
@@ -260,12 +260,12 @@ impl Host {
         }
     }
 
-    /// Whether it runs at this moment.
+    /// Whether the host is up and not suspended.
     pub(crate) fn is_awake(&self, now_us: u64) -> bool {
         self.up && now_us >= self.paused_until
     }
 
-    /// A packet as its socket hands it over.
+    /// Converts a packet to the datagram that the host's socket would return.
     pub(crate) fn datagram<'a>(&self, packet: &'a Packet) -> Datagram<'a> {
         Datagram {
             channel: packet.channel,
@@ -288,7 +288,7 @@ impl Host {
             .handle_short_turn(self.clock.local(now_us), &self.shelf)
     }
 
-    /// Does what is due, after everything was read.
+    /// Runs a full turn, after all packets have been read.
     pub(crate) fn turn(&mut self, now_us: u64) {
         self.full_turns += 1;
         let now = self.clock.local(now_us);
@@ -305,12 +305,12 @@ impl Host {
                 let player = self.engine.selector().player();
                 let payload = player.and_then(|player| player.payload(*index));
                 let sound = sound(payload.expect("what is played is there"));
-                self.heard.push(
-                    match player.is_some_and(|player| player.is_hushed(*index)) {
-                        true => Heard::Hushed(*index),
-                        false => Heard::Played(*index, sound),
-                    },
-                );
+                let heard = if player.is_some_and(|player| player.is_hushed(*index)) {
+                    Heard::Hushed(*index)
+                } else {
+                    Heard::Played(*index, sound)
+                };
+                self.heard.push(heard);
             }
             Decision::Conceal { index, .. } => self.heard.push(Heard::Concealed(*index)),
             Decision::TunedIn { first } => {

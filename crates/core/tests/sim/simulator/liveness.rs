@@ -17,7 +17,7 @@ const CONTEST_US: u64 = 100_000;
 const NO_QUEUE_US: u64 = 3_000_000;
 
 impl World {
-    /// L4: nobody is elected although a voter heard the leader, and said so in time.
+    /// L4: no node is elected if a voter heard the leader and refused in time.
     pub(crate) fn elected(&mut self, number: usize) {
         let now = self.now_us;
         let watch = &self.hosts[number].watch;
@@ -43,7 +43,7 @@ impl World {
                 self.excuse(excuses::LATE_VETO);
             }
         } else {
-            // It did not wait for the voters' answers: those under way count as well.
+            // The candidate did not wait for the voters' answers, so answers in flight count as well.
             let must = watch.vote.is_some_and(|(asked, _)| {
                 watch
                     .must_refuse
@@ -119,7 +119,8 @@ impl World {
         } else if is_hard || !self.cuts.is_empty() || lately(&self.hosts[number]) {
             Some(excuses::DEPOSED_DURING_FAULT)
         } else {
-            (others().any(|other| was_counted(&self.hosts[other])))
+            others()
+                .any(|other| was_counted(&self.hosts[other]))
                 .then_some(excuses::DEPOSED_BY_THE_DEAD)
         };
         let text = format!("{number} had a supporter, and gave way to a node that has none");
@@ -130,7 +131,7 @@ impl World {
     pub(crate) fn look(&mut self) {
         let now = self.now_us;
         let is_lossy = self.network.loss_permille > 0 || self.network.bursts > 0;
-        // An adversary who passes some datagrams across a partition makes it a bad link in one direction, like a cut.
+        // An adversary that forwards some datagrams across a partition turns it into a bad one-way link, like a cut.
         let is_cut = !self.cuts.is_empty()
             || !self.muffled.is_empty()
             || self.adversary.is_some() && !self.is_whole();
@@ -161,7 +162,7 @@ impl World {
                 .is_some_and(|at| now < at + 20_000_000);
             let entry = leaders.entry(key).or_default();
             if host.engine.node().term().is_some() {
-                // One that says that all is over is none, but nobody needs to claim either.
+                // A node that is announcing the end of the station counts too: it no longer leads, but no other node needs to claim.
                 entry.0 += 1;
             } else if host.engine.node().followed_term().is_some()
                 && host.engine.node().config().standby
@@ -175,8 +176,11 @@ impl World {
             }
         }
         let mut broken = Vec::new();
-        // Parts in which somebody follows another term than that of the only leader.
-        let strays: BTreeSet<(StationId, u8)> = (self.hosts.iter().enumerate())
+        // The partitions in which some node follows a term other than the leader's.
+        let strays: BTreeSet<(StationId, u8)> = self
+            .hosts
+            .iter()
+            .enumerate()
             .filter(|(number, host)| {
                 let (station, part) = (host.engine.node().config().station, self.parts[*number]);
                 let term = host.engine.node().followed_term();
@@ -249,7 +253,7 @@ impl World {
                 .own_media_at
                 .max(host.watch.disturbed_at.unwrap_or(0));
             if !holds {
-                // A hole in its music is no failure to send.
+                // A leader that lacks the frame cannot be blamed for not sending it.
                 self.hosts[number].watch.own_media_at = since.max(now);
             } else if host.is_awake(now) && plays && now > since + 350_000 {
                 self.hosts[number].watch.own_media_at = now + 60_000_000;

@@ -1,13 +1,14 @@
 //! The parts of a simulated run, and the invariants that every run checks.
 //!
-//! * `world`: hosts and clocks; a seed makes a run, byte for byte; `network` and `errands`: what is between them
-//! * `excuses`: the violations that may pass, and how often
-//! * `faults`: what happens to machines and wires; `adversary`: what somebody does on purpose
-//! * `host`: one machine: a node, a player, the frames that it holds; `source`: its files and its encoder
-//! * `watch`: what is noted of a host for the invariants; `teller`: what it tells its node of itself
-//! * `checks`: what must always be true, looked at on every packet and every wake: is what is said right? `liveness`: does one lead?
-//!   `hearing`: what came of it? `holders`: is what is repaired what was on air?
-//! * `telling`: the transcript: what happened, in words that do not depend on random ids
+//! * `world`: hosts and clocks. A seed repeats a run byte for byte
+//! * `network`, `errands`: datagrams and HTTP requests between hosts
+//! * `excuses`: the violations that are tolerated, and how often
+//! * `faults`: failures of machines and links; `adversary`: deliberate attacks
+//! * `host`: one machine, with its node, its player and its frames; `source`: its files and its encoder
+//! * `watch`: observations of a host for the invariants; `teller`: the host's receiver reports
+//! * `checks`: safety invariants, checked on every packet and every wake-up; `liveness`: a leader emerges
+//! * `hearing`: what the listeners played; `holders`: repairs match what was on air
+//! * `telling`: the transcript of a run, which does not depend on random ids
 
 pub(crate) mod adversary;
 pub(crate) mod checks;

@@ -11,18 +11,18 @@ const BEACON_US: (u64, u64) = (250_000, 1_000_000);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Multicast {
     Good,
-    /// It neither receives nor sends any.
+    /// The host neither receives nor sends multicast.
     Missing,
-    /// Of a thousand packets for it, this many are lost.
+    /// This many of every thousand packets to the host are lost.
     Lossy(u64),
-    /// Packets for it are held back, and arrive together at this interval in microseconds.
+    /// Packets to the host are held back, and arrive together at this interval in microseconds.
     Bursty(u64),
-    /// It receives multicast, but nobody gets its own.
+    /// The host receives multicast, but its own reaches no other host.
     ReceiveOnly,
 }
 
 impl World {
-    /// How long a multicast packet is held back on its way; none if it is lost.
+    /// The extra delay of a multicast packet, or `None` if it is lost.
     pub(crate) fn multicast_delay_us(&mut self, from: usize, to: usize) -> Option<u64> {
         let of = |host| {
             self.multicast
@@ -62,7 +62,9 @@ impl World {
                     BEACON_US.1
                 };
                 host.watch.beacons = Some((since, now + every));
-                (0..self.hosts.len()).for_each(|to| self.send_beacon(leader, to));
+                for to in 0..self.hosts.len() {
+                    self.send_beacon(leader, to);
+                }
             }
         }
     }

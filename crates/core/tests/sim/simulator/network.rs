@@ -12,7 +12,7 @@ use crate::simulator::world::{Channel, Packet, What, World};
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
     pub(crate) loss_permille: u64,
-    /// So many of ten thousand packets are the first of a burst that is lost.
+    /// How many of every ten thousand packets start a burst of loss.
     pub(crate) bursts: u64,
     pub(crate) duplicate_permille: u64,
     pub(crate) delay_us: (u64, u64),
@@ -65,7 +65,8 @@ impl World {
                 self.sent_media(from, &frame.packet);
             }
         }
-        let (host, plain) = (&mut self.hosts[from], message.to_bytes());
+        let host = &mut self.hosts[from];
+        let plain = message.to_bytes();
         let datagrams = match &mut host.gate {
             Some(gate) => {
                 self.checks.genuine.insert((from, plain.clone()));
@@ -124,7 +125,7 @@ impl World {
         }
     }
 
-    /// What leaves a host's gate, if it has one.
+    /// Seals a datagram with the host's gate, if it has one.
     pub(crate) fn seal(
         &mut self,
         from: usize,
@@ -151,10 +152,11 @@ impl World {
         sealed
     }
 
-    /// What gets in by it.
+    /// Passes a packet through the host's gate, if it has one. Returns the opened packet if it is admitted.
     pub(crate) fn admit(&mut self, number: usize, packet: Packet) -> Option<Packet> {
         let host = &mut self.hosts[number];
-        let (datagram, clock) = (host.datagram(&packet), host.clock);
+        let datagram = host.datagram(&packet);
+        let clock = host.clock;
         let Some(gate) = &mut host.gate else {
             return Some(packet);
         };
@@ -184,7 +186,7 @@ impl World {
         })
     }
 
-    /// Somebody sends this with the address of a host.
+    /// Injects a packet with the forged source address of host `from`.
     pub(crate) fn forge(&mut self, from: usize, to: usize, channel: Channel, bytes: &[u8]) {
         let bytes = bytes.to_vec();
         let arrived_us = self.now_us + 50;

@@ -1,4 +1,4 @@
-//! The execution of what the hosts' engines decide: packets go onto the network, requests become errands, and events are noted.
+//! Execution of the engines' outputs: packets go onto the network, HTTP requests are scheduled, and events are recorded.
 
 use lanradio_core::engine;
 use lanradio_core::station::multicast_health::{self, HealthEvent};
@@ -9,7 +9,7 @@ use crate::simulator::faults::Fault;
 use crate::simulator::world::{Channel, What, World};
 
 impl World {
-    /// Does what an engine has decided.
+    /// Executes all pending outputs of a host's engine.
     pub(crate) fn act(&mut self, number: usize) {
         while let Some(output) = self.hosts[number].engine.poll_output() {
             if !self.hosts[number].up {

@@ -7,7 +7,7 @@ use crate::simulator::world::{What, World};
 /// The delays between a wake-up and the turn.
 #[derive(Debug, Default)]
 pub(crate) struct Scheduler {
-    /// Each delay is drawn from below this.
+    /// The exclusive upper bound of each random delay.
     pub(crate) max_delay_us: u64,
     /// The hosts that have been woken, and have not run yet.
     waiting: BTreeSet<usize>,

@@ -16,28 +16,28 @@ use crate::simulator::world::{What, World};
 /// How often the encoder of a list does some work.
 const ENCODE_EVERY_US: u64 = 100_000;
 
-/// What a sender has to send, and how fast it comes.
+/// The tracks that a sender has to send, and how fast they become available.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Feed {
     pub(crate) tracks: Vec<u64>,
     /// How long 50 frames take to be encoded; 1 s is real time.
     pub(crate) second_us: u64,
-    /// How long nothing comes before the last track of a stream.
+    /// The pause before the last track of a stream.
     pub(crate) gap_us: u64,
-    /// After which frame of a stream nothing comes for how long, and how long 20 frames take after that.
+    /// A stall in a stream: the frame after which it begins, its length in µs, and the µs that 20 frames take afterwards.
     pub(crate) stall: Option<(u64, u64, u64)>,
     pub(crate) looped: bool,
-    /// Makes it a list, whose next song is encoded once fewer frames than these are ready.
+    /// Makes the feed a list. Its next song is encoded once fewer than this many frames are ready.
     pub(crate) ready: Option<u64>,
     pub(crate) first_frame: u64,
-    /// Makes it a list, with this source id for the first song and the following ids for the others.
+    /// Makes the feed a list, whose songs have consecutive source ids starting with this one.
     pub(crate) origin: Option<u64>,
     /// How many songs of a list are found in each step of the encoder.
     pub(crate) listed_at_once: usize,
 }
 
 impl Feed {
-    /// Tracks of so many frames, encoded at once.
+    /// Tracks with these lengths in frames, which are encoded almost at once.
     pub(crate) fn of(tracks: &[u64]) -> Feed {
         Feed {
             tracks: tracks.to_vec(),
@@ -62,7 +62,7 @@ pub(crate) struct Source {
     pub(crate) unlisted: VecDeque<NewSong>,
     /// The folder cannot be read.
     pub(crate) is_away: bool,
-    /// The songs that the encoder did not find meanwhile.
+    /// The songs that the encoder did not find while the folder was unreadable.
     pub(crate) not_found: Vec<EntryId>,
     /// The settings of the encoder, once it runs.
     feed: Option<Feed>,
@@ -106,7 +106,8 @@ impl World {
     pub(crate) fn new_song(&mut self, host: usize, n: u8, frames: u64) -> NewSong {
         let mut id = [0; 16];
         id[..8].copy_from_slice(&self.random.bits().to_be_bytes());
-        (id[14], id[15]) = (host as u8, n);
+        id[14] = host as u8;
+        id[15] = n;
         self.hosts[host].source.files.insert(EntryId(id), frames);
         let title = format!("track {}{n}", char::from(b'A' + host as u8));
         NewSong {
@@ -163,7 +164,9 @@ impl World {
             return;
         }
         let count = count.min(source.unlisted.len());
-        (source.unlisted.drain(..count)).for_each(|song| engine.add_song(&song));
+        for song in source.unlisted.drain(..count) {
+            engine.add_song(&song);
+        }
         engine.set_listing(!source.unlisted.is_empty());
         let me = engine.node().config().node;
         let missing = engine.node().plan().queue().missing();
@@ -265,7 +268,8 @@ impl World {
                     feed.stall.filter(|(frame, ..)| *frame == done)
                 {
                     at += stall_us;
-                    (step, takes_us) = (20, then_us);
+                    step = 20;
+                    takes_us = then_us;
                 }
             }
         }
@@ -277,7 +281,8 @@ impl World {
         if !self.is_same_process(errand) {
             return;
         }
-        let (number, host) = (errand.host, &mut self.hosts[errand.host]);
+        let number = errand.host;
+        let host = &mut self.hosts[number];
         match streamed {
             Streamed::Song(song) => {
                 host.engine.add_song(song);

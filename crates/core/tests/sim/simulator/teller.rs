@@ -11,17 +11,17 @@ use lanradio_wire::StationId;
 use lanradio_wire::report::Report;
 use lanradio_wire::time::Instant;
 
-/// What a host tells its node of itself.
+/// Produces a host's receiver reports.
 #[derive(Default)]
 pub(crate) struct Teller {
     recent: Recent,
-    /// When it told last once a second; before the first time, when it started.
+    /// The time of the last periodic report, or the start time if there has been none.
     told_at: Option<Instant>,
     tuned_to: Option<StationId>,
 }
 
 impl Teller {
-    /// What is to be told now, if it is time.
+    /// Returns a report if one is due.
     pub(crate) fn tell(&mut self, engine: &Engine, now: Instant) -> Option<Report> {
         let player = engine.selector().player();
         let station = player.map(|player| player.station());

@@ -28,7 +28,7 @@ impl World {
         self.term_text(term.short())
     }
 
-    /// An event as a line; none for what says nothing new.
+    /// Formats an event for the transcript. Returns `None` if the event adds nothing.
     pub(crate) fn describe(&self, event: &Event) -> Option<String> {
         Some(match event {
             Event::OnAir { term, .. } => format!("is on air in term {}", self.term(term)),

@@ -10,29 +10,29 @@ use lanradio_wire::{FrameIndex, PlanDigest, StationId};
 /// Gaps shorter than this do not end a stretch of progress.
 const STRETCH_GAP_US: u64 = 100_000;
 
-/// One process start's notes; times are true times.
+/// Observations of one process since it started. All times are true times.
 #[derive(Default)]
 pub(crate) struct Watch {
     /// The highest term that it followed or led in, by station.
     pub(crate) terms: BTreeMap<StationId, ShortTerm>,
-    /// The leader's own media: whose, the highest index, when, and since when without a long gap.
+    /// The media received from the leader itself.
     pub(crate) progress: Option<Progress>,
-    /// Media of a higher term than the followed one, from its leader itself: since when, how many, when last.
+    /// Media of a term above the followed one, sent by that term's leader: the term, first arrival, packet count and last arrival.
     pub(crate) ignored: Option<(ShortTerm, u64, u32, u64)>,
-    /// When it went on after standing still for long enough to be noticed.
+    /// When the host resumed after a suspension that was long enough to notice.
     pub(crate) resumed_at: Option<u64>,
-    /// When it last stood still, or its clock was set.
+    /// When the host was last suspended, or its clock was stepped.
     pub(crate) disturbed_at: Option<u64>,
-    /// Its newest questions: attempt and time.
+    /// Its latest pre-vote and vote requests: attempt and time.
     pub(crate) pre_vote: Option<(u32, u64)>,
     pub(crate) vote: Option<(u32, u64)>,
     /// Voters that must refuse its attempt: attempt and voter.
     pub(crate) must_refuse: Vec<(u32, usize)>,
-    /// Refusals of those that were delivered: attempt and time.
+    /// The refusals from those voters that were delivered: attempt and time.
     pub(crate) refused: Vec<(u32, u64)>,
-    /// The name of its plan after its last turn, and the state of its queue.
+    /// The digest of its plan after its last turn, and the state of its queue.
     pub(crate) plan: Option<(PlanDigest, u64, Stamp)>,
-    /// It goes on alone.
+    /// The host is playing solo.
     pub(crate) is_solo: bool,
     pub(crate) crashed_at: Option<u64>,
     pub(crate) stepped_down_at: Option<u64>,
@@ -49,7 +49,7 @@ pub(crate) struct Watch {
     pub(crate) told: Vec<HealthEvent>,
 }
 
-/// How the leader was heard.
+/// The latest stretch of frames received from a leader without a long gap.
 #[derive(Clone, Copy)]
 pub(crate) struct Progress {
     pub(crate) term: ShortTerm,
@@ -81,7 +81,7 @@ impl Watch {
         }
     }
 
-    /// Whether it has heard this leader without a break for so long, to this moment.
+    /// Whether the host has heard the leader of `term` without a break for the last `for_us`.
     pub(crate) fn has_heard(&self, term: ShortTerm, for_us: u64, now_us: u64) -> bool {
         self.progress.is_some_and(|known| {
             known.term == term

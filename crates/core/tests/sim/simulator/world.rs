@@ -23,7 +23,7 @@ use crate::simulator::scheduler::Scheduler;
 pub(crate) use crate::simulator::source::Feed;
 use crate::simulator::source::Streamed;
 
-/// How often the state of the whole is looked at.
+/// The interval of the global liveness checks.
 const LOOK_EVERY_US: u64 = 50_000;
 
 /// A datagram on its way.
@@ -54,39 +54,39 @@ pub(crate) enum What {
     Encode(Errand),
 }
 
-/// The world.
+/// All hosts, the network between them, and the event queue.
 pub(crate) struct World {
     pub(crate) now_us: u64,
     pub(crate) hosts: Vec<Host>,
     pub(crate) network: Network,
     pub(crate) scheduler: Scheduler,
-    /// That of all hosts, if the station has a passphrase.
+    /// The key that all hosts share, if the station has a passphrase.
     pub(crate) key: Option<Key>,
     pub(crate) adversary: Option<Adversary>,
     pub(crate) checks: Checks,
     pub(crate) violations: Vec<Violation>,
-    /// One line for each thing that somebody might want to know.
+    /// One line for each notable event.
     pub(crate) transcript: Vec<String>,
     pub(crate) counts: BTreeMap<&'static str, u64>,
-    /// Control messages by kind: how many, and their bytes. One to the group counts once.
+    /// The count and total bytes of control messages, by kind. A message to the group counts once.
     pub(crate) sent: BTreeMap<&'static str, (u64, u64)>,
     /// Which host a node is on, by the short id.
     pub(crate) names: BTreeMap<u32, usize>,
-    /// How long each track is, by the beginning of its id.
+    /// The length of each track, by the first four bytes of its id.
     pub(crate) tracks: BTreeMap<u32, u64>,
     /// Whether hosts drop the packets that they no longer need.
     pub(crate) is_tidy: bool,
     /// When a fault last struck, or ended.
     pub(crate) disturbed_at: u64,
-    /// That was a healed network.
+    /// Whether the last disturbance was the healing of the network.
     pub(crate) healed: bool,
-    /// So many nodes have to agree.
+    /// The number of nodes that must agree on a leader.
     pub(crate) quorum: u16,
     /// The station's buffer.
     pub(crate) buffer: std::time::Duration,
-    /// So many new leaders crash with their first frame.
+    /// The number of new leaders that are still to crash on sending their first frame.
     pub(crate) kill_new_leaders: u64,
-    /// How every node is broken.
+    /// A deliberate flaw planted in every node.
     #[cfg(debug_assertions)]
     pub(crate) flaw: Option<lanradio_core::station::node::Flaw>,
     pub(crate) cuts: Vec<(usize, usize)>,
@@ -110,9 +110,9 @@ pub(crate) struct World {
     number: u64,
     pub(crate) random: Random,
     pub(crate) deaf_until: BTreeMap<(usize, usize), u64>,
-    /// So often somebody has asked for something else.
+    /// The number of commands issued so far.
     pub(crate) commands: usize,
-    /// What came of that, by number.
+    /// The outcome of each command, by its number.
     pub(crate) outcomes: BTreeMap<u64, Outcome>,
 }
 
@@ -188,7 +188,7 @@ impl World {
         *self.counts.entry(what).or_default() += more;
     }
 
-    /// A machine that sends, and does not play.
+    /// Adds a machine that sends and does not play.
     pub(crate) fn add_sender(&mut self, feed: &Feed) -> usize {
         let host = self.add(true, true, false, feed);
         self.feed(host, feed);
@@ -206,7 +206,9 @@ impl World {
             ppm: self.random(401) as i64 - 200,
         };
         let mut config = config(number, 0, self.seed);
-        (config.sends, config.standby, config.quorum) = (sends, standby, self.quorum);
+        config.sends = sends;
+        config.standby = standby;
+        config.quorum = self.quorum;
         config.buffer = self.buffer;
         if self.starts_released {
             config.node = NodeId(config.seed);
@@ -223,10 +225,8 @@ impl World {
 
     /// Puts a process that has just been started on a host.
     pub(crate) fn install(&mut self, number: usize, mut host: Host) {
-        let (nonce, now) = (
-            host.engine.node().config().node.0,
-            host.clock.local(self.now_us),
-        );
+        let nonce = host.engine.node().config().node.0;
+        let now = host.clock.local(self.now_us);
         host.gate = self
             .key
             .clone()
@@ -278,8 +278,8 @@ impl World {
         self.run_until(self.now_us + us);
     }
 
-    /// Lets `us` pass and then looks at what can only be looked at after a run. An assertion of a node that fails is a
-    /// violation, too: the transcript tells how it came to that.
+    /// Runs for `us`, then collects the figures that are known only after a run. A failed assertion in a node is recorded as a violation,
+    /// so that the transcript shows what led to it.
     pub(crate) fn run_to_the_end(&mut self, us: u64) {
         let run = std::panic::AssertUnwindSafe(|| self.run_for(us));
         if let Err(panic) = std::panic::catch_unwind(run) {
@@ -324,7 +324,7 @@ impl World {
                 if self.now_us < paused_until {
                     self.wake_at(host, paused_until);
                 } else if self.hosts[host].up {
-                    // Only the newest wish counts.
+                    // Only the most recently requested timeout counts.
                     let local = self.hosts[host].clock.local(self.now_us);
                     if self.hosts[host]
                         .engine

@@ -11,7 +11,7 @@ use crate::scale::size;
 
 const DAY_S: u64 = 24 * 3_600;
 
-/// A site whose nodes have started one after the other, and have come to rest.
+/// A site whose nodes have started one after the other and then settled.
 fn settled(nodes: usize, is_resident: bool, reach: Reach) -> World {
     let mut world = World::new(1);
     for number in 0..nodes {
@@ -30,7 +30,8 @@ fn settled(nodes: usize, is_resident: bool, reach: Reach) -> World {
 fn idle_traffic(nodes: usize, reach: Reach) -> usize {
     const SECONDS: usize = 104;
     let mut world = settled(nodes, false, reach);
-    (world.network.sent_bytes, world.counts) = Default::default();
+    world.network.sent_bytes = 0;
+    world.counts.clear();
     world.run(SECONDS as u64 * SECOND);
     assert!((0..nodes).all(|host| world.site(host).neighbours().count() == nodes - 1));
     let bytes = world.network.sent_bytes / SECONDS;

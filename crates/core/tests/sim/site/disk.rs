@@ -71,7 +71,7 @@ impl Disk {
         true
     }
 
-    /// What a node would read from it now.
+    /// The document that a node would read from the disk now.
     pub(super) fn document(&self) -> Document {
         Contents::parse(&self.file).document
     }

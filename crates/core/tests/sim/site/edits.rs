@@ -34,7 +34,8 @@ fn edits_on_both_sides_of_a_partition_all_survive() {
     world.edit(3, Edit::Set("yard".into(), &DELAY, Value::Number(9)));
     world.edit(3, Edit::SiteName(Some("school".into())));
     heal(&mut world);
-    let (settings, percent, is_muted) = (world.settings(2), 30, true);
+    let settings = world.settings(2);
+    let (percent, is_muted) = (30, true);
     assert_eq!(settings.speaker.volume, Volume { percent, is_muted });
     assert_eq!(settings.tuning, Tuning::Station("jazz".into()));
     assert_eq!(settings.speaker.delay_us, 9);
@@ -175,11 +176,15 @@ fn edit_is_applied_and_reported_as_not_stored_while_the_disk_fails_or_hangs() {
 fn room_is_moved_within_a_second_with_loss_and_without_multicast() {
     for reach in [Reach::Multicast, Reach::Broadcast, Reach::Unicast] {
         let mut world = World::of(&["bar", "hall", "yard"]);
-        world.hosts.iter_mut().for_each(|host| host.reach = reach);
+        for host in &mut world.hosts {
+            host.reach = reach;
+        }
         world.reboot(&[0, 1, 2]);
-        (world.network.loss_permille, world.network.max_delay_us) = (100, 10 * MS);
+        world.network.loss_permille = 100;
+        world.network.max_delay_us = 10 * MS;
         for number in 0..50 {
-            let (began_us, station) = (world.now_us, format!("station {number}"));
+            let began_us = world.now_us;
+            let station = format!("station {number}");
             let edit = Edit::Tune("yard".into(), Some(station.clone()));
             assert_eq!(world.edit(number % 2, edit), CONFIRMED);
             assert_eq!(world.settings(2).tuning, Tuning::Station(station));
@@ -191,7 +196,9 @@ fn room_is_moved_within_a_second_with_loss_and_without_multicast() {
 #[test]
 fn message_to_all_reaches_nodes_that_have_only_just_been_found_by_unicast() {
     let mut world = World::of(&["bar", "hall", "yard"]);
-    (world.hosts.iter_mut()).for_each(|host| host.reach = Reach::Unicast);
+    for host in &mut world.hosts {
+        host.reach = Reach::Unicast;
+    }
     world.reboot(&[0, 1, 2]);
     (world.submit(0, Edit::Set("bar".into(), &DELAY, Value::Number(9)))).unwrap();
     world.run(world.network.max_delay_us);
@@ -207,7 +214,9 @@ fn backup_restores_a_site_whose_boxes_were_all_reset() {
     let before = [0, 1].map(|host| world.settings(host).clone());
     let import = Edit::Import(backup(world.site(0).document()));
     world.reboot(&[]);
-    (world.hosts.iter_mut()).for_each(|host| host.disk = Disk::default());
+    for host in &mut world.hosts {
+        host.disk = Disk::default();
+    }
     world.reboot(&[0, 1]);
     assert_eq!(world.edit(1, import), CONFIRMED);
     assert_eq!([0, 1].map(|host| world.settings(host).clone()), before);

@@ -24,14 +24,15 @@ fn fill(world: &mut World, host: usize, table: &str) {
 
 /// A stranger sends one field of the speaker of host 0.
 fn forge(world: &mut World, column: &str, counter: u64, value: Value) {
-    let (author, value) = (NodeId(u64::MAX), Some(value));
-    let (key, stamp) = (
-        Key::new("speakers", &world.id(0), column),
-        Stamp { counter, author },
-    );
+    let author = NodeId(u64::MAX);
+    let value = Some(value);
+    let key = Key::new("speakers", &world.id(0), column);
+    let stamp = Stamp { counter, author };
     let body = Body::Fields(vec![(key, Field { stamp, value })]);
     let from = ([10, 0, 9, 9], 9).into();
-    (world.input(0, |site, now| site.handle_message(from, author, body, now))).unwrap();
+    world
+        .input(0, |site, now| site.handle_message(from, author, body, now))
+        .unwrap();
     world.wait(10 * SECOND, World::has_converged);
 }
 
@@ -78,7 +79,8 @@ fn two_full_sides_converge_at_the_limit_and_keep_their_rooms() {
 #[test]
 fn years_of_guests_do_not_fill_the_document() {
     let mut world = World::of(&["bar"]);
-    let (guest, mut counts) = (world.add("guest", false), Vec::new());
+    let guest = world.add("guest", false);
+    let mut counts = Vec::new();
     for _ in 0..size(300, 3_650) {
         world.hosts[guest].speaker.id = SpeakerId(world.random.bits());
         world.start(guest);

@@ -1,4 +1,4 @@
-//! Which edits survive a long separation, a wrong clock, or the arrival of a box from another site.
+//! Tests of which edits survive a long separation, a wrong clock, or the arrival of a box from another site.
 
 use lanradio_core::site::room_settings::DELAY;
 use lanradio_core::site::{Edit, Replacement};
@@ -10,15 +10,17 @@ use super::world::{MS, SECOND, World};
 const HOUR: u64 = 3_600 * SECOND;
 const HEALS_WITHIN_US: u64 = 15 * SECOND;
 
-/// A site of three rooms with right clocks.
+/// A site of three rooms with correct clocks.
 fn building() -> World {
     let mut world = World::of(&["bar", "hall", "yard"]);
-    (world.hosts.iter_mut()).for_each(|host| host.clock_error_us = Some(0));
+    for host in &mut world.hosts {
+        host.clock_error_us = Some(0);
+    }
     world.run(10 * SECOND);
     world
 }
 
-/// Starts a new box with a right clock, which reaches only the others that are apart.
+/// Starts a new box with a correct clock, on the far side of the partition.
 fn box_on_a_desk(world: &mut World, name: &str) -> usize {
     let host = world.add(name, true);
     world.hosts[host].clock_error_us = Some(0);
@@ -45,7 +47,7 @@ fn delay(us: i64) -> Edit {
     Edit::Set("hall".into(), &DELAY, Value::Number(us))
 }
 
-/// What a node has reported of merges: each column, with its values before and after.
+/// The replacements that a node has reported after merges: each column, with its values before and after.
 fn reported(world: &World, host: usize) -> Vec<(&str, Option<Value>, Option<Value>)> {
     let replaced = world.hosts[host].process.as_ref().unwrap().replaced.iter();
     let reports = replaced
@@ -54,12 +56,14 @@ fn reported(world: &World, host: usize) -> Vec<(&str, Option<Value>, Option<Valu
 }
 
 #[test]
-fn one_later_edit_beats_many_earlier_ones_on_either_side_and_the_loser_says_so() {
+fn one_later_edit_beats_many_earlier_ones_on_either_side_and_the_loser_reports_it() {
     for (busy, quiet) in [(0, 2), (2, 0)] {
         let mut world = building();
         world.network.apart.insert(2);
         world.run(20 * SECOND);
-        (1..=20).for_each(|us| _ = world.edit(busy, delay(us)));
+        for us in 1..=20 {
+            let _ = world.edit(busy, delay(us));
+        }
         restart(&mut world, busy);
         world.run(3 * HOUR);
         restart(&mut world, quiet);
@@ -91,7 +95,7 @@ fn edit_beats_one_that_its_author_knew_whatever_the_clocks_show() {
 }
 
 #[test]
-fn edit_is_no_merge_although_its_authors_beacon_overtakes_it() {
+fn edit_overtaken_by_its_authors_beacon_is_not_reported_as_a_merge() {
     let mut world = building();
     world.network.max_delay_us = 20 * MS;
     for us in 1..=30 {
@@ -113,7 +117,9 @@ fn time_that_was_once_wrong_does_not_decide_later_conflicts() {
         world.hosts[0].clock_error_us = Some(0);
         world.network.apart.insert(2);
         world.run(20 * SECOND);
-        (2..=20).for_each(|us| _ = world.edit(busy, delay(us)));
+        for us in 2..=20 {
+            let _ = world.edit(busy, delay(us));
+        }
         world.run(HOUR);
         world.edit(quiet, delay(99));
         heal(&mut world);
@@ -125,7 +131,9 @@ fn time_that_was_once_wrong_does_not_decide_later_conflicts() {
 fn edit_that_waits_for_a_dead_speaker_does_not_undo_a_later_one() {
     for clock_error_us in [Some(0), None] {
         let mut world = building();
-        (world.hosts.iter_mut()).for_each(|host| host.clock_error_us = clock_error_us);
+        for host in &mut world.hosts {
+            host.clock_error_us = clock_error_us;
+        }
         world.cut_power(2);
         world
             .submit(0, Edit::Volumes(None, VolumeChange::To(50)))
@@ -178,7 +186,7 @@ fn new_box_reports_the_settings_that_it_gives_up_and_the_site_reports_nothing() 
 }
 
 #[test]
-fn box_that_has_met_the_site_changes_its_settings_from_afar_and_the_site_says_so() {
+fn box_that_has_joined_can_edit_site_settings_while_apart_and_the_merge_is_reported() {
     let mut world = building();
     let new = box_on_a_desk(&mut world, "gym");
     heal(&mut world);

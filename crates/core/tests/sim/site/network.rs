@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use lanradio_core::station::random::Random;
 
-/// IPv4 and UDP.
+/// The size of the IPv4 and UDP headers.
 const HEADER_BYTES: usize = 28;
 
-/// What happens to a host's datagrams to the group, and to those for it.
+/// Which kinds of group traffic a host can send and receive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Reach {
     /// Multicast and broadcast both work, so everything arrives twice.
@@ -19,7 +19,7 @@ pub(super) enum Reach {
 }
 
 impl Reach {
-    /// How often a datagram to the group arrives.
+    /// How many copies of a datagram to the group arrive.
     pub(super) fn copies(self) -> usize {
         match self {
             Reach::Multicast => 2,
@@ -36,7 +36,7 @@ pub(super) struct Network {
     pub(super) max_delay_us: u64,
     /// These hosts reach only each other.
     pub(super) apart: BTreeSet<usize>,
-    /// All that was sent, with headers.
+    /// The total bytes sent, including headers.
     pub(super) sent_bytes: usize,
 }
 

@@ -156,7 +156,8 @@ fn removed_room_does_not_return_from_an_old_disk_but_does_when_it_runs() {
 #[test]
 fn visitor_leaves_no_trace_and_starts_afresh() {
     let mut world = World::of(&["bar"]);
-    let (guest, digest) = (world.add("guest", false), world.site(0).document().digest());
+    let guest = world.add("guest", false);
+    let digest = world.site(0).document().digest();
     world.start(guest);
     world.run(SECOND);
     assert_eq!(rooms(&world, 0).len(), 2);
@@ -248,7 +249,7 @@ fn two_identical_listeners_on_one_computer_are_two_rooms() {
 }
 
 #[test]
-fn flags_beat_the_site_and_the_site_counts_again_without_them() {
+fn flags_override_site_settings_which_apply_again_without_them() {
     let mut world = World::of(&["", "hall"]);
     let id = world.id(0);
     let edits = [
@@ -260,9 +261,11 @@ fn flags_beat_the_site_and_the_site_counts_again_without_them() {
     for edit in edits.iter().cloned().chain([volume(&id, 90)]) {
         world.edit(1, edit);
     }
-    let (plain, by_site) = (world.hosts[0].flags.clone(), world.settings(0).clone());
+    let plain = world.hosts[0].flags.clone();
+    let by_site = world.settings(0).clone();
     let flags = &mut world.hosts[0].flags;
-    (flags.name, flags.station) = (Some("yard".into()), Some("rock".into()));
+    flags.name = Some("yard".into());
+    flags.station = Some("rock".into());
     flags.room = RoomValues::default()
         .with(&DELAY, Value::Number(7))
         .with(&CHANNEL, Value::Text("mono".into()));
@@ -293,7 +296,8 @@ fn starting_volume_beats_old_edits_but_not_one_in_the_first_second() {
     world.run(SECOND);
     world.edit(1, volume("bar", 90));
     let speaker = &mut world.hosts[0].speaker;
-    (speaker.volume.percent, speaker.is_volume_fixed) = (30, true);
+    speaker.volume.percent = 30;
+    speaker.is_volume_fixed = true;
     world.reboot(&[0, 1]);
     let had = &world.hosts[0].process.as_ref().unwrap().settings;
     assert!(had.iter().all(|had| had.speaker.volume.percent == 30));

@@ -107,11 +107,14 @@ fn wrong_edits_are_refused_with_their_reason() {
 fn simultaneous_edits_with_loss_never_show_a_mixture_and_converge() {
     for seed in 0..size(10, 500) {
         let mut world = World::of(&["bar", "hall", "yard"]);
-        (0..seed).for_each(|_| _ = world.random.bits());
+        for _ in 0..seed {
+            let _ = world.random.bits();
+        }
         let mut lists = vec![list(0, 100)];
         edit(&mut world, 0, save("mix", list(0, 100)));
         world.run(SECOND);
-        (world.network.loss_permille, world.network.max_delay_us) = (300, 20 * MS);
+        world.network.loss_permille = 300;
+        world.network.max_delay_us = 20 * MS;
         for author in 1..12 {
             let (host, length) = (world.pick(&[0, 1, 2]), world.pick(&[0, 3, 70, 400]));
             lists.push(list(author, length));
@@ -150,10 +153,11 @@ fn old_list_holds_if_the_author_dies_before_all_of_the_new_one_has_arrived() {
     );
     world.cut_power(0);
     let from = ([10, 0, 0, 0], 9).into();
-    (world.input(1, |site, now| {
-        site.handle_message(from, NodeId(9), body, now)
-    }))
-    .unwrap();
+    world
+        .input(1, |site, now| {
+            site.handle_message(from, NodeId(9), body, now)
+        })
+        .unwrap();
     assert_eq!(songs(&world, 1, "mix"), Some(list(1, 100)));
     world.start(0);
     world.run(SECOND);
@@ -209,10 +213,13 @@ fn full_site_refuses_more_songs_keeps_room_for_its_rooms_and_can_be_restored() {
     world.edit(0, Edit::WishLimit(7));
     assert!(world.site(0).document().fields().count() < FULL_AT / 2);
 
-    let (before, values) = (world.site(0).saved(), backup(world.site(0).document()));
+    let before = world.site(0).saved();
+    let values = backup(world.site(0).document());
     assert_eq!(before.radio("fm").unwrap().address, address);
     world.reboot(&[]);
-    (world.hosts.iter_mut()).for_each(|host| host.disk = Disk::default());
+    for host in &mut world.hosts {
+        host.disk = Disk::default();
+    }
     world.reboot(&[0, 1]);
     assert_eq!(
         world.site(0).guests(),

@@ -130,7 +130,11 @@ impl Run {
             _ if world.hosts[host].process.is_none() => world.start(host),
             0 | 1 => world.cut_power(host),
             2 => world.stop(host),
-            3 if other == 0 => all.into_iter().for_each(|host| world.cut_power(host)),
+            3 if other == 0 => {
+                for host in all {
+                    world.cut_power(host);
+                }
+            }
             4 => {
                 world.count("partitions");
                 world.network.apart = BTreeSet::from([host, other]);
@@ -145,7 +149,8 @@ impl Run {
     }
 
     fn edit(&mut self, editor: usize, target: usize) {
-        let (world, number) = (&mut self.world, self.edits.len() as u16 + 1);
+        let world = &mut self.world;
+        let number = self.edits.len() as u16 + 1;
         let setting = match world.random.within(0..=2) {
             0 => Setting::Volume(number),
             1 => Setting::Delay(number.into()),
@@ -159,14 +164,15 @@ impl Run {
         let Some(seen) = world.seen(editor, target) else {
             return;
         };
-        let (before, process) = (
-            world.site(editor).document().clone(),
-            world.site(editor).process(),
-        );
+        let before = world.site(editor).document().clone();
+        let process = world.site(editor).process();
         let ticket = world
             .submit(editor, setting.edit(world.id(target)))
             .unwrap();
-        let fields = (world.site(editor).document().fields())
+        let fields = world
+            .site(editor)
+            .document()
+            .fields()
             .filter(|(key, field)| before.field(key) != Some(field))
             .map(|(key, field)| (key.clone(), field.clone()));
         let open = Open {
@@ -209,7 +215,7 @@ impl Run {
         Ok(())
     }
 
-    /// The faults end, in half of the runs with a power cut from which some hosts never return.
+    /// Ends the faults. Half of the runs also get a power cut, from which some hosts never return.
     fn recover(&mut self, flaw: Option<Flaw>) {
         let world = &mut self.world;
         let is_cut = world.pick(&[false, true]) || flaw == Some(Flaw::Amnesia);
@@ -243,7 +249,10 @@ impl Run {
             }
             for other in 0..world.hosts.len() {
                 let seen = world.seen(viewer, other).filter(Member::is_online);
-                let truth = (world.hosts[other].process.as_ref()).map(|_| world.settings(other));
+                let truth = world.hosts[other]
+                    .process
+                    .as_ref()
+                    .map(|_| world.settings(other));
                 if seen.map(|seen| seen.speaker) != truth.map(|truth| truth.speaker) {
                     return Err(("D3", format!("host {viewer} is wrong about host {other}")));
                 }
@@ -252,13 +261,14 @@ impl Run {
         let work = |world: &World| ["writes", "summaries"].map(|w| world.counts.get(w).copied());
         let before = work(world);
         world.run(10 * SECOND);
-        match work(world) == before {
-            true => Ok(()),
-            false => Err(("D4", "the site does not come to rest".into())),
+        if work(world) == before {
+            Ok(())
+        } else {
+            Err(("D4", "the site does not come to rest".into()))
         }
     }
 
-    /// D5: a stored edit holds, or a rival edit of the same setting does, if a host that had it on its disk is running.
+    /// D5: a stored edit, or a rival edit of the same setting, survives if a host that had it on its disk is running.
     fn check_survival(&mut self) -> Verdict {
         let running = self.world.running();
         for (open, holders) in &self.stored {
@@ -274,7 +284,9 @@ impl Run {
             if !(self.world.hosts[target].is_resident && running.contains(&target)) {
                 continue;
             }
-            let rivals = (self.edits.iter())
+            let rivals = self
+                .edits
+                .iter()
                 .filter(|(host, setting)| *host == target && setting.is_like(&open.setting));
             let position = |is_it: &dyn Fn(&Setting) -> bool| {
                 rivals.clone().position(|(_, setting)| is_it(setting))
@@ -292,7 +304,9 @@ impl Run {
 impl Open {
     /// Whether `document` has these fields or later versions of them.
     fn is_in(&self, document: &Document) -> bool {
-        (self.fields.iter()).all(|(key, field)| document.field(key) >= Some(field))
+        self.fields
+            .iter()
+            .all(|(key, field)| document.field(key) >= Some(field))
     }
 }
 
@@ -306,7 +320,8 @@ fn nodes_converge_and_keep_confirmed_edits_whatever_fails() {
     let first = chosen_seed().or(number_in("LANRADIO_FIRST_SEED"));
     let count = chosen_seed().map(|_| 1).or(number_in("LANRADIO_SEEDS"));
     let (first, count) = (first.unwrap_or(0), count.unwrap_or(size(60, 20_000)));
-    let (mut counts, mut failures) = (BTreeMap::<_, u64>::new(), Vec::new());
+    let mut counts = BTreeMap::<_, u64>::new();
+    let mut failures = Vec::new();
     for seed in first..first + count {
         let (verdict, world) = std::panic::catch_unwind(|| run(seed, None))
             .unwrap_or_else(|_| panic!("LANRADIO_SEED={seed} repeats this"));

@@ -32,7 +32,7 @@ pub(super) struct Host {
     pub(super) speaker: SpeakerConfig,
     pub(super) reach: Reach,
     pub(super) disk: Disk,
-    /// How far its clock is ahead; `None` if that cannot be trusted.
+    /// How far its clock is ahead, or `None` if the clock cannot be trusted.
     pub(super) clock_error_us: Option<u64>,
     pub(super) process: Option<Process>,
 }
@@ -42,12 +42,12 @@ pub(super) struct Process {
     pub(super) site: Site,
     /// All settings that it has given its speaker, in order.
     pub(super) settings: Vec<Settings>,
-    /// What it has reported of merges.
+    /// The replacements that it has reported after merges.
     pub(super) replaced: Vec<Replacement>,
     addr: SocketAddr,
     /// Its clock starts at zero with the process.
     started_us: u64,
-    /// The program wakes once a second anyway.
+    /// The next periodic tick. The program wakes once a second even without a deadline.
     tick_us: u64,
     wake_us: u64,
 }
@@ -65,9 +65,9 @@ pub(super) struct World {
     pub(super) random: Random,
     /// The confirmations, by ticket.
     pub(super) done: BTreeMap<u64, Confirmation>,
-    /// How often things have happened.
+    /// Event counters, by name.
     pub(super) counts: BTreeMap<&'static str, u64>,
-    /// Each is for one process of one host.
+    /// Pending events, each addressed to one process of one host.
     events: BTreeMap<(u64, u64), (usize, NodeId, Event)>,
     serial: u64,
     site: SiteId,
@@ -125,7 +125,8 @@ impl World {
     }
 
     pub(super) fn start(&mut self, number: usize) {
-        let (host, port) = (&mut self.hosts[number], self.random.bits() as u16);
+        let host = &mut self.hosts[number];
+        let port = self.random.bits() as u16;
         assert!(host.process.is_none());
         let config = Config {
             version: "0.1.3+0123abcd",
@@ -167,10 +168,14 @@ impl World {
         self.cut_power(host);
     }
 
-    /// Cuts the power of all, and starts only `hosts` again.
+    /// Cuts the power of all hosts, and starts only `hosts` again.
     pub(super) fn reboot(&mut self, hosts: &[usize]) {
-        (0..self.hosts.len()).for_each(|host| self.cut_power(host));
-        hosts.iter().for_each(|host| self.start(*host));
+        for host in 0..self.hosts.len() {
+            self.cut_power(host);
+        }
+        for host in hosts {
+            self.start(*host);
+        }
         self.run(2 * SECOND);
     }
 
@@ -216,9 +221,13 @@ impl World {
         self.now_us - began_us
     }
 
-    /// Handles the next event. Returns false, and advances the time, if there is none until then.
+    /// Handles the next event. If none is due by `until_us`, advances the time to that point and returns false.
     pub(super) fn step(&mut self, until_us: u64) -> bool {
-        let Some(next) = (self.events.first_entry()).filter(|next| next.key().0 <= until_us) else {
+        let Some(next) = self
+            .events
+            .first_entry()
+            .filter(|next| next.key().0 <= until_us)
+        else {
             self.now_us = until_us;
             return false;
         };
@@ -252,10 +261,13 @@ impl World {
         process.settings.last().unwrap()
     }
 
-    /// The id of that speaker, as people type it.
+    /// The id of the speaker of `host`, as a user would type it.
     pub(super) fn id(&self, host: usize) -> String {
         let host = &self.hosts[host];
-        let own = (host.process.as_ref()).and_then(|process| process.site.presence().speaker);
+        let own = host
+            .process
+            .as_ref()
+            .and_then(|process| process.site.presence().speaker);
         let id = own.map(|speaker| speaker.id).or(host.disk.id);
         id.unwrap_or(host.speaker.id).to_string()
     }
@@ -276,7 +288,9 @@ impl World {
     /// Whether all running nodes have the same document.
     pub(super) fn has_converged(&self) -> bool {
         let digest = |host: usize| self.site(host).document().digest();
-        (self.running().windows(2)).all(|pair| digest(pair[0]) == digest(pair[1]))
+        self.running()
+            .windows(2)
+            .all(|pair| digest(pair[0]) == digest(pair[1]))
     }
 
     pub(super) fn count(&mut self, what: &'static str) {
@@ -292,7 +306,9 @@ impl World {
         let process = self.hosts[host].process.as_mut().unwrap();
         let now = Instant::from_micros(self.now_us - process.started_us);
         let time_us = error_us.map(|error_us| BEGINS_US + self.now_us + error_us);
-        (process.site).set_time(time_us.map(|time_us| ClockMap::new(now, time_us as f64, 0.0)));
+        process
+            .site
+            .set_time(time_us.map(|time_us| ClockMap::new(now, time_us as f64, 0.0)));
         input(&mut process.site, now)
     }
 
@@ -371,7 +387,7 @@ impl World {
         });
     }
 
-    /// Ends a job that has hung, or reports that it still does.
+    /// Ends a job that has hung, or reports to the node that it is still hanging.
     fn watch_disk(&mut self, host: usize) {
         let began_us = |world: &World| Some(world.hosts[host].disk.job.as_ref()?.1);
         if began_us(self).is_some_and(|at| self.now_us >= at + SECOND) {
@@ -395,14 +411,19 @@ impl World {
     fn send_to_group(&mut self, from: usize, body: Body, searches: bool) {
         let datagram = self.datagram(from, body);
         // A node cannot know what arrives, so it always sends by multicast and by broadcast.
-        (0..2).for_each(|_| self.network.count(&datagram));
+        for _ in 0..2 {
+            self.network.count(&datagram);
+        }
         for to in (0..self.hosts.len()).filter(|to| *to != from) {
             let reaches = [from, to].map(|host| self.hosts[host].reach);
             let mut copies = reaches[0].copies().min(reaches[1].copies());
             let ip = std::net::IpAddr::from([10, 0, 0, to as u8]);
             if searches
                 && reaches[0] == Reach::Unicast
-                && (self.site(from).neighbours()).all(|node| node.addr.ip() != ip)
+                && self
+                    .site(from)
+                    .neighbours()
+                    .all(|node| node.addr.ip() != ip)
             {
                 self.network.count(&datagram);
                 copies += 1;
