@@ -15,7 +15,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut blocks: Vec<[f32; FRAME_VALUES]> = (0..FRAMES).map(block).collect();
     let mut packets = vec![vec![0; MAX_PACKET_BYTES]; FRAMES];
     let mut encoder = Encoder::new(EncoderConfig::default())?;
-    let (mut decoder, mut resampler) = (Decoder::new()?, DeviceRate::new(48_000)?);
+    let mut decoder = Decoder::new()?;
+    let mut resampler = DeviceRate::new(48_000)?;
 
     println!("encode");
     for (block, packet) in blocks.iter().zip(&mut packets) {

@@ -246,13 +246,13 @@ mod tests {
     #[test]
     fn configurations_have_names() {
         let table: &[(&[u8], Option<&str>)] = &[
-            // AAC-LC at 44.1 kHz: stereo, mono, and with the announcement that nothing follows.
+            // AAC-LC at 44.1 kHz: stereo, mono, and with an extension that signals the absence of SBR.
             (&[0x12, 0x10], None),
             (&[0x12, 0x08], None),
             (&[0x12, 0x10, 0x56, 0xE5, 0x00], None),
             (&[0x12, 0x30], Some("AAC with 6 channels")),
             (&[0x12, 0x38], Some("AAC with 8 channels")),
-            // 24 to 48 kHz, openly and hidden; with parametric stereo.
+            // SBR from 24 to 48 kHz, signalled hierarchically and in a backward-compatible extension; then with parametric stereo.
             (&[0x2B, 0x11, 0x88, 0x00], Some("HE-AAC")),
             (&[0x13, 0x10, 0x56, 0xE5, 0x98], Some("HE-AAC")),
             (&[0xEB, 0x09, 0x88, 0x00], Some("HE-AAC v2")),
@@ -282,7 +282,7 @@ mod tests {
         assert_eq!(unsupported(&params).as_deref(), Some("AAC with 6 channels"));
     }
 
-    /// Frames with dice in them, and a fill element of `kind` and `count` bytes at the end of each.
+    /// Frames of random bits, each ending in a fill element of `kind` and `count` bytes.
     fn frames(kind: u32, count: usize) -> impl Iterator<Item = Vec<u8>> {
         let mut seed = 9u32;
         (0..20).map(move |_| {
@@ -301,7 +301,9 @@ mod tests {
             }
             put(kind, 4);
             put(5, 4);
-            (1..count).for_each(|i| put(i as u32, 8));
+            for i in 1..count {
+                put(i as u32, 8);
+            }
             put(0b111, 3);
             let payload = bits.chunks(8).map(|bits| {
                 let byte = bits.iter().fold(0, |byte, bit| byte << 1 | u8::from(*bit));
@@ -311,7 +313,7 @@ mod tests {
         })
     }
 
-    /// How many frames were looked at, and the verdict.
+    /// The number of frames examined, and whether they were judged to be HE-AAC.
     fn judged(frames: impl Iterator<Item = Vec<u8>>) -> (usize, bool) {
         let mut first = FirstFrames::default();
         for frame in frames {
@@ -323,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn sketch_of_the_treble_is_seen_in_the_frames() {
+    fn sbr_data_is_detected_in_the_frames() {
         for count in [1, 14, 15, 40, 269] {
             for kind in [0xD, 0xE] {
                 let he_aac = || frames(kind, count);
@@ -338,9 +340,9 @@ mod tests {
         assert_eq!(judged(std::iter::repeat_n(vec![0xFF; 99], 20)), (5, false));
     }
 
-    /// A track that begins with silence begins with one and the same frame, over and over.
+    /// Leading silence repeats one frame many times, so a false match in that frame would decide the verdict.
     #[test]
-    fn silence_is_no_sketch() {
+    fn silence_is_not_mistaken_for_sbr() {
         let silences: [&[u8]; 5] = [
             &[0x21, 0x10, 0x04, 0x60, 0x8C, 0x1C],
             &[0x21, 0x00, 0x49, 0x90, 0x02, 0x19, 0x00, 0x23, 0x80],

@@ -154,10 +154,10 @@ mod tests {
 
     use super::*;
 
-    /// Plucked chords that change all the time, with some noise, `late` samples behind: two windows of them.
+    /// Two windows of constantly changing plucked chords with some noise, delayed by `late` samples.
     fn music(late: f64, noise: f64, seed: u32) -> Vec<f32> {
         let mut state = seed;
-        let mut dice = move || {
+        let mut random = move || {
             state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
             f64::from(state >> 8) / f64::from(1 << 23) - 1.0
         };
@@ -172,7 +172,7 @@ mod tests {
             0.1 * voices.iter().sum::<f64>() * (-since * 12.0).exp()
         };
         (0..2 * WINDOW + 2 * REACH + 1)
-            .map(|k| (value(k) + noise * dice()) as f32)
+            .map(|k| (value(k) + noise * random()) as f32)
             .collect()
     }
 
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn quieter_side_in_a_noisy_room_is_measured_and_says_how_alike_it_is() {
+    fn quiet_noisy_side_is_measured_and_its_likeness_reported() {
         let quiet: Vec<f32> = music(100.0, 0.003, 5).iter().map(|x| 0.2 * x).collect();
         let [first, _] = Apart::of(&music(0.0, 0.003, 9), &quiet)[..] else {
             panic!("two windows")
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_a_held_tone_and_another_sound_say_nothing() {
+    fn silence_steady_tone_and_unrelated_sound_give_no_measurement() {
         let tone: Vec<f32> = (0..2 * WINDOW + 2 * REACH + 1)
             .map(|k| (TAU * 440.0 * k as f64 / f64::from(SAMPLE_RATE)).sin() as f32)
             .collect();
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn summary_counts_what_could_be_said() {
+    fn summary_ignores_windows_without_a_measurement() {
         let apart = |behind_us| {
             Some(Apart {
                 behind_us,

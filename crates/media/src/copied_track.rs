@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn holes_end_what_is_held() {
+    fn held_run_ends_at_a_hole() {
         let mut copy = CopiedTrack::new(TrackId([1; 16]));
         for k in (0..200).filter(|k| ![3, 50, 149].contains(k)) {
             copy.insert(k, &bytes(k)).unwrap();
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_that_goes_on_after_the_end_is_hashed_up_to_the_end() {
+    fn copy_with_frames_past_the_end_is_hashed_up_to_the_end() {
         let mut track = Track::new(TrackId([1; 16]));
         let mut copy = CopiedTrack::new(TrackId([1; 16]));
         for k in 0..100 {

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copied_cover_is_there_when_its_last_packet_has_come() {
+    fn copied_artwork_is_complete_after_its_last_packet() {
         for bytes in [
             3,
             MAX_PAYLOAD_BYTES,
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_room_is_not_begun() {
+    fn artwork_that_does_not_fit_is_refused() {
         let mut covers = Covers::new(SHARE * 100_000);
         let large = Cover::of(&[7; 60_000]).expect("a cover");
         let first = covers

@@ -371,15 +371,17 @@ mod tests {
 
     const PACKET: [u8; 300] = [7; 300];
     const ID: [TrackId; 3] = [TrackId([1; 16]), TrackId([2; 16]), TrackId([3; 16])];
-    /// What ten blocks of packets take at the least.
+    /// The minimum size of ten blocks of packets.
     const BUDGET: u64 = (10 * BLOCK_PACKETS * PACKET.len()) as u64;
 
     #[test]
-    fn nothing_is_dropped_that_was_not_named_and_no_more_than_is_needed() {
+    fn only_listed_tracks_are_dropped_and_no_more_than_needed() {
         let mut tracks = Library::new(BUDGET);
         for id in ID {
             tracks.begin(id);
-            (0..200).for_each(|_| _ = tracks.push_to(id, &PACKET));
+            for _ in 0..200 {
+                let _ = tracks.push_to(id, &PACKET);
+            }
             tracks.finish_track(id);
         }
         let copy = TrackId([9; 16]);

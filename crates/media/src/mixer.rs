@@ -191,7 +191,8 @@ mod tests {
 
     /// Mixes 1 s of a voice from 0.5 s on into 4 s of music, with the timeline's ramps.
     fn announced(music_db: f64, voice: &[f32]) -> Vec<f32> {
-        let (tracks, mut library) = ([TrackId([1; 16]), TrackId([2; 16])], Library::new(1 << 20));
+        let tracks = [TrackId([1; 16]), TrackId([2; 16])];
+        let mut library = Library::new(1 << 20);
         for (track, sound) in tracks.into_iter().zip([&tone(4.0, music_db)[..], voice]) {
             for (packet, k) in encoded(sound).iter().zip(0..) {
                 library.keep(track, k, packet);
@@ -212,7 +213,7 @@ mod tests {
 
     #[test]
     fn loud_music_is_ducked_further_until_the_voice_stands_out() {
-        // The music's level, the voice's, and the music's under the voice.
+        // The levels of the music, of the voice, and of the ducked music.
         for (music_db, voice_db, expected) in [
             (-18.0, -18.0, -33.0),
             (-2.0, -18.0, -31.0),
@@ -241,15 +242,14 @@ mod tests {
     }
 
     #[test]
-    fn music_does_not_move_where_mixing_begins_changes_hands_or_ends() {
-        let (track, mut library) = (TrackId([1; 16]), Library::new(1 << 20));
+    fn music_stays_aligned_when_mixing_starts_is_taken_over_or_ends() {
+        let track = TrackId([1; 16]);
+        let mut library = Library::new(1 << 20);
         let tone: Vec<f32> = (0..60 * FRAME_VALUES)
             .map(|n| 0.4 * ((n / 2) as f32 * 0.13).sin())
             .collect();
-        let (mut encoder, mut packet) = (
-            Encoder::new(EncoderConfig::default()).unwrap(),
-            [0; MAX_PACKET_BYTES],
-        );
+        let mut encoder = Encoder::new(EncoderConfig::default()).unwrap();
+        let mut packet = [0; MAX_PACKET_BYTES];
         for (frame, k) in tone.chunks(FRAME_VALUES).zip(0..) {
             let length = encoder.encode(frame, &mut packet).unwrap();
             library.keep(track, k, &packet[..length]);
@@ -259,8 +259,8 @@ mod tests {
             gain: [1.0; 2],
             voice: None,
         };
-        let (mut leader, mut heir, mut decoder) =
-            (Mixer::default(), Mixer::default(), Decoder::new().unwrap());
+        let (mut leader, mut heir) = (Mixer::default(), Mixer::default());
+        let mut decoder = Decoder::new().unwrap();
         for k in 0..60 {
             let packet = match k {
                 20..30 => leader.mix(FrameIndex(k), &recipe, None, &library).unwrap(),

@@ -187,7 +187,9 @@ mod tests {
         assert_eq!(read(stream), (vec![250; 50], 48_000));
 
         let mut file = OggOpus::new("", "", 50);
-        (0..50).for_each(|_| file.push(&SILENCE));
+        for _ in 0..50 {
+            file.push(&SILENCE);
+        }
         assert_eq!(read(file.take()), (vec![3; 50], 48_000));
     }
 }

@@ -228,8 +228,8 @@ mod tests {
         move |t| 0.5 * (std::f64::consts::TAU * hertz * t).sin()
     }
 
-    /// In dB, against the ideal sine at the same time. rubato's table of filters is centred one of its places between
-    /// two input samples off (0.2 µs); any other shift would be seen.
+    /// The signal-to-noise ratio in dB against the ideal sine. The centre of rubato's filter table is off by one phase step (0.2 µs), which
+    /// is allowed for here. Any other shift counts as noise.
     fn snr(out: &[f32], rate: u32, wave: impl Fn(f64) -> f64) -> f64 {
         let phases = phases(rate).unwrap_or(*PHASES.start());
         let shift = 1.0 / phases as f64 / f64::from(rate);

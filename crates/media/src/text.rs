@@ -144,9 +144,9 @@ mod tests {
     use super::*;
     use encoding_rs::{BIG5, EUC_KR, GBK, UTF_8, WINDOWS_1251, WINDOWS_1253, WINDOWS_1254};
 
-    /// What programs of their time wrote under the name of Latin-1.
+    /// Old programs wrote their local code page into tags that are declared as Latin-1.
     #[test]
-    fn titles_in_code_pages_are_read_by_what_is_in_them() {
+    fn code_page_of_titles_is_detected_from_their_content() {
         let table: &[(&'static Encoding, &[&str])] = &[
             (WINDOWS_1252, &["Café del Mar", "Énergie"]),
             (WINDOWS_1252, &["Girl from Ipanema", "João Gilberto"]),
@@ -181,14 +181,16 @@ mod tests {
     }
 
     #[test]
-    fn a_single_western_name_is_read_as_one() {
+    fn single_western_name_is_read_as_windows_1252() {
         let names = "Beyoncé,Motörhead,Sigur Rós,Ænima,Håkan Hellström,Zoë,Mägo de Oz,Blue Öyster Cult,Queensrÿche,Maxïmo Park,\
             Hüsker Dü,Röyksopp,José González,Céline Dion,Jónsi,Mö,Señorita,Déjà Vu,À la claire fontaine,Noël,Façade,Garçon,Über,\
             Schöne Grüße,Straße,Tränen,Größenwahn,Mañana,Corazón,Adiós,Canción del mariachi,São Paulo,Ação,Coração,Água de Beber,\
             Perché,Città vuota,Più bella cosa,L’été indien,Où va le monde,Cœur,Ça plane pour moi,Ålesund,Blåbær,Fjäril,Älskar,\
             Þú og ég,Ólafur Arnalds,Águas de Março,Bésame mucho,Volaré,Amélie,Édith Piaf,Étude,Prélude,Für Elise,Dvořák,Träumerei,\
             Clair de lune – Suite,Don’t,“Heroes”,It’s 5 o’clock,20 °C,½,© 1999,Rock ’n’ Roll,…Baby One More Time,Yé-yé,é,ü";
-        let wrong: Vec<String> = (names.split(',').map(str::trim))
+        let wrong: Vec<String> = names
+            .split(',')
+            .map(str::trim)
             .filter_map(|name| {
                 let (bytes, _, lost) = WINDOWS_1252.encode(name);
                 let page = code_page([&b"Song"[..], &bytes]);

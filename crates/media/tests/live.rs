@@ -8,7 +8,7 @@ use lanradio_media::live::pace::{Pace, Pacing, Step};
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_wire::time::Instant;
 
-/// Samples count up to this, and begin again.
+/// The position that the samples encode wraps at this value.
 const WRAP: u64 = 48_000;
 
 /// SplitMix64, with a fixed seed: every run is the same.
@@ -29,7 +29,7 @@ struct Card {
     ppm: f64,
     piece: u64,
     jitter_us: u64,
-    /// From when until when nothing comes, in µs; and whether what was missed comes then.
+    /// The start and end of a stall in µs, and whether the missed samples arrive at its end.
     stall: (u64, u64, bool),
 }
 
@@ -41,11 +41,13 @@ const CARD: Card = Card {
     stall: (0, 0, false),
 };
 
-/// The age of each frame in ms; none for a silent one. Frames wait for late samples as a node lets them.
+/// The age of each frame in ms, or `None` for a silent one. Frames wait for late samples, as they do in a node.
 fn ages(card: &Card, seconds: u64) -> Vec<Option<f64>> {
-    let (mut buffer, mut random) = (LiveBuffer::new(48_000, card.pacing).unwrap(), Random(1));
+    let mut buffer = LiveBuffer::new(48_000, card.pacing).unwrap();
+    let mut random = Random(1);
     let rate = 0.048 * (1.0 + card.ppm / 1e6);
-    let (mut made, mut at) = (0, (card.piece as f64 / rate) as u64);
+    let mut made = 0;
+    let mut at = (card.piece as f64 / rate) as u64;
     let (from, until, catches_up) = card.stall;
     // Left and right are a point on a circle.
     let circle: Vec<[f32; 2]> = (0..WRAP)
@@ -92,7 +94,7 @@ fn ages(card: &Card, seconds: u64) -> Vec<Option<f64>> {
         .collect()
 }
 
-/// The least and the most of ages among which there is no gap.
+/// The minimum and maximum age. Panics if there is a gap.
 fn range(ages: &[Option<f64>]) -> (f64, f64) {
     assert_eq!(ages.iter().position(Option::is_none), None, "a gap");
     ages.iter()
@@ -201,7 +203,7 @@ fn large_pieces_get_a_delay_to_match() {
 }
 
 #[test]
-fn of_a_writer_without_a_clock_nothing_is_dropped_and_little_is_held() {
+fn unpaced_writer_loses_nothing_and_little_is_buffered() {
     let mut pace = Pace::new(44_100, Pacing::Pipe);
     for frame in 0..1_000 {
         let now = Instant::from_micros(frame * 20_000);

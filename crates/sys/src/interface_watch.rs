@@ -84,7 +84,7 @@ mod tests {
         Instant::from_micros(ms * 1_000)
     }
 
-    fn untold() -> InterfaceWatch {
+    fn without_netlink() -> InterfaceWatch {
         InterfaceWatch {
             kernel: None,
             ..InterfaceWatch::new(at_ms(0))
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_time_at_the_start_and_then_only_when_the_kernel_has_news() {
+    fn check_is_due_at_the_start_and_then_only_after_a_kernel_notification() {
         let mut watch = InterfaceWatch::new(at_ms(0));
         assert!(watch.kernel.is_some(), "this system has a netlink");
         assert!(watch.is_time(at_ms(0)) && !watch.is_time(at_ms(0)));
@@ -102,8 +102,8 @@ mod tests {
     }
 
     #[test]
-    fn without_a_netlink_it_is_time_once_a_second() {
-        let mut watch = untold();
+    fn without_netlink_a_check_is_due_once_a_second() {
+        let mut watch = without_netlink();
         assert!(watch.is_time(at_ms(0)) && !watch.is_time(at_ms(999)));
         assert_eq!(watch.poll_timeout(), Some(at_ms(1_000)));
         assert!(watch.is_time(at_ms(1_000)));
@@ -123,8 +123,8 @@ mod tests {
     }
 
     #[test]
-    fn many_messages_are_one_look_now_and_one_a_little_later() {
-        let mut watch = untold();
+    fn burst_of_notifications_causes_one_check_now_and_one_shortly_after() {
+        let mut watch = without_netlink();
         assert!(watch.is_time(at_ms(0)));
         watch.look_again(at_ms(500));
         assert!(watch.is_time(at_ms(500)));

@@ -183,7 +183,7 @@ mod tests {
         format!("{count} missed")
     }
 
-    /// Lines whose reader takes one for each `()` that it gets, and what it has read.
+    /// A `Lines` whose reader takes one line for each `()` sent to it, with that sender and a receiver of the lines read.
     fn paced(name: &str) -> (Lines, Sender<()>, Receiver<String>) {
         let (pace, paced) = bounded::<()>(0);
         let (reader, read) = crossbeam_channel::unbounded();
@@ -206,25 +206,27 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_read_holds_up_nobody_and_hears_what_was_dropped() {
+    fn stalled_reader_blocks_nobody_and_gets_a_count_of_dropped_lines() {
         let (mut lines, pace, read) = paced("slow");
         let count = MAX_LINES as u64 + 500;
-        (0..count).for_each(|n| lines.write(n.to_string(), None, missed));
-        lines.finish(missed); // not for ever
-        drop(pace); // reads on, from now on as fast as it can
-        let held: Vec<String> = (read.iter().take(MAX_LINES)).collect();
+        for n in 0..count {
+            lines.write(n.to_string(), None, missed);
+        }
+        lines.finish(missed); // gives up after a timeout
+        drop(pace); // the reader resumes at full speed
+        let held: Vec<String> = read.iter().take(MAX_LINES).collect();
         assert!(held.iter().zip(0..).all(|(line, n)| *line == n.to_string()));
         lines.finish(missed);
         lines.write("end".into(), None, missed);
         lines.finish(missed);
         let rest: Vec<String> = read.try_iter().collect();
-        // One may have been in the writer's hand, beside those in the queue.
+        // The writer thread may have held one line in addition to those in the queue.
         let dropped = count - MAX_LINES as u64 - (rest.len() as u64 - 2);
         assert_eq!(rest[rest.len() - 2..], [missed(dropped), "end".into()]);
     }
 
     #[test]
-    fn a_line_comes_after_what_is_to_be_read_before_it_unless_nobody_reads_that() {
+    fn line_waits_for_its_mark_unless_the_other_stream_is_stalled() {
         let (mut people, pace, said) = paced("people");
         let (reader, read) = bounded(MAX_LINES);
         let write = move |line: &str| _ = reader.send((line.to_owned(), said.try_iter().count()));
@@ -234,7 +236,7 @@ mod tests {
         scripts.write("event".into(), mark, missed);
         pace.send(()).unwrap();
         assert_eq!(read.recv(), Ok(("event".into(), 1)));
-        // Nobody reads any more: 100 ms for the first one, not for each.
+        // The other stream has stalled. Only the first line waits 100 ms for it.
         people.write("unread".into(), None, missed);
         for n in 0..MAX_LINES / 2 {
             scripts.write(n.to_string(), people.marker().mark(), missed);

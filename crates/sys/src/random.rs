@@ -50,7 +50,7 @@ mod tests {
         assert_ne!(node_id().unwrap(), node_id().unwrap());
         assert_ne!(track_id().unwrap(), track_id().unwrap());
         assert_ne!(seed().unwrap(), seed().unwrap());
-        // 32 bits may collide once in four thousand million, three in a row do not.
+        // Two 32-bit values collide once in four billion draws, but three collisions in a row do not happen.
         let first = ssrc().unwrap();
         assert!((0..3).any(|_| ssrc().unwrap() != first));
     }

@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn charset_of_a_locale_is_told_from_its_name() {
+    fn charset_of_a_locale_is_derived_from_its_name() {
         for locale in ["C.UTF-8", "de_DE.utf8", "en_US.UTF-8@euro", "C.utf-8"] {
             assert!(is_utf8(locale), "{locale}");
         }
@@ -42,7 +42,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_ascii_is_shown_as_it_sounds() {
+    fn non_ascii_text_is_transliterated() {
         let line = "♪ Für Elise – Ludwig van Beet…  0:08 / 5:21 · next: Пётр";
         let ascii = "* Fur Elise - Ludwig van Beet~  0:08 / 5:21 | next: Petr";
         assert_eq!(in_ascii(line), ascii);

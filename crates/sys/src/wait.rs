@@ -138,15 +138,17 @@ mod tests {
 
     #[test]
     fn deadline_ends_the_wait_and_not_early() {
-        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let waiter = Waiter::new().unwrap();
+        let clock = Clock::new();
         let until = clock.now() + Duration::from_millis(5);
         assert_eq!(waiter.wait(NONE, Some(until), &clock), Ready::default());
         assert!(clock.now() >= until);
     }
 
     #[test]
-    fn past_deadline_looks_once() {
-        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+    fn past_deadline_polls_once() {
+        let waiter = Waiter::new().unwrap();
+        let clock = Clock::new();
         let past = Some(clock.now() - Duration::from_secs(1));
         assert!(!waiter.wait(NONE, past, &clock).woken);
         waiter.waker().wake();
@@ -154,10 +156,13 @@ mod tests {
     }
 
     #[test]
-    fn wake_before_the_wait_is_kept_and_many_are_one() {
-        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+    fn wakes_before_the_wait_are_kept_and_coalesced() {
+        let waiter = Waiter::new().unwrap();
+        let clock = Clock::new();
         let waker = waiter.waker();
-        (0..100_000).for_each(|_| waker.wake());
+        for _ in 0..100_000 {
+            waker.wake();
+        }
         assert!(waiter.wait(NONE, None, &clock).woken);
         assert!(!waiter.wait(NONE, Some(clock.now()), &clock).woken);
         waker.wake();
@@ -166,7 +171,8 @@ mod tests {
 
     #[test]
     fn another_thread_wakes_a_wait_without_deadline() {
-        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let waiter = Waiter::new().unwrap();
+        let clock = Clock::new();
         let waker = waiter.waker();
         let thread = crate::thread::spawn("waker", move || waker.wake()).unwrap();
         assert!(waiter.wait(NONE, None, &clock).woken);
@@ -175,11 +181,13 @@ mod tests {
 
     #[test]
     fn wakes_that_race_with_the_end_of_a_wait_do_not_silence_the_waker() {
-        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
-        let (waker, goes_on) = (waiter.waker(), Arc::new(()));
-        let asked = Arc::downgrade(&goes_on);
+        let waiter = Waiter::new().unwrap();
+        let clock = Clock::new();
+        let waker = waiter.waker();
+        let running = Arc::new(());
+        let weak = Arc::downgrade(&running);
         let wake = move || {
-            while asked.strong_count() > 0 {
+            while weak.strong_count() > 0 {
                 waker.wake();
                 std::thread::yield_now();
             }
@@ -193,7 +201,8 @@ mod tests {
 
     #[test]
     fn only_the_readable_descriptor_is_reported() {
-        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let waiter = Waiter::new().unwrap();
+        let clock = Clock::new();
         let (quiet, loud) = (Event::new().unwrap(), Event::new().unwrap());
         loud.set();
         let ready = waiter.wait([quiet.source(), loud.source()], None, &clock);

@@ -1,24 +1,24 @@
 //! Alignment of a recording with its source, second by second, to find gaps and repeats.
 
-/// Samples of a window: a second.
+/// The length of a window in samples: one second.
 const WINDOW: usize = 48_000;
-/// Windows overlap: a place that is wrong is in four of them.
+/// The step between windows. They overlap, so that every fault falls into four of them.
 const HOP: usize = 12_000;
-/// How well a window must follow its source.
-const ENOUGH: f64 = 0.95;
-/// For the search, sound is averaged over so many samples.
+/// The minimum correlation of a window with its source.
+const MIN_CORRELATION: f64 = 0.95;
+/// The coarse search averages the sound over this many samples.
 const COARSE: usize = 8;
-/// Decoders that join a stream in its middle need a moment, and so do fades at both ends.
+/// Samples skipped at the start, where a decoder that joins mid-stream is still settling and the sound fades in.
 const EDGE: usize = 9_600;
 
-/// A stretch of a recording that has one distance from its source.
+/// A stretch of a recording that has a constant offset from its source.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Stretch {
     /// Its first sample in the recording.
     pub from: usize,
     /// The sample after its last one.
     pub to: usize,
-    /// How many samples earlier the same sound stands in the source.
+    /// How many samples earlier the same sound occurs in the source.
     pub distance: isize,
     /// The worst correlation of its windows.
     pub worst: f64,
@@ -31,7 +31,7 @@ impl Stretch {
     }
 }
 
-/// The stretches of `heard` that are `source`, in order. Both have the same number of channels.
+/// The stretches of `heard` that match `source`, in order. Both have the same number of channels.
 pub fn stretches(source: &[Vec<f32>], heard: &[Vec<f32>]) -> Vec<Stretch> {
     let coarse = (average(&source[0]), average(&heard[0]));
     let mut found: Vec<Stretch> = Vec::new();
@@ -40,7 +40,7 @@ pub fn stretches(source: &[Vec<f32>], heard: &[Vec<f32>]) -> Vec<Stretch> {
         let known = found.last().map(|stretch| stretch.distance);
         let fits = |distance: isize| {
             let worst = correlation(source, heard, at, distance);
-            (worst >= ENOUGH).then_some((distance, worst))
+            (worst >= MIN_CORRELATION).then_some((distance, worst))
         };
         let fit = known.and_then(fits).or_else(|| {
             let distance = search(&coarse, source, heard, at)?;
@@ -51,7 +51,10 @@ pub fn stretches(source: &[Vec<f32>], heard: &[Vec<f32>]) -> Vec<Stretch> {
                 .last_mut()
                 .filter(|last| last.distance == distance && last.to + HOP == at + WINDOW)
             {
-                Some(last) => (last.to, last.worst) = (at + WINDOW, last.worst.min(worst)),
+                Some(last) => {
+                    last.to = at + WINDOW;
+                    last.worst = last.worst.min(worst);
+                }
                 None => found.push(Stretch {
                     from: at,
                     to: at + WINDOW,
@@ -146,7 +149,7 @@ fn search(
 }
 
 #[test]
-fn the_judge_finds_a_missing_block_a_repeated_one_and_a_wrong_pitch() {
+fn alignment_detects_a_missing_block_a_repeated_block_and_a_wrong_pitch() {
     let music = crate::music::piece(48_000, 2, 8.0).channels;
     let part = |range: std::ops::Range<usize>| {
         music
@@ -161,10 +164,9 @@ fn the_judge_finds_a_missing_block_a_repeated_one_and_a_wrong_pitch() {
     );
     let join = |parts: [Vec<Vec<f32>>; 2]| {
         let [mut first, second] = parts;
-        first
-            .iter_mut()
-            .zip(second)
-            .for_each(|(side, more)| side.extend(more));
+        for (side, more) in first.iter_mut().zip(second) {
+            side.extend(more);
+        }
         first
     };
     let missing = join([part(0..180_000), part(180_960..384_000)]);
@@ -172,7 +174,7 @@ fn the_judge_finds_a_missing_block_a_repeated_one_and_a_wrong_pitch() {
     for (name, broken) in [("missing", missing), ("twice", twice)] {
         assert_eq!(stretches(&music, &broken).len(), 2, "{name}");
     }
-    // A semitone is 6 %; a hundredth of that is enough to be found.
+    // A semitone is 6 %. A hundredth of that is enough to be detected.
     let bent = music
         .iter()
         .map(|side| {

@@ -40,7 +40,7 @@ pub struct Capture {
     thread: Option<JoinHandle<()>>,
 }
 
-/// A flood of 20,000 packets a second is 2,000 of them in this time.
+/// How often the queue is read. A flood of 20,000 packets a second queues 2,000 in this time.
 const FETCHED_EVERY: Duration = Duration::from_millis(100);
 
 impl Capture {
@@ -112,7 +112,7 @@ impl Drop for Capture {
     }
 }
 
-/// A socket that gets every frame on an interface of this thread's network, whatever is in it.
+/// A raw socket that receives every frame, of any protocol, on an interface in this thread's network namespace.
 pub fn open_tap(interface: &str) -> Socket {
     const ETH_P_ALL: u16 = 3;
     let protocol = Protocol::from(i32::from(ETH_P_ALL.to_be()));
@@ -123,7 +123,7 @@ pub fn open_tap(interface: &str) -> Socket {
     socket
 }
 
-/// The link address of an interface. It names no protocol, which leaves the socket the one that it was made with.
+/// The link address of an interface. It names no protocol, so a socket bound to it keeps the protocol that it was created with.
 fn link_address(name: &str) -> LinkAddr {
     let interfaces = nix::ifaddrs::getifaddrs().unwrap();
     let mut named = interfaces.filter(|interface| interface.interface_name == name);
@@ -219,7 +219,7 @@ fn read_ethernet(at_ns: i64, frame: &[u8]) -> Option<Packet> {
 /// One parsed media packet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
-    /// See [`Packet::at_ns`].
+    /// The kernel's timestamp at reception, as in [`Packet::at_ns`].
     pub at_ns: i64,
     /// The source address.
     pub from: SocketAddr,
@@ -251,7 +251,7 @@ impl Frame {
         self.flags & 8 != 0
     }
 
-    /// Reads one packet; panics with what is wrong with it.
+    /// Parses one packet. Panics with the reason if it is malformed.
     pub fn read(packet: &Packet) -> Frame {
         let bytes = &packet.payload;
         assert!(bytes.len() > 32, "a media packet of {} bytes", bytes.len());

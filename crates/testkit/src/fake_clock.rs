@@ -16,7 +16,7 @@ impl FakeClock {
     /// An error that puts a clock into the 1970s.
     pub const DECADES_BEHIND_S: i64 = -55 * 365 * 86_400;
 
-    /// A clock that is this many seconds ahead. It is kept in a file at `path`.
+    /// A clock that is `ahead_s` seconds ahead. The offset is kept in a file at `path`.
     pub fn new(path: PathBuf, ahead_s: i64) -> FakeClock {
         let clock = FakeClock(path);
         clock.set(ahead_s);

@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 
 /// Invalid datagram number `number`. Most kinds are a damaged copy of the `genuine` media packet.
 pub fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
-    let mut dice = number.wrapping_mul(2_654_435_761);
+    let mut state = number.wrapping_mul(2_654_435_761);
     let mut random = move || {
-        dice ^= dice << 13;
-        dice ^= dice >> 17;
-        dice ^= dice << 5;
-        dice
+        state ^= state << 13;
+        state ^= state >> 17;
+        state ^= state << 5;
+        state
     };
     let mut bytes = genuine.to_vec();
     match number % 10 {
@@ -18,7 +18,7 @@ pub fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
         1 => bytes.truncate(random() as usize % 33),
         2 => bytes[14..16].copy_from_slice(&(random() as u16 | 0x100).to_be_bytes()),
         3 => bytes[0] = bytes[0] & 0x3f | (random() as u8 & 0x40),
-        // Another source with a packet that is right in every other way.
+        // An otherwise valid packet with another SSRC.
         4 => bytes[8..12].copy_from_slice(&random().to_be_bytes()),
         5 => bytes[1] = random() as u8,
         6 => bytes[16] = random() as u8,

@@ -2,7 +2,7 @@
 
 use std::f64::consts::TAU;
 
-/// How well one sound follows another.
+/// How closely one sound matches another.
 #[derive(Debug, Clone, Copy)]
 pub struct Likeness {
     /// Energy of the reference over the energy of the difference, in dB.
@@ -13,13 +13,13 @@ pub struct Likeness {
     pub gain: f64,
 }
 
-/// Samples at both ends that are not judged: codecs differ in how they start.
+/// Samples ignored at both ends, because codecs differ in how they start.
 const EDGE: usize = 6_000;
 /// Half the length of the interpolator for fractions of a sample.
 const HALF: isize = 16;
 
-/// Compares `heard` with `reference` over all that both have, after finding the delay (−`max_delay`..=`max_delay`
-/// samples, to a sixteenth). `with_gain` also fits the volume; else the volume has to be right.
+/// Compares `heard` with `reference` where they overlap, after finding the delay to a sixteenth of a sample within ±`max_delay` samples.
+/// With `with_gain` the volume is fitted too. Otherwise a wrong volume counts as noise.
 pub fn likeness(reference: &[f32], heard: &[f32], max_delay: isize, with_gain: bool) -> Likeness {
     let whole = coarse_delay(reference, heard, max_delay);
     let middle = heard.len() / 2;
@@ -42,7 +42,7 @@ pub fn likeness(reference: &[f32], heard: &[f32], max_delay: isize, with_gain: b
     }
 }
 
-/// The whole delay at which the middle of `heard` correlates best.
+/// The delay in whole samples at which the middle of `heard` correlates best.
 fn coarse_delay(reference: &[f32], heard: &[f32], max_delay: isize) -> isize {
     let start = heard.len() / 2;
     let window = &heard[start..(start + 16_384).min(heard.len())];
@@ -55,7 +55,7 @@ fn coarse_delay(reference: &[f32], heard: &[f32], max_delay: isize) -> isize {
     .map_or(0, |found| start as isize - found)
 }
 
-/// Where in `sound` (first sample between `from` and `to`) the `window` fits best.
+/// The position in `sound`, between `from` and `to`, at which `window` matches best.
 pub fn find(sound: &[f32], window: &[f32], from: isize, to: isize) -> Option<isize> {
     let last = (sound.len() as isize - window.len() as isize).min(to);
     let score = |at: isize| {
@@ -133,7 +133,7 @@ pub fn tone(sound: &[f32], frequency_hz: f64) -> (f64, f64) {
     (re.hypot(im) / sound.len() as f64, im.atan2(re))
 }
 
-/// How far a tone that should have `frequency_hz` is off, in parts per million: the slope of its phase over the sound.
+/// The deviation of a tone from `frequency_hz` in parts per million, measured by the slope of its phase.
 pub fn pitch_error_ppm(sound: &[f32], frequency_hz: f64) -> f64 {
     const WINDOW: usize = 12_000;
     let mut points = Vec::new();
@@ -141,7 +141,7 @@ pub fn pitch_error_ppm(sound: &[f32], frequency_hz: f64) -> f64 {
     for (index, window) in sound.chunks_exact(WINDOW).enumerate() {
         let expected = TAU * frequency_hz * (index * WINDOW) as f64 / 48_000.0;
         let error = tone(window, frequency_hz).1 - expected;
-        // The nearest value to the one before: between two windows the phase moves by far less than half a turn.
+        // Unwrap to the value nearest the previous one. Between two windows the phase moves by far less than half a turn.
         unwrapped = error + TAU * ((unwrapped - error) / TAU).round();
         points.push(((index * WINDOW) as f64 / 48_000.0, unwrapped));
     }
@@ -149,7 +149,7 @@ pub fn pitch_error_ppm(sound: &[f32], frequency_hz: f64) -> f64 {
     slope(points) / (TAU * frequency_hz) * 1e6
 }
 
-/// The slope of the straight line through the points.
+/// The slope of the least-squares line through the points.
 fn slope(points: &[(f64, f64)]) -> f64 {
     let count = points.len() as f64;
     let mean_x = points.iter().map(|point| point.0).sum::<f64>() / count;

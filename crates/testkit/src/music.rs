@@ -112,7 +112,8 @@ pub fn numbered_seconds(seconds: usize) -> Music {
     }
 }
 
-/// A silent MP3 of 0.78 s with an ID3v2.4 tag, whose text frames are named like `TIT2`. It takes no encoder, so a library of them is quick to write.
+/// A silent MP3 of 0.78 s with an ID3v2.4 tag, whose text frames are named like `TIT2`. It needs no encoder, so a library of
+/// them is quick to write.
 pub fn tagged_mp3(tags: &[(&str, &str)]) -> Vec<u8> {
     let size = |bytes: usize| [21, 14, 7, 0].map(|shift| (bytes >> shift) as u8 & 0x7F);
     let frames = tags.iter().map(|(name, text)| {
@@ -132,7 +133,7 @@ pub fn tagged_mp3(tags: &[(&str, &str)]) -> Vec<u8> {
 }
 
 impl Music {
-    /// The WAV file of it, in memory.
+    /// The music as a WAV file in memory.
     pub fn wav(&self) -> Vec<u8> {
         wav::bytes(self.rate_hz, &self.channels)
     }
@@ -143,7 +144,7 @@ impl Music {
         self.channels[0].len()
     }
 
-    /// Writes `path`: a WAV file as it is, any other format by ffmpeg with these `options`.
+    /// Writes the music to `path`. WAV is written directly, and any other format by ffmpeg with these `options`.
     pub fn save(&self, path: &Path, options: &[&str]) {
         if path.extension().is_some_and(|extension| extension == "wav") {
             fs::write(path, self.wav()).unwrap();

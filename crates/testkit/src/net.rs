@@ -94,7 +94,7 @@ impl Lan {
         let switch = &self.switch;
         ip(&["netns", "add", switch]);
         no_address_detection(switch);
-        // With snooping the bridge would prune groups nobody queries for: a plain switch floods.
+        // With snooping, the bridge would prune groups that nobody queries. A plain switch floods them.
         ip_inside(
             switch,
             &[
@@ -165,7 +165,8 @@ impl Lan {
         for option in options {
             ip_inside(&self.switch, &[&bridge[..], &option[..]].concat());
         }
-        // Until then it also floods membership reports, and a host that hears another's report suppresses its own.
+        // Wait until the switch stops flooding. It floods membership reports too, and a host that hears another's report suppresses its
+        // own.
         std::thread::sleep(std::time::Duration::from_millis(1_300));
     }
 }
@@ -256,7 +257,7 @@ impl Host {
         text.lines().any(|line| line.contains(&entry))
     }
 
-    /// Pulls the cable: the carrier is gone at the host, addresses and memberships stay.
+    /// Unplugs the cable. The host loses its carrier, but keeps its addresses and memberships.
     pub fn cut_cable(&self) {
         ip_inside(&self.switch, &["link", "set", &self.port, "down"]);
     }
@@ -361,7 +362,7 @@ impl Host {
         process.wait_for_code(0);
     }
 
-    /// Runs `make` inside this host's network; sockets made there stay there.
+    /// Runs `make` in this host's network namespace. Sockets created there stay in that namespace.
     pub fn enter<T: Send + 'static>(&self, make: impl FnOnce() -> T + Send + 'static) -> T {
         enter(&self.namespace, make)
     }
@@ -447,7 +448,7 @@ fn remove_namespace(space: &str) {
         return;
     };
     for pid in String::from_utf8_lossy(&output.stdout).split_whitespace() {
-        // A thread of this process may be inside for a moment; it is not a process of its own.
+        // A thread of this process may be in the namespace briefly, so this process must be spared.
         if let Ok(pid) = pid.parse::<i32>()
             && pid != std::process::id().cast_signed()
         {
@@ -472,7 +473,7 @@ pub fn ip(arguments: &[&str]) {
     run(Command::new("ip").args(arguments));
 }
 
-/// `ip` in the network of namespace `space`. (`ip -n` has the same trouble in a chroot as `ip netns exec`, see [`inside`].)
+/// Runs `ip` in the network of namespace `space`. (`ip -n` fails in a chroot like `ip netns exec`, see [`inside`].)
 pub fn ip_inside(space: &str, arguments: &[&str]) {
     run(inside(space, "ip").args(arguments));
 }

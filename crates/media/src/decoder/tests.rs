@@ -23,7 +23,9 @@ fn page(kind: u8, granule: u64, number: u32, packets: &[&[u8]]) -> Vec<u8> {
     out.extend([0; 4]);
     out.push(lacing.len() as u8);
     out.extend(lacing);
-    packets.iter().for_each(|packet| out.extend(*packet));
+    for packet in packets {
+        out.extend(*packet);
+    }
     let checksum = out.iter().fold(0u32, |sum, &byte| {
         (0..8).fold(sum ^ u32::from(byte) << 24, |sum, _| {
             sum << 1 ^ if sum >> 31 == 1 { 0x04C1_1DB7 } else { 0 }
@@ -33,7 +35,7 @@ fn page(kind: u8, granule: u64, number: u32, packets: &[&[u8]]) -> Vec<u8> {
     out
 }
 
-/// The identification header; more than two channels have a table of streams behind it.
+/// The identification header. With more than two channels it ends in a channel mapping table.
 fn head(channels: u8, pre_skip: u16, gain: i16) -> Vec<u8> {
     let mut out = b"OpusHead\x01".to_vec();
     out.push(channels);
@@ -49,7 +51,7 @@ fn head(channels: u8, pre_skip: u16, gain: i16) -> Vec<u8> {
     out
 }
 
-/// A file of these packets, a page each, whose last granule position says `end`.
+/// A file with one page for each packet, whose last granule position is `end`.
 fn file(head: &[u8], packets: &[Vec<u8>], end: u64) -> Vec<u8> {
     let tags = b"OpusTags\x04\0\0\0test\0\0\0\0";
     let mut out = page(2, 0, 0, &[head]);
@@ -63,7 +65,7 @@ fn file(head: &[u8], packets: &[Vec<u8>], end: u64) -> Vec<u8> {
     out
 }
 
-/// Packets of a chord, other tones on each channel.
+/// Packets of a chord, with different tones on each channel.
 fn packets(channels: usize, frames: usize) -> Vec<Vec<u8>> {
     let layout = if channels == 1 {
         libopus::Channels::Mono
@@ -86,7 +88,7 @@ fn packets(channels: usize, frames: usize) -> Vec<Vec<u8>> {
         .collect()
 }
 
-/// What bare libopus makes of them.
+/// The packets as decoded by libopus alone.
 fn decoded(channels: usize, packets: &[Vec<u8>]) -> Vec<f32> {
     let layout = if channels == 1 {
         libopus::Channels::Mono
@@ -117,10 +119,11 @@ fn heard(bytes: Vec<u8>) -> Vec<f32> {
 }
 
 #[test]
-fn run_up_and_padding_are_cut_off_to_the_sample() {
+fn pre_skip_and_padding_are_trimmed_to_the_sample() {
     let packets = packets(2, 12);
     let whole = decoded(2, &packets);
-    // A run-up within the first packet, of whole packets, and over some; ends within the last packet and on its edge.
+    // The pre-skip ends within the first packet, on a packet boundary, or several packets in. The audio ends within the last packet or at
+    // its edge.
     for (pre_skip, samples) in [
         (312, 11_000),
         (312, 11_208),
@@ -144,7 +147,7 @@ fn run_up_and_padding_are_cut_off_to_the_sample() {
 fn output_gain_is_applied() {
     let packets = packets(2, 6);
     let plain = heard(file(&head(2, 312, 0), &packets, 5_000));
-    // In dB / 256: half, and twice.
+    // The gain is in 1/256 dB. These values halve and double the amplitude.
     for (gain, factor) in [(-1_541, 0.5), (1_541, 2.0)] {
         let out = heard(file(&head(2, 312, gain), &packets, 5_000));
         let expected = plain.iter().map(|x| (factor * x).clamp(-1.0, 1.0));
@@ -173,7 +176,7 @@ fn more_than_two_channels_are_refused_with_their_number() {
 }
 
 #[test]
-fn damaged_packet_costs_itself_only() {
+fn damaged_packet_loses_only_its_own_audio() {
     let packets = packets(2, 12);
     let mut damaged = packets.clone();
     // A reserved code: three frames of unequal length that do not fit.

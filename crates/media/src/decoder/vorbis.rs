@@ -95,7 +95,7 @@ mod tests {
     use symphonia::core::codecs::audio::well_known::CODEC_ID_VORBIS;
 
     #[test]
-    fn sizes_of_a_damaged_header_are_not_believed() {
+    fn huge_sizes_in_a_damaged_header_are_rejected() {
         let mut bits = Vec::new();
         let mut write = |value: u32, count: usize| {
             bits.extend((0..count).map(|bit| value >> bit & 1 == 1));
@@ -113,7 +113,9 @@ mod tests {
         ] {
             write(value, count);
         }
-        (0..100).for_each(|_| write(0, 32));
+        for _ in 0..100 {
+            write(0, 32);
+        }
         let byte = |bits: &[bool]| {
             bits.iter()
                 .rev()

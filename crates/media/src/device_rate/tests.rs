@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// A sine of 1 kHz, left, and its opposite, right, through the converter; `ppm` by block.
+/// Converts a 1 kHz sine on the left and its inverse on the right. `ppm` gives the drift for each block.
 fn converted(rate: u32, blocks: usize, ppm: impl Fn(usize) -> f64) -> Vec<f32> {
     let mut converter = DeviceRate::new(rate).unwrap();
     let mut out = vec![];
@@ -11,7 +11,8 @@ fn converted(rate: u32, blocks: usize, ppm: impl Fn(usize) -> f64) -> Vec<f32> {
         for (k, pair) in block.chunks_exact_mut(2).enumerate() {
             let t = (n * FRAME_SAMPLES + k) as f64 / 48_000.0;
             let value = (0.5 * (std::f64::consts::TAU * 1_000.0 * t).sin()) as f32;
-            (pair[0], pair[1]) = (value, -value);
+            pair[0] = value;
+            pair[1] = -value;
         }
         out.extend_from_slice(converter.process(&block, ppm(n)));
     }
@@ -69,7 +70,7 @@ fn drift_changes_the_pitch_and_nothing_else() {
 }
 
 #[test]
-fn rate_that_moves_slowly_is_not_heard() {
+fn slowly_changing_drift_is_inaudible() {
     let out = converted(48_000, 60, |n| n as f64 * 0.2);
     let part = &out[9_600..9_600 + 9_600];
     let snr = snr(part, 48_000.0, 1_000.0 * (1.0 + 1.5e-6));
@@ -80,7 +81,8 @@ fn rate_that_moves_slowly_is_not_heard() {
 fn response(rate: u32, ppm: f64, hertz: f64) -> (f64, f64) {
     const AMPLITUDE: f64 = 0.5;
     let wave = |seconds: f64| AMPLITUDE * (std::f64::consts::TAU * hertz * seconds).sin();
-    let (mut converter, mut out) = (DeviceRate::new(rate).unwrap(), vec![]);
+    let mut converter = DeviceRate::new(rate).unwrap();
+    let mut out = vec![];
     for n in 0..10 {
         let block =
             std::array::from_fn(|k| wave((n * FRAME_SAMPLES + k / 2) as f64 / 48_000.0) as f32);
@@ -121,7 +123,7 @@ fn response_is_flat_and_clean_up_to_20_khz() {
 }
 
 #[test]
-fn slow_device_gets_what_it_can_play_and_no_aliases() {
+fn low_rate_device_gets_its_passband_without_aliasing() {
     for (rate, passed, stopped) in [
         (8_000, 2_000.0, 5_300.0),
         (16_000, 6_000.0, 9_000.0),
@@ -152,7 +154,7 @@ fn absurd_drift_is_limited() {
 }
 
 #[test]
-fn flush_gives_the_last_samples_and_leaves_nothing_of_them() {
+fn flush_returns_the_tail_and_clears_the_state() {
     for rate in [44_100, 48_000, 96_000] {
         let mut converter = DeviceRate::new(rate).unwrap();
         assert!(converter.flush().is_empty());

@@ -14,13 +14,13 @@ fn words(words: &[u32]) -> Vec<u8> {
     words.iter().flat_map(|word| word.to_be_bytes()).collect()
 }
 
-/// A film of 1/1000 s with one track of 1/44100 s, and these entries (duration, start, rate) in its list.
+/// A movie with a timescale of 1,000 and one track with a timescale of 44,100. `entries` is its edit list: duration, start, rate.
 fn film(entries: &[u32], more: &[u8]) -> Vec<u8> {
     let list = [&[0, entries.len() as u32 / 3], entries].concat();
     film_with(&words(&list), more)
 }
 
-/// The same with one entry, whose duration and start are of 64 bits.
+/// Like `film`, with a single entry whose duration and start are 64 bits wide.
 fn wide_film(duration: u64, start: u64) -> Vec<u8> {
     let list = [
         words(&[0x0100_0000, 1]),
@@ -55,7 +55,7 @@ fn edits(bytes: Vec<u8>) -> Vec<Edit> {
 }
 
 #[test]
-fn run_up_is_skipped_and_the_end_is_known_to_a_unit_of_the_film() {
+fn priming_is_skipped_and_the_end_is_known_to_one_movie_tick() {
     let expected = Edit {
         track_id: Some(42),
         skip: 1_024,
@@ -69,7 +69,7 @@ fn run_up_is_skipped_and_the_end_is_known_to_a_unit_of_the_film() {
 }
 
 #[test]
-fn film_in_fragments_or_in_pieces_has_no_known_end() {
+fn fragmented_or_multi_edit_movie_has_no_known_end() {
     let fragments = edits(film(&[2_000, 1_024, 0x1_0000], &atom(b"mvex", &[])));
     assert_eq!((fragments[0].skip, fragments[0].keep), (1_024, None));
     let pieces = edits(film(&[500, 1_024, 0x1_0000, 500, 99_000, 0x1_0000], &[]));
@@ -93,7 +93,7 @@ fn longest_length_and_latest_start_do_not_overflow() {
 }
 
 #[test]
-fn wide_lists_and_lengths_are_read_too() {
+fn lists_and_atom_sizes_of_64_bits_are_read() {
     let expected = edits(film(&[2_000, 1_024, 0x1_0000], &[]));
     assert_eq!(edits(wide_film(2_000, 1_024)), expected);
     let mut wide = words(&[1]);
@@ -124,7 +124,7 @@ fn units_become_samples() {
 #[test]
 fn damaged_files_and_other_formats_have_no_edits() {
     let mut seed = 5u32;
-    let mut die = || {
+    let mut random_byte = || {
         seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
         (seed >> 24) as u8
     };
@@ -138,14 +138,13 @@ fn damaged_files_and_other_formats_have_no_edits() {
         for _ in 0..2_000 {
             let mut bytes = whole.clone();
             for _ in 0..4 {
-                let at = bytes.len() - 1 - usize::from(die()) % 200;
+                let at = bytes.len() - 1 - usize::from(random_byte()) % 200;
                 // Extreme values are where sums overflow.
-                let value = [die(), 0, 0xFF][usize::from(die()) % 3];
-                let count = [1, 8][usize::from(die()) % 2];
-                bytes[at..]
-                    .iter_mut()
-                    .take(count)
-                    .for_each(|byte| *byte = value);
+                let value = [random_byte(), 0, 0xFF][usize::from(random_byte()) % 3];
+                let count = [1, 8][usize::from(random_byte()) % 2];
+                for byte in bytes[at..].iter_mut().take(count) {
+                    *byte = value;
+                }
             }
             for edit in edits(bytes) {
                 let _ = edit.at_rate(44_100);
@@ -158,7 +157,7 @@ fn damaged_files_and_other_formats_have_no_edits() {
 }
 
 #[test]
-fn itunes_says_it_in_a_tag() {
+fn edit_is_read_from_the_itunsmpb_tag() {
     let key = "com.apple.iTunes:iTunSMPB";
     let text = " 00000000 00000840 000001CA 00000000003F31F6 00000000 00000000";
     let edit = of_tag(&Tag::new(RawTag::new(key, text)));

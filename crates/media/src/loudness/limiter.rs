@@ -110,7 +110,8 @@ mod tests {
     fn no_sample_exceeds_the_ceiling_however_the_sound_is_sliced() {
         let sound = [tone(0.1, -40.0), noise(0.1, 0.0), tone(0.1, -9.0)].concat();
         for values in [2, 94, 96, 2_304, sound.len()] {
-            let (mut limited, mut limiter) = (sound.clone(), Limiter::new(0.5, 10.0));
+            let mut limited = sound.clone();
+            let mut limiter = Limiter::new(0.5, 10.0);
             for slice in limited.chunks_mut(values) {
                 limiter.apply(slice, 10.0);
             }
@@ -120,7 +121,8 @@ mod tests {
 
     #[test]
     fn gain_falls_smoothly_before_a_click_and_recovers_soon_after() {
-        let (click, mut sound) = (9_600, vec![0.01; 48_000]);
+        let click = 9_600;
+        let mut sound = vec![0.01; 48_000];
         sound[click] = 1.0;
         Limiter::new(0.5, 10.0).apply(&mut sound, 10.0);
         assert!((0.25..0.5).contains(&sound[click]));

@@ -6,7 +6,7 @@ use super::level::{TARGET_LUFS, factor};
 use super::*;
 use crate::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, MAX_PACKET_BYTES};
 
-/// Values in a second.
+/// The number of interleaved stereo samples in a second.
 pub(crate) const SECOND: usize = 96_000;
 
 fn values(seconds: f64) -> usize {
@@ -22,7 +22,8 @@ pub(crate) fn tone(seconds: f64, db: f64) -> Vec<f32> {
 
 /// White noise with this peak.
 pub(crate) fn noise(seconds: f64, db: f64) -> Vec<f32> {
-    let (mut state, peak) = (1u32, factor(db));
+    let mut state = 1u32;
+    let peak = factor(db);
     let next = |_| {
         state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
         peak * state as i32 as f32 / i32::MAX as f32

@@ -63,7 +63,8 @@ mod tests {
             bitrate_kbps,
             ..EncoderConfig::default()
         };
-        let (mut encoder, mut state) = (Encoder::new(config).unwrap(), 1_u32);
+        let mut encoder = Encoder::new(config).unwrap();
+        let mut state = 1_u32;
         let encode = |number| {
             let level = if number < 150 { 0.2 } else { 0.0 };
             let frame = [(); FRAME_VALUES].map(|()| {
@@ -85,7 +86,8 @@ mod tests {
     #[test]
     fn silence_keeps_most_of_the_bitrate_and_music_barely_grows() {
         for kbps in [16, 48, 128, 320] {
-            let (plain, second) = (song(kbps), |packets: &[Vec<u8>]| packets.concat().len());
+            let plain = song(kbps);
+            let second = |packets: &[Vec<u8>]| packets.concat().len();
             let padded = pad_all(&plain);
             let music = second(&plain[100..150]);
             assert!(second(&padded[100..150]) <= music * 21 / 20, "{kbps}");
@@ -97,7 +99,8 @@ mod tests {
     #[test]
     fn padding_changes_no_sample() {
         let decode = |packets: &[Vec<u8>]| {
-            let (mut decoder, mut samples) = (Decoder::new().unwrap(), Vec::new());
+            let mut decoder = Decoder::new().unwrap();
+            let mut samples = Vec::new();
             for packet in packets {
                 let mut frame = [0.0; FRAME_VALUES];
                 decoder.decode(packet, &mut frame).unwrap();

@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Two voices, different left and right, never periodic in a frame.
+/// Two tones on each channel, which differ between the channels and do not repeat from frame to frame.
 fn music(frames: usize) -> Vec<f32> {
     let tau = std::f32::consts::TAU;
     (0..frames * FRAME_SAMPLES)
@@ -65,9 +65,10 @@ fn fourth_packet_after_a_hole_is_exact() {
         let mut decoder = Decoder::new().expect("decoder");
         let mut out = [0.0; FRAME_VALUES];
         for (n, packet) in packets.iter().enumerate() {
-            match n == hole {
-                true => decoder.conceal(&mut out).expect("concealment"),
-                false => decoder.decode(packet, &mut out).expect("frame"),
+            if n == hole {
+                decoder.conceal(&mut out).expect("concealment");
+            } else {
+                decoder.decode(packet, &mut out).expect("frame");
             }
             if n < hole || n >= hole + 4 {
                 let ideal = &whole[n * FRAME_VALUES..][..FRAME_VALUES];

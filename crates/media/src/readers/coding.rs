@@ -236,7 +236,7 @@ mod tests {
             assert!(Coding::of_wave(&bad).is_err(), "{value} at {at}");
         }
         assert!(Coding::of_wave(b"\x01\0\x02\0\x80\xBB\0\0\0\xEE\x02\0\x08\0\x18\0").is_err());
-        // ADPCM in blocks of four bytes has no room for its beginning.
+        // An ADPCM block of four bytes has no room for its header.
         assert!(Coding::of_wave(b"\x02\0\x02\0\x80\xBB\0\0\0\xEE\x02\0\x04\0\x04\0").is_err());
         assert!(Coding::of_aiff(&[0; 17], false).is_err());
         assert!(Coding::of_aiff(&[0; 18], false).is_err());

@@ -510,7 +510,7 @@ mod tests {
         }
     }
 
-    /// Three bytes of sound, the title behind them, and zeros after odd lengths or not.
+    /// A WAV with three bytes of audio, followed by a title. `zero` is the padding after each odd length, and may be empty.
     fn titled(whole: &[u8], audio: &[u8], zero: &[u8]) -> Vec<u8> {
         let size = |length: usize| (length as u32).to_le_bytes();
         let texts = [b"INFOISFT\x03\0\0\0abc", zero, b"INAM\x04\0\0\0Air\0"].concat();

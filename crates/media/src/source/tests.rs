@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// The header of a PCM WAV that promises `frames` frames.
+/// The header of a PCM WAV that declares `frames` frames.
 pub(crate) fn wav_header(rate: u32, channels: u16, bits: u16, frames: u32) -> Vec<u8> {
     let block = channels * bits / 8;
     let data = frames * u32::from(block);
@@ -78,7 +78,9 @@ fn integers_of_every_width_and_mono_keep_their_level() {
             24 => &[0, 0, 0x40],
             _ => &[0, 0, 0, 0x40],
         };
-        (0..960).for_each(|_| bytes.extend(half));
+        for _ in 0..960 {
+            bytes.extend(half);
+        }
         let (out, failure) = drained(&mut source(bytes).expect("source"));
         assert_eq!((out.len(), failure.is_none()), (1920, true), "{bits} bits");
         assert!(
@@ -222,9 +224,9 @@ fn cut_off_wav_is_delivered_to_its_last_sample_and_named() {
 }
 
 #[test]
-fn fault_of_our_own_between_decoder_and_encoder_ends_the_source_and_no_more() {
+fn internal_fault_after_decoding_only_ends_the_source() {
     let mut source = source(wav(44_100, &[[1, 1]; 44_100])).expect("source");
-    // No decoder gives planes of unequal lengths, and nothing asks.
+    // No decoder returns planes of unequal length, so nothing checks for them.
     source.planes[1].clear();
     let (out, failure) = drained(&mut source);
     assert!(out.is_empty());
@@ -235,7 +237,7 @@ fn fault_of_our_own_between_decoder_and_encoder_ends_the_source_and_no_more() {
 }
 
 #[test]
-fn packets_last_as_long_as_their_container_says_or_as_the_one_before() {
+fn packet_duration_comes_from_the_container_or_the_previous_packet() {
     use symphonia::core::units::TimeBase;
     let mut source = source(wav(32_000, &[[1, 1]; 320])).expect("source");
     assert_eq!(source.seconds_of(Duration::new(320)), 0.01);
@@ -245,7 +247,7 @@ fn packets_last_as_long_as_their_container_says_or_as_the_one_before() {
 }
 
 #[test]
-fn a_few_missing_milliseconds_are_an_end() {
+fn a_few_missing_milliseconds_are_not_truncation() {
     let mut bytes = wav_header(48_000, 2, 16, 48_000);
     bytes.extend(vec![0x11; 4 * 46_000]);
     let (out, failure) = drained(&mut source(bytes).expect("source"));
@@ -266,7 +268,7 @@ fn header_without_sound_ends_at_once() {
 }
 
 #[test]
-fn placeholder_lengths_of_pipes_are_no_lengths() {
+fn placeholder_lengths_of_pipes_count_as_unknown() {
     for frames in [0x7FFF_FFFFu32 / 4, 0x7FFF_F000 / 4] {
         let mut bytes = wav_header(48_000, 2, 16, frames);
         bytes.extend(vec![0x11; 4 * 4800]);

@@ -8,7 +8,9 @@ fn packet(i: u64) -> Vec<u8> {
 
 fn track(frames: u64) -> Track {
     let mut track = Track::new(TrackId([7; 16]));
-    (0..frames).for_each(|i| track.push(&packet(i)).expect("room"));
+    for i in 0..frames {
+        track.push(&packet(i)).expect("room");
+    }
     track
 }
 
@@ -103,9 +105,9 @@ fn digests_cover_content_order_and_cuts_but_not_dropping() {
 
     let digest = |packets: &[&[u8]]| {
         let mut track = Track::new(TrackId([7; 16]));
-        packets
-            .iter()
-            .for_each(|packet| track.push(packet).expect("room"));
+        for packet in packets {
+            track.push(packet).expect("room");
+        }
         track.finish()
     };
     let plain = digest(&[b"ab", b"c"]);
@@ -119,7 +121,9 @@ fn digests_cover_content_order_and_cuts_but_not_dropping() {
 fn a_minute_at_128_kbit_costs_at_most_a_mebibyte() {
     let mut track = Track::new(TrackId([0; 16]));
     // 0.918 MiB of packets, as measured for music.
-    (0..3_000).for_each(|_| track.push(&[0x55; 321]).expect("room"));
+    for _ in 0..3_000 {
+        track.push(&[0x55; 321]).expect("room");
+    }
     assert!(
         track.bytes_held() <= 1 << 20,
         "{} bytes",
@@ -130,6 +134,7 @@ fn a_minute_at_128_kbit_costs_at_most_a_mebibyte() {
 #[test]
 fn names_are_shown_in_hex() {
     let mut id = [0; 16];
-    (id[0], id[15]) = (0xAB, 0x01);
+    id[0] = 0xAB;
+    id[15] = 0x01;
     assert_eq!(TrackId(id).to_string(), "ab000000000000000000000000000001");
 }

@@ -89,7 +89,7 @@ mod tests {
             }
             assert!(worst < 1e-4, "{shift}: {worst}");
             assert!(pace < 0.003, "{shift}: {pace}");
-            // It ends where the rest of the sound goes on.
+            // The stretched part ends exactly where the rest of the sound continues.
             let next = tone(1_000.0 + LENGTH as f64 + shift - 1.0);
             assert!(
                 (f64::from(out[2 * LENGTH - 2]) - next).abs() < 1e-3,

@@ -41,7 +41,7 @@ fn decoded(packets: &[Vec<u8>]) -> Vec<f32> {
 }
 
 #[test]
-fn packets_follow_the_rule_of_lengths() {
+fn packet_count_follows_from_the_sample_count() {
     for (samples, packets) in [
         (0, 0),
         (1, 1),
@@ -97,7 +97,7 @@ fn cut_off_source_gives_every_packet_then_the_error_once() {
     assert!(text.starts_with("has only 1.0 s of the 2.0 s"), "{text}");
 }
 
-/// Gives what the channel brings; ends when the sender does.
+/// A reader that returns what arrives on the channel, and ends when the sender is dropped.
 struct Pipe(crossbeam_channel::Receiver<Vec<u8>>, Cursor<Vec<u8>>);
 
 impl Read for Pipe {
@@ -116,7 +116,7 @@ impl Read for Pipe {
 
 #[test]
 fn growing_pipe_gives_packets_before_it_ends() {
-    // One thread: the pipe blocks for ever if the encoder asks for more than it was given.
+    // The test has only one thread, so the pipe blocks for ever if the encoder reads more than it was given.
     let (sender, receiver) = crossbeam_channel::unbounded();
     let second: Vec<u8> = (0..48_000u32).flat_map(|i| [(i % 200) as u8; 4]).collect();
     let mut header = wav_header(48_000, 2, 16, 0);
@@ -130,7 +130,7 @@ fn growing_pipe_gives_packets_before_it_ends() {
     let source = Source::from_reader(pipe, "-").expect("source");
     assert_eq!(source.known_samples(), None);
     let mut encoder = TrackEncoder::new(source, EncoderConfig::default()).expect("encoder");
-    // All but what the last half-full blocks hold back.
+    // Every packet is available, except for those that the last half-full blocks hold back.
     for n in 0..48 {
         assert!(matches!(encoder.next_packet(), Ok(Some(_))), "packet {n}");
     }
@@ -154,7 +154,7 @@ fn estimate_is_near_the_bitrate() {
     assert!(encoded_bytes_estimate(u64::MAX, config) > 512 << 20);
 }
 
-/// A part of a tone of 440 Hz that goes on for ever, as a file of this rate.
+/// A part of an endless 440 Hz tone, as a WAV file at `rate`.
 fn tone(rate: u32, part: std::ops::Range<u32>) -> Vec<u8> {
     let value = |at: u32| {
         let phase = std::f64::consts::TAU * 440.0 * f64::from(at) / f64::from(rate);
@@ -164,7 +164,7 @@ fn tone(rate: u32, part: std::ops::Range<u32>) -> Vec<u8> {
     wav(rate, &samples)
 }
 
-/// The packets of files that follow each other, how many each of them has, and what they are apart.
+/// Encodes files without gaps. Returns the packets, the packet count at the end of each file, and the results of `take_apart`.
 fn joined(files: Vec<Vec<u8>>) -> (Vec<Vec<u8>>, Vec<usize>, Vec<Apart>) {
     let mut files = files.into_iter();
     let mut encoder = encoder(files.next().expect("a file"));
@@ -172,9 +172,10 @@ fn joined(files: Vec<Vec<u8>>) -> (Vec<Vec<u8>>, Vec<usize>, Vec<Apart>) {
     loop {
         let next = files.next();
         let last = next.is_none();
-        while let Some(packet) = match last {
-            true => encoder.next_packet().expect("a packet"),
-            false => encoder.next_full_packet().expect("a packet"),
+        while let Some(packet) = if last {
+            encoder.next_packet().expect("a packet")
+        } else {
+            encoder.next_full_packet().expect("a packet")
         } {
             packets.push(packet.to_vec());
             apart.extend(encoder.take_apart().expect("packets"));
@@ -188,11 +189,11 @@ fn joined(files: Vec<Vec<u8>>) -> (Vec<Vec<u8>>, Vec<usize>, Vec<Apart>) {
 }
 
 #[test]
-fn files_that_follow_each_other_make_the_packets_of_one_that_was_never_cut() {
+fn consecutive_files_give_the_same_packets_as_one_uncut_file() {
     for rate in [48_000, 44_100, 8_000, 96_000] {
         let end = 2 * rate;
         let whole = drained(encoder(tone(rate, 0..end))).0;
-        // The last three: shorter than a packet.
+        // The last set of cuts makes parts that are shorter than a packet.
         for cuts in [
             vec![rate],
             vec![rate + 1, rate * 7 / 5],

@@ -53,7 +53,7 @@ fn down(interface: Interface) -> Interface {
     }
 }
 
-/// What it shows, interfaces, route, group, wanted, "name source" or part of the error.
+/// Description, interfaces, route, group, requested interface, and the expected "name source" or part of the error.
 type Case = (
     &'static str,
     Vec<Interface>,
@@ -404,7 +404,7 @@ fn loopback_is_listed_and_can_be_chosen() {
 }
 
 #[test]
-fn what_is_missing_of_an_interface_is_named() {
+fn link_state_names_what_an_interface_lacks() {
     let v4 = V4.parse().unwrap();
     let unplugged = Interface {
         running: false,

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_have_what_the_group_leaves_of_the_range() {
+    fn nodes_use_the_ports_of_the_range_that_the_group_does_not() {
         let ports: Vec<u16> = of_nodes(5_004).collect();
         assert_eq!((ports[0], ports.len(), ports[27]), (5_008, 28, 5_035));
         assert_eq!(last(5_004), 5_035);
@@ -81,11 +81,14 @@ mod tests {
     }
 
     #[test]
-    fn a_port_that_is_taken_is_passed_over_and_another_error_is_told() {
+    fn port_in_use_is_skipped_and_other_errors_are_returned() {
         let free = |free: &'static [u16]| {
-            move |port| match free.contains(&port) {
-                true => Ok(port),
-                false => Err(ErrorKind::AddrInUse.into()),
+            move |port| {
+                if free.contains(&port) {
+                    Ok(port)
+                } else {
+                    Err(ErrorKind::AddrInUse.into())
+                }
             }
         };
         let cases: [(&[u16], u16); 4] = [

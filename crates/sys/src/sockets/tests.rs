@@ -12,7 +12,7 @@ use crate::wait::Waiter;
 use crate::{interface, random};
 
 /// Nothing on loopback takes that long; a test that waits so long has failed.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn config() -> SocketConfig {
     let random = random::seed().unwrap().to_be_bytes();
@@ -23,11 +23,11 @@ fn config() -> SocketConfig {
         &interface::choose(group.ip(), Some("lo")).unwrap(),
         1,
     );
-    config.join.directory = false; // all stations on this machine speak there
+    config.join.directory = false; // all stations on this machine share that group
     config
 }
 
-/// Where these sockets are.
+/// The interface and address that these sockets use.
 fn here(node: &StationSockets) -> Choice {
     Choice {
         interface: node.interface().clone(),
@@ -40,10 +40,10 @@ fn open(config: &SocketConfig) -> StationSockets {
     StationSockets::open(config).unwrap()
 }
 
-/// The next datagram, waiting for it.
+/// Waits for the next datagram.
 fn next(sockets: &mut StationSockets, buffer: &mut [u8]) -> Received {
     let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
-    let until = clock.now() + PATIENCE;
+    let until = clock.now() + TIMEOUT;
     loop {
         if let Some(received) = sockets.receive(buffer) {
             return received;
@@ -53,7 +53,7 @@ fn next(sockets: &mut StationSockets, buffer: &mut [u8]) -> Received {
     }
 }
 
-/// What is there now, and nothing more.
+/// The channel and length of each datagram that has already arrived.
 fn drain(sockets: &mut StationSockets) -> Vec<(Channel, usize)> {
     let mut buffer = [0; MAX_DATAGRAM];
     sockets.wait(&Waiter::new().unwrap(), Some(Instant::default()));
@@ -112,12 +112,13 @@ fn rtcp_goes_beside_the_media_port() {
     assert_eq!(next(&mut listener, &mut [0; MAX_DATAGRAM]).len, 2);
 }
 
-/// Linux stamps at the time of reading what came before stamping was on, and switches it on, for the first socket of the
-/// machine that asks, a moment after that socket asked: hence a few tries.
+/// Linux enables timestamping a moment after the first socket on the machine asks for it. Datagrams that arrive before then are stamped
+/// when they are read, so the test makes several attempts.
 #[test]
 #[cfg(unix)]
 fn arrival_lies_between_send_and_the_moment_after_it() {
-    let (mut node, clock) = (open(&config()), Clock::new());
+    let mut node = open(&config());
+    let clock = Clock::new();
     let tries: Vec<String> = (0..20)
         .map_while(|_| {
             let before = clock.now();
@@ -141,15 +142,18 @@ fn arrival_lies_between_send_and_the_moment_after_it() {
 #[test]
 #[cfg(unix)]
 fn datagram_that_waits_through_a_long_stall_keeps_its_arrival_time() {
-    let (config, clock, waiter) = (config(), Clock::new(), Waiter::new().unwrap());
-    let (mut node, mut buffer) = (open(&config), [0; MAX_DATAGRAM]);
+    let config = config();
+    let clock = Clock::new();
+    let waiter = Waiter::new().unwrap();
+    let mut node = open(&config);
+    let mut buffer = [0; MAX_DATAGRAM];
     let age_after = |stall: Duration, node: &mut StationSockets, buffer: &mut [u8]| {
         node.send_control(b"heartbeat").unwrap();
         waiter.wait([], Some(clock.now() + stall), &clock);
         let reading = clock.now();
         reading.since(next(node, buffer).arrived)
     };
-    // Until Linux has switched stamping on.
+    // Wait until Linux has enabled timestamping.
     let short = Duration::from_millis(20);
     assert!((0..100).any(|_| age_after(short, &mut node, &mut buffer) > short / 2));
     let long = Duration::from_millis(1_500);
@@ -168,7 +172,7 @@ fn long_datagram_is_flagged() {
 }
 
 #[test]
-fn empty_datagram_is_one() {
+fn empty_datagram_is_received() {
     let mut node = open(&config());
     node.send_media(b"").unwrap();
     assert_eq!(next(&mut node, &mut [0; MAX_DATAGRAM]).len, 0);
@@ -176,11 +180,15 @@ fn empty_datagram_is_one() {
 
 #[test]
 fn media_flood_does_not_starve_control() {
-    // On a busy machine the kernel may hand over what was sent a moment later: then this says nothing about the order.
+    // On a busy machine the kernel may deliver some datagrams late. Such an attempt proves nothing about the order, and is repeated.
     let all_at_once = |_| {
         let mut node = open(&config());
-        (0..200).for_each(|_| node.send_media(b"media").unwrap());
-        (0..3).for_each(|_| node.send_control(b"control").unwrap());
+        for _ in 0..200 {
+            node.send_media(b"media").unwrap();
+        }
+        for _ in 0..3 {
+            node.send_control(b"control").unwrap();
+        }
         let mut order = drain(&mut node);
         // Without stamps it takes several drains.
         while cfg!(windows) && node.has_unread() {
@@ -197,12 +205,12 @@ fn media_flood_does_not_starve_control() {
 }
 
 #[test]
-fn endless_flood_ends_the_drain() {
+fn drain_ends_despite_an_endless_flood() {
     let config = config();
     let (sender, mut node) = (open(&config), open(&config));
     let mut buffer = [0; MAX_DATAGRAM];
     sender.send_media(b"x").unwrap();
-    node.wait(&Waiter::new().unwrap(), Some(Clock::new().now() + PATIENCE));
+    node.wait(&Waiter::new().unwrap(), Some(Clock::new().now() + TIMEOUT));
     let mut count = 0;
     while node.receive(&mut buffer).is_some() {
         // Each datagram read is followed by two more.
@@ -214,13 +222,14 @@ fn endless_flood_ends_the_drain() {
 }
 
 #[test]
-fn who_was_busy_while_something_came_is_behind_until_it_is_read_but_not_for_ever() {
-    let (mut node, clock) = (open(&config()), Clock::new());
+fn busy_node_is_behind_until_it_reads_but_only_for_a_limited_number_of_turns() {
+    let mut node = open(&config());
+    let clock = Clock::new();
     node.wait(&Waiter::new().unwrap(), Some(clock.now()));
     let later = clock.now() + Duration::from_secs(1);
     assert!(!node.is_behind(later), "nothing came");
     node.send_media(b"x").unwrap();
-    let until = clock.now() + PATIENCE;
+    let until = clock.now() + TIMEOUT;
     while !node.is_behind(later) {
         assert!(clock.now() < until, "it never came");
     }
@@ -297,7 +306,9 @@ fn rejoin_reopens_what_had_failed() {
 
 #[test]
 fn failed_socket_ends_no_wait_and_its_replacement_does() {
-    let (mut node, clock, waiter) = (open(&config()), Clock::new(), Waiter::new().unwrap());
+    let mut node = open(&config());
+    let clock = Clock::new();
+    let waiter = Waiter::new().unwrap();
     node.send_control(b"first").unwrap();
     assert_eq!(next(&mut node, &mut [0; MAX_DATAGRAM]).len, 5);
     node.send_control(b"unread").unwrap();
@@ -315,7 +326,8 @@ fn rejoin_without_the_interface_is_an_error_and_can_be_repeated() {
     let mut node = open(&config());
     let lo = here(&node);
     let mut gone = lo.clone();
-    (gone.interface.name, gone.interface.index) = ("gone0".to_owned(), 99_999);
+    gone.interface.name = "gone0".to_owned();
+    gone.interface.index = 99_999;
     gone.interface.addresses = vec![[192, 0, 2, 99].into()];
     let error = node.rejoin(&gone).unwrap_err().to_string();
     assert!(error.contains("gone0"), "{error}");
@@ -325,12 +337,12 @@ fn rejoin_without_the_interface_is_an_error_and_can_be_repeated() {
 }
 
 #[test]
-fn nodes_share_the_ports_of_their_station_and_any_will_do_when_those_are_taken() {
+fn nodes_use_the_port_range_of_their_station_and_any_port_once_it_is_full() {
     let config = config();
     let media = config.group.port();
     let nodes: Vec<StationSockets> = ports::of_nodes(media).map(|_| open(&config)).collect();
     let own = |node: &StationSockets| node.local_addr().port();
-    // (Other tests may have some of them.)
+    // Other tests may be using some of these ports.
     let inside = |port: u16| ports::of_nodes(media).any(|one| one == port);
     let taken = nodes.iter().filter(|node| inside(own(node))).count();
     assert!(taken > 20, "{taken} of {}", nodes.len());
@@ -341,8 +353,11 @@ fn nodes_share_the_ports_of_their_station_and_any_will_do_when_those_are_taken()
 #[test]
 fn send_to_a_closed_port_harms_nobody() {
     let config = config();
-    let (node, gone) = (open(&config), open(&config).local_addr());
-    (0..5).for_each(|_| node.send_to(gone, b"x").unwrap());
+    let node = open(&config);
+    let gone = open(&config).local_addr();
+    for _ in 0..5 {
+        node.send_to(gone, b"x").unwrap();
+    }
     node.send_media(b"x").unwrap();
 }
 
@@ -361,7 +376,7 @@ fn port_that_is_not_shared_is_named() {
 }
 
 #[test]
-fn receive_buffer_is_told() {
+fn receive_buffer_size_is_reported() {
     let bytes = open(&config()).receive_buffer_bytes();
     assert!(
         (64 << 10..=setup::RECEIVE_BUFFER_BYTES).contains(&bytes),
@@ -371,8 +386,9 @@ fn receive_buffer_is_told() {
 
 #[test]
 fn wait_reports_the_waker_and_the_other_source_with_and_without_a_bundle() {
-    let (mut node, other) = (open(&config()), Waiter::new().unwrap());
-    let hung = Some(Clock::new().now() + PATIENCE);
+    let mut node = open(&config());
+    let other = Waiter::new().unwrap();
+    let hung = Some(Clock::new().now() + TIMEOUT);
     for (is_bundled, is_urgent) in [(true, true), (true, false), (false, true), (false, false)] {
         node.bundled.take_if(|_| !is_bundled);
         let waiter = Waiter::new().unwrap();

@@ -7,10 +7,10 @@ const GROUP: &str = "239.255.77.77";
 /// A machine whose interfaces come and go.
 struct Machine {
     interfaces: Vec<Interface>,
-    /// Where the kernel's route leads.
+    /// The source address of the kernel's route to the group.
     route: Option<&'static str>,
     selection: Selection,
-    /// Others are heard.
+    /// Whether other nodes are heard on the current interface.
     is_busy: bool,
     now: Instant,
 }
@@ -32,7 +32,7 @@ fn interface(index: u32, name: &str, address: &str) -> Interface {
 }
 
 impl Machine {
-    /// What a command finds that starts now.
+    /// A machine with the selection that a command would make if it started now.
     fn start(interfaces: &[Interface], route: Option<&'static str>, wanted: Option<&str>) -> Self {
         let group = GROUP.parse().unwrap();
         let choice = decide(interfaces, found(route), group, wanted).unwrap();
@@ -54,7 +54,7 @@ impl Machine {
         self.of(name).addresses = interface(0, name, addresses).addresses;
     }
 
-    /// The kernel has news; which interface and address are used then.
+    /// Reviews the selection, as after a change notification from the kernel. Returns the interface and address in use.
     fn look(&mut self) -> String {
         let route = found(self.route);
         let (busy, now) = (self.is_busy, self.now);
@@ -92,7 +92,7 @@ fn the_network_is_used_as_soon_as_there_is_one() {
 }
 
 #[test]
-fn of_several_networks_without_a_route_a_running_command_takes_one_and_keeps_it() {
+fn running_command_picks_one_of_several_unrouted_networks_and_keeps_it() {
     let here = [
         interface(1, "lo", "127.0.0.1"),
         bare(2, "eth0"),
@@ -105,7 +105,7 @@ fn of_several_networks_without_a_route_a_running_command_takes_one_and_keeps_it(
     assert_eq!(machine.wait(10_000), "eth1 10.1.0.5");
     machine.give("eth1", "");
     assert_eq!(machine.look(), "eth0 10.0.0.5");
-    // Both come at once.
+    // Both networks appear at once.
     let mut machine = Machine::start(&here, None, None);
     machine.give("eth0", "10.0.0.5");
     machine.give("eth1", "10.1.0.5");
@@ -123,7 +123,7 @@ fn laptop() -> Machine {
 }
 
 #[test]
-fn a_laptop_that_is_undocked_goes_on_by_wifi_at_once_and_returns_when_the_cable_has_stayed() {
+fn undocked_laptop_switches_to_wifi_at_once_and_returns_after_the_hold_down() {
     let mut machine = laptop();
     machine.of("eth0").running = false; // the address and the route stay for some seconds
     assert_eq!(machine.look(), "wlan0 10.0.0.6");
@@ -155,7 +155,7 @@ fn a_network_where_others_are_heard_is_not_left_for_another_one() {
         }
         let stays = machine.look() == "wlan0 10.0.0.6";
         assert_eq!(stays, is_other, "{cable}");
-        // The programme is over, and everybody has gone.
+        // Playback has ended, and all other nodes have left.
         machine.is_busy = false;
         machine.look();
         assert_eq!(machine.wait(3_000), format!("eth0 {cable}"));
@@ -181,7 +181,7 @@ fn a_loose_cable_is_trusted_less_each_time() {
     machine.of("eth0").running = false;
     assert_eq!(machine.look(), "wlan0 10.0.0.6");
     assert_eq!(machine.selection.hold_down, MIN_HOLD_DOWN);
-    // One that goes again before it was trusted is not waited for.
+    // If the cable is lost again during the hold-down, the timer is cancelled.
     machine.of("eth0").running = true;
     machine.look();
     machine.of("eth0").running = false;
@@ -190,13 +190,13 @@ fn a_loose_cable_is_trusted_less_each_time() {
 }
 
 #[test]
-fn without_a_network_this_machine_is_left_after_a_moment() {
+fn selection_falls_back_to_loopback_shortly_after_the_last_address_is_lost() {
     let here = [
         interface(1, "lo", "127.0.0.1"),
         interface(2, "eth0", "10.0.0.5"),
     ];
     let mut machine = Machine::start(&here, Some("10.0.0.5"), None);
-    // A cable that is out takes no address away: whoever is on this machine is still reached.
+    // Unplugging the cable does not remove the address, so nodes on this machine are still reachable.
     machine.of("eth0").running = false;
     assert_eq!(machine.wait(60_000), "eth0 10.0.0.5");
     machine.give("eth0", "");
@@ -239,7 +239,7 @@ fn an_address_that_was_asked_for_stands_for_its_interface_and_is_followed() {
 }
 
 #[test]
-fn the_address_stays_while_it_is_there_unless_it_was_a_makeshift() {
+fn address_is_kept_while_it_exists_unless_it_is_link_local() {
     let here = [interface(2, "eth0", "10.0.0.5")];
     let mut machine = Machine::start(&here, None, None);
     machine.give("eth0", "10.0.0.4 10.0.0.5");

@@ -107,7 +107,7 @@ mod tests {
 
     const CHILD: &str = "LANRADIO_TEST_SIGNAL_CHILD";
 
-    /// Handlers are for the whole process, so they are tried in a child: this same test, started again.
+    /// Signal handlers are process-wide, so the test runs itself again in a child process. Returns the child's exit code.
     fn in_child(test: &str) -> Option<i32> {
         let mut child = Command::new(std::env::current_exe().unwrap());
         child
@@ -142,7 +142,7 @@ mod tests {
         assert!(waiter.wait([], None, &Clock::new()).woken);
     }
 
-    /// A program that hangs: it does nothing but get `signal`, again and again, for so long.
+    /// Simulates a hung program, which only receives `signal` repeatedly for `time`. Returns the time that has passed.
     fn hang(signal: i32, time: Duration) -> Duration {
         let clock = Clock::new();
         let start = clock.now();
@@ -163,7 +163,7 @@ mod tests {
         let _signals = install(&waiter.waker()).unwrap();
         low_level::raise(SIGTERM).unwrap();
         hang(SIGINT, SIGNAL_DEBOUNCE / 2);
-        // Both were one wish. Ends here, or the test fails by another exit code.
+        // The signals so far count as one request. The process must exit during this call, or the test fails on its exit code.
         hang(SIGINT, Duration::from_secs(60));
     }
 

@@ -107,8 +107,9 @@ mod tests {
     use crate::{signals, thread};
 
     #[test]
-    fn closing_the_console_asks_and_leaves_time_for_the_handover() {
-        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+    fn closing_the_console_requests_a_stop_and_leaves_time_for_the_handover() {
+        let waiter = Waiter::new().unwrap();
+        let clock = Clock::new();
         let signals = signals::install(&waiter.waker()).unwrap();
         let handler = thread::spawn("closing", || handle(CTRL_CLOSE_EVENT)).unwrap();
         assert!(waiter.wait([], None, &clock).woken && signals.stop_asked());

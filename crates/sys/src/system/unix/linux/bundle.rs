@@ -110,7 +110,8 @@ mod tests {
             let members = [(1, quiet.source()), (15, loud.source())];
             let mut bundle = Bundle::of(members.into_iter()).unwrap();
             bundle.has_pwait2 = has_pwait2;
-            let (clock, timeout) = (Clock::new(), Duration::from_micros(2_500));
+            let clock = Clock::new();
+            let timeout = Duration::from_micros(2_500);
             let until = clock.now() + timeout;
             assert_eq!(bundle.wait(Some(timeout)), 0);
             assert!(clock.now() >= until);

@@ -69,7 +69,7 @@ mod tests {
 ";
 
     #[test]
-    fn the_kernel_says_whether_an_old_querier_is_there() {
+    fn querier_version_is_read_from_the_igmp_table() {
         let cases = [
             (1, Some("V3")),
             (2, Some("V2")),
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn the_kernel_says_whether_a_querier_was_answered() {
+    fn membership_flags_are_read_from_the_igmp6_table() {
         let group = "ff1500000000000000000000cc520001";
         let cases = [(2, Some(6)), (3, Some(4)), (4, None)];
         for (index, flags) in cases {
