@@ -164,7 +164,8 @@ fn tone(rate: u32, part: std::ops::Range<u32>) -> Vec<u8> {
     wav(rate, &samples)
 }
 
-/// Encodes files without gaps. Returns the packets, the packet count at the end of each file, and the results of `take_apart`.
+/// Encodes files without gaps. Returns the packets, the packet count at the end of each file, and the frames that the
+/// files need to play separately.
 fn joined(files: Vec<Vec<u8>>) -> (Vec<Vec<u8>>, Vec<usize>, Vec<Apart>) {
     let mut files = files.into_iter();
     let mut encoder = encoder(files.next().expect("a file"));

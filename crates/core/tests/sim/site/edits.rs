@@ -200,7 +200,9 @@ fn message_to_all_reaches_nodes_that_have_only_just_been_found_by_unicast() {
         host.reach = Reach::Unicast;
     }
     world.reboot(&[0, 1, 2]);
-    (world.submit(0, Edit::Set("bar".into(), &DELAY, Value::Number(9)))).unwrap();
+    world
+        .submit(0, Edit::Set("bar".into(), &DELAY, Value::Number(9)))
+        .unwrap();
     world.run(world.network.max_delay_us);
     assert!(world.has_converged());
 }
