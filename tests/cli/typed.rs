@@ -11,7 +11,7 @@ use serde_json::Value;
 use testkit::sound::strength;
 use testkit::{Process, Studio, named, require};
 
-/// What plays, in order, by the events of its sender.
+/// The titles in a sender's `track` events, in order.
 fn titles(events: &[Value]) -> Vec<String> {
     let tracks = named(events, "track").into_iter();
     tracks
@@ -36,7 +36,7 @@ fn short_flags_and_numbers_are_read_as_people_write_them() {
 }
 
 #[test]
-fn folder_plays_in_reading_order_at_the_buffer_and_volume_that_were_meant() {
+fn folder_plays_in_natural_order_at_the_intended_buffer_and_volume() {
     let studio = Studio::new();
     fs::create_dir(studio.path("Album")).unwrap();
     studio.tone("Album/track 10.wav", 1_000, 880.0);
@@ -101,14 +101,15 @@ fn nothing_to_play_is_an_error_with_the_remedy() {
         .says(&["/mnt/d/Music/song.mp3"]);
 }
 
-/// Serves `file` to everybody who connects, on this machine only; where.
+/// Serves `file` to every client on the loopback interface, and returns its URL.
 fn serve(file: PathBuf) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {
         for stream in listener.incoming() {
-            let (mut stream, bytes) = (stream.unwrap(), fs::read(&file).unwrap());
-            // Who has heard enough hangs up.
+            let mut stream = stream.unwrap();
+            let bytes = fs::read(&file).unwrap();
+            // The client may hang up early.
             let _ = stream.write_all(&bytes);
         }
     });
@@ -139,7 +140,7 @@ fn address_of_another_scheme_is_answered_with_a_command_that_plays_it() {
 }
 
 #[test]
-fn words_that_are_no_commands_are_answered_with_those_that_exist() {
+fn unknown_commands_get_a_list_of_valid_ones() {
     let studio = Studio::new();
     studio.tone("song.wav", 100, 440.0);
     for word in ["begin", "loud", "start"] {
@@ -158,7 +159,7 @@ fn words_that_are_no_commands_are_answered_with_those_that_exist() {
     assert!(String::from_utf8(help.stdout).unwrap().contains("listen"));
 }
 
-/// All packages below `folder`, as `cargo install --git` finds them: not in hidden folders, nor where things are built.
+/// The manifests below `folder` that `cargo install --git` would find. Hidden folders and `target` are skipped.
 fn manifests(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).unwrap() {
@@ -185,18 +186,18 @@ fn cargo_installs_from_the_repository_without_being_told_which_package() {
             "--format-version",
             "1",
         ]);
-        let told = cargo
+        let metadata = cargo
             .arg("--manifest-path")
             .arg(&manifest)
             .output()
             .unwrap();
         assert!(
-            told.status.success(),
+            metadata.status.success(),
             "{}",
-            String::from_utf8_lossy(&told.stderr)
+            String::from_utf8_lossy(&metadata.stderr)
         );
-        let told: Value = serde_json::from_slice(&told.stdout).unwrap();
-        for package in told["packages"].as_array().unwrap() {
+        let metadata: Value = serde_json::from_slice(&metadata.stdout).unwrap();
+        for package in metadata["packages"].as_array().unwrap() {
             let mut targets = package["targets"].as_array().unwrap().iter();
             if targets.any(|target| target["kind"][0] == "bin") {
                 with_programs.push(package["name"].clone());

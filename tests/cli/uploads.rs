@@ -12,7 +12,7 @@ use testkit::{Process, Studio, TIMEOUT};
 
 use crate::scene::{api, studio_with, wait_played};
 
-/// Begins to send a file: its first `sent` bytes.
+/// Starts an upload and sends only the first `sent` bytes of `file`.
 fn begin(at: SocketAddr, request: &str, file: &[u8], sent: usize) -> TcpStream {
     let mut stream = TcpStream::connect(at).unwrap();
     stream.set_read_timeout(Some(TIMEOUT)).unwrap();
@@ -23,12 +23,12 @@ fn begin(at: SocketAddr, request: &str, file: &[u8], sent: usize) -> TcpStream {
     stream
 }
 
-/// Sends a file; the status of the answer, and its lines.
+/// Uploads `file`, and returns the response's status and JSON lines.
 fn send(at: SocketAddr, request: &str, file: &[u8]) -> (u16, Vec<Value>) {
-    let mut said = String::new();
+    let mut response = String::new();
     let mut stream = begin(at, request, file, file.len());
-    stream.read_to_string(&mut said).unwrap();
-    let (head, lines) = said.split_once("\r\n\r\n").unwrap();
+    stream.read_to_string(&mut response).unwrap();
+    let (head, lines) = response.split_once("\r\n\r\n").unwrap();
     for rule in ["default-src 'none'", "nosniff", "no-referrer"] {
         assert!(head.contains(rule), "{head}");
     }
@@ -38,7 +38,7 @@ fn send(at: SocketAddr, request: &str, file: &[u8]) -> (u16, Vec<Value>) {
     (head[9..12].parse().unwrap(), lines.collect())
 }
 
-/// A listener whose page is at the same address as its API, and which keeps what is sent in a folder of this studio.
+/// Starts a listener that serves the web page and the API at one address, and spools uploads to the studio's `spool` folder.
 fn listener(studio: &Studio) -> Process {
     let folder = studio.path("spool");
     fs::create_dir_all(&folder).unwrap();
@@ -67,7 +67,7 @@ fn titles(studio: &Studio) -> Vec<String> {
 }
 
 #[test]
-fn songs_that_are_sent_to_a_listener_play_there_and_in_their_place() {
+fn uploads_to_a_listener_play_at_the_requested_position() {
     let studio = Studio::new();
     let listener = listener(&studio);
     let at = api(&studio);
@@ -112,7 +112,7 @@ fn song_that_is_sent_to_a_listener_gets_the_bitrate_of_the_station() {
 }
 
 #[test]
-fn what_is_no_music_or_too_long_is_refused_with_the_remedy() {
+fn non_music_and_oversized_uploads_are_refused_with_a_remedy() {
     let studio = Studio::new();
     let _listener = listener(&studio);
     let at = api(&studio);
@@ -123,7 +123,7 @@ fn what_is_no_music_or_too_long_is_refused_with_the_remedy() {
         "{status} {error}"
     );
     assert!(!error.contains("/dev/fd"), "{error}");
-    // Before a gigabyte has come.
+    // The refusal comes before the body is sent.
     let mut stream = TcpStream::connect(at).unwrap();
     let head = format!(
         "PUT /long.wav HTTP/1.1\r\nhost: {at}\r\nexpect: 100-continue\r\ncontent-length: 9999999999\r\n\r\n"
@@ -138,7 +138,7 @@ fn what_is_no_music_or_too_long_is_refused_with_the_remedy() {
 }
 
 #[test]
-fn half_a_song_leaves_nothing_behind_though_its_computer_is_killed() {
+fn partial_upload_leaves_no_file_even_if_the_node_is_killed() {
     let studio = Studio::new();
     let listener = listener(&studio);
     let file = song(440.0);

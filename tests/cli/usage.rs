@@ -134,7 +134,7 @@ const DELAYS: &[Refusal] = &[
     ("listen --output null --listen", &["--listen"]),
 ];
 
-fn all_are_refused(table: &[Refusal]) {
+fn assert_all_refused(table: &[Refusal]) {
     let studio = Studio::new();
     studio.tone("a.wav", 100, 440.0);
     let mut wrong = Vec::new();
@@ -158,17 +158,17 @@ fn all_are_refused(table: &[Refusal]) {
 
 #[test]
 fn values_out_of_range_are_usage_errors_that_name_the_flag() {
-    all_are_refused(VALUES);
+    assert_all_refused(VALUES);
 }
 
 #[test]
 fn command_lines_without_a_meaning_are_usage_errors() {
-    all_are_refused(SHAPES);
+    assert_all_refused(SHAPES);
 }
 
 #[test]
-fn delays_that_cannot_be_are_usage_errors() {
-    all_are_refused(DELAYS);
+fn invalid_delays_are_usage_errors() {
+    assert_all_refused(DELAYS);
 }
 
 #[test]

@@ -14,7 +14,7 @@ use crate::ffmpeg;
 use crate::measure;
 use crate::table::{Kind, SECONDS, TABLE};
 
-/// All that a source gives, interleaved, and what it complained of.
+/// Reads a source to its end. Returns the interleaved samples and the error that ended it, if any.
 pub(crate) fn drained(mut source: Source) -> (Vec<f32>, Option<SourceError>) {
     let mut samples = Vec::new();
     loop {
@@ -26,7 +26,7 @@ pub(crate) fn drained(mut source: Source) -> (Vec<f32>, Option<SourceError>) {
     }
 }
 
-/// Runs `job` for each item on as many threads as there are cores; what they say, in the items' order.
+/// Runs `job` for each item, with one thread per core. Returns the results in the items' order.
 pub(crate) fn each<T: Sync, R: Send>(items: &[T], job: impl Fn(&T) -> R + Sync) -> Vec<R> {
     let next = AtomicUsize::new(0);
     let done = Mutex::new(Vec::new());
@@ -48,16 +48,16 @@ pub(crate) fn each<T: Sync, R: Send>(items: &[T], job: impl Fn(&T) -> R + Sync) 
     done.into_iter().map(|(_, result)| result).collect()
 }
 
-/// What was found of one file, as a line of the table; `Err` if it is not as it should be.
+/// Checks one file and returns its line of the report, or `Err` if it fails.
 fn judge(folder: &Studio, kind: &Kind) -> Result<String, String> {
     let path = folder.path(kind.name);
     let line = compare(&path, kind, kind.samples_at_48k(SECONDS))?;
-    piped_as_well(&path, kind).map_err(|why| format!("through a pipe: {why}"))?;
+    check_piped(&path, kind).map_err(|why| format!("through a pipe: {why}"))?;
     Ok(line)
 }
 
-/// The same file through a pipe, which is heard like the file or says why it cannot be.
-fn piped_as_well(path: &Path, kind: &Kind) -> Result<(), String> {
+/// Checks that the file decodes to the same samples through a pipe, or is refused with the expected reason.
+fn check_piped(path: &Path, kind: &Kind) -> Result<(), String> {
     let source = match Source::from_reader(Box::new(File::open(path).unwrap()), "stdin") {
         Err(SourceError::IndexAtEnd) if kind.name.contains(".m") => return Ok(()),
         Err(SourceError::NeedsFile) if kind.name.ends_with(".caf") => return Ok(()),
@@ -65,19 +65,20 @@ fn piped_as_well(path: &Path, kind: &Kind) -> Result<(), String> {
     };
     let (piped, failure) = drained(source);
     let (whole, _) = drained(Source::open(path).unwrap());
-    // A pipe cannot be read twice, so an MP4's run-up stays in.
+    // A pipe cannot be read twice, so an MP4's priming samples are not trimmed.
     let run_up = kind.name.contains("faststart") && piped.len() > whole.len();
-    match failure.is_none() && (piped == whole || run_up) {
-        true => Ok(()),
-        false => Err(format!(
+    if failure.is_none() && (piped == whole || run_up) {
+        Ok(())
+    } else {
+        Err(format!(
             "{} of {} values, {failure:?}",
             piped.len(),
             whole.len()
-        )),
+        ))
     }
 }
 
-/// The library's decode of `path` beside ffmpeg's; `samples` are in it if it says where it ends.
+/// Compares the library's decode of `path` with ffmpeg's. `samples` is the expected length if the format records its length.
 pub(crate) fn compare(path: &Path, kind: &Kind, samples: usize) -> Result<String, String> {
     let source = Source::open(path).map_err(|error| format!("is refused: {error}"))?;
     let known = source.known_samples();
@@ -87,9 +88,10 @@ pub(crate) fn compare(path: &Path, kind: &Kind, samples: usize) -> Result<String
     }
     let heard = measure::sides(&values);
     let reference = ffmpeg::heard(path, kind)?;
-    let expected = match kind.knows_its_length {
-        true => samples,
-        false => reference[0].len(),
+    let expected = if kind.knows_its_length {
+        samples
+    } else {
+        reference[0].len()
     };
     let more = heard[0].len() as i64 - expected as i64;
     let (snr_db, _) = measure::snr_db(&reference, &heard, 0);
@@ -116,7 +118,7 @@ pub(crate) fn compare(path: &Path, kind: &Kind, samples: usize) -> Result<String
 }
 
 #[test]
-fn each_file_of_the_table_is_heard_in_full_as_ffmpeg_hears_it_and_from_a_pipe() {
+fn every_file_in_the_table_decodes_as_in_ffmpeg_also_from_a_pipe() {
     let folder = Studio::new();
     ffmpeg::make_all(&folder.dir, TABLE, SECONDS);
     let lines = each(TABLE, |kind| judge(&folder, kind));

@@ -1,4 +1,4 @@
-//! ffmpeg as the maker of test files and as the reference decoder.
+//! Runs ffmpeg to make test files and as the reference decoder.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -9,7 +9,7 @@ use crate::decoded::each;
 use crate::music::{self, Layout};
 use crate::table::Kind;
 
-/// Runs ffmpeg with these arguments; what it wrote to standard output, or what it complained of.
+/// Runs ffmpeg and returns its standard output, or its standard error if it fails.
 pub(crate) fn try_run<S: AsRef<std::ffi::OsStr>>(arguments: &[S]) -> Result<Vec<u8>, String> {
     testkit::require("ffmpeg");
     let output = Command::new("ffmpeg")
@@ -18,13 +18,14 @@ pub(crate) fn try_run<S: AsRef<std::ffi::OsStr>>(arguments: &[S]) -> Result<Vec<
         .stdin(Stdio::null())
         .output()
         .map_err(|error| error.to_string())?;
-    match output.status.success() {
-        true => Ok(output.stdout),
-        false => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
+    if output.status.success() {
+        Ok(output.stdout)
+    } else {
+        Err(String::from_utf8_lossy(&output.stderr).into_owned())
     }
 }
 
-/// Makes a file of this kind, of so many seconds of music.
+/// Makes a file of this kind with `seconds` of music.
 pub(crate) fn make(path: &Path, kind: &Kind, seconds: f64) -> Result<(), String> {
     encode(path, kind.rate_hz, kind.layout, seconds, &kind.options())
 }
@@ -72,10 +73,10 @@ pub(crate) fn encode(
     made.map(|_| ())
 }
 
-/// What is to be heard of a file of this kind: its channels at 48 kHz, mixed by the book.
+/// The reference decode of a file: resampled to 48 kHz and mixed to stereo as in BS.775.
 pub(crate) fn heard(path: &Path, kind: &Kind) -> Result<[Vec<f32>; 2], String> {
     let layout = kind.layout;
-    // A sharper filter than ffmpeg's usual one: the judge should be better than the judged.
+    // The filter is sharper than ffmpeg's default, because the reference should be better than the resampler under test.
     let filter = format!(
         "aformat=sample_fmts=fltp:channel_layouts={},aresample=48000:filter_size=128:cutoff=0.98",
         layout.name

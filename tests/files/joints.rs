@@ -1,7 +1,7 @@
 //! Gapless playback where two files meet.
 //!
-//! One tone is cut into files of many formats and rates, at places that suit none of them. The files are played in a row and
-//! compared with the uncut tone, which exposes any silence, jump or click.
+//! One tone is cut into files of many formats and rates, at points that are not on any format's frame boundary. The files are played in a
+//! row and compared with the uncut tone, which exposes any silence, jump or click.
 
 use std::f64::consts::TAU;
 use std::path::{Path, PathBuf};
@@ -21,11 +21,11 @@ use crate::programme::heard_by_a_listener;
 
 const PITCH_HZ: f64 = 440.0;
 const LOUDNESS: f64 = 0.4;
-/// Samples by which a decoder of Opus is behind its encoder.
+/// The delay of the Opus codec, in samples.
 const LOOKAHEAD: usize = 312;
 const MS: usize = 48;
 
-/// A format: its ending, its rate, and how ffmpeg is asked for it.
+/// A file extension, a sample rate and ffmpeg's options.
 struct Format(&'static str, u32, &'static [&'static str]);
 
 const FORMATS: [Format; 9] = [
@@ -33,7 +33,7 @@ const FORMATS: [Format; 9] = [
     Format("wav", 48_000, &[]),
     Format("mp3", 44_100, &["-b:a", "320k"]),
     Format("ogg", 44_100, &["-c:a", "libvorbis", "-q:a", "9"]),
-    // ffmpeg's usual way to encode AAC leaves 5 ms of a tone out itself.
+    // ffmpeg's default AAC coder itself drops 5 ms of a tone.
     Format(
         "m4a",
         44_100,
@@ -45,7 +45,7 @@ const FORMATS: [Format; 9] = [
     Format("flac", 96_000, &[]),
 ];
 
-/// The tone from one moment to another, as a file.
+/// Writes the tone from `from_s` to `until_s` to a file.
 fn part(folder: &Studio, format: &Format, from_s: f64, until_s: f64) -> PathBuf {
     let Format(ending, rate, options) = format;
     let at = |seconds: f64| (seconds * f64::from(*rate)).round() as u64;
@@ -64,7 +64,7 @@ fn part(folder: &Studio, format: &Format, from_s: f64, until_s: f64) -> PathBuf 
     path
 }
 
-/// What a listener hears, on the left, of files that are sent together.
+/// Encodes the files in a row and returns the decoded left channel.
 fn heard(files: &[&Path]) -> Vec<f32> {
     let open = |path: &Path| Source::open(path).unwrap();
     let (first, rest) = files.split_first().unwrap();
@@ -87,7 +87,7 @@ fn heard(files: &[&Path]) -> Vec<f32> {
     left
 }
 
-/// Sine and cosine of the tone at each sample from `from` on, and the sample.
+/// Pairs each of `count` samples, starting at `from`, with the sine and cosine of the tone's phase there.
 fn beside_tone(
     samples: &[f32],
     from: usize,
@@ -100,7 +100,7 @@ fn beside_tone(
     })
 }
 
-/// The tone that is in the 12,000 samples from `from` on, which are 110 periods: how much of its sine, and of its cosine.
+/// Fits the tone to the 12,000 samples (110 periods) that start at `from`. Returns the amplitudes of its sine and cosine.
 fn fit(samples: &[f32], from: usize) -> [f64; 2] {
     let mut sums = [0.0; 2];
     for ([sin, cos], sample) in beside_tone(samples, from, 12_000) {
@@ -112,8 +112,8 @@ fn fit(samples: &[f32], from: usize) -> [f64; 2] {
     sums
 }
 
-/// How far the samples around `at` are from the tone that was there before, and from the one that is there after it, in the worst
-/// millisecond, in dB: files cannot be cut between two samples, so that both differ a little.
+/// The signal-to-noise ratio in dB of the worst millisecond around `at`. The tone is fitted separately on each side, because a file cannot
+/// be cut between two samples and so the phases differ slightly.
 fn worst_ms(samples: &[f32], at: usize) -> f64 {
     let error = |from: usize, [sine, cosine]: [f64; 2]| {
         let (mut signal, mut noise) = (0.0, 1e-12);
@@ -133,7 +133,7 @@ fn worst_ms(samples: &[f32], at: usize) -> f64 {
 #[test]
 fn a_tone_that_was_cut_in_two_is_whole_for_every_pair_of_formats() {
     let folder = Studio::new();
-    // Where the tone is loudest a click would be, too.
+    // Cut at a peak of the tone, where a click would be loudest.
     let cut = 308.25 / PITCH_HZ;
     let parts = each(&FORMATS, |format| {
         let from = part(&folder, format, 0.0, cut);
@@ -167,7 +167,7 @@ fn a_tone_in_nine_files_is_heard_without_a_silent_millisecond() {
     let [left, _] = heard_by_a_listener(&folder, &files);
     let sounds = LOOKAHEAD + MS..LOOKAHEAD + (second * 48_000.0) as usize * FORMATS.len() - MS;
     for from in sounds.step_by(MS) {
-        // In any three milliseconds the tone has been at its loudest.
+        // The tone reaches a peak in any three milliseconds.
         let loudest = left[from..(from + 3 * MS)]
             .iter()
             .fold(0.0_f32, |loud, x| loud.max(x.abs()));
@@ -176,7 +176,7 @@ fn a_tone_in_nine_files_is_heard_without_a_silent_millisecond() {
     }
 }
 
-/// Whether it is silent there, but for what a codec adds.
+/// True if the samples hold nothing but codec noise.
 fn is_silent(samples: &[f32]) -> bool {
     samples.iter().all(|sample| sample.abs() < 0.01)
 }
@@ -212,7 +212,7 @@ fn each_part_of_a_tone_can_be_heard_without_the_other() {
         let name = format!("{} {}", format.0, format.1);
         assert!(is_silent(&first[end + MS..]), "{name}: after the first");
         assert!(is_silent(&second[..meet - MS]), "{name}: before the second");
-        // The tone is there to the end, and from the beginning on.
+        // The tone lasts to the end of the first part, and starts at the very beginning of the second.
         let loud = |samples: &[f32]| samples.iter().any(|sample| sample.abs() > 0.36);
         assert!(
             loud(&first[end - 2 * MS..end]) && loud(&second[meet..meet + 2 * MS]),
@@ -225,7 +225,7 @@ fn each_part_of_a_tone_can_be_heard_without_the_other() {
 }
 
 #[test]
-fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
+fn playlist_is_encoded_with_the_packets_that_separate_and_loop_its_tracks() {
     let folder = Studio::new();
     let files = [(0.0, 5.0), (5.0, 9.99)];
     let files = files.map(|(from, until)| part(&folder, &FORMATS[1], from, until));
@@ -237,15 +237,16 @@ fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
         let [first, second] = &files;
         let encoder = Encoder::start(ids[0], first.clone().into(), Default::default()).unwrap();
         let mut next = vec![
-            match looped {
-                true => Next::Lap(ids[0], first.clone().into()),
-                false => Next::End,
+            if looped {
+                Next::Lap(ids[0], first.clone().into())
+            } else {
+                Next::End
             },
             Next::File(ids[1], second.clone().into()),
         ];
-        let (mut tracks, mut came) = (vec![], vec![]);
+        let (mut tracks, mut kinds) = (vec![], vec![]);
         for encoded in encoder.encoded() {
-            came.push(match encoded {
+            kinds.push(match encoded {
                 Encoded::Track { id, .. } => {
                     tracks.push(id);
                     "track"
@@ -268,7 +269,7 @@ fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
                 other => panic!("{other:?}"),
             });
         }
-        assert_eq!(came.join(" "), order);
+        assert_eq!(kinds.join(" "), order);
     }
 }
 
@@ -285,7 +286,7 @@ fn decoded(packets: &[Vec<u8>]) -> Vec<f32> {
 #[test]
 fn a_loop_of_any_length_goes_round_without_a_gap() {
     let folder = Studio::new();
-    // Whole periods, so that the tone could go on for ever; and 200 frames, more or less.
+    // Each length is about 200 frames, and a whole number of periods so that the tone loops seamlessly.
     for periods in [1_760.0, 1_764.0, 1_771.0] {
         for format in FORMATS.iter().filter(|format| format.2.is_empty()) {
             let file = part(&folder, format, 0.0, periods / PITCH_HZ);
@@ -298,7 +299,7 @@ fn a_loop_of_any_length_goes_round_without_a_gap() {
             let joint = encoder.lap(open()).unwrap().beginning;
             let rest = &lap[LAP_FRAMES as usize..];
             let left = decoded(&[&lap, &joint, rest, &joint, rest].concat());
-            // Of three samples of a tone the first two tell the third.
+            // Two consecutive samples of a pure tone predict the third.
             let both = 2.0 * (TAU * PITCH_HZ / 48_000.0).cos() as f32;
             let errors = left
                 .windows(3)
@@ -307,7 +308,7 @@ fn a_loop_of_any_length_goes_round_without_a_gap() {
             let worst = errors[9_600..]
                 .iter()
                 .fold(0.0_f32, |worst, error| worst.max(*error));
-            // What a codec adds; a jump would be seen as it is.
+            // The bound allows for codec noise. A jump would show at its full size.
             assert!(worst < 0.02, "{periods} {} {}: {worst}", format.0, format.1);
             let silent = |from: &usize| {
                 left[*from..from + 3 * MS]

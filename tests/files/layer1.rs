@@ -1,7 +1,7 @@
 //! MPEG Layer I files, written directly because no current encoder makes them.
 //!
-//! There is no filter bank: the subbands hold random numbers, different ones left and right. Every decoder must make the same
-//! sound of them.
+//! There is no filter bank: the subbands hold random numbers, different ones left and right. Every decoder must produce the same audio from
+//! them.
 
 use testkit::Studio;
 
@@ -14,7 +14,7 @@ const FRAME_BYTES: usize = 384;
 const SUBBANDS: usize = 10;
 const BITS_OF_SAMPLE: usize = 10;
 
-/// Bits, the most significant first.
+/// A bit writer, most significant bit first.
 #[derive(Default)]
 struct Bits {
     bytes: Vec<u8>,
@@ -51,7 +51,7 @@ fn frame(dice: &mut Dice) -> Vec<u8> {
         bits.put(allocation, 4);
     }
     for subband in 0..SUBBANDS {
-        // Each step is a third of a factor of two: quieter the higher, and not the same in any two frames.
+        // Three steps of the scale factor halve the level. Higher subbands are quieter, and the level varies from frame to frame.
         bits.put(9 + 2 * subband + dice.below(6), 6);
         bits.put(9 + 2 * subband + dice.below(6), 6);
     }

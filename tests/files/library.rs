@@ -122,7 +122,7 @@ fn tags_and_lengths_of_the_common_formats_are_listed() {
 }
 
 #[test]
-fn songs_are_those_of_a_send_and_have_its_sources() {
+fn library_lists_the_same_songs_and_sources_as_send() {
     let studio = Studio::new();
     song(&studio, "music/a/01 untitled.mp3", "");
     song(
@@ -179,9 +179,9 @@ fn new_changed_and_deleted_files_are_followed() {
     let after = watch.rescanned();
     assert_eq!(listed(&after), ["a.mp3=Retagged", "copying.mp3=Copied"]);
     assert_eq!(record(&before, "a").id, record(&after, "Retagged").id);
-    [a, copied]
-        .iter()
-        .for_each(|path| fs::remove_file(path).unwrap());
+    for path in [a, copied] {
+        fs::remove_file(path).unwrap();
+    }
     let emptied = watch.rescanned();
     assert!(emptied.is_available && emptied.volume.is_empty());
 }
@@ -217,7 +217,7 @@ fn missing_folder_and_empty_mount_point_keep_their_songs() {
         for scan in [watch.rescanned(), restarted.settled()] {
             assert!(!scan.is_available && scan.volume == stored);
         }
-        // Without a stored volume too, or the other nodes would drop their copies.
+        // The folder is unavailable even without a stored volume. Otherwise the other nodes would drop their copies.
         assert!(!Watch::music(&studio).settled().is_available);
         fs::rename(&away, &music).unwrap();
         assert!(watch.rescanned().is_available);

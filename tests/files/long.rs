@@ -42,14 +42,15 @@ mod soak {
         let studio = Studio::new();
         let path = repeated(&studio, ("hour.mp3", &["-b:a", "192k"]), 60.0, 60);
         let (_, sender) = first_packet(&studio, &path);
-        // All of it is encoded once the peak has not grown for a minute. Encoding is paced, so it grows slowly.
+        // Encoding is finished once the peak has not grown for a minute. Encoding is paced, so the peak grows slowly.
         let (mut peak_mib, mut still) = (0.0, 0);
         while still < 60 {
             std::thread::sleep(Duration::from_secs(1));
             let now = sender.peak_memory_kib() as f64 / 1024.0;
             still += 1;
             if now > peak_mib + 0.1 {
-                (peak_mib, still) = (now, 0);
+                peak_mib = now;
+                still = 0;
             }
         }
         assert!(
@@ -131,7 +132,8 @@ fn repeated(
 ) -> PathBuf {
     let piece = studio.path(&format!("piece-{name}"));
     ffmpeg::encode(&piece, 48_000, STEREO, piece_s, options).unwrap();
-    let (path, repeats) = (studio.path(name), (pieces - 1).to_string());
+    let path = studio.path(name);
+    let repeats = (pieces - 1).to_string();
     let mut arguments = vec![
         "-stream_loop",
         &repeats,
@@ -150,21 +152,22 @@ fn repeated(
 
 /// The time from the start of `send` to its first packet, and the sender, which still runs.
 fn first_packet(studio: &Studio, file: &Path) -> (Duration, Process) {
-    let ears = ears(SocketAddrV4::new(studio.ip, studio.port));
-    ears.set_read_timeout(Some(TIMEOUT)).unwrap();
+    let socket = join_group(SocketAddrV4::new(studio.ip, studio.port));
+    socket.set_read_timeout(Some(TIMEOUT)).unwrap();
     let sender = Process::spawn(studio.command([Path::new("send"), file]));
-    let heard = ears.recv(&mut [0; 2048]);
+    let heard = socket.recv(&mut [0; 2048]);
     assert!(heard.is_ok(), "nothing was sent: {}", sender.stderr());
     (sender.age(), sender)
 }
 
-/// A socket that hears the group, beside anybody else.
-fn ears(group: SocketAddrV4) -> UdpSocket {
+/// Opens a socket that joins `group` and shares its port with other sockets.
+fn join_group(group: SocketAddrV4) -> UdpSocket {
     let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).unwrap();
     socket.set_reuse_address(true).unwrap();
     socket.bind(&group.into()).unwrap();
-    let ears = UdpSocket::from(socket);
-    ears.join_multicast_v4(group.ip(), &Ipv4Addr::LOCALHOST)
+    let socket = UdpSocket::from(socket);
+    socket
+        .join_multicast_v4(group.ip(), &Ipv4Addr::LOCALHOST)
         .unwrap();
-    ears
+    socket
 }

@@ -1,6 +1,6 @@
 //! Gain tags and album positions in each container.
 //!
-//! A 1 kHz tone on both channels has as many LUFS as its peak has dBFS (EBU Tech 3341), and 3 LU less on one channel.
+//! The loudness in LUFS of a 1 kHz tone on both channels equals its peak in dBFS (EBU Tech 3341). On one channel it is 3 LU lower.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -33,10 +33,12 @@ const SURROUND: &str = "5.1|FL=c0|FR=c0";
 
 /// The level of the normalised tone in dBFS.
 fn level(path: &Path, as_album: bool) -> f32 {
-    let (mut source, again) = (Source::open(path).unwrap(), || Source::open(path).ok());
-    match as_album {
-        true => source.even_out_as_album(again),
-        false => source.even_out(again),
+    let mut source = Source::open(path).unwrap();
+    let again = || Source::open(path).ok();
+    if as_album {
+        source.even_out_as_album(again);
+    } else {
+        source.even_out(again);
     }
     let mut samples = Vec::new();
     while source.read(&mut samples).unwrap() > 0 {}

@@ -1,4 +1,4 @@
-//! File formats: every file plays in full, on the right side and at the right pitch.
+//! File formats: every file plays in full, on the correct channels and at the correct pitch.
 //!
 //! ffmpeg makes the files ([`table`] lists them) from generated music. The samples that the library hands to the encoder are
 //! compared with ffmpeg's own decode, mixed to stereo as BS.775 says. One file of each container also goes through the real

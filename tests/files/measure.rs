@@ -1,10 +1,10 @@
 //! Signal-to-noise ratio between two sounds, in dB.
 
-/// Samples at both ends that are not judged: resamplers differ in what they take to be there before and after a sound.
+/// Samples ignored at each end, because resamplers differ in what they assume before and after a sound.
 const EDGE: usize = 1_000;
 
-/// What is wrong with `heard` is measured at the delay, from 0 to `max_delay` samples, at which it fits best. The worse of
-/// both sides counts. Returns dB and the delay.
+/// Returns the signal-to-noise ratio of the worse channel in dB, and the delay at which it was measured. That is the delay, from 0 to
+/// `max_delay` samples, at which `heard` best matches `reference`.
 pub(crate) fn snr_db(
     reference: &[Vec<f32>; 2],
     heard: &[Vec<f32>; 2],
@@ -33,13 +33,13 @@ fn snr_of_side(reference: &[f32], heard: &[f32], delay: usize) -> f64 {
     10.0 * (signal.max(1e-20) / noise).log10()
 }
 
-/// Left and right of interleaved samples.
+/// Splits interleaved samples into left and right.
 pub(crate) fn sides(interleaved: &[f32]) -> [Vec<f32>; 2] {
     [0, 1].map(|side| interleaved.iter().skip(side).step_by(2).copied().collect())
 }
 
 #[test]
-fn what_is_shifted_swapped_or_turned_down_is_found() {
+fn snr_detects_delay_swapped_channels_and_wrong_gain() {
     let [left, right] = <[Vec<f32>; 2]>::try_from(crate::music::piece(48_000, 2, 0.5)).unwrap();
     let reference = [left.clone(), right.clone()];
     assert!(snr_db(&reference, &reference, 0).0 > 150.0);

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use std::f64::consts::TAU;
 use std::sync::Mutex;
 
-/// Where the channels of a file stand, and what each adds to left and right.
+/// A channel layout.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Layout {
-    /// As ffmpeg calls it.
+    /// ffmpeg's name for the layout.
     pub(crate) name: &'static str,
     /// WAVE's channel mask; the channels come in the order of its bits.
     pub(crate) mask: u32,
@@ -33,8 +33,7 @@ impl Layout {
         self.mask.count_ones() as usize
     }
 
-    /// Left and right of one sample of each channel: BS.775, the low-frequency channel left out, turned down as a whole so
-    /// that nothing clips.
+    /// Downmixes to stereo as in BS.775. The low-frequency channel is dropped, and the mix is scaled so that nothing clips.
     pub(crate) fn to_stereo(self, channels: &[Vec<f32>]) -> [Vec<f32>; 2] {
         assert_eq!(channels.len(), self.channels());
         if let [mono] = channels {
@@ -67,7 +66,7 @@ impl Layout {
     }
 }
 
-/// A piece of `seconds`, a list of samples for each channel, at most 0.7 loud.
+/// Generates `seconds` of music, as one vector per channel with a peak of 0.7.
 pub(crate) fn piece(rate_hz: u32, channels: usize, seconds: f64) -> Vec<Vec<f32>> {
     // Many files share their melodies, and composing one is slow without optimisation.
     static COMPOSED: Mutex<BTreeMap<[u64; 3], Vec<f32>>> = Mutex::new(BTreeMap::new());
@@ -97,11 +96,13 @@ fn melody(rate_hz: u32, seconds: f64, seed: u64) -> Vec<f32> {
         start_s += 0.15 + 0.02 * dice.below(6) as f64;
     }
     let peak = samples.iter().fold(0.0_f32, |peak, x| peak.max(x.abs()));
-    samples.iter_mut().for_each(|x| *x *= 0.7 / peak);
+    for sample in &mut samples {
+        *sample *= 0.7 / peak;
+    }
     samples
 }
 
-/// Adds one plucked string: its partials fade the faster the higher they are.
+/// Adds one plucked string. Higher partials fade faster.
 fn pluck(samples: &mut [f32], pitch_hz: f64, rate: f64) {
     for partial in 1..=16 {
         let frequency_hz = pitch_hz * f64::from(partial * partial.min(4));
@@ -119,7 +120,7 @@ fn pluck(samples: &mut [f32], pitch_hz: f64, rate: f64) {
     }
 }
 
-/// A small generator (xorshift): the same numbers in every run.
+/// A xorshift generator, which yields the same numbers in every run.
 pub(crate) struct Dice(pub(crate) u64);
 
 impl Dice {
@@ -130,13 +131,13 @@ impl Dice {
         self.0
     }
 
-    /// Below `limit`.
+    /// A random number below `limit`.
     pub(crate) fn below(&mut self, limit: usize) -> usize {
         ((self.next() >> 11) % limit as u64) as usize
     }
 }
 
-/// A WAV file of 32-bit floats which says where its channels stand.
+/// A WAV file of 32-bit floats with a channel mask.
 pub(crate) fn wav(rate_hz: u32, layout: Layout, channels: &[Vec<f32>]) -> Vec<u8> {
     let block = 4 * channels.len() as u32;
     let data = block * channels[0].len() as u32;

@@ -16,11 +16,11 @@ use crate::layer1;
 use crate::music::{Dice, STEREO};
 use crate::table::TABLE;
 
-/// Memory that the whole run may add: samples of a few seconds, and the largest tables that a reader may believe in.
+/// The most memory that the whole run may add. It allows for a few seconds of samples and the largest tables that a reader accepts.
 const MAX_MEMORY_MIB: f64 = 300.0;
 const SECONDS: f64 = 0.6;
 
-/// A whole file of each kind: its name and its bytes.
+/// The name and bytes of an intact file of each kind.
 fn originals(folder: &Studio) -> Vec<(&'static str, Vec<u8>)> {
     ffmpeg::make_all(&folder.dir, TABLE, SECONDS);
     let mut originals = each(TABLE, |kind| {
@@ -31,7 +31,7 @@ fn originals(folder: &Studio) -> Vec<(&'static str, Vec<u8>)> {
     originals
 }
 
-/// Damages `bytes`; says how.
+/// Damages `bytes` and describes the damage.
 fn damage(bytes: &mut Vec<u8>, dice: &mut Dice) -> String {
     let length = bytes.len();
     let header = length.min(600);
@@ -89,10 +89,10 @@ fn damage(bytes: &mut Vec<u8>, dice: &mut Dice) -> String {
     }
 }
 
-/// How a damaged file ended.
+/// The outcome of playing a damaged file.
 #[derive(Debug, PartialEq)]
 enum Fate {
-    /// Pairs of samples that were heard, and what was said of the rest.
+    /// The number of stereo samples decoded, and the error that ended decoding, if any.
     Played(usize, Option<String>),
     Refused(String),
 }
@@ -114,7 +114,7 @@ fn play(path: &Path) -> Fate {
     }
 }
 
-/// Plays it on a thread of its own. `Err` says what must not be.
+/// Plays the file on its own thread. Returns `Err` for a hang, a panic or a malformed error message.
 fn guarded(path: PathBuf) -> Result<Fate, String> {
     let (done, fate) = channel();
     thread::spawn(move || {
@@ -136,7 +136,7 @@ fn guarded(path: PathBuf) -> Result<Fate, String> {
     Ok(fate)
 }
 
-/// The most memory that this process ever had resident, in MiB; 0 where the system does not say.
+/// The peak resident memory of this process in MiB, or 0 if the system does not report it.
 fn peak_mib() -> f64 {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
@@ -204,12 +204,12 @@ fn damage_files(count: usize, seed: u64) {
     // Most damage leaves something to hear; some leaves nothing.
     assert!(2 * played > count && played < count, "{played} of {count}");
     assert!(more_mib < MAX_MEMORY_MIB, "{more_mib:.0} MiB more");
-    the_program_names_them(&folder, &fates);
+    assert_binary_names_failures(&folder, &fates);
 }
 
 /// In Matroska a packet's duration counts milliseconds, if it is there at all.
 #[test]
-fn packets_that_are_skipped_are_not_missing_at_the_end() {
+fn skipped_packets_are_not_reported_as_truncation() {
     let folder = Studio::new();
     let path = folder.path("holes.mkv");
     let options = ["-c:a", "libmp3lame", "-b:a", "128k"];
@@ -230,11 +230,11 @@ fn packets_that_are_skipped_are_not_missing_at_the_end() {
     );
 }
 
-/// Files that the program is given at a time.
+/// The number of files given to one `send`.
 const PLAYLIST: usize = 20;
 
-/// All that fail through the real binary: each is named in a line of its own.
-fn the_program_names_them(folder: &Studio, fates: &[(PathBuf, Fate)]) {
+/// Sends the failing files through the real binary, and checks that each is named on its own line.
+fn assert_binary_names_failures(folder: &Studio, fates: &[(PathBuf, Fate)]) {
     let names = |fails: fn(&Fate) -> bool| {
         let failed = fates.iter().filter(|(_, fate)| fails(fate));
         let names = failed.map(|(path, _)| path.file_name().unwrap().to_str().unwrap());
@@ -249,16 +249,16 @@ fn the_program_names_them(folder: &Studio, fates: &[(PathBuf, Fate)]) {
         let (_studio, sender) = send(folder, names);
         assert_named(names, &sender.finish().exits(1).stderr);
     });
-    // What is wrong with them is known long before they are heard to their ends, so nobody waits for these.
+    // The errors are reported long before playback ends, so do not wait for the sender to exit.
     let playlists: Vec<&[&str]> = broken.chunks(PLAYLIST).collect();
     each(&playlists, |names| {
         let (_studio, sender) = send(folder, names);
-        names
-            .iter()
-            .for_each(|name| sender.wait_stderr(&naming(name)));
+        for name in *names {
+            sender.wait_stderr(&naming(name));
+        }
         assert_named(names, &sender.stderr());
     });
-    // A file that is heard in part is no failure. Not those whose header claims that they last long.
+    // A file that plays in part is not a failure. Use only short files, since a damaged header can claim a long duration.
     let short = names(|fate| matches!(fate, Fate::Played(1..96_000, Some(_))));
     let short = &short[..short.len().min(4)];
     let (_studio, sender) = send(folder, short);
@@ -273,7 +273,7 @@ fn send(folder: &Studio, names: &[&str]) -> (Studio, Process) {
     (studio, Process::spawn(command))
 }
 
-/// How a line about a file begins, after whose line it is: one file's name may be the end of another's.
+/// The text that names a file in a log line. It includes both separators, because one file's name may be a suffix of another's.
 fn naming(name: &str) -> String {
     format!(": {name}: ")
 }

@@ -13,13 +13,13 @@ use crate::ffmpeg::{self, try_run};
 use crate::measure;
 use crate::music::{Layout, MONO, STEREO};
 
-/// How much longer or shorter than by ffmpeg a file may be heard, in samples at 48 kHz: 40 ms.
+/// The allowed difference from ffmpeg's length, in samples at 48 kHz: 40 ms.
 const TOLERANCE: i64 = 1_920;
 
-/// What ffmpeg hears of a file at 48 kHz, both sides.
+/// ffmpeg's stereo decode of a file at 48 kHz.
 fn reference(path: &Path, layout: Layout) -> [Vec<f32>; 2] {
     let path = path.to_str().unwrap();
-    // Its own way from mono to stereo is quieter.
+    // ffmpeg's default upmix from mono is quieter than ours.
     let sides = if layout == MONO { "c1=c0" } else { "c1=c1" };
     let filter = format!("pan=stereo|c0=c0|{sides},aresample=48000:filter_size=128:cutoff=0.98");
     let arguments = [
@@ -31,7 +31,7 @@ fn reference(path: &Path, layout: Layout) -> [Vec<f32>; 2] {
     measure::sides(&values.collect::<Vec<f32>>())
 }
 
-/// What is heard of a file, which must play to its end without a complaint, and nowhere louder than full scale.
+/// Decodes a file, and asserts that it ends without an error and never exceeds full scale.
 pub(crate) fn heard(path: &Path) -> [Vec<f32>; 2] {
     let source = Source::open(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let (values, failure) = drained(source);
@@ -40,8 +40,8 @@ pub(crate) fn heard(path: &Path) -> [Vec<f32>; 2] {
     measure::sides(&values)
 }
 
-/// Whether a file is as long as ffmpeg hears it.
-fn is_whole(path: &Path, seconds: f64) {
+/// Asserts that the decoded length matches both ffmpeg's and `seconds`.
+fn assert_whole(path: &Path, seconds: f64) {
     let (heard, reference) = (heard(path), reference(path, STEREO));
     let (heard, reference) = (heard[0].len() as i64, reference[0].len() as i64);
     let name = path.display();
@@ -83,11 +83,11 @@ fn joined_mp3s_are_heard_to_the_end_of_the_last_one() {
         STEREO,
         "-b:a 128k -write_xing 0 -id3v2_version 0",
     );
-    // As an old program leaves it between two songs.
+    // An ID3v1 tag, as old programs leave between two songs.
     let tag = [b"TAG".to_vec(), vec![b'x'; 125]].concat();
     let beep = folder.path("beep.mp3");
     fs::write(&beep, [&bare[..417 + 2 * 418], &tag].concat()).unwrap();
-    is_whole(&beep, 0.078);
+    assert_whole(&beep, 0.078);
     fs::write(folder.path("single.mp3"), &bare).unwrap();
     let two = [&stereo[..], &tag, &bare].concat();
     fs::write(folder.path("two.mp3"), two).unwrap();
@@ -104,21 +104,21 @@ fn joined_mp3s_are_heard_to_the_end_of_the_last_one() {
         let path = folder.path(name);
         fs::write(&path, parts.map(|part| &part[..]).concat()).unwrap();
         let lengths = heard(&path)[0].len() as i64 - 3 * 96_000;
-        // Each joint has a silent frame, a run-up and padding; at 22 kHz they last 150 ms.
+        // Each joint adds a silent frame, priming and padding. At 22 kHz these last 150 ms.
         assert!(
             (0..=3 * 7_200).contains(&lengths),
             "{name}: {lengths} samples more"
         );
     }
-    is_whole(&folder.path("same.mp3"), 6.1);
-    is_whole(&folder.path("bare.mp3"), 6.1);
-    // Before a tag a part ends as it does alone: without its padding.
+    assert_whole(&folder.path("same.mp3"), 6.1);
+    assert_whole(&folder.path("bare.mp3"), 6.1);
+    // A part that is followed by a tag has its padding trimmed, as it does when played alone.
     let samples = |name: &str| heard(&folder.path(name))[0].len();
     let alone = samples("stereo.mp3") + samples("single.mp3");
     assert!(samples("two.mp3").abs_diff(alone) <= 2);
 }
 
-/// As a radio recorder leaves them: with a tag and its picture between two songs, and at another rate after it.
+/// Radio recorders leave a tag with artwork between two songs, and the sample rate may change after it.
 #[test]
 fn joined_aac_is_heard_to_the_end_of_the_last_one() {
     let folder = Studio::new();
@@ -145,9 +145,9 @@ fn joined_aac_is_heard_to_the_end_of_the_last_one() {
     assert!(more.abs() <= TOLERANCE, "{more} samples more");
 }
 
-/// The first frame of a file counts the others, and a program that joins or cuts files does not count again.
+/// The first frame holds the frame count, which programs that join or cut files do not update.
 #[test]
-fn header_that_counts_wrongly_ends_nothing_and_promises_nothing() {
+fn wrong_frame_count_in_an_mp3_header_is_ignored() {
     let folder = Studio::new();
     let mut bytes = encoded(
         &folder,
@@ -161,11 +161,11 @@ fn header_that_counts_wrongly_ends_nothing_and_promises_nothing() {
         bytes[mark + 8..mark + 12].copy_from_slice(&frames.to_be_bytes());
         let path = folder.path(&format!("{frames}.mp3"));
         fs::write(&path, &bytes).unwrap();
-        is_whole(&path, 2.0);
+        assert_whole(&path, 2.0);
     }
 }
 
-/// Sizes that programs do not know, or that a recorder never came to write.
+/// Programs that write to a pipe do not know the sizes, and a killed recorder never writes them.
 #[test]
 fn wav_and_aiff_with_wrong_sizes_are_heard_whole() {
     let folder = Studio::new();
@@ -184,7 +184,7 @@ fn wav_and_aiff_with_wrong_sizes_are_heard_whole() {
         bytes[data + 4..data + 8].copy_from_slice(&sound.to_le_bytes());
         bytes
     };
-    // A recorder's place for numbers that it did not live to write.
+    // The recorder reserved a chunk for the sizes, but was killed before writing them.
     let mut killed = with(0, 0);
     killed.splice(
         12..12,
@@ -237,7 +237,7 @@ fn wav_and_aiff_with_wrong_sizes_are_heard_whole() {
     }
 }
 
-/// A recorder that was killed, a pipe, a download that broke off.
+/// Such files come from a killed recorder, a pipe or an interrupted download.
 #[test]
 fn caf_without_a_length_and_without_its_end_is_heard() {
     let folder = Studio::new();
@@ -249,7 +249,7 @@ fn caf_without_a_length_and_without_its_end_is_heard() {
     let path = folder.path("endless.caf");
     fs::write(&path, &endless).unwrap();
     assert!(heard(&path) == expected);
-    // Half a second of six bytes a sample.
+    // Half a second, at six bytes per stereo sample.
     fs::write(&path, &endless[..data + 16 + 24_000 * 6]).unwrap();
     assert_eq!(heard(&path)[0], expected[0][..24_000]);
     fs::write(&path, &plain[..data + 16 + 24_000 * 6]).unwrap();
@@ -258,7 +258,7 @@ fn caf_without_a_length_and_without_its_end_is_heard() {
     assert!(failure.is_some(), "it promised more");
 }
 
-/// A recording whose program or computer died: what there is of the last fragment is in the file.
+/// When a recorder or its computer dies, the file ends with an incomplete fragment.
 #[test]
 fn film_in_fragments_is_heard_to_where_it_was_cut_off() {
     let folder = Studio::new();
@@ -275,13 +275,13 @@ fn film_in_fragments_is_heard_to_where_it_was_cut_off() {
 }
 
 #[test]
-fn what_lies_behind_the_sound_is_no_damage() {
+fn trailing_data_is_not_reported_as_damage() {
     let folder = Studio::new();
     let song = encoded(&folder, "plain.webm", 48_000, STEREO, "-c:a libopus");
     let path = folder.path("longer.webm");
     fs::write(&path, [song, vec![0; 3_000]].concat()).unwrap();
     assert!(heard(&path) == heard(&folder.path("plain.webm")));
-    // A box of no length goes on to the end of the file.
+    // A box of size zero extends to the end of the file.
     let options = "-c:a aac -movflags +faststart";
     let mut song = encoded(&folder, "plain.m4a", 48_000, STEREO, options);
     let data = song.windows(4).position(|word| word == b"mdat").unwrap();
@@ -291,9 +291,9 @@ fn what_lies_behind_the_sound_is_no_damage() {
     assert!(heard(&path) == heard(&folder.path("plain.m4a")));
 }
 
-/// ffmpeg copies the sound between two moments, and the header of the whole.
+/// When ffmpeg copies an excerpt, it keeps the header of the whole song.
 #[test]
-fn piece_of_a_song_is_not_called_cut_off() {
+fn excerpt_is_not_reported_as_truncated() {
     let folder = Studio::new();
     for (name, options) in [
         ("whole.flac", "-sample_fmt s16"),
@@ -305,15 +305,15 @@ fn piece_of_a_song_is_not_called_cut_off() {
         let (whole, piece) = (whole.to_str().unwrap(), piece.to_str().unwrap());
         let copy = ["-i", whole, "-c", "copy", "-copyts", "-ss", "1", piece];
         try_run(&copy).unwrap();
-        is_whole(Path::new(piece), 1.0);
+        assert_whole(Path::new(piece), 1.0);
         let known = Source::open(Path::new(piece)).unwrap().known_samples();
         assert!(known.is_some(), "{name}");
     }
 }
 
-/// The first part's header counts samples, and those of the last part are longer.
+/// The first part's header gives a sample count, but the samples of the second part last longer.
 #[test]
-fn song_that_goes_on_at_another_rate_is_not_called_cut_off_in_a_pipe() {
+fn rate_change_in_a_pipe_is_not_reported_as_truncation() {
     let folder = Studio::new();
     let fast = encoded(&folder, "fast.mp3", 48_000, MONO, "-b:a 64k");
     let slow = encoded(&folder, "slow.mp3", 8_000, MONO, "-b:a 16k");
@@ -332,7 +332,7 @@ fn flac_with_tags_after_it_and_with_an_old_header_is_heard_to_its_last_sample() 
     let tag = [b"TAG".to_vec(), vec![0; 125]].concat();
     let mut old = plain.clone();
     old[8..10].fill(0);
-    // Longer than a frame can be, as with a picture in it.
+    // The tag is longer than any frame, as it would be with artwork.
     let ape = [b"APETAGEX\xD0\x07\0\0".to_vec(), vec![7; 100_000]].concat();
     for (name, bytes) in [
         ("tagged.flac", [&plain[..], &tag].concat()),
@@ -346,7 +346,7 @@ fn flac_with_tags_after_it_and_with_an_old_header_is_heard_to_its_last_sample() 
     }
 }
 
-/// Its sound is not what was encoded, but no noise and no gap.
+/// The damaged frame is dropped, not replaced by noise or a gap.
 #[test]
 fn damaged_frame_of_a_flac_is_silent() {
     let folder = Studio::new();
@@ -369,9 +369,9 @@ fn damaged_frame_of_a_flac_is_silent() {
     );
 }
 
-/// What is wrong in one frame says where the next one's data are.
+/// A damaged frame also says where the next frame's data begin.
 #[test]
-fn damaged_frame_of_an_mp3_is_no_noise() {
+fn damaged_mp3_frame_causes_no_noise() {
     let folder = Studio::new();
     let options = "-b:a 128k -write_xing 0 -id3v2_version 0";
     let plain = encoded(&folder, "plain.mp3", 48_000, STEREO, options);
@@ -379,7 +379,7 @@ fn damaged_frame_of_an_mp3_is_no_noise() {
     // At this rate each frame has 384 bytes and 1,152 samples.
     for frame in 20..30 {
         let mut bytes = plain.clone();
-        // Blocks of another kind than the usual one, which is the usual one.
+        // Set the window switching flag together with the normal block type, which is a contradiction.
         let side = &mut bytes[384 * frame + 4..];
         side[6] = side[6] & !0x07 | 0x04;
         let path = folder.path("damaged.mp3");
@@ -395,7 +395,7 @@ fn damaged_frame_of_an_mp3_is_no_noise() {
     }
 }
 
-/// A station that has been up for an hour, or for a week.
+/// The timestamps are those of a station that has been up for an hour, or for a week.
 #[test]
 fn ogg_from_a_radio_is_as_long_as_what_was_recorded() {
     let folder = Studio::new();
@@ -405,7 +405,7 @@ fn ogg_from_a_radio_is_as_long_as_what_was_recorded() {
     ] {
         encoded(&folder, name, 48_000, STEREO, options);
         let path = folder.path(name);
-        is_whole(&path, 2.0);
+        assert_whole(&path, 2.0);
         let known = Source::open(&path).unwrap().known_samples().unwrap();
         assert!(
             known.abs_diff(96_000) <= TOLERANCE as u64,
@@ -414,8 +414,8 @@ fn ogg_from_a_radio_is_as_long_as_what_was_recorded() {
     }
 }
 
-/// Frames that no encoder at hand writes: a left and a right side which change their block length at different times, as recorders do,
-/// and blocks that are long and short at once. What is wrong with those is loud.
+/// No available encoder writes these frames. In one file left and right switch block length at different times, as recorders do. The other
+/// has mixed blocks, which are both long and short. Decoding errors in such frames are loud.
 #[test]
 fn recorders_stereo_and_mixed_blocks_are_heard_as_ffmpeg_hears_them() {
     for (name, layout) in [("block-lengths.mp3", STEREO), ("mixed-blocks.mp3", MONO)] {
@@ -428,9 +428,9 @@ fn recorders_stereo_and_mixed_blocks_are_heard_as_ffmpeg_hears_them() {
     }
 }
 
-/// An audiobook shop's AAC says that it depends on another coder, which it does not.
+/// One audiobook shop's AAC wrongly sets the flag that says it depends on a core coder.
 #[test]
-fn aac_with_a_flag_that_means_nothing_is_heard() {
+fn aac_with_a_spurious_core_coder_flag_plays() {
     let folder = Studio::new();
     let mut bytes = encoded(&folder, "plain.m4a", 44_100, STEREO, "-c:a aac");
     let plain = heard(&folder.path("plain.m4a"));

@@ -1,4 +1,4 @@
-//! Tracks of a cue sheet: the parts of a file are, sample for sample, the whole file.
+//! Cue sheet tracks: the parts of a file add up to the whole file, sample for sample.
 
 use std::path::Path;
 use std::time::Duration;

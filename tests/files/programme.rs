@@ -8,7 +8,7 @@ use crate::ffmpeg;
 use crate::measure;
 use crate::table::{Kind, SECONDS, TABLE};
 
-/// Samples by which a decoder of Opus is behind its encoder.
+/// The delay of the Opus codec, in samples.
 const LOOKAHEAD: usize = 312;
 
 /// One of each container.
@@ -46,7 +46,7 @@ pub(crate) fn heard_by_a_listener(studio: &Studio, files: &[&Path]) -> [Vec<f32>
     )
 }
 
-/// Sends one file to one listener. What was found, or what is wrong.
+/// Sends one file to one listener. Returns the measurements, as `Err` if they are out of bounds.
 fn play(name: &str) -> Result<String, String> {
     let folder = Studio::new();
     let kind: &Kind = TABLE.iter().find(|kind| kind.name == name).unwrap();
@@ -55,9 +55,10 @@ fn play(name: &str) -> Result<String, String> {
     let reference = ffmpeg::heard(&path, kind)?;
     let heard = heard_by_a_listener(&folder, &[&path]);
     let frames = heard[0].len() / 960;
-    let samples = match kind.knows_its_length {
-        true => kind.samples_at_48k(SECONDS),
-        false => reference[0].len(),
+    let samples = if kind.knows_its_length {
+        kind.samples_at_48k(SECONDS)
+    } else {
+        reference[0].len()
     };
     let expected = (samples + LOOKAHEAD).div_ceil(960);
     // The sound must fit best within two samples of the look-ahead.
@@ -73,10 +74,10 @@ fn play(name: &str) -> Result<String, String> {
 
 #[test]
 fn a_file_of_each_container_arrives_whole() {
-    // They mostly wait: more at a time than there are cores.
-    let pairs: Vec<&[&str]> = NAMES.chunks(NAMES.len().div_ceil(2)).collect();
+    // The runs mostly wait, so start more at once than there are cores.
+    let batches: Vec<&[&str]> = NAMES.chunks(NAMES.len().div_ceil(2)).collect();
     let mut wrong = 0;
-    for names in pairs {
+    for names in batches {
         let lines: Vec<_> = std::thread::scope(|scope| {
             let threads: Vec<_> = names
                 .iter()

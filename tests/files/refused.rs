@@ -1,4 +1,5 @@
-//! Formats that our own decoders refuse. They are named, so that nobody takes a good file for a damaged one, and ffmpeg plays them.
+//! Formats that our own decoders refuse and ffmpeg plays. The error names the format, so that a good file is not mistaken for a damaged
+//! one.
 //!
 //! `recorded/he-aac.aac` is noise and a sine, encoded by fdkaac at 48 kbit/s. ffmpeg has no encoder for HE-AAC.
 
@@ -17,7 +18,7 @@ use crate::ffmpeg;
 use crate::measure::sides;
 use crate::music::{self, FIVE_ONE, Layout, MONO, STEREO};
 
-/// A file's name, how ffmpeg makes it, and what the error must call it.
+/// A file's name, its layout, ffmpeg's options, and the format name that the error must contain.
 type Refused = (&'static str, Layout, &'static str, &'static str);
 
 const REFUSED: &[Refused] = &[
@@ -89,7 +90,7 @@ const REFUSED: &[Refused] = &[
 ];
 
 #[test]
-fn what_our_decoders_refuse_is_named_and_ffmpeg_plays_it() {
+fn unsupported_formats_are_named_and_play_through_ffmpeg() {
     let folder = Studio::new();
     let wrong = each(REFUSED, |(name, layout, options, called)| {
         let path = folder.path(name);
@@ -125,12 +126,13 @@ fn plays_half_a_second(path: &Path) -> Result<(), String> {
     let [left, _] = sides(&played(open_file(path, Trust::Uploaded))?);
     let power: f32 = left.iter().map(|sample| sample * sample).sum();
     let correlation = left.windows(2).map(|pair| pair[0] * pair[1]).sum::<f32>() / power;
-    match (20_000..30_000).contains(&left.len()) && power > 1.0 && correlation > 0.8 {
-        true => Ok(()),
-        false => Err(format!(
+    if (20_000..30_000).contains(&left.len()) && power > 1.0 && correlation > 0.8 {
+        Ok(())
+    } else {
+        Err(format!(
             "{} samples, power {power}, correlation {correlation}",
             left.len()
-        )),
+        ))
     }
 }
 
@@ -247,21 +249,21 @@ fn default_track_plays_although_our_decoders_know_only_another() {
     assert_eq!(plays_half_a_second(&path), Ok(()));
 }
 
-/// What is wrong with an error's text.
+/// Checks that an error names the format `called`, does not suggest damage, and gives a remedy. Returns the fault, if any.
 fn complaint(text: Option<String>, called: &str) -> Option<String> {
     let Some(text) = text else {
         return Some("plays".into());
     };
-    let scared = ["damaged", "corrupt", "download", "invalid"];
-    if !text.contains(called) || scared.iter().any(|word| text.contains(word)) {
+    let alarming = ["damaged", "corrupt", "download", "invalid"];
+    if !text.contains(called) || alarming.iter().any(|word| text.contains(word)) {
         return Some(format!("wanted {called:?}: {text}"));
     }
     (!text.contains("ffmpeg -i IN")).then(|| format!("no remedy: {text}"))
 }
 
-/// No program makes one from music of one's own: what is locked is told by the name of its entry, which is changed here.
+/// No tool adds DRM to one's own music. DRM is recognised by the name of the sample entry, so the test changes that name.
 #[test]
-fn what_a_shop_has_locked_is_not_called_silent() {
+fn drm_file_is_reported_as_copy_protected() {
     let folder = Studio::new();
     for entry in [b"drms", b"enca"] {
         let path = folder.path("bought.m4p");
@@ -275,8 +277,8 @@ fn what_a_shop_has_locked_is_not_called_silent() {
     }
 }
 
-/// HE-AAC is AAC-LC at half the rate with a sketch of the treble beside it. ffmpeg has no encoder for it, so the
-/// configuration of a plain file is turned into one that announces the sketch.
+/// HE-AAC is AAC-LC at half the rate, plus spectral band replication (SBR) for the treble. ffmpeg has no encoder for it, so the test
+/// patches a plain file's configuration to signal SBR.
 #[test]
 fn he_aac_is_named_however_its_file_announces_it() {
     let folder = Studio::new();
@@ -284,7 +286,7 @@ fn he_aac_is_named_however_its_file_announces_it() {
     let options = ["-c:a", "aac", "-movflags", "+faststart"];
     ffmpeg::encode(&path, 24_000, STEREO, 0.5, &options).unwrap();
     let plain = fs::read(&path).unwrap();
-    // AAC-LC, 24 kHz, stereo; then the announcement that there is no sketch.
+    // AAC-LC, 24 kHz, stereo, then an extension that signals no SBR.
     let config = [0x13, 0x10, 0x56, 0xE5, 0x00];
     let at = plain.windows(5).position(|bytes| bytes == config).unwrap();
     for (name, config, called) in [
@@ -316,8 +318,8 @@ fn film_without_sound_and_picture_have_no_audio_track() {
     }
 }
 
-/// The ways in which a stream of AAC comes without a word on the sketch: by itself, after a tag with room for a picture, and copied
-/// by ffmpeg into a container whose configuration is made of the stream's own headers.
+/// Writes an AAC stream in each form that does not signal SBR: bare, after a tag with room for artwork, and copied by ffmpeg into
+/// containers whose configuration comes from the stream's own headers.
 fn containers(folder: &Studio, name: &str, stream: &[u8]) -> Vec<PathBuf> {
     let bare = folder.path(&format!("{name}.aac"));
     fs::write(&bare, stream).unwrap();
@@ -345,14 +347,14 @@ fn containers(folder: &Studio, name: &str, stream: &[u8]) -> Vec<PathBuf> {
     paths
 }
 
-/// What is said of a file, opened by its name and read as from a pipe; none if it plays.
-fn said_of(path: &Path) -> [Option<String>; 2] {
+/// The errors from opening a file by its path and as a pipe. `None` means that it opens.
+fn open_errors(path: &Path) -> [Option<String>; 2] {
     let pipe = Box::new(fs::File::open(path).unwrap());
     [Source::open(path), Source::from_reader(pipe, "stdin")]
         .map(|opened| opened.err().map(|error| error.to_string()))
 }
 
-/// The same where only the frames show it: a fill element with SBR's mark is put at the end of each frame of a plain stream.
+/// Here only the frames reveal HE-AAC: the test appends a fill element of type SBR to each frame of a plain stream.
 #[test]
 fn he_aac_is_named_where_nothing_announces_it_and_plain_aac_plays() {
     let folder = Studio::new();
@@ -367,13 +369,13 @@ fn he_aac_is_named_where_nothing_announces_it_and_plain_aac_plays() {
         let plain = fs::read(&path).unwrap();
         let mut wrong = Vec::new();
         for path in containers(&folder, &name, &plain) {
-            let said = said_of(&path);
+            let said = open_errors(&path);
             if said.iter().any(Option::is_some) {
                 wrong.push(format!("{}: {said:?}", path.display()));
             }
         }
         for path in containers(&folder, &format!("{name}-he"), &with_fill(&plain, SBR)) {
-            let said = said_of(&path).map(|text| complaint(text, "HE-AAC"));
+            let said = open_errors(&path).map(|text| complaint(text, "HE-AAC"));
             if said.iter().any(Option::is_some) {
                 wrong.push(format!("{}: {said:?}", path.display()));
             }
@@ -414,7 +416,9 @@ fn frame_with_fill(frame: &[u8], kind: usize) -> Vec<u8> {
     put(0b110_1111, 7);
     put(20 - 14, 8);
     put(kind, 8);
-    (1..20).for_each(|n| put(7 * n, 8));
+    for n in 1..20 {
+        put(7 * n, 8);
+    }
     put(0b111, 3);
     let mut out = frame[..7].to_vec();
     out.extend(bits.chunks(8).map(|bits| {

@@ -13,7 +13,7 @@ use lanradio::media::tags::clean;
 use crate::decoded::{drained, each};
 use crate::ffmpeg::try_run;
 
-/// Endings of the formats that are played.
+/// Extensions of the supported formats.
 const ENDINGS: &[&str] = &[
     "aac", "aif", "aifc", "aiff", "caf", "flac", "m4a", "m4b", "mka", "mkv", "mov", "mp1", "mp2",
     "mp3", "mp4", "oga", "ogg", "opus", "wav", "webm",
@@ -21,7 +21,7 @@ const ENDINGS: &[&str] = &[
 /// How much the lengths may differ, in samples at 48 kHz: 40 ms.
 const TOLERANCE: usize = 1_920;
 
-/// Files below a folder, of the formats that are played.
+/// Collects the files in supported formats below `folder`.
 fn files(folder: &Path, found: &mut Vec<PathBuf>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
@@ -34,7 +34,7 @@ fn files(folder: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
-/// What ffmpeg says of a file: pairs of samples that it hears, and the title.
+/// A file's length in samples and its title, according to ffmpeg.
 fn by_ffmpeg(path: &Path) -> (usize, Option<String>) {
     let path = path.to_str().unwrap();
     let sound = [
@@ -57,7 +57,7 @@ fn by_ffmpeg(path: &Path) -> (usize, Option<String>) {
     (heard, clean(&String::from_utf8_lossy(&said.stdout)))
 }
 
-/// How a file is heard otherwise than by ffmpeg; none if it is not, or is refused by its codec's name.
+/// Describes how our decode differs from ffmpeg's. Returns `None` if they agree, or if the file is refused with its codec's name.
 fn difference(path: &Path) -> Option<String> {
     let (expected, title) = by_ffmpeg(path);
     let source = match Source::open(path) {
@@ -76,7 +76,7 @@ fn difference(path: &Path) -> Option<String> {
 
 #[test]
 #[ignore = "needs a folder of files: LANRADIO_SAMPLES"]
-fn samples_of_others_are_heard_and_called_as_by_ffmpeg() {
+fn third_party_samples_match_ffmpeg_in_length_and_title() {
     let folder = std::env::var_os("LANRADIO_SAMPLES").expect("LANRADIO_SAMPLES names a folder");
     let mut paths = Vec::new();
     files(folder.as_ref(), &mut paths);

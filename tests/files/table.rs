@@ -5,46 +5,46 @@ use crate::music::{FIVE, FIVE_ONE, FOUR, Layout, MONO, QUAD, SEVEN_ONE, STEREO, 
 /// One kind of file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Kind {
-    /// The file's name, ending included.
+    /// The file's name, with its extension.
     pub(crate) name: &'static str,
     pub(crate) rate_hz: u32,
     pub(crate) layout: Layout,
-    /// What ffmpeg is told, words separated by spaces.
+    /// ffmpeg's options, separated by spaces.
     pub(crate) options: &'static str,
-    /// What the whole must be like.
+    /// The lowest acceptable signal-to-noise ratio against ffmpeg's decode.
     pub(crate) snr_db: f64,
-    /// Whether the file says where its sound ends. If not, it is as long as ffmpeg takes it to be, padding included.
+    /// True if the file records where its audio ends. Otherwise the expected length is ffmpeg's, which includes padding.
     pub(crate) knows_its_length: bool,
-    /// Samples at 48 kHz by which it may be longer: padding that the file names and that is heard nevertheless.
+    /// The allowed excess length, in samples at 48 kHz. This is padding that the file declares but that is played anyway.
     pub(crate) padding: usize,
 }
 
-/// The length of each piece: no whole number of anybody's frames, so that padding shows.
+/// The length of each piece. It is not a whole number of frames in any codec, so that padding shows.
 pub(crate) const SECONDS: f64 = 2.345;
 
 impl Kind {
-    /// What ffmpeg is told to make it.
+    /// ffmpeg's options, as separate arguments.
     pub(crate) fn options(&self) -> Vec<&'static str> {
         self.options.split(' ').collect()
     }
 
-    /// The decoder to compare with, if it is not ffmpeg's usual one: its own of Opus is another than everybody's.
+    /// The reference decoder, if it is not ffmpeg's default. ffmpeg's native Opus decoder differs from libopus, which everybody else uses.
     pub(crate) fn decoder(&self) -> Option<&'static str> {
         self.options.contains("libopus").then_some("libopus")
     }
 
-    /// Samples of a piece of `seconds` at 48 kHz.
+    /// The number of samples in `seconds` of music, after resampling to 48 kHz.
     pub(crate) fn samples_at_48k(&self, seconds: f64) -> usize {
         let samples = (seconds * f64::from(self.rate_hz)) as usize;
         (samples as f64 * 48_000.0 / f64::from(self.rate_hz)).round() as usize
     }
 }
 
-/// Samples as they are: what is not exact is wrong.
+/// Lossless and not resampled, so the samples must match exactly.
 const EXACT: f64 = 130.0;
 /// The same samples through two resamplers.
 const RESAMPLED: f64 = 40.0;
-/// The same, of a codec whose noise goes up to where resamplers differ by taste.
+/// Resampled, from a codec whose noise reaches the high frequencies where resamplers differ.
 const NOISY: f64 = 30.0;
 /// Two decoders of one lossy stream.
 const DECODED: f64 = 70.0;
@@ -67,7 +67,7 @@ const fn file(
     }
 }
 
-/// A file without a word on where its sound ends.
+/// Marks a file that does not record where its audio ends.
 const fn endless(kind: Kind) -> Kind {
     Kind {
         knows_its_length: false,

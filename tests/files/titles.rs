@@ -10,7 +10,7 @@ use crate::ffmpeg;
 use crate::music::{MONO, STEREO};
 use crate::odd::{encoded, heard};
 
-/// How a file's title and artists are shown.
+/// The title and artist that are shown for a file.
 fn named(path: &Path) -> (Option<String>, Option<String>) {
     let source = Source::open(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     (source.tags().title.clone(), source.tags().artist.clone())
@@ -53,7 +53,7 @@ fn title_artist_and_album_are_read_in_every_container() {
     }
 }
 
-/// Bytes in base64.
+/// Encodes `bytes` as base64.
 fn base64(bytes: &[u8]) -> String {
     const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let four = |three: &[u8]| {
@@ -77,7 +77,7 @@ fn cover_is_read_in_every_container_that_has_one() {
         let source = "testsrc=size=300x300:rate=1";
         ffmpeg::try_run(&["-f", "lavfi", "-i", source, "-frames:v", "1", picture]).unwrap();
         let cover = fs::read(picture).unwrap();
-        // What it shows (the front), its type, no description, its size as people see it, and the picture.
+        // A FLAC picture block: the picture type (front cover), the media type, an empty description, zero dimensions, and the data.
         let block = [
             &3u32.to_be_bytes(),
             &(media_type.len() as u32).to_be_bytes()[..],
@@ -122,7 +122,7 @@ fn id3(frames: &[(&[u8], &[u8])]) -> Vec<u8> {
     [b"ID3\x03\0\0", &size[..], &body].concat()
 }
 
-/// An APEv2 tag with these fields, as it lies behind the sound.
+/// An APEv2 tag with these fields, to be appended to the audio.
 fn ape(fields: &[(&str, &str)]) -> Vec<u8> {
     let mut items = Vec::new();
     for (name, text) in fields {
@@ -149,11 +149,11 @@ fn utf_16(text: &str) -> Vec<u8> {
 }
 
 #[test]
-fn titles_of_old_programs_are_read_by_what_is_in_them() {
+fn encodings_of_old_tags_are_detected_from_their_content() {
     let folder = Studio::new();
     let bare = "-b:a 64k -write_xing 0 -id3v2_version 0";
     let sound = encoded(&folder, "bare.mp3", 44_100, MONO, bare);
-    // "Кино" and "Группа крови" in Windows-1251; "坂本九" and "上を向いて" in Shift-JIS; all under the name of Latin-1.
+    // "Кино" and "Группа крови" in Windows-1251, and "坂本九" and "上を向いて" in Shift-JIS. All are labelled as Latin-1.
     let cyrillic: [&[u8]; 2] = [
         b"\0\xC3\xF0\xF3\xEF\xEF\xE0 \xEA\xF0\xEE\xE2\xE8",
         b"\0\xCA\xE8\xED\xEE",
@@ -217,7 +217,7 @@ fn titles_of_old_programs_are_read_by_what_is_in_them() {
         fs::write(&wav, bytes).unwrap();
         assert_eq!(named(&wav), expected, "{name} in a WAV");
     }
-    // Only the last 128 bytes of a file say something, in a code page.
+    // The only tag is ID3v1, the last 128 bytes of the file, in a legacy code page.
     let end = [
         b"TAG\xC3\xF0\xF3\xEF\xEF\xE0 \xEA\xF0\xEE\xE2\xE8".to_vec(),
         vec![0; 113],

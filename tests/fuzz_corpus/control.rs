@@ -28,7 +28,7 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
         Message::Heartbeat(Box::new(beat)).to_bytes()
     };
     let good = beat(&|_| {});
-    // A name of 65 bytes, which no node of ours would write: hello, its node, the length, the name, and nothing else.
+    // A Hello with a name of 65 bytes, which lanradio never writes: the header, the node id, the length, the name, and zeros.
     let long_name = [vec![1, 1, 7, 65], vec![b'a'; 65], vec![0; 9]].concat();
     let (station, node, term) = (StationId(7), NodeId(8), heartbeat().term);
     let (plan, round) = (PlanDigest(9), Round::Vote { counter: 2 });
@@ -42,7 +42,10 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
         good.clone(),
         beat(&|beat| beat.state = State::Idle),
         beat(&|beat| beat.state = State::Over(EndReason::Left)),
-        beat(&|beat| (beat.run, beat.tracks) = (None, [None, None])),
+        beat(&|beat| {
+            beat.run = None;
+            beat.tracks = [None, None];
+        }),
         Message::Hello(Hello {
             node: NodeId(7),
             name: "kitchen".into(),
@@ -322,7 +325,7 @@ fn heartbeat() -> Heartbeat {
 
 #[test]
 fn control_corpus_reaches_every_error_and_every_message() {
-    let said: BTreeSet<&str> = read("control")
+    let reached: BTreeSet<&str> = read("control")
         .iter()
         .map(|bytes| match Message::parse(bytes) {
             Ok(Message::Heartbeat(_)) => "heartbeat",
@@ -392,5 +395,5 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "subscription",
         "time",
     ];
-    assert_eq!(said, BTreeSet::from(all));
+    assert_eq!(reached, BTreeSet::from(all));
 }

@@ -6,9 +6,9 @@ use lanradio::server::mpd::protocol::{Command as MpdCommand, Conversation, Turn}
 
 use crate::corpus::read;
 
-/// What clients send, cut after so many bytes.
+/// Client sessions. The first byte of each seed is the size of the chunks in which it is delivered.
 pub(crate) fn mpd_seeds() -> Vec<Vec<u8>> {
-    let said = [
+    let script = [
         "status\nplchanges 0\ncurrentsong\ndecoders\noutputs\nidle\nnoidle\nclose\n",
         "commands\nnotcommands\ntagtypes\nurlhandlers\nstats\nchannels\nlistplaylists\nlistpartitions\nreplay_gain_status\n",
         "binarylimit 262144\ntagtypes clear\ntagtypes enable Artist Title\npassword secret\npartition default\nclearerror\nping\n",
@@ -27,15 +27,15 @@ pub(crate) fn mpd_seeds() -> Vec<Vec<u8>> {
         "save p\nload p 1: 0\nlistplaylist p\nlistplaylistinfo p\nplaylistadd p a 0\nplaylistdelete p 0:2\nplaylistmove p 0 1\nplaylistclear p\nrename p q\nrm q\n",
     ];
     let cuts = [255, 1, 3, 7].into_iter().cycle();
-    let seeds = cuts.zip(said);
+    let seeds = cuts.zip(script);
     seeds
-        .map(|(cut, said)| [&[cut], said.as_bytes()].concat())
+        .map(|(cut, script)| [&[cut], script.as_bytes()].concat())
         .collect()
 }
 
 #[test]
-fn mpd_corpus_reaches_every_command_and_those_who_are_hung_up_on() {
-    let (mut said, mut rude) = (BTreeSet::new(), BTreeSet::new());
+fn mpd_corpus_reaches_every_command_and_every_reason_to_disconnect() {
+    let (mut reached, mut rude) = (BTreeSet::new(), BTreeSet::new());
     for input in read("mpd") {
         let mut conversation = Conversation::default();
         conversation.handle_bytes(&input[1..]);
@@ -43,19 +43,20 @@ fn mpd_corpus_reaches_every_command_and_those_who_are_hung_up_on() {
             match conversation.poll() {
                 Ok(Some(Turn::Commands { lines, .. })) => {
                     let commands = lines.iter().map(|line| MpdCommand::read(line));
-                    said.extend(commands.filter_map(|(name, read)| read.is_ok().then_some(name)));
+                    reached
+                        .extend(commands.filter_map(|(name, read)| read.is_ok().then_some(name)));
                 }
                 Ok(Some(_)) => {}
                 Ok(None) => break,
-                Err(rudeness) => {
-                    rude.insert(format!("{rudeness:?}"));
+                Err(reason) => {
+                    rude.insert(format!("{reason:?}"));
                     break;
                 }
             }
         }
     }
     let missing: Vec<&str> = MpdCommand::names()
-        .filter(|name| !said.contains(name))
+        .filter(|name| !reached.contains(name))
         .collect();
     assert!(missing.is_empty(), "{missing:?}");
     assert_eq!(rude.len(), 3, "{rude:?}");

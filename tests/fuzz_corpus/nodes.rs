@@ -15,10 +15,11 @@ use crate::control::control_seeds;
 use crate::corpus::read;
 use crate::station::{Bytes, Part, World, true_name};
 
-/// For each part, runs in which everything that a forger can do is done, alone and amid the ordinary.
+/// For each role, runs that cover everything a forger can do, alone and among ordinary traffic.
 pub(crate) fn node_seeds() -> Vec<Vec<u8>> {
     let beat = |what: u8| {
-        // Host, what, number + 1, a far term or index, its leader, the station clock as it is.
+        // The bytes are: the sending host, the kind of forgery, number + 1, a distant term or index, its leader, and the true station
+        // clock.
         let mut step = vec![6, 1, what, 1];
         step.extend([255; 1].repeat(usize::from(matches!(what % 10, 0 | 1 | 5 | 8))));
         step.extend([9; 1].repeat(usize::from(matches!(what % 10, 0 | 4 | 6 | 8 | 9))));
@@ -35,7 +36,7 @@ pub(crate) fn node_seeds() -> Vec<Vec<u8>> {
         steps.push(vec![8, what, 9, 1, 200, 1, 3, 255]);
         steps.push(vec![8, what, 1, 255, 0, 0, 3, 1]);
     }
-    // Numbers that leap, heartbeats from elsewhere, confirmations of a stranger.
+    // Heartbeat numbers that jump, heartbeats from another host, and confirmations from a stranger.
     steps.push(vec![6, 1, 2, 255, 0]);
     steps.push(vec![6, 3, 2, 1, 0]);
     steps.push(vec![8, 3, 9, 0, 0, 1, 3, 0]);
@@ -97,7 +98,7 @@ fn proposal(frames: Option<u64>, title: &str, owner: u64) -> Proposal {
     }
 }
 
-/// A leader's plan as a released plan, a snapshot, a state and operations, and each of them cut off.
+/// A leader's plan in the released format, as a snapshot, as a state and as operations, and a truncated copy of each.
 pub(crate) fn plan_seeds() -> Vec<Vec<u8>> {
     let mut world = World::new(Part::Leader);
     let before = world.subject.node().plan().queue().stamp();
@@ -160,7 +161,7 @@ pub(crate) fn http_seeds() -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn node_corpus_reaches_every_part_and_every_doubt() {
+fn node_corpus_reaches_every_role_and_rejection_reason() {
     let mut said: BTreeSet<&str> = BTreeSet::new();
     for input in read("node") {
         let mut bytes = Bytes(&input);
@@ -189,7 +190,7 @@ fn node_corpus_reaches_every_part_and_every_doubt() {
 }
 
 #[test]
-fn http_corpus_reaches_submissions_plans_and_blocks_that_are_taken_and_that_are_not() {
+fn http_corpus_has_accepted_and_refused_submissions_plans_and_blocks() {
     let is_taken = |format, bytes: &[u8]| {
         let mut world = World::new(Part::Leader);
         let result = world.subject.handle_proposal(format, bytes, world.now);

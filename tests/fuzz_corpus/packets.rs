@@ -49,7 +49,7 @@ pub(crate) fn media_seeds() -> Vec<Vec<u8>> {
         with(16, 0x1f),
         with(14, 0xff),
         good[..HEADER_BYTES].to_vec(),
-        // Other programs': two frames in one packet, lengths and padding, another codec, no Opus.
+        // Packets of other programs: two frames in one packet, frame lengths with padding, another codec, and invalid Opus.
         foreign(0x80, 0xe1, &[0xfd, 1, 2, 3, 4]),
         foreign(0xa0, 0x7f, &[0xff, 0xc2, 2, 1, 7, 8, 9, 0, 0, 0, 2]),
         foreign(0x80, 0, &[1, 2, 3]),
@@ -57,7 +57,7 @@ pub(crate) fn media_seeds() -> Vec<Vec<u8>> {
     ]
 }
 
-/// RTP without a header element of ours.
+/// An RTP packet without lanradio's header extension.
 fn foreign(first: u8, second: u8, payload: &[u8]) -> Vec<u8> {
     let header = [first, second, 0, 1, 0, 0, 0, 2, 0, 0, 0, 9];
     [&header[..], payload].concat()
@@ -86,7 +86,7 @@ pub(crate) fn rtcp_seeds() -> Vec<Vec<u8>> {
 
 #[test]
 fn media_corpus_reaches_every_error_and_accepted_packets() {
-    let said: BTreeSet<&str> = read("media")
+    let reached: BTreeSet<&str> = read("media")
         .iter()
         .map(|bytes| MediaPacket::parse(bytes).map_or_else(|error| error.reason(), |_| "accepted"))
         .collect();
@@ -100,23 +100,23 @@ fn media_corpus_reaches_every_error_and_accepted_packets() {
         "truncated",
         "version",
     ];
-    assert_eq!(said, BTreeSet::from(all));
+    assert_eq!(reached, BTreeSet::from(all));
 }
 
 #[test]
 fn media_corpus_reaches_foreign_streams_that_play_and_those_that_do_not() {
-    let said: BTreeSet<&str> = read("media")
+    let reached: BTreeSet<&str> = read("media")
         .iter()
         .filter(|bytes| MediaPacket::parse(bytes).is_err_and(|error| error.reason() == "foreign"))
         .map(|bytes| ForeignPacket::parse(bytes).map_or_else(|error| error.reason(), |_| "plays"))
         .collect();
     let all = ["foreign_opus", "foreign_payload_type", "plays"];
-    assert_eq!(said, BTreeSet::from(all));
+    assert_eq!(reached, BTreeSet::from(all));
 }
 
 #[test]
 fn rtcp_corpus_reaches_every_error_and_goodbyes() {
-    let said: BTreeSet<&str> = read("rtcp")
+    let reached: BTreeSet<&str> = read("rtcp")
         .iter()
         .map(|bytes| match rtcp::goodbyes(bytes) {
             Ok(sources) if sources.is_empty() => "report",
@@ -132,5 +132,5 @@ fn rtcp_corpus_reaches_every_error_and_goodbyes() {
         "rtcp_truncated",
         "rtcp_version",
     ];
-    assert_eq!(said, BTreeSet::from(all));
+    assert_eq!(reached, BTreeSet::from(all));
 }

@@ -32,7 +32,7 @@ fn start(studio: &Studio, name: &str, line: &str) -> Process {
     node
 }
 
-/// The same for a room that answers at [`api`].
+/// Starts the room `hall`, which serves the API at [`api`].
 fn main_room(studio: &Studio, flags: &str) -> Process {
     start(
         studio,
@@ -58,14 +58,16 @@ fn post(studio: &Studio, command: &str, body: &Value) -> Value {
 /// Adds a rule for a span that began an hour ago, and returns its id.
 #[track_caller]
 fn add_open_span(studio: &Studio, mut rule: Value) -> Value {
-    (rule["when"], rule["zone"]) = (span(-HOUR, HOUR).into(), "UTC".into());
+    rule["when"] = span(-HOUR, HOUR).into();
+    rule["zone"] = "UTC".into();
     post(studio, "schedule/add", &rule)["rules"][0].take()
 }
 
-/// Makes the span of that rule end in two seconds.
+/// Makes the span of rule `id` end in two seconds.
 #[track_caller]
 fn end_soon(studio: &Studio, id: &Value, mut rule: Value) {
-    (rule["when"], rule["rule"]) = (span(-HOUR, 2).into(), id.clone());
+    rule["when"] = span(-HOUR, 2).into();
+    rule["rule"] = id.clone();
     post(studio, "schedule/change", &rule);
 }
 
@@ -142,7 +144,7 @@ fn a_named_station_starts_once_its_library_is_there_and_stays_stopped() {
 }
 
 #[test]
-fn a_volume_by_hand_outlasts_a_restart_and_the_span_ends_with_the_earlier_one() {
+fn manual_volume_survives_a_restart_and_the_span_end_restores_the_earlier_volume() {
     let studio = studio();
     let volume = || {
         let site = json(&studio, "/api/v1/site");
@@ -178,7 +180,7 @@ fn a_volume_by_hand_outlasts_a_restart_and_the_span_ends_with_the_earlier_one() 
 }
 
 #[test]
-fn commands_pass_over_a_host_and_say_that_a_disabled_rule_plays_on() {
+fn commands_skip_a_host_and_warn_that_a_disabled_rule_keeps_playing() {
     let studio = studio();
     let _hall = main_room(&studio, "--library music");
     wait_until("the scan", || {
