@@ -186,7 +186,8 @@ mod tests {
 
     #[test]
     fn failing_disk_is_reported_once_across_lanes() {
-        let (storage, now) = (storage(), Instant::default());
+        let storage = storage();
+        let now = Instant::default();
         for name in ["one", "other"] {
             let mut lane = storage.lane::<()>(name).unwrap();
             assert!(lane.submit(now, |_| Err(StorageError::NoFolder)));
@@ -198,7 +199,8 @@ mod tests {
 
     #[test]
     fn hanging_disk_blocks_nobody_and_is_reported_once() {
-        let (storage, start) = (storage(), Instant::default());
+        let storage = storage();
+        let start = Instant::default();
         let mut lane = storage.lane("slow").unwrap();
         let (release, blocked) = bounded::<()>(0);
         lane.submit(start, move |_| Ok(blocked.recv().is_err()));

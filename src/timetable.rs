@@ -31,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn name_that_the_system_lacks_is_found_in_the_bundle() {
+    fn time_zone_missing_from_the_system_is_found_in_the_bundle() {
         let find = |name| find_zone_in(&TimeZoneDatabase::none(), name);
         let offset = find("Asia/Calcutta")
             .unwrap()

@@ -51,7 +51,9 @@ mod tests {
     fn estimate_is_a_usual_setting_ignores_silence_and_follows_a_change() {
         let mut bitrate = StationBitrate::default();
         let mut hear = |bytes, frames| {
-            (0..frames).for_each(|_| bitrate.handle_packet(&vec![0; bytes]));
+            for _ in 0..frames {
+                bitrate.handle_packet(&vec![0; bytes]);
+            }
             bitrate.kbps()
         };
         assert_eq!(hear(75, 49), None);

@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn all_who_watch_read_the_newest_news_once() {
+    fn every_watcher_reads_the_latest_news_once() {
         let waiter = Waiter::new().unwrap();
         let board = NewsBoard::new(waiter.waker());
         assert!(!board.is_watched());
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_position_moves_on_unless_the_music_is_paused() {
+    fn position_advances_unless_paused() {
         let mut queue = Queue {
             position_ms: Some(500),
             ..Queue::default()
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn news_are_json_as_the_manual_has_them() {
+    fn news_is_serialised_as_documented() {
         let song = Song {
             id: TrackId([0xab; 16]),
             title: "<b>\"".into(),

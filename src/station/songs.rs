@@ -221,7 +221,7 @@ pub(crate) mod tests {
 
     use super::*;
 
-    /// The song with this number, as title and as id.
+    /// A song whose title and id are made from `number`.
     pub(crate) fn song(number: usize, state: SongState) -> Song {
         Song {
             id: TrackId((number as u128).to_be_bytes()),

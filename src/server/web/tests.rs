@@ -40,10 +40,10 @@ use lanradio_wire::keys::{Key, Keyring};
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::signature::sign;
 
-/// Longer than anything takes, on any machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// A timeout that no working test reaches, even on a slow machine.
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// So short that a test can wait until they are over, and long enough for a busy machine to answer in time.
+/// Limits whose timeouts are short enough for a test to wait out, but long enough for a busy machine to respond in time.
 const SHORT: Limits = Limits {
     connections: 6,
     nodes: 6,
@@ -63,7 +63,7 @@ const SHORT: Limits = Limits {
 /// The document with which [`accept`] responds to `GET /status` and `GET /programme`.
 const FINE: &[u8] = br#"{"fine":true,"songs":[]}"#;
 
-/// Starts a server whose requests go to `handle`, on a thread of its own, until the server is gone.
+/// Starts a server. A separate thread passes its requests to `handle` until the server is dropped.
 fn serve(limits: Limits, handle: impl FnMut(MockCall) + Send + 'static) -> HttpServer {
     serve_behind(None, limits, handle)
 }
@@ -79,9 +79,9 @@ fn serve_behind(
     backend.node = backend.node.with_passphrase(passphrase, false);
     let server = HttpServer::start(&EventLoop::start().unwrap(), any, backend, limits).unwrap();
     thread::spawn("answers", move || {
-        requests
-            .iter()
-            .for_each(|envelope| handle(MockCall::of(envelope.call)));
+        for envelope in requests.iter() {
+            handle(MockCall::of(envelope.call));
+        }
         drop(waiter);
     })
     .unwrap();
@@ -95,7 +95,7 @@ fn ask(server: &HttpServer, path: &str, body: Option<&[u8]>) -> Result<Vec<u8>, 
         path: path.into(),
         body: body.map(<[u8]>::to_vec),
         limit_bytes: 5_000,
-        timeout: PATIENCE,
+        timeout: TEST_TIMEOUT,
     };
     fetch(&job, u32::MAX)
 }
@@ -150,26 +150,27 @@ fn status_of(result: Result<Vec<u8>, FetchError>) -> u16 {
     }
 }
 
-/// Bytes that a connection answers with, until it is closed.
+/// Reads from the connection until it is closed or reset.
 fn read_all(mut stream: &TcpStream) -> Vec<u8> {
-    let mut said = Vec::new();
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
-    let _reset = stream.read_to_end(&mut said);
-    said
+    let mut response = Vec::new();
+    stream.set_read_timeout(Some(TEST_TIMEOUT)).unwrap();
+    // The server may reset the connection.
+    let _ = stream.read_to_end(&mut response);
+    response
 }
 
-/// The status of an answer, and what it says is wrong: every refusal is JSON, of the length that it names.
-fn refusal_of(said: &[u8]) -> (u16, String) {
-    let said = std::str::from_utf8(said).unwrap();
-    let (head, body) = said.split_once("\r\n\r\n").expect("a head and a body");
+/// Returns the status and error message of a response. Asserts that it is JSON with a correct `content-length`, as every refusal must be.
+fn refusal_of(response: &[u8]) -> (u16, String) {
+    let response = std::str::from_utf8(response).unwrap();
+    let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
     let head = head.to_lowercase();
     assert!(head.contains("content-type: application/json"), "{head}");
     let length = format!("content-length: {}", body.len());
     assert!(head.contains(&length), "{head}\n{body}");
-    let told: serde_json::Value = serde_json::from_str(body).unwrap();
-    let code: ErrorCode = serde_json::from_value(told["code"].clone()).unwrap();
+    let json: serde_json::Value = serde_json::from_str(body).unwrap();
+    let code: ErrorCode = serde_json::from_value(json["code"].clone()).unwrap();
     assert_eq!(code.http_status().to_string(), head[9..12]);
-    let why = told["error"].as_str().unwrap();
+    let why = json["error"].as_str().unwrap();
     (head[9..12].parse().unwrap(), why.to_owned())
 }
 
@@ -178,6 +179,7 @@ fn begin(server: &HttpServer, request: &str, body: &[u8]) -> TcpStream {
     let mut stream = TcpStream::connect(server.local_addr()).unwrap();
     let head = request.replace('\n', "\r\n");
     write!(stream, "{head}\r\nhost: x\r\n\r\n").unwrap();
-    let _refused_early = stream.write_all(body);
+    // The server may refuse the request before it has read all of it.
+    let _ = stream.write_all(body);
     stream
 }

@@ -115,9 +115,10 @@ mod tests {
             let is_sound =
                 |one: &Encoded| matches!(one, Encoded::Track { .. } | Encoded::Packet(_));
             let end = encoder.encoded().iter().find(|one| !is_sound(one)).unwrap();
-            match is_lost {
-                true => assert!(matches!(end, Encoded::Lost(_)), "{end:?}"),
-                false => assert!(matches!(end, Encoded::Problem { .. }), "{end:?}"),
+            if is_lost {
+                assert!(matches!(end, Encoded::Lost(_)), "{end:?}");
+            } else {
+                assert!(matches!(end, Encoded::Problem { .. }), "{end:?}");
             }
         }
     }

@@ -218,7 +218,8 @@ mod tests {
 
     #[test]
     fn hls_address_and_proxy_stay_out_of_the_arguments() {
-        let (address, proxy) = ("http://a:secret@h/a b\n/etc/x", "http://b:secret@p:3128");
+        let address = "http://a:secret@h/a b\n/etc/x";
+        let proxy = "http://b:secret@p:3128";
         let (invocation, playlist) = hls(address, true, Some(proxy), "-m3u8_hold_counters");
         let mut arguments = invocation.command.get_args();
         assert!(arguments.all(|word| !word.to_string_lossy().contains("secret")));

@@ -159,7 +159,8 @@ mod tests {
         let line = |file: &File, track: &Track| {
             let title = track.title.as_deref().unwrap_or("?");
             let end = track.end.map(|end| end.as_millis().to_string());
-            let (start, end) = (track.start.as_millis(), end.unwrap_or_default());
+            let start = track.start.as_millis();
+            let end = end.unwrap_or_default();
             format!("{} {title} {start}..{end}", file.name)
         };
         let files = sheet.files.iter();

@@ -134,7 +134,7 @@ mod tests {
     use crate::output::wav::tests::Folder;
 
     #[test]
-    fn a_file_is_known_again_until_it_is_changed() {
+    fn file_keeps_its_origin_until_it_changes() {
         let folder = Folder::new();
         let [a, b] = ["a.wav", "b.wav"].map(|name| folder.path(name));
         fs::write(&a, "one").unwrap();

@@ -143,7 +143,8 @@ mod tests {
 
     #[test]
     fn newer_cookies_replace_older_ones_and_the_jar_is_bounded() {
-        let (mut cookies, server) = (Cookies::default(), address("http://x/"));
+        let mut cookies = Cookies::default();
+        let server = address("http://x/");
         for header in ["a=1", "b=2", "a=3"] {
             cookies.store(&server, header.as_bytes());
         }

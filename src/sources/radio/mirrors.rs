@@ -62,14 +62,13 @@ mod tests {
     #[test]
     fn hanging_candidate_is_overtaken() {
         let (_release, released) = bounded::<()>(0);
-        let won = race(
-            &[true, false],
-            Duration::from_millis(1),
-            move |hangs| match hangs {
-                true => released.recv().map_err(|_| RadioError::Closed),
-                false => Ok(()),
-            },
-        );
+        let won = race(&[true, false], Duration::from_millis(1), move |hangs| {
+            if hangs {
+                released.recv().map_err(|_| RadioError::Closed)
+            } else {
+                Ok(())
+            }
+        });
         assert_eq!(won.unwrap().0, 1);
     }
 

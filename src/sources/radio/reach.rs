@@ -196,10 +196,8 @@ mod tests {
     #[test]
     fn own_address_is_local_and_with_ipv6_so_is_its_network() {
         let ip = |text: &str| text.parse::<IpAddr>().unwrap();
-        let (v4, v6) = (
-            ("11.0.0.1", "255.0.0.0"),
-            ("2a00::1", "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"),
-        );
+        let v4 = ("11.0.0.1", "255.0.0.0");
+        let v6 = ("2a00::1", "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff");
         for ((own, mask), other, expected) in [
             (v4, "11.0.0.1", true),
             (v4, "::ffff:11.0.0.1", true),

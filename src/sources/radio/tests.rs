@@ -1,4 +1,4 @@
-//! The tuner and its streams against servers on loopback. The bodies are numbered words instead of audio.
+//! Tests of the tuner and its streams against servers on loopback. The bodies are numbered words instead of audio.
 
 mod reach;
 
@@ -34,7 +34,8 @@ impl Server {
         let address = format!("http://{}", listener.local_addr().unwrap());
         let (to, requests) = unbounded();
         let serve = move || {
-            let (mut targets, mut stalled) = (Vec::<String>::new(), Vec::new());
+            let mut targets = Vec::<String>::new();
+            let mut stalled = Vec::new();
             for mut client in listener.incoming().flatten() {
                 let lines = BufReader::new(&client).lines().map_while(Result::ok);
                 let lines: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
@@ -86,7 +87,7 @@ fn missing() -> Reply {
     reply("HTTP/1.1 404 Not Found", "")
 }
 
-/// These kilobytes of a stream in which nothing repeats.
+/// Returns a range of kilobytes from a stream that never repeats.
 fn audio(kilobytes: std::ops::Range<u32>) -> Vec<u8> {
     (kilobytes.start * 250..kilobytes.end * 250)
         .flat_map(u32::to_be_bytes)
@@ -299,12 +300,15 @@ fn broken_file_resumes_with_or_without_ranges() {
 
 #[test]
 fn file_with_a_wrong_length_plays_once_and_whole() {
-    let server = Server::new(|target, _, request| match request.contains("Range") {
-        true => reply("HTTP/1.1 416 Range Not Satisfiable", ""),
-        false => reply(
-            &format!("HTTP/1.1 200 OK\r\nContent-Length: {}", &target[1..]),
-            audio(0..20),
-        ),
+    let server = Server::new(|target, _, request| {
+        if request.contains("Range") {
+            reply("HTTP/1.1 416 Range Not Satisfiable", "")
+        } else {
+            reply(
+                &format!("HTTP/1.1 200 OK\r\nContent-Length: {}", &target[1..]),
+                audio(0..20),
+            )
+        }
     });
     for path in ["/15000", "/25000"] {
         plays_only(&mut tuner(&server.item(&[path])), &audio(0..20));
@@ -349,7 +353,7 @@ fn mirror_with_the_same_bytes_takes_over_seamlessly_from_a_server_that_only_repe
         ("/hangs", _) => Reply::Stall(Vec::new()),
         (_, _) => reply("ICY 200 OK\r\nicy-name: Two", audio(15..40)),
     });
-    // Differently named entries are no mirrors at first, so a slow machine cannot start with the wrong one.
+    // Entries with different names are not treated as mirrors at first, so a slow machine cannot start with the wrong one.
     let list = format!(
         "#EXTM3U\n#EXTINF:-1,One\n{0}/one\n#EXTINF:-1,Dead\n{0}/hangs\n{0}/two\n",
         server.address

@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_spooled_file_has_no_name_and_an_end() {
+    fn spooled_file_is_unnamed_and_limited_in_size() {
         let number = random::node_id().unwrap();
         let folder = std::env::temp_dir().join(format!("lanradio-spool-{number:016x}"));
         fs::create_dir(&folder).unwrap();

@@ -266,7 +266,7 @@ mod tests {
         format!("{number:032x}")
     }
 
-    /// A queue as a released leader lists it.
+    /// A queue in the format of a leader that runs a released version.
     fn released(songs: &[Value]) -> Queue {
         let queue =
             json!({ "songs": songs, "position_ms": 5_000, "paused": true, "repeat": "all" });
@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn people_see_what_plays_and_what_comes() {
+    fn listing_shows_played_current_and_upcoming_songs() {
         let queue = released(&[
             song(1, "first", "played"),
             song(2, "second", "playing"),

@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn where_it_goes_on_is_said_with_the_reason() {
+    fn interface_switch_message_names_the_new_interface_and_the_reason() {
         let left = |name: &str, link| Left {
             name: name.into(),
             was_loopback: name == "lo",
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn each_trouble_is_said_in_plain_words_with_what_to_look_at() {
+    fn each_health_event_has_a_plain_message() {
         let situation = |must_poll| Situation {
             interface: "lan0",
             leader: "kitchen",

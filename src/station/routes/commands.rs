@@ -220,7 +220,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_says_what_it_is_about() {
+    fn command_arguments_are_parsed_and_validated() {
         let id = "000102030405060708090a0b0c0d0e0f";
         let song = TrackId(std::array::from_fn(|at| at as u8));
         let about = |song: &str| format!(r#"{{"song":"{song}"}}"#);

@@ -292,7 +292,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_a_path_only_the_name_is_left() {
+    fn upload_path_is_reduced_to_a_clean_file_name() {
         for (path, name) in [
             ("song.mp3", "song.mp3"),
             ("../../etc/passwd", "passwd"),
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn a_song_has_one_place() {
+    fn upload_accepts_next_or_before_but_not_both() {
         let some = |text: &str| Some(text.to_owned());
         let place = |next, before| {
             place_of(&UploadQuery {

@@ -124,7 +124,8 @@ mod tests {
             lanradio_timetable::BUILT_IN_SOUNDS
         );
         for recipe in RECIPES {
-            let (mut decoder, mut frame) = (Decoder::new().unwrap(), [0.0; FRAME_VALUES]);
+            let mut decoder = Decoder::new().unwrap();
+            let mut frame = [0.0; FRAME_VALUES];
             let peak_of = |packet: Vec<u8>| {
                 decoder.decode(&packet, &mut frame).unwrap();
                 frame.iter().fold(0.0, |peak, value| value.abs().max(peak))

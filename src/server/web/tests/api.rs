@@ -90,7 +90,7 @@ fn volume_of_all_rooms_reaches_every_room_even_if_one_fails() {
     assert_eq!(status(r#"{"all":true,"room":"bar","percent":0}"#), 400);
 }
 
-/// A node with these announcements that responds to `Remove` with `outcome`, and the ids that it was asked to remove.
+/// Starts a node that has these announcements and responds to `Remove` with `outcome`. The receiver yields the ids it is asked to remove.
 fn announcing(
     voices: &[u8],
     outcome: Result<(), Refusal>,
@@ -156,9 +156,9 @@ fn cancel_says_why_it_fails() {
 }
 
 #[test]
-fn who_watches_is_told_what_changes() {
+fn event_stream_sends_only_what_has_changed() {
     let waiter = Waiter::new().unwrap();
-    let (node, _questions) = Backend::new(waiter.waker());
+    let (node, _requests) = Backend::new(waiter.waker());
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
     let server = HttpServer::start(
         &EventLoop::start().unwrap(),
@@ -168,22 +168,23 @@ fn who_watches_is_told_what_changes() {
     )
     .unwrap();
     let mut page = TcpStream::connect(server.local_addr()).unwrap();
-    page.set_read_timeout(Some(PATIENCE)).unwrap();
+    page.set_read_timeout(Some(TEST_TIMEOUT)).unwrap();
     page.write_all(b"GET /api/v1/events HTTP/1.1\r\nhost: x\r\n\r\n")
         .unwrap();
-    let mut said = String::new();
+    let mut received = String::new();
     let mut read_until = |end: &str| {
-        while !said.contains(end) {
+        while !received.contains(end) {
             let mut buffer = [0; 4_096];
             let count = page.read(&mut buffer).unwrap();
-            assert!(count > 0, "ended after {said}");
-            said += std::str::from_utf8(&buffer[..count]).unwrap();
+            assert!(count > 0, "ended after {received}");
+            received += std::str::from_utf8(&buffer[..count]).unwrap();
         }
-        std::mem::take(&mut said)
+        std::mem::take(&mut received)
     };
     let begun = read_until("retry: 1000\n\n");
     assert!(begun.contains("content-type: text/event-stream"), "{begun}");
-    let (queue, rooms) = (Arc::new(Queue::default()), Arc::new(Rooms::default()));
+    let queue = Arc::new(Queue::default());
+    let rooms = Arc::new(Rooms::default());
     node.news.write(News {
         site: Arc::default(),
         queue: Arc::clone(&queue),

@@ -3,12 +3,12 @@
 use super::*;
 
 #[test]
-fn a_body_without_an_end_is_cut_off_and_counted() {
+fn endless_body_is_cut_off_and_counted() {
     let server = serve(SHORT, accept);
     let mut stream = TcpStream::connect(server.local_addr()).unwrap();
     let head = b"POST /programme HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\n";
     stream.write_all(head).unwrap();
-    // At most 10 MB: it is refused after 1 kB, and the connection closed.
+    // Send up to 10 MB. The server refuses the body after 1 kB and closes the connection.
     let chunk = [&b"3e8\r\n"[..], &[7; 1_000], b"\r\n"].concat();
     let taken = (0..10_000).take_while(|_| stream.write_all(&chunk).is_ok());
     assert!(taken.count() < 10_000, "somebody reads all of it");
@@ -33,14 +33,14 @@ fn slow_clients_are_dropped_and_make_room_for_others() {
         assert!(!read_all(stream).starts_with(b"HTTP/1.1 200"));
     }
     let waited = clock.now().since(began);
-    assert!(waited < PATIENCE, "dropped after {waited:?}");
+    assert!(waited < TEST_TIMEOUT, "dropped after {waited:?}");
     assert_eq!(ask(&server, "/status", None).unwrap(), FINE);
 }
 
 #[test]
 fn one_connection_too_many_is_turned_away_at_once() {
     let patient = Limits {
-        head: PATIENCE * 2,
+        head: TEST_TIMEOUT * 2,
         ..SHORT
     };
     let server = serve(patient, accept);
@@ -57,17 +57,18 @@ fn one_connection_too_many_is_turned_away_at_once() {
 }
 
 #[test]
-fn a_head_without_end_is_refused() {
+fn endless_head_is_refused() {
     let server = serve(SHORT, accept);
     let mut stream = TcpStream::connect(server.local_addr()).unwrap();
     let flood = [b"GET /status HTTP/1.1\r\n".to_vec(), vec![b'a'; 20_000]].concat();
-    let _reset = stream.write_all(&flood);
+    // The server may reset the connection.
+    let _ = stream.write_all(&flood);
     assert!(!read_all(&stream).starts_with(b"HTTP/1.1 200"));
     assert_eq!(ask(&server, "/status", None).unwrap(), FINE);
 }
 
 #[test]
-fn who_asks_by_ipv4_is_known_by_that_address_where_ipv6_listens() {
+fn ipv4_client_of_an_ipv6_socket_keeps_its_ipv4_address() {
     let waiter = Waiter::new().unwrap();
     let any = "[::]:0".parse().unwrap();
     let (node, requests) = Backend::new(waiter.waker());
@@ -82,10 +83,10 @@ fn who_asks_by_ipv4_is_known_by_that_address_where_ipv6_listens() {
 }
 
 #[test]
-fn an_address_that_is_taken_is_named() {
+fn bind_error_names_the_address_in_use() {
     let server = serve(SHORT, never_respond());
     let waiter = Waiter::new().unwrap();
-    let (node, _questions) = Backend::new(waiter.waker());
+    let (node, _requests) = Backend::new(waiter.waker());
     let error = HttpServer::start(
         &EventLoop::start().unwrap(),
         server.local_addr(),
@@ -101,7 +102,7 @@ fn an_address_that_is_taken_is_named() {
 }
 
 #[test]
-fn nobody_there_is_an_error_soon() {
+fn fetch_from_a_closed_port_fails_and_names_the_address() {
     let gone = std::net::TcpListener::bind("127.0.0.1:0")
         .unwrap()
         .local_addr()
@@ -112,7 +113,7 @@ fn nobody_there_is_an_error_soon() {
         path: "/status".into(),
         body: None,
         limit_bytes: 1,
-        timeout: PATIENCE,
+        timeout: TEST_TIMEOUT,
     };
     let error = fetch(&job, u32::MAX).unwrap_err();
     assert!(
@@ -121,7 +122,7 @@ fn nobody_there_is_an_error_soon() {
 }
 
 #[test]
-fn whoever_takes_a_connection_and_says_nothing_has_not_answered_in_time() {
+fn fetch_from_a_silent_server_times_out() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let job = Job {
         key: 1,

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn what_makes_no_sense_is_refused_with_a_reason() {
+fn bad_path_method_or_body_size_gets_the_matching_status() {
     let server = serve(SHORT, accept);
     for (path, body, status) in [
         ("/nothing", None, 404),
@@ -81,24 +81,25 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
     for (request, more, status, word) in cases {
         let mut stream = TcpStream::connect(server.local_addr()).unwrap();
         let text = format!("{request} HTTP/1.1\r\nhost: x\r\n{more}\r\n");
-        let _refused_early = stream.write_all(text.as_bytes());
-        let (said, why) = refusal_of(&read_all(&stream));
+        // The server may refuse the request before it has read all of it.
+        let _ = stream.write_all(text.as_bytes());
+        let (actual, why) = refusal_of(&read_all(&stream));
         let request = &request[..request.len().min(40)];
-        assert_eq!(said, status, "{request}: {why}");
+        assert_eq!(actual, status, "{request}: {why}");
         assert!(why.contains(word), "{request}: {why}");
     }
-    // Whoever says nothing, or half of it, is told why the connection ends.
+    // A client that sends nothing, or half a request, gets the reason why the connection is closed.
     for half in ["", "GET /status HT"] {
         let mut stream = TcpStream::connect(server.local_addr()).unwrap();
         stream.write_all(half.as_bytes()).unwrap();
-        let (said, why) = refusal_of(&read_all(&stream));
-        assert!(said == 408 && why.contains("1.5 s"), "{said}: {why}");
+        let (actual, why) = refusal_of(&read_all(&stream));
+        assert!(actual == 408 && why.contains("1.5 s"), "{actual}: {why}");
     }
     assert_eq!(ask(&server, "/status", None).unwrap(), FINE);
 }
 
 #[test]
-fn a_page_of_a_web_site_reads_and_changes_nothing() {
+fn cross_site_requests_are_refused() {
     let server = serve(SHORT, accept);
     for (request, status) in [
         ("GET /status", "200"),
@@ -123,10 +124,10 @@ fn a_page_of_a_web_site_reads_and_changes_nothing() {
         let request = format!("{line} HTTP/1.1{host}{more}\r\ncontent-length: 0\r\n\r\n");
         let mut stream = TcpStream::connect(server.local_addr()).unwrap();
         stream.write_all(request.as_bytes()).unwrap();
-        let said = String::from_utf8(read_all(&stream)).unwrap();
+        let response = String::from_utf8(read_all(&stream)).unwrap();
         assert!(
-            said.starts_with(&format!("HTTP/1.1 {status}")),
-            "{request}{said}"
+            response.starts_with(&format!("HTTP/1.1 {status}")),
+            "{request}{response}"
         );
     }
 }
@@ -162,7 +163,7 @@ fn only_the_stream_may_load_media() {
     let server = serve(Limits::default(), accept);
     let policy = |request: &str| {
         let stream = begin(&server, request, b"");
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TEST_TIMEOUT)).unwrap();
         let lines = BufReader::new(stream).lines().map(Result::unwrap);
         let mut head = lines.take_while(|line| !line.is_empty());
         head.find_map(|line| Some(line.strip_prefix("content-security-policy: ")?.to_owned()))

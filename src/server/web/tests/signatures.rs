@@ -30,7 +30,7 @@ fn a_full_queue_arrives_whole_with_and_without_a_signature() {
             path: "/api/v1/queue".into(),
             body: None,
             limit_bytes: usize::MAX,
-            timeout: PATIENCE,
+            timeout: TEST_TIMEOUT,
         };
         let home = Home {
             addr,
@@ -48,7 +48,7 @@ fn a_full_queue_arrives_whole_with_and_without_a_signature() {
 }
 
 #[test]
-fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed() {
+fn unsigned_response_and_tampered_request_body_are_rejected() {
     let key = Key::new([1; 32]);
     let passphrase = Some(Passphrase::from(Keyring::from(key.clone())));
     let [genuine, impostor] =
@@ -58,14 +58,15 @@ fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed()
         media_port: u16::MAX,
     };
     let [taken, refused] = [&genuine, &impostor].map(|server| {
-        let (addr, body) = (server.local_addr(), Some(b"ours".to_vec()));
+        let addr = server.local_addr();
+        let body = Some(b"ours".to_vec());
         let job = Job {
             key: 1,
             addr,
             path: "/programme".into(),
             body,
             limit_bytes: 99,
-            timeout: PATIENCE,
+            timeout: TEST_TIMEOUT,
         };
         http_client::Client::new(passphrase.clone()).fetch(home, &job, u32::MAX)
     });
@@ -77,7 +78,7 @@ fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed()
             .contains("not signed with the passphrase")
     );
 
-    let nonce = http_client::nonce(home, home.addr, PATIENCE).unwrap();
+    let nonce = http_client::nonce(home, home.addr, TEST_TIMEOUT).unwrap();
     let (target, _) = sign(&key, home.addr, (nonce, 1), "/programme", Some(b"ours"));
     assert!(
         ask(&genuine, &target, Some(b"mine"))

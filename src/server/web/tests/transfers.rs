@@ -29,18 +29,18 @@ fn a_growing_track_is_sent_as_it_grows_until_it_is_complete() {
         }),
     );
     let path = format!("/tracks/{}", "0".repeat(32));
-    let said = ask(&server, &path, None).unwrap();
+    let response = ask(&server, &path, None).unwrap();
     let expected: Vec<u8> = [0, 10, 20, 30, 40]
         .into_iter()
         .flat_map(|from| [from; 10])
         .collect();
-    assert_eq!(said, expected);
+    assert_eq!(response, expected);
     let once = ask(&server, &format!("{path}?once&from=3"), None).unwrap();
     assert!(once.len() <= 10);
 }
 
 #[test]
-fn more_than_was_asked_for_is_not_taken() {
+fn response_over_the_size_limit_is_rejected() {
     let server = serve(
         Limits::default(),
         frames(|from| FrameRun {
@@ -63,7 +63,7 @@ fn more_than_was_asked_for_is_not_taken() {
 }
 
 #[test]
-fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
+fn upload_reaches_the_node_whole_and_progress_is_reported_line_by_line() {
     let id = TrackId([0xab; 16]);
     let song = Progress::Queued {
         id,
@@ -100,12 +100,15 @@ fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
         format!("POST /api/v1/songs?name=a+song.mp3&{query}"),
     ] {
         let length = format!("{request} HTTP/1.1\ncontent-length: {}", song.len());
-        let said = String::from_utf8(read_all(&begin(&server, &length, &song))).unwrap();
-        let told = format!(r#"{{"id":"{id}","title":"a song","artist":"","duration_ms":null}}"#);
-        assert!(said.starts_with("HTTP/1.1 200"), "{request}: {said}");
+        let response = String::from_utf8(read_all(&begin(&server, &length, &song))).unwrap();
+        let queued = format!(r#"{{"id":"{id}","title":"a song","artist":"","duration_ms":null}}"#);
         assert!(
-            said.contains(&told) && said.contains(r#"{"safe_on":2}"#),
-            "{said}"
+            response.starts_with("HTTP/1.1 200"),
+            "{request}: {response}"
+        );
+        assert!(
+            response.contains(&queued) && response.contains(r#"{"safe_on":2}"#),
+            "{response}"
         );
     }
     let empty = begin(&server, "PUT /a.mp3 HTTP/1.1\ncontent-length: 0", b"");
@@ -113,7 +116,7 @@ fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
 }
 
 #[test]
-fn who_sends_too_much_or_nothing_more_is_told_and_leaves_his_place() {
+fn oversized_or_stalled_upload_is_refused_and_frees_its_slot() {
     let (given, taken) = crossbeam_channel::unbounded();
     let limits = Limits {
         connections: 64,
@@ -128,7 +131,7 @@ fn who_sends_too_much_or_nothing_more_is_told_and_leaves_his_place() {
     });
     let most = SHORT.file_bytes;
     let put = |length: u64| format!("PUT /a.mp3 HTTP/1.1\ncontent-length: {length}");
-    // Before the first byte, and to whoever goes on sending.
+    // An oversized upload is refused before its first byte, and the error also reaches a client that keeps sending.
     for body in [0, 3_000_000] {
         let long = begin(&server, &put(most * 4), &vec![7; body]);
         let (status, why) = refusal_of(&read_all(&long));
@@ -152,14 +155,14 @@ fn who_sends_too_much_or_nothing_more_is_told_and_leaves_his_place() {
         assert_eq!(refusal_of(&read_all(half)).0, 408);
     }
     assert!(taken.is_empty(), "half a song");
-    // Nobody tells what becomes of this one.
+    // The node accepts this upload but never reports its progress.
     let whole = begin(&server, &put(4), b"song");
     assert_eq!(refusal_of(&read_all(&whole)).0, 503);
     assert_eq!(taken.len(), 1);
 }
 
 #[test]
-fn a_track_that_stops_growing_is_broken_off_and_does_not_look_whole() {
+fn download_of_a_track_that_stops_growing_is_aborted() {
     let server = serve(
         SHORT,
         frames(|from| {
@@ -179,7 +182,7 @@ fn a_track_that_stops_growing_is_broken_off_and_does_not_look_whole() {
 }
 
 #[test]
-fn a_file_is_put_together_from_pieces_and_a_lost_piece_breaks_it_off() {
+fn file_is_assembled_from_pieces_and_aborted_if_one_is_lost() {
     let track = TrackId([3; 16]);
     for lost_at in [u64::MAX, 60] {
         let mut pieces = frames(move |first| {

@@ -195,7 +195,7 @@ mod tests {
     #[test]
     fn latest_song_is_shown_and_otherwise_the_name() {
         let mut titles = Titles::new("FM".into(), "");
-        // The tags, a label, and the title to which they change.
+        // Each row has the title in the tags, an optional label, and the new title if it changes.
         for (tag, label, expected) in [
             ("", None, Some("FM")),
             ("", Some(("FM", "")), None),

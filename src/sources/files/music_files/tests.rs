@@ -27,14 +27,14 @@ impl Shelf {
         fs::write(path, text).unwrap();
     }
 
-    /// What these words yield, relative to the shelf.
+    /// The files that these arguments resolve to, relative to the folder.
     fn find(&self, words: &[&str]) -> Result<Vec<String>, String> {
         let words: Vec<_> = words.iter().map(|word| self.0.join(word)).collect();
         let found = find(&words).map_err(|error| error.to_string())?;
         Ok(found.files.iter().map(|item| self.short(item)).collect())
     }
 
-    /// The real path within the shelf, and for a part its title.
+    /// The item's real path relative to the folder, followed by its title if it is part of a file.
     fn short(&self, item: &Item) -> String {
         let real = fs::canonicalize(&item.path).unwrap_or_else(|_| item.path.clone());
         let root = fs::canonicalize(&self.0).unwrap();
@@ -47,7 +47,7 @@ impl Shelf {
         }
     }
 
-    /// What a playlist with this text yields, and its warnings.
+    /// Writes a playlist with this text, and returns its files and warnings.
     fn listed(&self, playlist: &str, text: &str) -> (Vec<String>, String) {
         self.write(playlist, text);
         let found = find(&[self.0.join(playlist)]).unwrap();
@@ -67,7 +67,7 @@ fn item(path: &str) -> Item {
 }
 
 #[test]
-fn folder_is_played_in_the_order_in_which_people_read_it() {
+fn folder_is_played_in_natural_order() {
     let shelf = Shelf::with(&[
         "Album/CD10/1.mp3",
         "Album/CD2/track 10.flac",
@@ -131,16 +131,16 @@ fn all_kinds_of_playlists_name_files_beside_them() {
         assert_eq!(found, expected, "{list}");
     }
     shelf.write("Lists/5.xspf", "<html>Not found</html>");
-    let said = shelf.find(&["Lists/5.xspf"]).unwrap_err();
+    let message = shelf.find(&["Lists/5.xspf"]).unwrap_err();
     assert!(
-        said.contains("5.xspf") && said.contains("cannot read"),
-        "{said}"
+        message.contains("5.xspf") && message.contains("cannot read"),
+        "{message}"
     );
 }
 
 #[test]
 #[cfg(unix)]
-fn circle_of_links_ends() {
+fn symlink_cycle_is_not_followed() {
     let shelf = Shelf::with(&["a/1.mp3"]);
     std::os::unix::fs::symlink(shelf.0.join("a"), shelf.0.join("a/again")).unwrap();
     assert_eq!(shelf.find(&["a"]).unwrap(), ["a/1.mp3"]);
@@ -150,12 +150,12 @@ fn circle_of_links_ends() {
 fn folder_without_music_and_pictures_alone_are_refused_with_the_remedy() {
     let shelf = Shelf::with(&["Photos/a.jpg", "b.png"]);
     for word in ["Photos", "b.png", "Photos/a.jpg"] {
-        let said = shelf.find(&[word]).unwrap_err();
+        let message = shelf.find(&[word]).unwrap_err();
         assert!(
-            said.contains("no music in") && said.contains("name "),
-            "{said}"
+            message.contains("no music in") && message.contains("name "),
+            "{message}"
         );
-        assert!(said.contains(word), "{said}");
+        assert!(message.contains(word), "{message}");
     }
 }
 
@@ -166,16 +166,16 @@ fn folder_and_playlist_without_music_leave_the_rest_of_an_album_alone() {
     let all = ["1.mp3", "2.mp3", "Scans", "album.m3u"];
     assert_eq!(shelf.find(&all).unwrap(), ["1.mp3", "2.mp3"]);
     for alone in ["Scans", "album.m3u"] {
-        let said = shelf.find(&[alone]).unwrap_err();
+        let message = shelf.find(&[alone]).unwrap_err();
         assert!(
-            said.contains("no music in") && said.contains(alone),
-            "{said}"
+            message.contains("no music in") && message.contains(alone),
+            "{message}"
         );
     }
 }
 
 #[test]
-fn of_what_is_named_only_what_is_no_music_is_left_out() {
+fn named_files_are_skipped_only_if_known_not_to_be_music() {
     let shelf = Shelf::with(&["cover.jpg", "b.mp3", "a", "c.xyz", "LICENSE.TXT"]);
     let words = [
         "cover.jpg",
@@ -190,7 +190,7 @@ fn of_what_is_named_only_what_is_no_music_is_left_out() {
 }
 
 #[test]
-fn playlist_is_played_and_that_of_an_album_does_not_play_it_twice() {
+fn playlist_is_played_but_does_not_repeat_the_files_named_with_it() {
     let shelf = Shelf::with(&["1.mp3", "2.mp3", "Other/Für Elise.mp3"]);
     let lines =
         "\u{feff}#EXTM3U\r\n#EXTINF:12,One\r\n2.mp3\r\n\r\nOther\\Für Elise.mp3\r\ngone.mp3\r\n";
@@ -211,12 +211,12 @@ fn playlist_is_played_and_that_of_an_album_does_not_play_it_twice() {
     fs::write(shelf.0.join("unicode.m3u"), lines).unwrap();
     assert_eq!(shelf.find(&["unicode.m3u"]).unwrap(), listed[1..2]);
     shelf.write("radio.m3u", "rtsp://radio.example/live;a=b&c='d'\n");
-    let said = shelf.find(&["radio.m3u"]).unwrap_err();
+    let message = shelf.find(&["radio.m3u"]).unwrap_err();
     #[cfg(windows)]
     let pipe = r#"ffmpeg -nostdin -v error -i "rtsp://radio.example/live;a=b&c='d'" -f wav - | lanradio send -"#;
     #[cfg(unix)]
     let pipe = r"ffmpeg -nostdin -v error -i 'rtsp://radio.example/live;a=b&c='\''d'\''' -f wav - | lanradio send -";
-    assert!(said.ends_with(pipe), "{said}");
+    assert!(message.ends_with(pipe), "{message}");
     shelf.write(
         "mixed.m3u",
         "rtsp://radio.example/live\nOther/F%C3%BCr%20Elise.mp3\n",
@@ -228,17 +228,17 @@ fn playlist_is_played_and_that_of_an_album_does_not_play_it_twice() {
 }
 
 #[test]
-fn addresses_and_paths_of_other_systems_are_answered() {
-    let said = |word: &str| find(&[word.into()]).map_err(|error| error.to_string());
-    assert!(said("https://radio.example/live.mp3").is_ok());
-    let address = said("rtsp://radio.example/live.mp3").unwrap_err();
+fn urls_and_foreign_paths_are_accepted_or_get_a_remedy() {
+    let resolve = |word: &str| find(&[word.into()]).map_err(|error| error.to_string());
+    assert!(resolve("https://radio.example/live.mp3").is_ok());
+    let address = resolve("rtsp://radio.example/live.mp3").unwrap_err();
     assert!(
         address.contains("ffmpeg") && address.contains("| lanradio send -"),
         "{address}"
     );
     #[cfg(unix)]
     {
-        let windows = said(r"C:\Users\Ann\My Song.mp3").unwrap_err();
+        let windows = resolve(r"C:\Users\Ann\My Song.mp3").unwrap_err();
         assert!(
             windows.ends_with("/mnt/c/Users/Ann/My Song.mp3"),
             "{windows}"
@@ -246,18 +246,18 @@ fn addresses_and_paths_of_other_systems_are_answered() {
     }
     #[cfg(windows)]
     for word in [r"C:\My Song.mp3", "file:///C:/My%20Song.mp3"] {
-        assert_eq!(said(word).unwrap().files, [item(r"C:\My Song.mp3")]);
+        assert_eq!(resolve(word).unwrap().files, [item(r"C:\My Song.mp3")]);
     }
-    let local = said("file:///tmp/My%20Song.mp3").unwrap();
+    let local = resolve("file:///tmp/My%20Song.mp3").unwrap();
     assert_eq!(local.files, [item("/tmp/My Song.mp3")]);
     for plain in ["-", "a:b.mp3", "missing.mp3"] {
-        assert_eq!(said(plain).unwrap().files, [item(plain)]);
+        assert_eq!(resolve(plain).unwrap().files, [item(plain)]);
     }
 }
 
 #[test]
-fn address_without_a_scheme_is_answered_with_one() {
-    let said = |word: &str| find(&[word.into()]).map_err(|error| error.to_string());
+fn error_for_an_address_without_a_scheme_suggests_http() {
+    let resolve = |word: &str| find(&[word.into()]).map_err(|error| error.to_string());
     for word in [
         "127.0.0.1:8000/live",
         "radio.example/live.mp3",
@@ -266,8 +266,8 @@ fn address_without_a_scheme_is_answered_with_one() {
         "nas:8000",
         "[::1]:8000/live",
     ] {
-        let said = said(word).unwrap_err();
-        assert!(said.contains(&format!("http://{word}")), "{said}");
+        let error = resolve(word).unwrap_err();
+        assert!(error.contains(&format!("http://{word}")), "{error}");
     }
     for file in [
         "a.b.mp3",
@@ -276,7 +276,7 @@ fn address_without_a_scheme_is_answered_with_one() {
         "vol.2/a.mp3",
         ".music/a",
     ] {
-        assert_eq!(said(file).unwrap().files, [item(file)]);
+        assert_eq!(resolve(file).unwrap().files, [item(file)]);
     }
     let mixed = find(&["a.mp3".into(), "jazz.fm/live".into()]).unwrap();
     assert!(mixed.warnings[0].contains("http://jazz.fm/live"));
@@ -290,9 +290,9 @@ fn messages_show_no_password_or_token() {
         "ann:secret@radio.example/live",
         "radio.example/live?token=secret",
     ] {
-        let said = find(&[word.into()]).unwrap_err().to_string();
-        assert!(said.contains("radio.example/live"), "{said}");
-        assert!(!said.contains("secret"), "{said}");
+        let message = find(&[word.into()]).unwrap_err().to_string();
+        assert!(message.contains("radio.example/live"), "{message}");
+        assert!(!message.contains("secret"), "{message}");
     }
 }
 
@@ -441,10 +441,10 @@ fn saved_hls_playlist_plays_only_if_it_names_its_server() {
         "#EXT-X-TARGETDURATION:6\n#EXTINF:6,\n0.ts",
     ] {
         shelf.write("a.m3u8", text);
-        let said = shelf.find(&["a.m3u8"]).unwrap_err();
+        let message = shelf.find(&["a.m3u8"]).unwrap_err();
         assert!(
-            said.contains("HLS") && said.contains("send the address"),
-            "{said}"
+            message.contains("HLS") && message.contains("send the address"),
+            "{message}"
         );
     }
 }

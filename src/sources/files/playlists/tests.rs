@@ -117,7 +117,7 @@ fn different_radios_and_files_stay_apart() {
 }
 
 #[test]
-fn addresses_that_may_be_either_stay_entries_and_stand_in_for_each_other() {
+fn ambiguous_addresses_stay_separate_entries_and_mirror_each_other() {
     let bare = "http://a/1\nhttp://a/2\nhttp://a/3";
     assert_eq!(entries(bare), ["a/1|a/2|a/3", "a/2|a/3|a/1", "a/3|a/1|a/2"]);
     let episodes = "#EXTINF:-1,Talk\nhttp://a/1.mp3\n#EXTINF:-1,Talk\nhttp://a/2.mp3";

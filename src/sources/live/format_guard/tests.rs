@@ -91,7 +91,9 @@ fn encode(sound: &Sound, format: SampleFormat) -> Vec<u8> {
 }
 
 fn play(bytes: &[u8], stated: SampleFormat, piece: usize) -> (Vec<f32>, Vec<Notice>) {
-    let (mut guard, mut heard, mut notices) = (FormatGuard::new(stated), Vec::new(), Vec::new());
+    let mut guard = FormatGuard::new(stated);
+    let mut heard = Vec::new();
+    let mut notices = Vec::new();
     for piece in bytes.chunks(piece) {
         heard.extend(guard.handle_bytes(piece));
         notices.extend(guard.poll_notice());
@@ -101,7 +103,7 @@ fn play(bytes: &[u8], stated: SampleFormat, piece: usize) -> (Vec<f32>, Vec<Noti
     (heard, notices)
 }
 
-/// Samples above -20 dB.
+/// Counts the samples above -20 dB.
 fn loud(samples: &[f32]) -> usize {
     samples.iter().filter(|x| x.abs() > 0.1).count()
 }
@@ -145,10 +147,10 @@ fn good_sounds() -> Vec<(String, Sound)> {
             ));
         }
     }
-    // Music and speech change over time; of the rest, a few windows are enough.
-    all[4..]
-        .iter_mut()
-        .for_each(|(_, sound)| sound.truncate(1_600));
+    // Music and speech change over time. For the sounds after them, a few windows are enough.
+    for (_, sound) in &mut all[4..] {
+        sound.truncate(1_600);
+    }
     all
 }
 
@@ -372,7 +374,7 @@ fn sixteen_bit_sound_padded_to_32_bits_is_muted_and_named() {
     for (name, sound) in [("music", music()), ("tone", tone(440.0, 0.125))] {
         let (heard, notices) = play(&encode(&in_16_bits(&sound), S32), S16, 4_096);
         assert_eq!(notices, [Notice::Muted(Guess::Format(S32))], "{name}");
-        // A hi-hat is as rough either way, so the music is recognised only after the first one.
+        // A hi-hat is equally noisy in both formats, so the music is recognised only after the first hi-hat.
         let second_half = &heard[heard.len() / 2..];
         assert!(second_half.iter().all(|sample| *sample == 0.0), "{name}");
     }

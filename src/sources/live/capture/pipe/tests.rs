@@ -31,7 +31,7 @@ fn wav(rate: u32, pairs: u32, is_streamed: bool) -> Vec<u8> {
     .concat()
 }
 
-/// The rate and the samples of each stream, and all other messages.
+/// Feeds `writes` to a splitter in chunks of `piece` bytes. Returns the rate and samples of each stream, and all other messages.
 fn read(
     writes: &[&[u8]],
     piece: usize,
@@ -42,7 +42,9 @@ fn read(
         if bytes.is_empty() {
             splitter.handle_pause();
         }
-        (bytes.chunks(piece)).for_each(|piece| splitter.handle_bytes(piece));
+        for chunk in bytes.chunks(piece) {
+            splitter.handle_bytes(chunk);
+        }
     }
     splitter.handle_end();
     let (to, captured) = crossbeam_channel::unbounded();
@@ -54,7 +56,8 @@ fn read(
             &CaptureSender(to.clone())
         ));
     }
-    let (mut heard, mut reports) = (Vec::<(u32, Vec<f32>)>::new(), Vec::new());
+    let mut heard = Vec::<(u32, Vec<f32>)>::new();
+    let mut reports = Vec::new();
     for captured in captured.try_iter() {
         match captured {
             Captured::Opened(rate) => heard.push((rate, Vec::new())),
@@ -108,7 +111,8 @@ fn header_in_mid_stream_starts_a_new_stream_at_its_own_rate() {
 
 #[test]
 fn leftovers_are_not_played() {
-    let (file, tag) = (wav(48_000, 900, false), [b'T'; 128]);
+    let file = wav(48_000, 900, false);
+    let tag = [b'T'; 128];
     assert_eq!(
         lengths(&[&file, &tag, &file, &tag], 4_096),
         [(48_000, 900); 2]
