@@ -12,7 +12,7 @@ use lanradio::time::Instant;
 use ringbuf::HeapRb;
 use ringbuf::traits::{Producer, Split};
 
-/// Ends the process at an allocation (or a release) inside of `assert_no_alloc`.
+/// Aborts the process on any allocation or deallocation inside `assert_no_alloc`.
 #[global_allocator]
 static ALLOCATOR: AllocDisabler = AllocDisabler;
 
@@ -20,7 +20,8 @@ static ALLOCATOR: AllocDisabler = AllocDisabler;
 fn callback_allocates_nothing_whether_samples_are_there_or_not() {
     let health = DeviceHealth::default();
     let (mut producer, mut consumer) = HeapRb::<f32>::new(8_192).split();
-    let (mut floats, mut integers) = (vec![0.0f32; 2 * 1_365], vec![0i16; 6 * 512]);
+    let mut floats = vec![0.0f32; 2 * 1_365];
+    let mut integers = vec![0i16; 6 * 512];
     let mut ticks = TickSender::new(HeapRb::new(2).split().0);
     for frames in [0, 100, 1_365, 4_096] {
         producer.push_slice(&vec![0.25; 2 * frames]);

@@ -1,7 +1,7 @@
 //! No files import each other in a circle.
 //!
 //! A module with code of its own and the files below it count as one unit towards other modules, and may name each other. A
-//! folder whose `mod.rs` only lists modules is not a unit: its files stand for themselves.
+//! folder whose `mod.rs` only lists modules is not a unit: each of its files counts separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,7 +46,8 @@ fn circle_is_found_through_a_part_and_a_reexport() {
 fn circles(files: &[Source]) -> Vec<String> {
     let imports = imports(files);
     let reaches = |from: &Module, to: &Module| {
-        let (mut seen, mut next) = (BTreeSet::new(), vec![from]);
+        let mut seen = BTreeSet::new();
+        let mut next = vec![from];
         while let Some(unit) = next.pop() {
             if seen.insert(unit) {
                 next.extend(imports.get(unit).into_iter().flatten());
@@ -84,7 +85,7 @@ fn imports(files: &[Source]) -> BTreeMap<Module, BTreeSet<Module>> {
         .filter(|(_, file)| has_code(file))
         .map(|(module, _)| module)
         .collect();
-    // The unit that holds `module`, among the modules below the first `shared` names.
+    // Finds the unit that contains `module`, considering only modules deeper than the first `shared` path segments.
     let unit = |module: &[String], shared: usize| {
         let ancestors = (shared + 1..=module.len()).map(|depth| module[..depth].to_vec());
         let ancestors: Vec<_> = ancestors
@@ -96,9 +97,10 @@ fn imports(files: &[Source]) -> BTreeMap<Module, BTreeSet<Module>> {
     let mut imports: BTreeMap<Module, BTreeSet<Module>> = BTreeMap::new();
     for (own, file) in &modules {
         for name in named_in(file) {
-            let name = match modules.contains_key(&name) {
-                true => &name,
-                false => reexports.get(&name).unwrap_or(&name),
+            let name = if modules.contains_key(&name) {
+                &name
+            } else {
+                reexports.get(&name).unwrap_or(&name)
             };
             let shared = own.iter().zip(name).take_while(|(a, b)| a == b).count();
             if let (Some(from), Some(to)) = (unit(own, shared), unit(name, shared)) {

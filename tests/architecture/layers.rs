@@ -76,7 +76,7 @@ fn upward_import_is_found_however_it_is_written() {
     assert_eq!(upward_imports(&files, &["low", "high"]), expected);
 }
 
-/// The imports that go against `order`, and the modules that it lacks. A name that `compat` re-exports counts as higher than all modules.
+/// The imports that violate `order`, and the modules missing from it. A name that `compat` re-exports counts as higher than all modules.
 fn upward_imports(files: &[Source], order: &[&str]) -> Vec<String> {
     let rank = |module: &str| order.iter().position(|known| *known == module);
     let mut found = Vec::new();

@@ -40,7 +40,7 @@ const IMPURE: &[&str] = &[
     "*",
 ];
 
-/// The modules that must not use them.
+/// The modules that must not use anything in `IMPURE`.
 const PURE: &[&str] = &[
     "crates/wire",
     "crates/core",
@@ -74,9 +74,10 @@ const MAX_LINES: usize = 500;
 #[test]
 fn pure_modules_use_no_clock_socket_thread_file_or_lock() {
     report("I/O in pure modules", |file| {
-        match PURE.iter().any(|folder| file.is_in(folder)) {
-            true => impure_paths(&file.text),
-            false => Vec::new(),
+        if PURE.iter().any(|folder| file.is_in(folder)) {
+            impure_paths(&file.text)
+        } else {
+            Vec::new()
         }
     });
 }
@@ -149,7 +150,7 @@ fn only_the_system_module_is_platform_specific() {
             return Vec::new();
         }
         let tokens = without_tests(tokens(&file.text));
-        // Signal processing has windows, too.
+        // `windows` is also a signal processing term, so it counts only on a line with `cfg`, `cfg_attr` or `os`.
         let is_condition = |line| {
             let mut on_line = tokens.iter().filter(|token| token.line == line);
             on_line.any(|token| ["cfg", "cfg_attr", "os"].contains(&&*token.text))
@@ -242,8 +243,9 @@ fn lines_without_tests(text: &str) -> usize {
         .iter()
         .map(|token| token.line)
         .collect();
-    // A line is a test's if it lies between the first and the last token of a stretch that was removed.
-    let (mut tests, mut start) = (0, None);
+    // Test lines run from the first removed token to the next token that was kept.
+    let mut tests = 0;
+    let mut start = None;
     for token in &all {
         match (kept.contains(&token.line), start) {
             (false, None) => start = Some(token.line),

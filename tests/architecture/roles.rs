@@ -29,11 +29,12 @@ fn role_changes_are_found_outside_of_become() {
     }
 }
 
-/// `self.role = …` (or of a `…_role` field, or through `&mut self.role`) in a function that is not called `become_…`.
+/// Finds changes to `self.role` or a `…_role` field, by assignment or through `&mut`, in functions not named `become_…`.
 fn role_changes(text: &str) -> Vec<String> {
     let tokens = without_tests(tokens(text));
     let word = |at: usize| tokens.get(at).map_or("", |token| token.text.as_str());
-    let (mut found, mut depth) = (Vec::new(), 0usize);
+    let mut found = Vec::new();
+    let mut depth = 0usize;
     let mut functions: Vec<(String, usize)> = Vec::new();
     let mut pending: Option<String> = None;
     for (at, token) in tokens.iter().enumerate() {

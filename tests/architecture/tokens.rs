@@ -29,7 +29,8 @@ fn flatten(stream: TokenStream, tokens: &mut Vec<Token>) {
                     Delimiter::Bracket => ["[", "]"],
                     Delimiter::None => ["", ""],
                 };
-                let (text, end) = (open.to_owned(), group.span_close().start().line);
+                let text = open.to_owned();
+                let end = group.span_close().start().line;
                 tokens.push(Token { text, line });
                 flatten(group.stream(), tokens);
                 let text = close.to_owned();
@@ -85,7 +86,7 @@ pub(crate) fn without_tests(tokens: Vec<Token>) -> Vec<Token> {
     kept
 }
 
-/// All paths of the file, test modules aside: those in `use` trees with their groups resolved, and those in the code.
+/// All paths outside test modules, with their lines: those in `use` trees, with groups expanded, and those in the code.
 pub(crate) fn paths(text: &str) -> Vec<(String, usize)> {
     let tokens = without_tests(tokens(text));
     let mut found = Vec::new();
@@ -115,7 +116,7 @@ pub(crate) fn is_word(token: &Token) -> bool {
         .starts_with(|c: char| c.is_alphabetic() || c == '_')
 }
 
-/// Reads one tree of a `use` from `at`, with the path `prefix` before it; the place after it.
+/// Parses the `use` tree that starts at `at` and adds its paths, under `prefix`, to `found`. Returns the index after the tree.
 pub(crate) fn use_tree(
     tokens: &[Token],
     mut at: usize,

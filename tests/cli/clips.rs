@@ -38,7 +38,7 @@ fn wait_clip(room: &Process, state: &str) {
 }
 
 #[test]
-fn only_the_named_rooms_hear_it_whatever_their_stations_do() {
+fn announcement_plays_only_in_the_named_rooms_whatever_their_stations_do() {
     let studio = Studio::new();
     studio.tone("music.wav", 59_000, MUSIC_HZ);
     studio.tone("voice.wav", 1_000, VOICE_HZ);
@@ -74,7 +74,7 @@ fn only_the_named_rooms_hear_it_whatever_their_stations_do() {
 }
 
 #[test]
-fn with_nothing_on_air_it_outlives_its_announcer_and_can_be_cancelled() {
+fn announcement_with_nothing_on_air_outlives_its_announcer_and_can_be_cancelled() {
     let studio = Studio::new();
     studio.tone("short.wav", 500, VOICE_HZ);
     studio.tone("long.wav", 59_000, VOICE_HZ);

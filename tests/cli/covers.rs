@@ -11,13 +11,13 @@ use testkit::{Studio, TIMEOUT};
 
 use crate::scene::{api, get, request, studio_with};
 
-/// A JPEG as far as its first bytes tell.
+/// Noise of this length that starts with a JPEG signature.
 fn picture(bytes: usize) -> Vec<u8> {
     let noise = (3..bytes as u32).map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes()[0]);
     [0xFF, 0xD8, 0xFF].into_iter().chain(noise).collect()
 }
 
-/// Writes a minute of sound that has an album and a picture, in an ID3 tag behind it.
+/// Writes a minute of sound, followed by an ID3 tag with an album name and a picture.
 fn song(studio: &Studio, name: &str, picture: &[u8]) {
     let frame = |name: &[u8], content: &[u8]| {
         let size = (content.len() as u32).to_be_bytes();
@@ -33,7 +33,7 @@ fn song(studio: &Studio, name: &str, picture: &[u8]) {
     fs::write(studio.path(name), [sound, chunk].concat()).unwrap();
 }
 
-/// The songs of the queue as a node tells them, as soon as it has the covers of the first two.
+/// Polls a node until it has artwork for the first two songs, and returns the songs of its queue.
 #[track_caller]
 fn songs_with_covers(addr: SocketAddr) -> Vec<Value> {
     let deadline = Instant::now() + TIMEOUT;
@@ -62,8 +62,8 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
     ));
     let sender = studio.start("send a.wav b.wav no-picture.wav too-large.wav --events -");
     sender.wait_event_that("safe", |event| event["title"] == "too-large");
-    let told = [&heir, &sender].map(|node| node.wait_event("track")["album"].clone());
-    assert_eq!(told, ["Time Out", "Time Out"]);
+    let albums = [&heir, &sender].map(|node| node.wait_event("track")["album"].clone());
+    assert_eq!(albums, ["Time Out", "Time Out"]);
     let songs = songs_with_covers(api(&studio));
     assert_eq!(heir.wait_event("track")["cover"], songs[0]["cover"]);
     assert!(songs.iter().all(|song| song["album"] == "Time Out"));
@@ -71,7 +71,7 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
     assert!(songs[2]["cover"].is_null() && songs[3]["cover"].is_null());
     sender.signal(Signal::SIGKILL);
     heir.wait_event("solo");
-    // Who comes now gets them from the others.
+    // A node that joins now fetches the artwork from the remaining node.
     let late = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 31));
     let newcomer = studio.start(&format!("listen --output null --events - --http {late}"));
     newcomer.wait_event("track");

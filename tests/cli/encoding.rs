@@ -1,11 +1,11 @@
-//! Packets on air are byte for byte what libopus makes at the requested settings.
+//! Packets on air are byte for byte what libopus produces at the requested settings.
 
 use opus::{Application, Bitrate, Channels, Encoder};
 use testkit::Studio;
 use testkit::network::Witness;
 use testkit::sound::{frames_of, wav};
 
-/// Music enough for a codec: two voices that glide, other ones left and right.
+/// A signal that exercises the codec: two gliding tones per channel, at different pitches on the left and the right.
 fn piece() -> Vec<i16> {
     let voice = |t: f64, hz: f64| (std::f64::consts::TAU * (hz * t + 40.0 * t * t)).sin();
     (0..48_000)
@@ -20,7 +20,7 @@ fn piece() -> Vec<i16> {
         .collect()
 }
 
-/// The packets of bare libopus: 20 ms, audio, no prediction between frames, no in-band FEC; padded until all came out.
+/// Encodes with libopus directly: 20 ms frames, audio mode, no inter-frame prediction, no in-band FEC. Padding flushes the encoder.
 pub(crate) fn bare_packets(samples: &[i16], kbps: i32, complexity: i32) -> Vec<Vec<u8>> {
     let mut encoder = Encoder::new(48_000, Channels::Stereo, Application::Audio).unwrap();
     encoder.set_bitrate(Bitrate::Bits(kbps * 1_000)).unwrap();
@@ -36,7 +36,7 @@ pub(crate) fn bare_packets(samples: &[i16], kbps: i32, complexity: i32) -> Vec<V
 }
 
 #[test]
-fn packets_are_those_of_the_codec_at_the_settings_asked_for() {
+fn packets_equal_libopus_output_at_the_requested_settings() {
     let piece = piece();
     for (flags, variables, kbps, complexity) in [
         ("", vec![], 128, 6),
@@ -58,7 +58,7 @@ fn packets_are_those_of_the_codec_at_the_settings_asked_for() {
         let heard = witness.heard();
         let bare = bare_packets(&piece, kbps, complexity);
         assert_eq!(heard.len(), bare.len());
-        // 12 bytes of RTP and 20 of its header element come before the payload.
+        // The payload follows 12 bytes of RTP header and 20 bytes of header extension.
         let wrong = heard
             .iter()
             .zip(&bare)

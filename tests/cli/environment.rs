@@ -47,7 +47,7 @@ fn bad_value_in_a_variable_is_a_usage_error_that_names_it() {
 }
 
 #[test]
-fn variables_whose_flags_fail_with_1_do_too() {
+fn unwritable_path_in_a_variable_exits_1_like_its_flag() {
     let studio = Studio::new();
     for (variable, value) in [
         ("LANRADIO_EVENTS", "nowhere/events.jsonl"),
@@ -139,7 +139,8 @@ fn flag_beats_variable_beats_default_in_a_real_run() {
         .finish()
         .exits(0);
     assert_eq!(sender.stderr, "", "quiet by its variable");
-    let (by_variable, by_flag) = (by_variable.finish().exits(0), by_flag.finish().exits(0));
+    let by_variable = by_variable.finish().exits(0);
+    let by_flag = by_flag.finish().exits(0);
 
     assert!(!studio.path("never.wav").exists() && !studio.path("never.jsonl").exists());
     assert!(strength(&studio.recording("flag.wav"), 440.0) > 10_000.0);
@@ -176,7 +177,7 @@ fn buffer_of_the_station_is_the_listeners_default() {
 }
 
 #[test]
-fn buffer_that_adapts_has_its_limits_from_variables_and_a_typed_one_beats_them() {
+fn adaptive_buffer_takes_its_limits_from_variables_unless_flags_override_them() {
     let studio = Studio::new();
     studio.tone("a.wav", 2_000, 440.0);
     let limits = [

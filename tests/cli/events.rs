@@ -14,7 +14,7 @@ use testkit::{Studio, TIMEOUT, named, parse_events};
 
 use crate::scene::warnings;
 
-/// What the kernel's boot clock shows, in microseconds.
+/// The kernel's boot clock, in microseconds.
 fn boot_us() -> i64 {
     let time = clock_gettime(ClockId::CLOCK_BOOTTIME).unwrap();
     time.tv_sec() * 1_000_000 + time.tv_nsec() / 1_000
@@ -35,7 +35,7 @@ fn is_hex(value: &Value) -> bool {
         .is_some_and(|id| !id.is_empty() && id.bytes().all(|b| b.is_ascii_hexdigit()))
 }
 
-/// A term is {"counter": int, "leader": "16 hex digits"}; the node that leads it.
+/// Asserts that the event's term has the form `{"counter": int, "leader": "16 hex digits"}`, and returns the leader.
 #[track_caller]
 fn leader_of(event: &Value) -> String {
     let term = &event["term"];
@@ -47,8 +47,8 @@ fn leader_of(event: &Value) -> String {
     term["leader"].as_str().unwrap().to_owned()
 }
 
-/// What every event has; `from` and `to` are the boot clock around the run, and `began` is the wall clock before it.
-fn check_frame(events: &[Value], from: i64, to: i64, began: Timestamp) {
+/// Checks the fields common to all events. `from` and `to` are the boot clock around the run, and `began` is the wall clock before it.
+fn check_common_fields(events: &[Value], from: i64, to: i64, began: Timestamp) {
     let mut last = from;
     for event in events {
         let t_us = event["t_us"]
@@ -70,11 +70,12 @@ fn check_frame(events: &[Value], from: i64, to: i64, began: Timestamp) {
 }
 
 #[test]
-fn events_of_a_programme_have_the_keys_of_the_contract() {
+fn playback_events_have_the_documented_keys() {
     let studio = Studio::new();
     studio.tone("a.wav", 2_000, 440.0);
-    let (from, began) = (boot_us(), Timestamp::now());
-    // Nobody takes over from a sender that a busy machine holds up.
+    let from = boot_us();
+    let began = Timestamp::now();
+    // `--no-standby` prevents a takeover if a busy machine stalls the sender.
     let listener = studio.listener("listen --output null --once --no-standby --events -");
     let sender = studio
         .start("send a.wav --events -")
@@ -83,8 +84,8 @@ fn events_of_a_programme_have_the_keys_of_the_contract() {
         .events();
     let heard = listener.finish().exits(0).events();
     let to = boot_us();
-    check_frame(&sender, from, to, began);
-    check_frame(&heard, from, to, began);
+    check_common_fields(&sender, from, to, began);
+    check_common_fields(&heard, from, to, began);
 
     let mut stations = Vec::new();
     let mut leaders = Vec::new();
@@ -125,7 +126,7 @@ fn events_of_a_programme_have_the_keys_of_the_contract() {
     assert!(leader[0]["reason"].is_string(), "{}", leader[0]);
 }
 
-/// What `stats` says of losses and repairs is whole and of its kind.
+/// Asserts that the loss and repair fields of `stats` are complete, correctly typed and consistent.
 #[track_caller]
 fn check_losses(stats: &Value) {
     let by = |way: &str| stats["repaired_by"][way].as_u64().unwrap();
@@ -140,11 +141,11 @@ fn check_losses(stats: &Value) {
     assert_eq!(count == 0, longest == 0, "{stats}");
     let lost = ways + stats["concealed"].as_u64().unwrap();
     assert!(count <= lost && longest <= lost, "{stats}");
-    let (half, most) = (&stats["repair_ms_p50"], &stats["repair_ms_p99"]);
-    if half.is_null() {
-        assert!(most.is_null(), "{stats}");
+    let (p50, p99) = (&stats["repair_ms_p50"], &stats["repair_ms_p99"]);
+    if p50.is_null() {
+        assert!(p99.is_null(), "{stats}");
     } else {
-        assert!(half.as_f64().unwrap() <= most.as_f64().unwrap(), "{stats}");
+        assert!(p50.as_f64().unwrap() <= p99.as_f64().unwrap(), "{stats}");
     }
 }
 
@@ -165,13 +166,13 @@ fn packet_of_seven(n: u64) -> Vec<u8> {
 }
 
 #[test]
-fn frames_that_never_came_are_told_as_bursts() {
+fn lost_frames_are_reported_as_bursts() {
     let studio = Studio::new();
-    // So long a buffer that no frame is too late because this thread was.
+    // The buffer is long enough that a stall of this thread makes no frame late.
     let listener = studio.listener("listen --output null --buffer 3s --events -");
-    // A sender that leaves out some frames: one, then three, then one. It plays on until they have been told.
+    // Act as a sender that skips one frame, then three, then one, and continues until the listener has reported the losses.
     let begun = Instant::now();
-    let told = || {
+    let final_stats = || {
         let last = named(&listener.events(), "stats").pop()?;
         let all = last["received"].as_u64()? > 100 && last["concealed"].as_u64()? >= 5;
         all.then_some(last)
@@ -184,7 +185,7 @@ fn frames_that_never_came_are_told_as_bursts() {
         }
         n += 1;
         if n % 25 == 0
-            && let Some(stats) = told()
+            && let Some(stats) = final_stats()
         {
             break stats;
         }
@@ -231,7 +232,7 @@ fn several_processes_can_share_an_event_file() {
     for listener in listeners {
         listener.finish().exits(0);
     }
-    // Each event is one write: lines are never mixed, so all of them parse.
+    // Each event is a single write, so lines are never interleaved and all of them parse.
     let events = parse_events(&fs::read(studio.path("log.jsonl")).unwrap());
     assert_eq!(named(&events, "off_air").len(), 4);
     assert_eq!(named(&events, "tuned_in").len(), 3);
@@ -243,7 +244,7 @@ fn small_buffer_is_warned_about_in_text_and_event() {
     let listener = studio.start("listen --output null --buffer 60ms --timeout 200ms --events -");
     let finished = listener.finish().exits(3).says(&["below 100ms"]);
     assert_eq!(warnings(&finished.events(), "below 100ms").len(), 1);
-    // One that adapts is not as short as that yet, or never.
+    // No warning for exactly 100 ms, or for an adaptive buffer, which may never get that short.
     for buffer in ["100ms", "auto"] {
         let finished = studio
             .run(&format!(

@@ -27,7 +27,7 @@ fn sources_without_sound_are_named_and_exit_1() {
         ("nothing.wav", ""),
     ] {
         let finished = studio.run(&format!("send {file}")).exits(1).says(&[file]);
-        // "folder" is the name as well: there, either word will do.
+        // For the source named "folder", the message may say either "folder" or "directory".
         let stderr = finished.stderr.to_lowercase();
         assert!(
             stderr.contains(why) || (file == "folder" && stderr.contains("directory")),
@@ -39,14 +39,14 @@ fn sources_without_sound_are_named_and_exit_1() {
 
 #[test]
 #[cfg_attr(not(debug_assertions), ignore = "needs a debug build")]
-fn an_encoder_that_fails_is_named_what_it_made_is_played_and_the_exit_code_is_1() {
+fn encoder_failure_exits_1_and_frames_encoded_before_it_are_played() {
     for frames in [0, 75] {
         let studio = Studio::new();
         studio.tone("a.wav", 4_000, 440.0);
         let listener = studio.listener("listen --output file:out.wav --once");
         let asked = [("LANRADIO_DEBUG_PANIC_AFTER", &*frames.to_string())];
         let sender = studio.start_with(&asked, "send a.wav");
-        // The panic is to be seen, so not `exits`.
+        // `exits` would reject the panic message, which is expected here.
         let finished = sender.finish().says(&["the encoder failed"]);
         assert_eq!(finished.code(), Some(1));
         if frames > 0 {
@@ -57,7 +57,7 @@ fn an_encoder_that_fails_is_named_what_it_made_is_played_and_the_exit_code_is_1(
 }
 
 #[test]
-fn interface_that_is_not_there_is_named_with_the_list_and_waited_for_by_who_stays() {
+fn missing_interface_is_reported_with_alternatives_and_only_send_and_listen_wait_for_it() {
     let studio = Studio::new();
     studio.tone("a.wav", 100, 440.0);
     for line in [
@@ -70,13 +70,12 @@ fn interface_that_is_not_there_is_named_with_the_list_and_waited_for_by_who_stay
     ] {
         let wanted = line.split(' ').next_back().unwrap();
         let command = studio.start(line);
-        let code = match line.starts_with("listen") || line.starts_with("send") {
-            true => {
-                command.wait_stderr("waiting for it");
-                command.signal(Signal::SIGINT);
-                0
-            }
-            false => 1,
+        let code = if line.starts_with("listen") || line.starts_with("send") {
+            command.wait_stderr("waiting for it");
+            command.signal(Signal::SIGINT);
+            0
+        } else {
+            1
         };
         command
             .finish()
@@ -128,7 +127,7 @@ fn port_held_by_another_program_exits_1() {
 }
 
 #[test]
-fn second_sender_says_who_plays_what_and_plays_after_it_without_a_gap() {
+fn second_sender_names_the_leader_and_its_song_and_follows_without_a_gap() {
     let studio = Studio::new();
     studio.tone("long.wav", 5_000, 440.0);
     studio.tone("other.wav", 1_000, 880.0);
@@ -167,9 +166,9 @@ fn nobody_heard_within_the_timeout_exits_3() {
 }
 
 #[test]
-fn a_file_of_twelve_hours_plays_and_nobody_holds_all_of_it() {
+fn twelve_hour_file_can_be_sent_and_accepts_a_seek() {
     let studio = Studio::new();
-    // Nothing at 8 kHz, mono, 8 bit.
+    // Build the header of an 8 kHz, mono, 8-bit file. The samples are all zero bytes.
     let mut header = wav(8_000, &[], &[]);
     let length = 12 * 3_600 * 8_000u32;
     for (at, value) in [(22, 1u32 | 8_000 << 16), (28, 8_000), (32, 1 | 8 << 16)] {

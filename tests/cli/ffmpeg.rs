@@ -113,7 +113,7 @@ fn killed_ffmpeg_is_reported() {
 #[test]
 fn ffmpeg_is_confined_and_dies_with_lanradio() {
     let studio = Studio::new();
-    // This one writes nothing, so no broken pipe can end it.
+    // This fake ffmpeg writes nothing, so a broken pipe cannot end it.
     fs::write(studio.path("ffmpeg"), "#!/bin/sh\nexec /bin/sleep 100\n").unwrap();
     fs::set_permissions(studio.path("ffmpeg"), PermissionsExt::from_mode(0o755)).unwrap();
     fs::write(studio.path("memo.amr"), memo(50)).unwrap();
@@ -213,7 +213,8 @@ fn movie_does_not_play_the_file_that_it_refers_to() {
 /// Serves the studio's folder, and under `/members/` only with a cookie. Returns the server's address, and the heads of the requests so far.
 fn serve(studio: &Studio) -> (String, Arc<Mutex<String>>) {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (address, folder) = (server.local_addr().unwrap(), studio.dir.clone());
+    let address = server.local_addr().unwrap();
+    let folder = studio.dir.clone();
     let requests = Arc::<Mutex<String>>::default();
     let log = Arc::clone(&requests);
     thread::spawn(move || {

@@ -1,4 +1,4 @@
-//! RTP streams of other programs: when `listen` starts and ends them, and that a station comes first.
+//! RTP streams of other programs: when `listen` starts and stops playing them, and a station's priority over them.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use testkit::{Studio, named};
 fn send_rtp(studio: &Studio, count: u16) {
     let began = Instant::now();
     for number in 0..count {
-        let mut packet = vec![0x80, 0xe1]; // with a marker, of type 97: as ffmpeg does
+        let mut packet = vec![0x80, 0xe1]; // Marker bit and payload type 97, as ffmpeg sends.
         packet.extend(number.to_be_bytes());
         packet.extend((u32::from(number) * 960).to_be_bytes());
         packet.extend([0, 0, 0, 9, 0xfc, 0xff, 0xfe]);
@@ -22,7 +22,7 @@ fn send_rtp(studio: &Studio, count: u16) {
 }
 
 #[test]
-fn a_stream_of_another_program_is_told_and_once_ends_with_its_goodbye() {
+fn foreign_stream_is_reported_and_once_exits_at_its_rtcp_bye() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output file:out.wav --buffer 2s --once --events -");
     send_rtp(&studio, 50);
@@ -49,7 +49,7 @@ fn a_stream_of_another_program_is_told_and_once_ends_with_its_goodbye() {
 }
 
 #[test]
-fn once_ends_after_5_s_of_nothing_from_another_program() {
+fn once_exits_after_a_foreign_stream_is_silent_for_5_s() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output null --once --events -");
     send_rtp(&studio, 10);

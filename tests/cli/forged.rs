@@ -74,7 +74,7 @@ fn hello(station: StationId, id: u64) -> Message {
 }
 
 #[test]
-fn what_is_sent_in_the_stations_name_is_counted_and_the_song_goes_on() {
+fn forged_messages_are_counted_and_the_song_continues() {
     let studio = Studio::new();
     studio.tone("a.wav", 6_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
@@ -91,7 +91,7 @@ fn what_is_sent_in_the_stations_name_is_counted_and_the_song_goes_on() {
             by["term_leap"].as_u64() >= Some(60) && by["roster_full"].as_u64() >= Some(1_000)
         })
     };
-    // In small bursts until both have counted enough, because an ordinary user's socket buffer holds few datagrams.
+    // Send until both nodes have counted enough. The bursts are small because an unprivileged socket buffer holds few datagrams.
     let mut round = 0_u64;
     while !(has_counted(&sender) && has_counted(&listener)) {
         assert!(
@@ -122,9 +122,9 @@ fn what_is_sent_in_the_stations_name_is_counted_and_the_song_goes_on() {
             );
         }
     }
-    let told = sender.finish().exits(0).events();
+    let sent = sender.finish().exits(0).events();
     let heard = listener.finish().exits(0).events();
-    for events in [&told, &heard] {
+    for events in [&sent, &heard] {
         for change in [named(events, "took_over"), named(events, "leader")].concat() {
             assert!(change["term"]["counter"].as_u64() < Some(10), "{change}");
         }

@@ -64,7 +64,7 @@ fn every_flag_in_the_long_help_names_its_variable() {
             let Some(flag) = line.split_whitespace().find(|word| word.starts_with("--")) else {
                 continue;
             };
-            // One may do without its value: `--mpd[=<ADDR:PORT>]`.
+            // A flag's value may be optional: `--mpd[=<ADDR:PORT>]`.
             let flag = flag.split('[').next().unwrap_or(flag);
             let flag = flag.trim_end_matches("...").trim_end_matches(',');
             if flag == "--help" || flag == "--version" || flag == "--" {
@@ -119,7 +119,7 @@ fn every_flag_of_the_contract_is_in_the_help() {
 }
 
 #[test]
-fn defaults_are_told() {
+fn help_shows_the_defaults() {
     let studio = Studio::new();
     let send = text(&studio, "send --help");
     for default in ["128", "10", "500ms", "239.255.77.77:5004"] {

@@ -7,10 +7,10 @@ use nix::sys::signal::Signal;
 use testkit::sound::{blocks, strength, tone, wav};
 use testkit::{Process, Studio, named};
 
-/// The frames of what the station plays first: long enough for somebody to join it meanwhile.
+/// The length of the station's first song in frames. It is long enough for another sender to join meanwhile.
 const FRAMES: usize = 301;
 
-/// A station that plays 6 s of a tone, and its listener, which records.
+/// Starts a leader that plays a 6 s tone, and a listener that records it.
 fn station(studio: &Studio) -> (Process, Process) {
     studio.tone("a.wav", 6_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
@@ -19,7 +19,7 @@ fn station(studio: &Studio) -> (Process, Process) {
     (leader, listener)
 }
 
-/// A sender that reads a pipe, with the first half of a tone of 4 s in it, that stays open.
+/// Starts a sender that reads from a pipe. The pipe delivers the first half of a 4 s tone and stays open.
 fn joiner(studio: &Studio) -> Process {
     let mut command = studio.command(["send", "-", "--events", "-"]);
     command.stdin(Stdio::piped());
@@ -33,13 +33,13 @@ fn joiner(studio: &Studio) -> Process {
 }
 
 #[test]
-fn sender_that_joined_ends_its_pipe_at_the_first_ctrl_c_and_stays_until_that_is_safe() {
+fn joined_sender_closes_its_pipe_at_the_first_signal_and_stays_until_the_stream_is_copied() {
     let studio = Studio::new();
     let (leader, listener) = station(&studio);
     let joiner = joiner(&studio);
     joiner.signal(Signal::SIGTERM);
     let joiner = joiner.finish().exits(0);
-    // Until the signal its length was not known: nobody could have all of it.
+    // The stream's length was unknown until the signal, so no node could have had a complete copy earlier.
     let safe = named(&joiner.events(), "safe");
     assert!(safe[0]["nodes"].as_u64().is_some_and(|nodes| nodes >= 1));
     joiner.says(&[

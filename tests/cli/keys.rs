@@ -13,7 +13,7 @@ use testkit::{Process, TIMEOUT, named};
 
 use crate::scene::studio_with;
 
-/// Somebody at a terminal.
+/// The user's end of a pseudo-terminal.
 struct Person(File);
 
 impl Person {
@@ -21,9 +21,9 @@ impl Person {
         (&self.0).write_all(keys).unwrap();
     }
 
-    /// Waits until the terminal shows what is typed and hands over whole lines, or does neither.
+    /// Waits until echo and canonical mode are both on (if `whole`) or both off.
     #[track_caller]
-    fn sees_lines(&self, whole: bool) {
+    fn wait_line_mode(&self, whole: bool) {
         let deadline = Instant::now() + TIMEOUT;
         let lines = LocalFlags::ICANON | LocalFlags::ECHO;
         let expected = if whole { lines } else { LocalFlags::empty() };
@@ -34,7 +34,7 @@ impl Person {
     }
 }
 
-/// Starts a program with a terminal as its standard input, and whoever sits there.
+/// Starts a program with a terminal as its standard input. Returns the process and the user's end of the terminal.
 fn at_terminal(mut command: Command) -> (Process, Person) {
     let OpenptyResult { master, slave } = terminal(100);
     command.stdin(Stdio::from(slave));
@@ -49,10 +49,10 @@ fn keys_do_what_the_commands_do() {
         let line = format!("listen --output null --events -{standby}");
         let (listener, person) = at_terminal(studio.command(line.split(' ')));
         listener.wait_event("track");
-        person.sees_lines(false);
+        person.wait_line_mode(false);
         person.types(b"n");
         listener.wait_events("track", 2);
-        // Arrows and letters without a meaning do nothing.
+        // Arrow keys and unbound letters are ignored.
         person.types(b"x\x1b[A");
         person.types(b"-");
         let volume = |percent: u16, muted: bool| {
@@ -68,12 +68,12 @@ fn keys_do_what_the_commands_do() {
         person.types(b"q");
         let events = listener.finish().exits(0).events();
         assert_eq!(named(&events, "track").len(), 2, "{standby}");
-        person.sees_lines(true);
+        person.wait_line_mode(true);
     }
 }
 
 #[test]
-fn a_pause_is_one_key_at_a_sender_which_turns_all_rooms() {
+fn keys_at_a_sender_pause_the_music_and_change_the_volume_of_all_rooms() {
     let studio = studio_with(&[("a", 440)]);
     let listener = studio.listener("listen --output null --events -");
     let (sender, person) = at_terminal(studio.command(["send", "a.wav", "--events", "-"]));
@@ -84,7 +84,7 @@ fn a_pause_is_one_key_at_a_sender_which_turns_all_rooms() {
     listener.wait_event_that("paused", |event| event["paused"] == false);
     person.types(b"-");
     listener.wait_event_that("volume", |event| event["percent"] == 95);
-    // Whoever asks it to end has the terminal back, though it still waits for others.
+    // The sender restores the terminal as soon as it is asked to stop, even while it still waits for other nodes.
     sender.signal(Signal::SIGTERM);
-    person.sees_lines(true);
+    person.wait_line_mode(true);
 }

@@ -19,7 +19,7 @@ struct Node {
 }
 
 impl Node {
-    /// Starts a command whose state directory is called `name` too.
+    /// Starts a node. `name` is used for both the node and its state directory.
     fn start(studio: &Studio, name: &str, line: &str) -> Node {
         let state = studio.path(name);
         let line = format!("{line} --name {name} --page 127.0.0.1:0 --events -");
@@ -184,17 +184,21 @@ fn song_plays_from_another_node_and_then_from_a_cached_copy() {
     let bar = Node::room(&studio, "bar", "--resident --station bar");
     let hall = Node::room(&studio, "hall", "--station hall");
     bar.wait_songs(3, 0);
-    let wish = json!({ "songs": [bar.get("/search?q=two")["songs"][0]["id"]] });
-    bar.post("enqueue", &wish);
+    let songs = json!({ "songs": [bar.get("/search?q=two")["songs"][0]["id"]] });
+    bar.post("enqueue", &songs);
     assert_eq!(bar.process.wait_event("track")["title"], "Two");
     wait_until("the song in the cache", || {
         let files = fs::read_dir(studio.path("bar/resident/1/songs"));
-        (files.into_iter().flatten().flatten()).any(|file| file.path().extension().is_none())
+        files
+            .into_iter()
+            .flatten()
+            .flatten()
+            .any(|file| file.path().extension().is_none())
     });
 
     attic.stop();
     hall.wait_songs(3, 2);
-    hall.post("enqueue", &wish);
+    hall.post("enqueue", &songs);
     assert_eq!(hall.process.wait_event("track")["title"], "Two");
     assert!(hall.process.events_named("warning").is_empty());
 }

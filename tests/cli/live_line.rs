@@ -10,7 +10,7 @@ use testkit::{Process, Studio};
 
 use crate::scene::{api, node, status_when, studio_with};
 
-/// The live lines of a process, in order, without what moves the cursor.
+/// The status lines that a process printed, in order, without escape sequences.
 fn live_lines(stderr: &str) -> Vec<String> {
     let lines = stderr
         .split('\r')
@@ -31,8 +31,8 @@ fn sender_and_listener_show_the_song_and_what_comes_next_and_no_figures() {
     let send = studio.command(["send", "-b", "1s", "Take Five.wav", "Blue Train.wav"]);
     let sender = Process::spawn_on_terminal(send, 100);
     for (process, ends) in [(sender, " · 1 listening"), (listener, "")] {
-        let said = process.finish().exits(0).stderr;
-        let lines = live_lines(&said);
+        let printed = process.finish().exits(0).stderr;
+        let lines = live_lines(&printed);
         let end = format!(" / 0:03 · next: Blue Train{ends}");
         let is_whole = |line: &String| line.starts_with("♪ Take Five  0:0") && line.ends_with(&end);
         assert!(lines.iter().any(is_whole), "{end}: {lines:?}");
@@ -42,10 +42,10 @@ fn sender_and_listener_show_the_song_and_what_comes_next_and_no_figures() {
                 "{word}: {lines:?}"
             );
         }
-        // Nothing of it stays on the screen.
+        // The status line does not stay on the screen after exit.
         assert!(
-            said.trim_end().ends_with("\u{1b}[J") || said.ends_with('\n'),
-            "{said:?}"
+            printed.trim_end().ends_with("\u{1b}[J") || printed.ends_with('\n'),
+            "{printed:?}"
         );
     }
 }
@@ -60,22 +60,22 @@ fn terminal_without_utf_8_gets_ascii_and_a_container_without_a_locale_does_not()
             command.env_remove(name);
         }
         command.envs(locale.map(|locale| ("LC_ALL", locale)));
-        let said = Process::spawn_on_terminal(command, 80)
+        let printed = Process::spawn_on_terminal(command, 80)
             .finish()
             .exits(0)
             .stderr;
-        assert!(said.contains(title), "{said:?}");
-        assert_eq!(said.is_ascii(), locale.is_some(), "{said:?}");
+        assert!(printed.contains(title), "{printed:?}");
+        assert_eq!(printed.is_ascii(), locale.is_some(), "{printed:?}");
     }
 }
 
 #[test]
-fn log_has_the_local_time_and_a_line_for_what_changes() {
+fn log_has_local_timestamps_and_a_status_line_only_on_changes() {
     let studio = Studio::new();
     studio.tone("one.wav", 3_000, 440.0);
     let listener = studio.listener("listen -o null --once --no-standby");
     let mut command = studio.command(["send", "one.wav", "--buffer", "2s"]);
-    // Five and a half hours before Greenwich, by POSIX's way to count.
+    // UTC-05:30: POSIX counts offsets west of Greenwich as positive.
     command.env("TZ", "XXX5:30");
     let began = Timestamp::now();
     let sender = Process::spawn(command).finish().exits(0);
@@ -97,18 +97,18 @@ fn log_has_the_local_time_and_a_line_for_what_changes() {
     let logged = offset.to_timestamp(logged).unwrap().as_second();
     assert!(during.contains(&logged), "{during:?}: {}", sender.stderr);
     let live = |text: &str| text.lines().filter(|line| line.contains('♪')).count();
-    // Somebody has come to listen (and may have gone again before the end); the listener has nothing to tell.
-    let told = sender
+    // The sender logs a status line when the listener arrives, and may log another if it leaves first. The listener logs none.
+    let status_line = sender
         .stderr
         .lines()
         .find(|line| line.contains('♪'))
         .unwrap();
-    assert!(told.ends_with(" · 1 listening"), "{told}");
+    assert!(status_line.ends_with(" · 1 listening"), "{status_line}");
     assert!(live(&sender.stderr) <= 2 && live(&listener.stderr) == 0);
 }
 
 #[test]
-fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
+fn broken_alsa_config_is_reported_once_and_sound_returns_when_it_is_fixed() {
     let studio = studio_with(&[("one", 440)]);
     let settings = studio.path(".asoundrc");
     fs::write(&settings, "pcm.!default {\n type null\n").unwrap();
@@ -135,7 +135,7 @@ fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
     sender.wait_event("track");
     let listener = at_home("listen --name attic --events -");
     listener.wait_event("device");
-    // Whatever comes by the network: nobody hears it.
+    // The room is reported as silent, however well it receives the stream.
     let is_silent = |status: &Value| {
         let attic = node(status, "attic");
         let fares = attic["fares"].as_str().unwrap_or_default();
@@ -147,10 +147,10 @@ fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
     fs::write(&settings, "pcm.!default {\n type null\n}\n").unwrap();
     listener.wait_stderr("there is sound again");
     status_when(&studio, |status| !is_silent(status));
-    let said = listener.stderr();
-    assert_eq!(said.matches(&mistake).count(), 1, "{said}");
+    let printed = listener.stderr();
+    assert_eq!(printed.matches(&mistake).count(), 1, "{printed}");
     assert!(
-        !said.contains("panicked") && !said.contains("ALSA lib"),
-        "{said}"
+        !printed.contains("panicked") && !printed.contains("ALSA lib"),
+        "{printed}"
     );
 }

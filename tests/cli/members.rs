@@ -4,7 +4,7 @@ use serde_json::Value;
 use testkit::{Studio, named};
 
 #[test]
-fn a_node_whose_api_others_cannot_reach_says_so_and_what_to_do() {
+fn node_with_an_unreachable_api_warns_with_a_remedy() {
     let studio = Studio::new();
     let port = studio.port + 3;
     let hidden = studio.start(&format!(

@@ -11,15 +11,15 @@ use testkit::{Studio, TIMEOUT, wait_until};
 
 use crate::scene::{api, studio_with};
 
-/// Sends `text` and returns all that the server says until it disconnects.
+/// Sends `text` and returns everything that the server sends until it disconnects.
 fn say(studio: &Studio, text: &str) -> String {
     let mut stream = TcpStream::connect(api(studio)).unwrap();
     stream.set_read_timeout(Some(TIMEOUT)).unwrap();
     stream.write_all(text.as_bytes()).unwrap();
-    let mut said = Vec::new();
-    // A connection that was closed with something unread ends with an error.
-    let _reset = stream.read_to_end(&mut said);
-    String::from_utf8(said).unwrap()
+    let mut response = Vec::new();
+    // The read fails with a reset if the server closes the connection with input unread.
+    let _ = stream.read_to_end(&mut response);
+    String::from_utf8(response).unwrap()
 }
 
 #[test]
@@ -27,15 +27,15 @@ fn other_protocols_are_disconnected_and_unsupported_commands_get_errors() {
     let studio = &studio_with(&[("a", 440)]);
     let sender = studio.start(&format!("send a.wav --mpd {} --events -", api(studio)));
     sender.wait_event("track");
-    let said = say(studio, "POST / HTTP/1.1\r\nhost: a\r\n\r\nnext\n");
-    assert!(["", "OK MPD 0.23.5\n"].contains(&&*said), "{said}");
-    let said = say(
+    let response = say(studio, "POST / HTTP/1.1\r\nhost: a\r\n\r\nnext\n");
+    assert!(["", "OK MPD 0.23.5\n"].contains(&&*response), "{response}");
+    let response = say(
         studio,
         "add file:///etc/passwd\nadd /etc/passwd\nlsinfo /etc\nkill\nidle mount\nping\n",
     );
-    let lines: Vec<&str> = said.lines().collect();
+    let lines: Vec<&str> = response.lines().collect();
     let [greeting, url, path, folder, kill] = lines[..] else {
-        panic!("{said}");
+        panic!("{response}");
     };
     assert_eq!(greeting, "OK MPD 0.23.5");
     assert!(url.starts_with("ACK [2@0] {add} "), "{url}");
@@ -57,9 +57,9 @@ fn other_protocols_are_disconnected_and_unsupported_commands_get_errors() {
 /// The values of `key` in the responses to `commands`, none of which may fail.
 #[track_caller]
 fn values(studio: &Studio, commands: &str, key: &str) -> Vec<String> {
-    let said = say(studio, &format!("{commands}\nclose\n"));
-    assert!(!said.contains("\nACK "), "{said}");
-    let values = said
+    let response = say(studio, &format!("{commands}\nclose\n"));
+    assert!(!response.contains("\nACK "), "{response}");
+    let values = response
         .lines()
         .filter_map(|line| line.strip_prefix(key)?.strip_prefix(": "));
     values.map(String::from).collect()

@@ -24,7 +24,8 @@ fn move_in(studio: &Studio, name: &str) {
 
 #[track_caller]
 fn post(studio: &Studio, command: &str, body: &Value) {
-    let (path, body) = (format!("/api/v1/{command}"), body.to_string());
+    let path = format!("/api/v1/{command}");
+    let body = body.to_string();
     let (status, answer) = request(api(studio), &path, Some(body.as_bytes()));
     assert_eq!(status, 200, "{}", String::from_utf8_lossy(&answer));
 }

@@ -8,7 +8,7 @@ use testkit::network::{Witness, heckle};
 use testkit::sound::{blocks, frames_of, raw_samples, read_wav, strength, tone, wav};
 use testkit::{Process, Studio, TIMEOUT, named, require};
 
-/// received + concealed of the last statistics.
+/// The number of frames played according to the last `stats` event: received plus concealed.
 fn played(events: &[serde_json::Value]) -> u64 {
     let stats = named(events, "stats");
     let last = stats.last().expect("no stats event");
@@ -16,7 +16,7 @@ fn played(events: &[serde_json::Value]) -> u64 {
 }
 
 #[test]
-fn one_programme_gives_every_listener_the_same_samples_at_its_own_volume() {
+fn every_listener_gets_the_same_samples_at_its_own_volume() {
     let studio = Studio::new();
     let samples = studio.tone("a.wav", 1_500, 440.0);
     let full = studio.listener("listen --output file:full.wav --once --events -");
@@ -24,7 +24,7 @@ fn one_programme_gives_every_listener_the_same_samples_at_its_own_volume() {
     let double = studio.listener("listen --output file:double.wav --once --volume 200");
     let silent = studio.listener("listen --output file:silent.wav --once --volume 0");
     let piped = studio.listener("listen --output - --once");
-    let patient = studio.listener("listen --output file:patient.wav --events -");
+    let persistent = studio.listener("listen --output file:patient.wav --events -");
 
     let started = Instant::now();
     let sender = studio
@@ -75,15 +75,15 @@ fn one_programme_gives_every_listener_the_same_samples_at_its_own_volume() {
         assert_eq!(far, None, "{name} is {factor} times the original");
     }
 
-    // Without --once a listener waits for the next programme, and its counters stay right.
-    patient.wait_event_after("off_air", "stats");
-    assert!(patient.is_running());
-    assert_eq!(played(&patient.events()), frames_of(samples) as u64);
+    // Without --once a listener waits for the next sender, and its counters stay correct.
+    persistent.wait_event_after("off_air", "stats");
+    assert!(persistent.is_running());
+    assert_eq!(played(&persistent.events()), frames_of(samples) as u64);
     studio.tone("b.wav", 300, 660.0);
     studio.start("send b.wav").finish().exits(0);
-    patient.wait_events("off_air", 2);
-    patient.signal(nix::sys::signal::Signal::SIGINT);
-    patient.finish().exits(0);
+    persistent.wait_events("off_air", 2);
+    persistent.signal(nix::sys::signal::Signal::SIGINT);
+    persistent.finish().exits(0);
     let both = studio.recording("patient.wav");
     assert_eq!(
         blocks(&both),
@@ -142,7 +142,7 @@ fn standard_input_without_music_exits_1() {
 #[test]
 fn pipe_with_the_index_of_an_m4a_at_its_end_plays_without_ffmpeg() {
     let studio = Studio::new();
-    // (ffmpeg writes the index at the end unless asked for `-movflags faststart`)
+    // ffmpeg writes the index at the end unless it is given `-movflags faststart`.
     studio.tagged("a.m4a", 500, "Song", "Singer");
     let mut command = studio.command(["send", "-", "--events", "-"]);
     command.stdin(Stdio::piped()).env("PATH", &studio.dir);
@@ -152,7 +152,7 @@ fn pipe_with_the_index_of_an_m4a_at_its_end_plays_without_ffmpeg() {
     assert_eq!(named(&events, "track")[0]["title"], "Song");
 }
 
-/// symphonia 0.6.1 reads the INFO chunk of a WAV file and then forgets it, so it is read by ourselves.
+/// symphonia 0.6.1 reads the INFO chunk of a WAV file and then discards it, so lanradio reads the chunk itself.
 #[test]
 fn title_of_a_wav_file_comes_from_its_info_chunk() {
     let studio = Studio::new();
@@ -253,15 +253,17 @@ fn file_is_valid_at_every_moment_and_after_sigkill() {
     let listener = studio.listener("listen --output file:out.wav --events -");
     let sender = studio.start("send a.wav");
     listener.wait_event("tuned_in");
-    let (mut looks, mut seen) = (0, 0);
+    let mut looks = 0;
+    let mut seen = 0;
     let until = Instant::now() + TIMEOUT;
-    // Looks very often while the first second and a half is written.
+    // Read the file very often while its first 1.5 s are being written.
     while seen < 75 {
         assert!(Instant::now() < until, "the file never grew: {seen} blocks");
         if studio.has("out.wav") {
             let now = blocks(&studio.recording("out.wav"));
             assert!(now >= seen, "it shrank");
-            (looks, seen) = (looks + 1, now);
+            looks += 1;
+            seen = now;
         }
         std::thread::sleep(Duration::from_micros(300));
     }
@@ -304,7 +306,7 @@ fn standard_output_carries_nothing_but_sound() {
 }
 
 #[test]
-fn garbage_on_the_ports_is_counted_and_playing_goes_on() {
+fn garbage_on_the_ports_is_counted_and_playback_continues() {
     let studio = Studio::new();
     let samples = studio.tone("a.wav", 3_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
@@ -354,13 +356,13 @@ fn late_joiner_plays_from_where_it_joined_to_the_end() {
     sender.finish().exits(0);
     listener.finish().exits(0);
     let sound = studio.recording("out.wav");
-    // (a run that starts at another index than 0 is a debug setting)
+    // This relies on frame indices starting at 0, which only a debug setting changes.
     assert_eq!(blocks(&sound), frames_of(samples) - frame);
     assert!(strength(&sound, 440.0) > 10_000.0);
 }
 
 #[test]
-fn formats_of_the_world_are_played_with_their_titles() {
+fn common_formats_are_played_with_their_titles() {
     let formats = ["mp3", "ogg", "flac", "m4a", "opus"];
     require("ffmpeg");
     let studio = Studio::new();
@@ -389,7 +391,7 @@ fn formats_of_the_world_are_played_with_their_titles() {
     drop(sender);
     let listener = listener.finish().exits(0).says_not(&["\u{1b}"]);
     let sound = read_wav(&studio.path("out.wav"));
-    // Encoders pad: a little more than five times 0.6 s, and a tone all through.
+    // Encoders add padding, so the recording is a little longer than five times 0.6 s. The tone sounds throughout.
     assert!((150..180).contains(&blocks(&sound)), "{}", blocks(&sound));
     for (index, part) in sound.chunks(30 * 1920).take(5).enumerate() {
         assert!(
@@ -412,7 +414,7 @@ fn formats_of_the_world_are_played_with_their_titles() {
 
 #[test]
 #[cfg_attr(not(debug_assertions), ignore = "needs a debug build")]
-fn a_full_wav_file_goes_on_in_the_next_part_without_losing_a_sample() {
+fn full_wav_file_continues_in_the_next_part_without_losing_a_sample() {
     let studio = Studio::new();
     studio.tone("a.wav", 3_000, 440.0);
     // 50 blocks of 3,840 bytes after a header of 44.

@@ -11,7 +11,7 @@ fn json(studio: &Studio, line: &str) -> Value {
     serde_json::from_slice(&finished.stdout).unwrap()
 }
 
-/// Titles, with an asterisk behind the one that plays.
+/// The titles in the queue, with an asterisk after the one that is playing.
 fn titles(queue: &Value) -> Vec<String> {
     let songs = queue["songs"].as_array().unwrap().iter();
     let title = |song: &Value| {
@@ -81,7 +81,7 @@ fn the_queue_is_changed_by_commands_and_all_hear_it() {
 }
 
 #[test]
-fn what_cannot_be_done_is_said_with_the_remedy() {
+fn invalid_queue_commands_fail_with_a_remedy() {
     let studio = studio_with(&[("a", 440)]);
     studio.run("next").exits(3);
     let sender = studio.start("send a.wav --events -");
@@ -113,9 +113,9 @@ fn what_cannot_be_done_is_said_with_the_remedy() {
 }
 
 #[test]
-fn music_that_is_added_plays_on_without_who_added_it() {
+fn added_music_keeps_playing_after_add_has_exited() {
     let studio = studio_with(&[("a", 440), ("b", 660), ("c", 880), ("d", 990)]);
-    // Nothing is on air: it begins at who listens.
+    // Nothing is on air, so the listener starts the station.
     let listener = studio.listener("listen --output null --events -");
     studio
         .run("add a.wav b.wav")
@@ -145,9 +145,9 @@ fn rooms_are_turned_down_from_elsewhere_and_stay_so() {
     sender.wait_event("safe");
     kitchen.wait_event("tuned_in");
     studio.run("volume Kitchen 50").exits(0);
-    let told = kitchen.wait_event("volume");
+    let volume = kitchen.wait_event("volume");
     assert_eq!(
-        (&told["percent"], &told["muted"]),
+        (&volume["percent"], &volume["muted"]),
         (&50.into(), &false.into())
     );
     studio.run("volume kitchen +100").exits(0);

@@ -1,4 +1,4 @@
-//! Addresses from end to end: retries under a fallback, mirrors, titles, and streams that need ffmpeg.
+//! End-to-end tests of internet radio: retries under a fallback, mirrors, titles, and streams that need ffmpeg.
 
 use std::fs;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -11,11 +11,12 @@ use testkit::{Process, Studio, named, run};
 
 use crate::scene::studio_with;
 
-/// Answers each request, given its path and the number of requests before it. Returns the server's address.
+/// Starts a server that calls `answer` with each request's path and the number of earlier requests. Returns the server's address.
 fn serve(
     answer: impl Fn(&str, usize, TcpStream) -> io::Result<()> + Send + Sync + 'static,
 ) -> String {
-    let (listener, answer) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(answer));
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let answer = Arc::new(answer);
     let address = format!("http://{}", listener.local_addr().unwrap());
     thread::spawn(move || {
         for (number, client) in listener.incoming().flatten().enumerate() {
@@ -45,7 +46,7 @@ fn serve_files(studio: &Studio) -> String {
     })
 }
 
-/// Sends a radio with these headers, and keeps the connection open.
+/// Sends an ICY response with these headers, and keeps the connection open.
 fn radio(mut client: TcpStream, headers: &str, body: &[u8]) -> io::Result<()> {
     write!(client, "ICY 200 OK\n{headers}\n\n")?;
     client.write_all(body)?;
@@ -101,10 +102,8 @@ fn without_a_fallback_a_refusal_is_reported_without_the_password() {
 #[test]
 fn mirror_in_another_format_takes_over_with_its_titles_through_ffmpeg() {
     let studio = studio_with(&[]);
-    let (mp3, ac3) = (
-        sweep(&studio, 1.0, "-f mp3 -"),
-        sweep(&studio, 10.0, "-f ac3 -"),
-    );
+    let mp3 = sweep(&studio, 1.0, "-f mp3 -");
+    let ac3 = sweep(&studio, 10.0, "-f ac3 -");
     let mut title = b"\x02StreamTitle='A - B &amp; C';".to_vec();
     title.resize(33, 0);
     let titled: Vec<u8> = ac3

@@ -32,8 +32,12 @@ fn sound_on_a_full_disk_is_one_error() {
     let listener = onto_full_disk(&studio, "listen --output - --once --events log.jsonl");
     listener.wait_stderr("lo");
     studio.run("send a.wav").exits(0);
-    let said = listener.finish().exits(1).stderr;
-    assert_eq!(said.matches("writing sound to stdout").count(), 1, "{said}");
+    let stderr = listener.finish().exits(1).stderr;
+    assert_eq!(
+        stderr.matches("writing sound to stdout").count(),
+        1,
+        "{stderr}"
+    );
     let events = fs::read_to_string(studio.path("log.jsonl")).unwrap();
     assert_eq!(events.matches("\"warning\"").count(), 1, "{events}");
 }
@@ -79,7 +83,7 @@ fn paths_need_not_be_utf_8() {
 }
 
 #[test]
-fn usage_errors_are_those_of_their_command() {
+fn usage_error_shows_the_usage_of_its_subcommand() {
     let studio = Studio::new();
     for (line, usage) in [
         ("listen --output - --events -", "lanradio listen"),
@@ -94,7 +98,7 @@ fn usage_errors_are_those_of_their_command() {
 }
 
 #[test]
-fn who_types_what_makes_no_sense_is_told_what_does() {
+fn common_mistakes_get_a_suggestion() {
     let studio = Studio::new();
     for (line, meant) in [
         ("send", "lanradio send Music/"),

@@ -9,7 +9,7 @@ use testkit::{Studio, TIMEOUT, named};
 
 use crate::scene::{api, sender, studio_with};
 
-/// What a page is told, event by event.
+/// A client that reads server-sent events, as the web page does.
 struct Page {
     stream: TcpStream,
     unread: String,
@@ -19,22 +19,22 @@ impl Page {
     fn open(at: SocketAddr) -> Page {
         let mut stream = TcpStream::connect(at).unwrap();
         stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-        // An answer to HTTP/1.0 comes as it is, and not in chunks.
+        // The response to an HTTP/1.0 request is not chunked.
         write!(stream, "GET /api/v1/events HTTP/1.0\r\nhost: {at}\r\n\r\n").unwrap();
         let unread = String::new();
         Page { stream, unread }
     }
 
-    /// The next event called `name` of which `is_it` is true.
+    /// Waits for the next event called `name` that satisfies `predicate`.
     #[track_caller]
-    fn wait(&mut self, name: &str, is_it: impl Fn(&Value) -> bool) -> Value {
+    fn wait(&mut self, name: &str, predicate: impl Fn(&Value) -> bool) -> Value {
         let head = format!("event: {name}\ndata: ");
         loop {
             while let Some(at) = self.unread.find("\n\n") {
                 let event: String = self.unread.drain(..at + 2).collect();
                 let data = event.split_once(&head).map(|(_, data)| data);
                 let data = data.map(|data| serde_json::from_str(data).unwrap());
-                if let Some(data) = data.filter(&is_it) {
+                if let Some(data) = data.filter(&predicate) {
                     return data;
                 }
             }
@@ -46,14 +46,14 @@ impl Page {
     }
 }
 
-/// The status of an answer, and its body.
+/// Sends a raw request, and returns the status and body of the response.
 fn ask(at: SocketAddr, request: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(at).unwrap();
     stream.set_read_timeout(Some(TIMEOUT)).unwrap();
     write!(stream, "{request}\r\nconnection: close\r\n\r\n").unwrap();
-    let mut said = String::new();
-    stream.read_to_string(&mut said).unwrap();
-    let (head, body) = said.split_once("\r\n\r\n").unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    let (head, body) = response.split_once("\r\n\r\n").unwrap();
     (head[9..12].parse().unwrap(), body.to_owned())
 }
 
@@ -63,7 +63,7 @@ fn playing(queue: &Value) -> Option<&str> {
 }
 
 #[test]
-fn pages_at_two_computers_are_told_what_a_third_one_changes() {
+fn pages_on_two_nodes_get_events_for_changes_made_elsewhere() {
     let studio = studio_with(&[("one", 440), ("two", 660)]);
     let own = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 1));
     let listen = format!("listen --output null --name bar --events - --page {own}");
@@ -103,19 +103,19 @@ fn pages_at_two_computers_are_told_what_a_third_one_changes() {
 }
 
 #[test]
-fn the_address_of_the_page_is_told_also_while_nothing_plays() {
+fn page_address_is_shown_even_while_nothing_plays() {
     let studio = Studio::new();
     studio.run("qr").exits(3);
     let listener = studio.listener("listen --output null");
     listener.wait_stderr("http://");
-    let told = studio.run("qr").exits(0);
-    let address = String::from_utf8(told.stdout).unwrap();
+    let finished = studio.run("qr").exits(0);
+    let address = String::from_utf8(finished.stdout).unwrap();
     assert!(address.starts_with("http://127.0.0.1:"), "{address}");
     assert!(listener.stderr().contains(&address), "{address}");
 }
 
 #[test]
-fn a_foreign_name_or_page_is_refused_on_every_path() {
+fn foreign_host_or_origin_is_refused_on_every_path() {
     let studio = studio_with(&[("one", 440)]);
     let at = api(&studio);
     let page = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 1));
@@ -157,14 +157,14 @@ fn a_foreign_name_or_page_is_refused_on_every_path() {
                 "POST {command} HTTP/1.1\r\nhost: {host}\r\norigin: {origin}\r\ncontent-length: 0"
             );
             if expected == 403 || command == "/api/v1/pause" {
-                let (status, said) = ask(page, &request);
-                assert_eq!(status, expected, "{request}: {said}");
+                let (status, response) = ask(page, &request);
+                assert_eq!(status, expected, "{request}: {response}");
             }
         }
     }
 }
 
-/// Connects from another address of this machine, so that there are as many as in a full room.
+/// Connects from the loopback address 127.0.0.`last`, so that one machine can act as a crowd of clients.
 fn connect_from(last: u8, to: SocketAddr) -> Option<TcpStream> {
     let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
     let from = SocketAddr::from((Ipv4Addr::new(127, 0, 0, last), 0));
@@ -174,7 +174,7 @@ fn connect_from(last: u8, to: SocketAddr) -> Option<TcpStream> {
 }
 
 #[test]
-fn two_hundred_pages_that_do_not_read_cost_the_music_nothing() {
+fn two_hundred_pages_that_do_not_read_cause_no_lost_frames() {
     let studio = studio_with(&[("one", 440), ("two", 660)]);
     let at = api(&studio);
     let _sender = sender(&studio, "one.wav two.wav --buffer 2s");
@@ -186,7 +186,7 @@ fn two_hundred_pages_that_do_not_read_cost_the_music_nothing() {
         })
         .collect();
     assert_eq!(pages.len(), 200);
-    // One that comes now copies all of it.
+    // A listener that joins now still gets a complete copy.
     let listener = studio.start("listen --output null --events -");
     listener.wait_event_that("replica", |copy| copy["complete"] == true);
     studio.run("next").exits(0);

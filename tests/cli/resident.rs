@@ -1,4 +1,4 @@
-//! What `--resident` stores and resumes, and that other nodes do neither.
+//! A node with `--resident` stores its queue and resumes it. Other nodes do neither.
 
 use std::fs;
 
@@ -21,13 +21,21 @@ fn only_a_resident_stores_the_queue_and_resumes_it() {
     ];
     let has_file = |folder: &str| {
         let files = fs::read_dir(studio.path("kept/resident/1").join(folder));
-        (files.into_iter().flatten().flatten()).any(|file| file.path().extension().is_none())
+        files
+            .into_iter()
+            .flatten()
+            .flatten()
+            .any(|file| file.path().extension().is_none())
     };
     wait_until("the queue and the song on disk", || {
         has_file("queues") && has_file("songs")
     });
-    nodes.iter().for_each(|node| node.signal(Signal::SIGKILL));
-    nodes.iter().for_each(|node| _ = node.wait());
+    for node in &nodes {
+        node.signal(Signal::SIGKILL);
+    }
+    for node in &nodes {
+        _ = node.wait();
+    }
     assert!(!studio.path("plain/resident").exists());
 
     let plain = listen("kept", "");

@@ -49,7 +49,7 @@ fn titles(studio: &Studio, playlist: &str) -> Vec<Value> {
         .collect()
 }
 
-/// A POST request if there is a body.
+/// Calls the room's API with GET, or with POST if there is a body.
 fn api(room: &Process, path: &str, body: Option<Value>) -> (u16, Value) {
     let page = room.page();
     let at: SocketAddr = page
@@ -226,7 +226,8 @@ fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup()
 
 #[test]
 fn private_radio_is_saved_but_not_fetched() {
-    let (studio, server) = (Studio::new(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let studio = Studio::new();
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let _room = room(&studio, "");
     wait_until("the room to answer", || {
         json_of(&studio, "radio --json").is_object()

@@ -76,13 +76,13 @@ pub(crate) fn status(studio: &Studio) -> Value {
     serde_json::from_slice(&finished.stdout).unwrap()
 }
 
-/// Polls the status until `is_so` holds.
+/// Polls the status until `condition` holds.
 #[track_caller]
-pub(crate) fn status_when(studio: &Studio, is_so: impl Fn(&Value) -> bool) -> Value {
+pub(crate) fn status_when(studio: &Studio, condition: impl Fn(&Value) -> bool) -> Value {
     let deadline = std::time::Instant::now() + TIMEOUT;
     loop {
         let status = status(studio);
-        if is_so(&status) {
+        if condition(&status) {
             return status;
         }
         assert!(std::time::Instant::now() < deadline, "{status:#}");
@@ -98,7 +98,7 @@ pub(crate) fn node<'a>(status: &'a Value, name: &str) -> &'a Value {
         .unwrap_or(&Value::Null)
 }
 
-/// Waits until a listener has played so many frames.
+/// Waits until a listener has received at least `frames` frames.
 #[track_caller]
 pub(crate) fn wait_played(listener: &Process, frames: u64) {
     listener.wait_event_that("stats", |stats| stats["received"].as_u64() >= Some(frames));
@@ -111,7 +111,7 @@ pub(crate) fn warnings(events: &[Value], words: &str) -> Vec<String> {
     texts.filter(|text| text.contains(words)).collect()
 }
 
-/// Asserts that a sender did not exit as the leader. It hands over, unless a standby has replaced it before.
+/// Asserts that a sender did not exit as the leader. It must hand over, unless a standby has already replaced it.
 #[track_caller]
 pub(crate) fn assert_left_the_lead(events: &[Value]) {
     let changes = ["took_over", "handed_over", "stepped_down"];

@@ -22,7 +22,7 @@ fn lines(stdout: &[u8]) -> Vec<String> {
     lines
 }
 
-/// What every SDP of ours must and must not say.
+/// Checks the lines that every session description from lanradio must and must not contain.
 #[track_caller]
 fn check(lines: &[String], studio: &Studio) {
     assert_eq!(lines[0], "v=0");
@@ -100,7 +100,7 @@ fn station_on_air_is_described_by_its_name_or_title() {
         "{lines:?}"
     );
     assert!(!session.contains(char::is_control), "{session:?}");
-    // How it rises is tested where it is made.
+    // How the session version increases is tested next to the code that generates it.
     let origin = lines.iter().find(|line| line.starts_with("o=")).unwrap();
     let version: u64 = origin.split(' ').nth(2).unwrap().parse().unwrap();
     assert!(

@@ -35,7 +35,7 @@ fn one_file_serves_a_sender_and_a_listener() {
 }
 
 #[test]
-fn a_variable_beats_what_a_file_says_against_it() {
+fn variable_beats_a_conflicting_setting_in_the_file() {
     let studio = studio_with("quiet\nbuffer = auto\nmin-buffer = 100ms\n");
     let variables = [("LANRADIO_VERBOSE", "1"), ("LANRADIO_BUFFER", "1s")];
     let listener = studio.start_with(&variables, "listen -o null --timeout 200ms");
@@ -47,7 +47,7 @@ fn a_variable_beats_what_a_file_says_against_it() {
 }
 
 #[test]
-fn an_unknown_key_ends_a_command_but_not_its_help() {
+fn unknown_key_fails_a_command_but_not_its_help() {
     let studio = studio_with("# the bar\nvolme = 40\n");
     studio
         .run("listen")

@@ -9,7 +9,7 @@ use testkit::{Studio, named};
 use crate::scene::assert_left_the_lead;
 
 #[test]
-fn logging_out_sends_several_signals_at_once_and_the_song_goes_on() {
+fn song_continues_when_the_sender_gets_two_signals_at_once() {
     std::thread::scope(|scope| {
         for signals in [[SIGHUP, SIGTERM], [SIGTERM, SIGINT], [SIGINT, SIGHUP]] {
             scope.spawn(move || log_out(signals));
@@ -23,9 +23,11 @@ fn log_out(signals: [Signal; 2]) {
     let listener = studio.listener("listen --output file:out.wav --once --events -");
     let sender = studio.start("send a.wav --events -");
     sender.wait_event("safe");
-    // Both are pending when it wakes up: no two signals are closer.
+    // Stop the process so that both signals are pending when it resumes. No two signals can arrive closer together.
     sender.signal(SIGSTOP);
-    signals.into_iter().for_each(|signal| sender.signal(signal));
+    for signal in signals {
+        sender.signal(signal);
+    }
     sender.signal(SIGCONT);
     let sender = sender.finish().exits(0);
     assert_left_the_lead(&sender.events());
@@ -35,9 +37,9 @@ fn log_out(signals: [Signal; 2]) {
 }
 
 #[test]
-fn second_ctrl_c_a_second_later_ends_what_waits_to_be_copied_and_a_hang_up_does_not() {
+fn sender_waiting_for_a_copy_exits_at_a_second_ctrl_c_but_not_at_a_hang_up() {
     let studio = Studio::new();
-    // Noise cannot be packed: 30 s of it do not fit into 1 MiB, and the listener never has all of it.
+    // Noise does not compress, so 30 s of it exceed the 1 MiB cache and the listener never has a complete copy.
     let mut state = 1_u32;
     let noise = (0..30 * 96_000).map(|_| {
         state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
@@ -49,10 +51,10 @@ fn second_ctrl_c_a_second_later_ends_what_waits_to_be_copied_and_a_hang_up_does_
     let sender = studio.start("send noise.wav --bitrate 510 --complexity 0 --events -");
     sender.wait_event("stats");
     sender.signal(SIGINT);
-    let told = || named(&sender.events(), "stats").len();
-    sender.wait_events("stats", told() + 3);
+    let stats_count = || named(&sender.events(), "stats").len();
+    sender.wait_events("stats", stats_count() + 3);
     sender.signal(SIGHUP);
-    sender.wait_events("stats", told() + 1);
+    sender.wait_events("stats", stats_count() + 1);
     assert!(sender.is_running());
     sender.signal(SIGINT);
     sender.finish().exits(130);

@@ -45,7 +45,10 @@ fn post(at: SocketAddr, path: &str, body: &Value) -> (u16, Value) {
         .build()
         .into();
     let post = agent.post(format!("http://{at}/api/v1/{path}"));
-    let mut response = (post.content_type("application/json").send(body.to_string())).unwrap();
+    let mut response = post
+        .content_type("application/json")
+        .send(body.to_string())
+        .unwrap();
     let answer = serde_json::from_slice(&response.body_mut().read_to_vec().unwrap());
     (response.status().as_u16(), answer.unwrap())
 }
@@ -120,8 +123,8 @@ fn speakers_with_one_name_are_a_stereo_pair_that_moves_together() {
     for speaker in &pair {
         speaker.wait_event_that("tuned", |tuned| tuned["off"] == true);
         speaker.wait_events("stats", speaker.events_named("stats").len() + 3);
-        let said = speaker.stderr();
-        let (_, since) = said.split_once("this room is off").unwrap();
+        let stderr = speaker.stderr();
+        let (_, since) = stderr.split_once("this room is off").unwrap();
         assert!(!since.contains("waiting"), "{since}");
         stop(speaker);
     }

@@ -1,6 +1,6 @@
-//! Short runs of the main features that judge the sound that a listener records.
+//! Smoke tests of the main features, which check the sound that a listener records.
 //!
-//! Where a song plays from its start to its end, the recording must equal, sample for sample, what libopus alone makes of it.
+//! Where a song plays from its start to its end, the recording must equal, sample for sample, the song encoded and decoded by libopus.
 
 use std::f64::consts::TAU;
 use std::fs;
@@ -36,7 +36,7 @@ fn a_song_is_heard_sample_for_sample() {
 }
 
 #[test]
-fn a_killed_sender_is_not_missed() {
+fn song_plays_without_a_gap_when_the_sender_is_killed() {
     let studio = studio_with_song();
     let rooms = [
         room(&studio, "heir", ""),
@@ -79,8 +79,8 @@ fn a_song_uploaded_to_a_listener_is_heard_in_every_room() {
     ];
     rooms[0].process.wait_event("stats");
     let song = fs::read(studio.path("song.wav")).unwrap();
-    let (status, said) = request(api(&studio), "/api/v1/songs?name=song.wav", Some(&song));
-    assert_eq!(status, 200, "{}", String::from_utf8_lossy(&said));
+    let (status, response) = request(api(&studio), "/api/v1/songs?name=song.wav", Some(&song));
+    assert_eq!(status, 200, "{}", String::from_utf8_lossy(&response));
     assert_heard_the_song(&studio, rooms);
 }
 
@@ -120,9 +120,9 @@ fn an_mpd_client_skips_to_the_next_song() {
     client
         .write_all(b"playlistinfo\nnext\ncurrentsong\nclose\n")
         .unwrap();
-    let mut said = String::new();
-    client.read_to_string(&mut said).unwrap();
-    let lines = said.lines().filter(|line| {
+    let mut response = String::new();
+    client.read_to_string(&mut response).unwrap();
+    let lines = response.lines().filter(|line| {
         ["OK", "ACK", "Title"]
             .iter()
             .any(|word| line.starts_with(word))
@@ -136,7 +136,7 @@ fn an_mpd_client_skips_to_the_next_song() {
         "Title: song",
         "OK",
     ];
-    assert_eq!(lines.collect::<Vec<_>>(), expected, "{said}");
+    assert_eq!(lines.collect::<Vec<_>>(), expected, "{response}");
 
     room.process.finish().exits(0);
     let heard = notes(&studio.recording("room.wav"));
@@ -188,7 +188,7 @@ fn studio_with_song() -> Studio {
     studio
 }
 
-/// A listener that records one programme as `NAME.wav`.
+/// A listener that records to `NAME.wav` until the station goes off air.
 struct Room {
     name: &'static str,
     process: Process,
@@ -200,7 +200,7 @@ fn room(studio: &Studio, name: &'static str, flags: &str) -> Room {
     Room { name, process }
 }
 
-/// Waits for the end of both rooms and asserts that each recorded the whole melody. Returns their events.
+/// Waits for both rooms to exit and asserts that each recorded the whole melody. Returns their events.
 #[track_caller]
 fn assert_heard_the_song(studio: &Studio, rooms: [Room; 2]) -> [Vec<Value>; 2] {
     let mut decoder = Decoder::new(48_000, Channels::Stereo).unwrap();

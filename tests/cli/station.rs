@@ -46,7 +46,7 @@ fn ctrl_c_ends_status_and_stop_before_they_give_up() {
 }
 
 #[test]
-fn status_names_the_nodes_what_plays_and_what_comes() {
+fn status_lists_the_nodes_the_current_song_and_the_queue() {
     let studio = studio_with(&[("one", 440)]);
     studio.tone("two.wav", 5_000, 880.0);
     let _sender = sender(&studio, "one.wav two.wav --buffer 2s");
@@ -130,7 +130,7 @@ fn status_names_the_nodes_what_plays_and_what_comes() {
     }
 }
 
-/// Every figure of a node that has reported is there and of its kind.
+/// Asserts that a node that has reported has every statistic, with the right type.
 #[track_caller]
 fn check_figures(node: &Value) {
     let counts = [
@@ -164,7 +164,7 @@ fn check_figures(node: &Value) {
         "{node}"
     );
     let listens = node["listens"].as_bool().unwrap();
-    // Who plays nothing is in step with nothing.
+    // A node that does not listen has no sync error or drift.
     assert_eq!(node["sync_us"].is_i64(), listens, "{node}");
     assert_eq!(node["drift_ppm"].is_f64(), listens, "{node}");
     for unknown in ["sync_us", "drift_ppm"] {
@@ -175,17 +175,17 @@ fn check_figures(node: &Value) {
         assert_eq!(percent.is_some(), listens, "{share} of {node}");
         assert!(percent.is_none_or(|percent| (0.0..=100.0).contains(&percent)));
     }
-    // What another node was asked for was timed.
+    // Repair times must be present if any frame was repaired by unicast.
     for times in ["repair_ms_p50", "repair_ms_p99"] {
-        let told = node[times].is_f64() || by("unicast") == 0 && node[times].is_null();
-        assert!(told && node.get(times).is_some(), "{times} of {node}");
+        let is_valid = node[times].is_f64() || by("unicast") == 0 && node[times].is_null();
+        assert!(is_valid && node.get(times).is_some(), "{times} of {node}");
     }
-    // How often a node reports is asked in virtual time.
+    // The report interval is tested in virtual time.
     assert!(node["report_age_s"].as_f64() >= Some(0.0), "{node}");
 }
 
 #[test]
-fn stop_ends_the_programme_for_everybody() {
+fn stop_takes_every_node_off_air() {
     let studio = studio_with(&[("a", 440)]);
     let listener = studio.listener("listen --output null --once --events -");
     let sender = sender(&studio, "a.wav");
@@ -216,7 +216,7 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
         sender.wait_event("track");
         sender
     };
-    // It plays before it is encoded to its end.
+    // The track starts playing before it is fully encoded, so wait for its length.
     let began = Instant::now();
     let programme = loop {
         let programme = json(&studio, "/programme");
@@ -272,7 +272,7 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
 }
 
 #[test]
-fn nonsense_is_refused_and_the_song_goes_on() {
+fn invalid_requests_are_refused_and_the_song_continues() {
     let studio = Studio::new();
     studio.tone("a.wav", 4_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
@@ -293,12 +293,12 @@ fn nonsense_is_refused_and_the_song_goes_on() {
 }
 
 #[test]
-fn a_young_station_that_yields_to_one_that_is_never_heard_again_plays_its_song_all_the_same() {
+fn young_station_still_plays_its_song_after_yielding_to_one_that_falls_silent() {
     let studio = Studio::new();
     studio.tone("a.wav", 3_000, 440.0);
     let witness = Witness::of(&studio);
     let sender = sender(&studio, "a.wav");
-    // Two heartbeats of an old station, and nothing more of it.
+    // An older station sends two heartbeats and then falls silent.
     let mut beat = Heartbeat {
         station: StationId(7),
         term: Term {
@@ -345,7 +345,7 @@ fn a_station_with_a_quorum_plays_while_enough_nodes_agree_and_is_silent_otherwis
     let text = warning["text"].as_str().unwrap();
     assert!(text.contains("2 computers must agree"), "{text}");
     assert!(named(&sender.events(), "on_air").is_empty());
-    // It waits for anybody, one that will not take over too; and what another one wants does not count.
+    // Any node counts towards the quorum, even one that is not a standby. That node's own `--quorum` is ignored.
     let first = studio.start("listen --output null --no-standby --quorum 3 --events -");
     sender.wait_event("on_air");
     first.wait_event("tuned_in");

@@ -27,7 +27,7 @@ fn listener_without_a_station_stops_at_each_signal() {
 }
 
 #[test]
-fn listener_in_the_middle_stops_at_each_signal_with_a_valid_file() {
+fn listener_stops_mid_song_at_each_signal_with_a_valid_file() {
     let studio = studio_with(&[("a", 440)]);
     let sender = studio.start("send a.wav --events -");
     let listeners: Vec<_> = SIGNALS
@@ -143,13 +143,13 @@ fn sender_waiting_for_its_pipe_stops_at_once() {
 }
 
 #[test]
-fn sender_of_a_pipe_that_stays_open_hands_over_what_came_through_it_at_the_first_signal() {
+fn sender_with_an_open_pipe_hands_over_its_audio_at_the_first_signal() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output file:out.wav --once --events -");
     let mut command = studio.command(["send", "-", "--buffer", "2s", "--events", "-"]);
     command.stdin(Stdio::piped());
     let mut sender = Process::spawn(command);
-    // 5 s have come through, and the pipe stays open.
+    // Write 5 s of sound, and keep the pipe open.
     let mut bytes = wav(48_000, &tone(8_000, 440.0), &[]);
     bytes.truncate(44 + 5 * 48_000 * 4);
     let pipe = sender.stdin.as_mut().unwrap();
@@ -167,14 +167,14 @@ fn sender_of_a_pipe_that_stays_open_hands_over_what_came_through_it_at_the_first
 }
 
 #[test]
-fn listener_that_nobody_reads_from_leaves_at_the_second_signal_at_the_latest() {
+fn listener_with_blocked_stdout_exits_by_the_second_signal() {
     let studio = Studio::new();
     studio.tone("a.wav", 8_000, 440.0);
     let (listener, _unread) =
         Process::spawn_unread(studio.command(["listen", "--output", "-", "--events", "ev.jsonl"]));
     listener.wait_stderr("lo");
     let sender = studio.start("send a.wav --events -");
-    // The pipe holds 64 KiB, 0.34 s: after two seconds on air the listener blocks, if it can.
+    // The pipe holds 64 KiB (0.34 s), so it is full after two seconds on air and any blocking write is stuck.
     sender.wait_events("stats", 2);
     listener.signal(Signal::SIGINT);
     let finished = match listener.try_finish(Duration::from_secs(2)) {
@@ -184,6 +184,6 @@ fn listener_that_nobody_reads_from_leaves_at_the_second_signal_at_the_latest() {
             listener.finish()
         }
     };
-    // On a slow machine it was about to leave at the first one.
+    // On a slow machine, the second signal may arrive while the listener is already exiting after the first.
     assert!(matches!(finished.code(), Some(0 | 130)));
 }

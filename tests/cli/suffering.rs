@@ -15,8 +15,8 @@ use testkit::{Process, Studio, TIMEOUT, named};
 
 use crate::scene::{api, node, status, status_when, studio_with};
 
-/// A listener that only says that it is there, and how it fares.
-struct Made<'a> {
+/// A fake listener that sends only Hello messages and reports.
+struct FakeListener<'a> {
     studio: &'a Studio,
     socket: UdpSocket,
     id: NodeId,
@@ -24,15 +24,20 @@ struct Made<'a> {
     name: &'static str,
 }
 
-impl Made<'_> {
-    fn new<'a>(studio: &'a Studio, station: &Value, id: u64, name: &'static str) -> Made<'a> {
+impl FakeListener<'_> {
+    fn new<'a>(
+        studio: &'a Studio,
+        station: &Value,
+        id: u64,
+        name: &'static str,
+    ) -> FakeListener<'a> {
         use socket2::{Domain, Socket, Type};
         let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).unwrap();
         socket
             .set_multicast_if_v4(&std::net::Ipv4Addr::LOCALHOST)
             .unwrap();
         let station = u32::from_str_radix(station.as_str().unwrap(), 16).unwrap();
-        Made {
+        FakeListener {
             studio,
             socket: socket.into(),
             id: NodeId(id),
@@ -41,13 +46,13 @@ impl Made<'_> {
         }
     }
 
-    fn says(&self, message: &Message) {
+    fn send(&self, message: &Message) {
         let control = (self.studio.ip, self.studio.port + 2);
         self.socket.send_to(&message.to_bytes(), control).unwrap();
     }
 
-    /// Says hello, and again as often as all do, until what is returned is dropped: who is silent for three seconds is forgotten.
-    fn greets(&self) -> Sender<()> {
+    /// Sends Hello now and at the usual interval until the returned guard is dropped. The leader forgets a node after 3 s of silence.
+    fn start_hellos(&self) -> Sender<()> {
         let hello = Message::Hello(Hello {
             node: self.id,
             name: self.name.into(),
@@ -56,26 +61,27 @@ impl Made<'_> {
             standing: Default::default(),
             held_to: None,
         });
-        self.says(&hello);
-        let (stays, gone) = channel();
-        let (socket, bytes) = (self.socket.try_clone().unwrap(), hello.to_bytes());
+        self.send(&hello);
+        let (guard, gone) = channel();
+        let socket = self.socket.try_clone().unwrap();
+        let bytes = hello.to_bytes();
         let control = (self.studio.ip, self.studio.port + 2);
         thread::spawn(move || {
             while gone.recv_timeout(Duration::from_millis(500)) == Err(RecvTimeoutError::Timeout) {
                 socket.send_to(&bytes, control).unwrap();
             }
         });
-        stays
+        guard
     }
 
-    fn reports(&self, missed: u32, concealed: u32) {
+    fn report(&self, missed: u32, concealed: u32) {
         let lately = Lately {
             frames: 500,
             missed,
             concealed,
             ..Lately::default()
         };
-        self.says(&Message::Report(Box::new(NodeReport {
+        self.send(&Message::Report(Box::new(NodeReport {
             station: self.station,
             node: self.id,
             report: Report {
@@ -94,7 +100,7 @@ impl Made<'_> {
 }
 
 #[test]
-fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
+fn leader_shows_degraded_listeners_in_status_and_on_its_live_line() {
     let studio = studio_with(&[("one", 440)]);
     let line = format!(
         "send one.wav --name kitchen --events - --http {}",
@@ -103,19 +109,19 @@ fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
     let sender = Process::spawn_on_terminal(studio.command(line.split(' ')), 110);
     sender.wait_event("track");
     let station = status(&studio)["station"].clone();
-    let attic = Made::new(&studio, &station, 7 << 32, "attic");
-    let cellar = Made::new(&studio, &station, 8 << 32, "cellar");
-    // Whoever is not known yet is not believed.
-    attic.reports(500, 500);
+    let attic = FakeListener::new(&studio, &station, 7 << 32, "attic");
+    let cellar = FakeListener::new(&studio, &station, 8 << 32, "cellar");
+    // The leader ignores a report from an unknown node.
+    attic.report(500, 500);
     let alone = |status: &Value| status["nodes"].as_array().unwrap().len() == 1;
     status_when(&studio, alone);
-    let _both_stay = [(&attic, 60, 1), (&cellar, 24, 0)].map(|(made, missed, concealed)| {
-        let stays = made.greets();
-        // They come in by one socket, in order.
-        made.reports(missed, concealed);
-        stays
+    let _guards = [(&attic, 60, 1), (&cellar, 24, 0)].map(|(listener, missed, concealed)| {
+        let guard = listener.start_hellos();
+        // Hello and the report reach the same socket, so they arrive in order.
+        listener.report(missed, concealed);
+        guard
     });
-    let told = status_when(&studio, |status| {
+    let with_reports = status_when(&studio, |status| {
         let nodes = status["nodes"].as_array().unwrap();
         nodes.len() == 3 && nodes.iter().all(|node| !node["report_age_s"].is_null())
     });
@@ -123,7 +129,7 @@ fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
         ("attic", "loses 12 %, 0.2 % heard as gaps", true, 12.0),
         ("cellar", "loses 4.8 %, all repaired", false, 4.8),
     ] {
-        let node = node(&told, name);
+        let node = node(&with_reports, name);
         assert_eq!(
             (&node["fares"], &node["suffers"], &node["loss_percent"]),
             (&words.into(), &suffers.into(), &loss.into()),
@@ -147,7 +153,7 @@ fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
         cellar_line.ends_with("loses 4.8 %, all repaired"),
         "{table}"
     );
-    // What explains it stands below the one that suffers, and for the asking below the other one, too.
+    // Details appear below the degraded listener. With `-v` they also appear below the healthy one.
     let of_attic = [
         "    frames         59 repaired",
         "    repaired       59 by unicast",
@@ -166,14 +172,14 @@ fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
         assert!(long.contains(&both.join("\n")), "{long}");
     }
     sender.wait_stderr(" · gaps in attic · 2 listening");
-    // All is well again.
-    attic.reports(0, 0);
+    // The attic recovers.
+    attic.report(0, 0);
     let good = |status: &Value| node(status, "attic")["suffers"] == false;
     status_when(&studio, good);
     let begun = Instant::now();
     let last = loop {
-        let said = sender.stderr();
-        let last = said.rsplit('\r').find(|line| line.contains("♪ "));
+        let stderr = sender.stderr();
+        let last = stderr.rsplit('\r').find(|line| line.contains("♪ "));
         let last = last.unwrap().to_owned();
         if !last.contains("gaps") || begun.elapsed() > TIMEOUT {
             break last;
@@ -193,24 +199,26 @@ fn status_shows_a_listeners_cuts() {
     let line = format!("send one.wav --events - --http {}", api(&studio));
     let sender = studio.start(&line);
     sender.wait_event("track");
-    let attic = Made::new(&studio, &status(&studio)["station"], 7 << 32, "attic");
-    let _stays = attic.greets();
-    attic.reports(0, 0);
-    attic.says(&Message::Cuts(Cuts {
+    let attic = FakeListener::new(&studio, &status(&studio)["station"], 7 << 32, "attic");
+    let _guard = attic.start_hellos();
+    attic.report(0, 0);
+    attic.send(&Message::Cuts(Cuts {
         station: attic.station,
         node: attic.id,
         total: 3,
     }));
     status_when(&studio, |status| {
         let nodes = status["nodes"].as_array().unwrap();
-        (nodes.iter()).any(|node| node["name"] == "attic" && node["cuts"] == 3)
+        nodes
+            .iter()
+            .any(|node| node["name"] == "attic" && node["cuts"] == 3)
     });
     let table = String::from_utf8(studio.run("status -v").exits(0).stdout).unwrap();
     assert!(table.contains("sound device   3 cuts"), "{table}");
 }
 
 #[test]
-fn who_has_just_come_listens_or_has_not_reported_yet() {
+fn new_listener_is_shown_as_listening_from_its_first_report() {
     let studio = studio_with(&[("one", 440)]);
     let line = format!("send one.wav --events - --http {}", api(&studio));
     let sender = studio.start(&line);
@@ -220,7 +228,9 @@ fn who_has_just_come_listens_or_has_not_reported_yet() {
         .map(|name| studio.listener(&format!("listen --output null --no-standby --name {name}")));
     status_when(&studio, |status| {
         let nodes = status["nodes"].as_array().unwrap();
-        let new = (nodes.iter()).filter(|node| names.iter().any(|name| node["name"] == *name));
+        let new = nodes
+            .iter()
+            .filter(|node| names.iter().any(|name| node["name"] == *name));
         let reported: Vec<_> = new.filter(|node| !node["report_age_s"].is_null()).collect();
         for node in &reported {
             let what = (&node["listens"], &node["buffer_ms"]);

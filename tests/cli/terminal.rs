@@ -5,12 +5,16 @@ use std::process::Command;
 use testkit::{Finished, Process, Studio, named};
 use unicode_width::UnicodeWidthStr;
 
-/// A title that is dangerous (escape sequences, C1 controls, line breaks) and long and wide.
+/// A long title with escape sequences, C1 controls, line breaks and double-width characters.
 const TITLE: &str = "Evil\u{1b}[31mRed\u{7}\r\nTwo\u{9b}2J\u{85}Three \u{97f3}\u{697d}\u{97f3}\u{697d}\u{97f3}\u{697d} and a very long tail \
                      that does not fit on any line of any terminal that a sane person has on a desk";
 
-/// A listener (on a terminal of `columns`, if any) that hears the nasty programme; what it and its sender printed.
-fn watch(studio: &Studio, columns: Option<u16>, extra: &[&str]) -> (Finished, Finished) {
+/// Plays a song titled `TITLE`, on terminals of width `columns` if given. Returns the finished sender and listener.
+fn play_hostile_title(
+    studio: &Studio,
+    columns: Option<u16>,
+    extra: &[&str],
+) -> (Finished, Finished) {
     studio.tagged("nasty.flac", 2_600, TITLE, "Mallory\u{1b}]0;owned\u{7}");
     let command = |line: &[&str]| -> Command {
         let mut command = studio.command(line);
@@ -49,9 +53,9 @@ fn unescaped(text: &str) -> String {
 fn live_line_is_cut_to_the_terminal() {
     for columns in [40, 100] {
         let studio = Studio::new();
-        let (sender, listener) = watch(&studio, Some(columns), &[]);
+        let (sender, listener) = play_hostile_title(&studio, Some(columns), &[]);
         for printed in [sender, listener] {
-            // A terminal makes \r\n of each line end.
+            // A terminal turns each \n into \r\n.
             let rewritten = printed.stderr.replace("\r\n", "\n");
             let text = unescaped(&rewritten);
             let redrawn: Vec<_> = text.split('\r').skip(1).collect();
@@ -80,7 +84,7 @@ fn live_line_is_cut_to_the_terminal() {
 #[test]
 fn text_from_tags_is_stripped_before_it_is_shown() {
     let studio = Studio::new();
-    let (sender, listener) = watch(&studio, Some(200), &["--color", "never"]);
+    let (sender, listener) = play_hostile_title(&studio, Some(200), &["--color", "never"]);
     for printed in [sender, listener] {
         for forbidden in ["\u{1b}", "\u{7}", "\u{9b}", "\u{85}"] {
             assert!(
@@ -101,7 +105,7 @@ fn text_from_tags_is_stripped_before_it_is_shown() {
 #[test]
 fn without_a_terminal_lines_are_plain() {
     let studio = Studio::new();
-    let (sender, listener) = watch(&studio, None, &[]);
+    let (sender, listener) = play_hostile_title(&studio, None, &[]);
     for printed in [sender, listener] {
         assert!(!printed.stderr.is_empty());
         assert!(
@@ -117,13 +121,13 @@ fn without_a_terminal_lines_are_plain() {
 fn quiet_is_silent_on_a_terminal_and_elsewhere() {
     for columns in [None, Some(80)] {
         let studio = Studio::new();
-        let (sender, listener) = watch(&studio, columns, &["-q"]);
+        let (sender, listener) = play_hostile_title(&studio, columns, &["-q"]);
         assert_eq!((sender.stderr.as_str(), listener.stderr.as_str()), ("", ""));
     }
 }
 
 #[test]
-fn errors_are_told_even_when_quiet() {
+fn errors_are_printed_even_when_quiet() {
     let studio = Studio::new();
     studio
         .run("send missing.wav -q")
@@ -136,7 +140,7 @@ fn errors_are_told_even_when_quiet() {
 
 #[test]
 fn colours_follow_the_flag_the_variables_and_the_terminal() {
-    // What is printed: an error, in a terminal or not, with a flag and a variable.
+    // Provokes an error with these flags and variables, on a terminal or not, and returns whether the message is coloured.
     let error = |on_terminal: bool, flags: &[&str], env: &[(&str, &str)]| {
         let studio = Studio::new();
         let mut command = studio.command(["send", "missing.wav"]);

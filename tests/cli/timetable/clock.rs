@@ -1,4 +1,4 @@
-//! The site's time: which clocks count, and setting it. `tests/lan/timetable/clocks.rs` has the clocks that are wrong.
+//! The site's time: which clocks are trusted, and how it is set. Wrong clocks are tested in `tests/lan/timetable/clocks.rs`.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The guides `docs/school.md` and `docs/cafe.md`, whose commands are taken from the pages and run.
+//! Tests that run the commands in the guides `docs/school.md` and `docs/cafe.md`.
 //!
 //! Each box is a folder, which stands in for its `/etc` and `/srv`. The boxes have no clock that can be trusted, like a Raspberry Pi
 //! without a network. `apt` and `systemctl` cannot run here, so they are checked against the packaging instead.
@@ -76,10 +76,8 @@ fn cafe_guide_leads_to_music_and_a_closing_announcement() {
         building.set_time(TUESDAY, time);
         for ((service, seen), percent) in building.services.iter().zip(seen).zip(volumes) {
             wait_until(&format!("{song} at {percent} %"), || {
-                let (tracks, volumes) = (
-                    service.events_named("track"),
-                    service.events_named("volume"),
-                );
+                let tracks = service.events_named("track");
+                let volumes = service.events_named("volume");
                 tracks[seen..].iter().any(|track| track["title"] == song)
                     && volumes
                         .last()
@@ -90,9 +88,9 @@ fn cafe_guide_leads_to_music_and_a_closing_announcement() {
     building.wait_rung(TUESDAY, "22:45", "Last orders");
 }
 
-/// The boxes of a guide. The reader sits at the first.
+/// The boxes of a guide. Commands run on the first unless the guide names others.
 struct Building {
-    /// In the order of the boxes. They end before the studio's folder is removed.
+    /// One service per box, in order. Declared before `studio` so that they stop before its folder is removed.
     services: Vec<Process>,
     studio: Studio,
     names: Vec<&'static str>,
@@ -141,7 +139,11 @@ impl Building {
                     let at = self.names.iter().position(|known| *known == name).unwrap();
                     boxes = at..at + 1;
                 }
-                (None, Some(command)) => boxes.clone().for_each(|at| self.carry_out(at, command)),
+                (None, Some(command)) => {
+                    for at in boxes.clone() {
+                        self.carry_out(at, command);
+                    }
+                }
                 (None, None) => boxes = 0..1,
             }
         }
@@ -195,7 +197,8 @@ impl Building {
         } else {
             "config"
         };
-        let line = (line.replace("sudo ", ""))
+        let line = line
+            .replace("sudo ", "")
             .replace(" /etc/", &format!(" {}/", self.folder(at, "etc").display()))
             .replace(" /srv/", &format!(" {}/", self.folder(at, "srv").display()));
         shell

@@ -50,7 +50,8 @@ fn stored(studio: &Studio, name: &str) -> Vec<(PathBuf, Vec<u8>)> {
 #[test]
 fn the_same_file_keeps_its_name_on_any_node_and_bad_uploads_are_refused() {
     let studio = Studio::new();
-    let ((_hall, hall), (_yard, yard)) = (node(&studio, "hall", ""), node(&studio, "yard", ""));
+    let (_hall, hall) = node(&studio, "hall", "");
+    let (_yard, yard) = node(&studio, "yard", "");
     let (low, high) = (tone_file(500, 440.0), tone_file(500, 880.0));
     let name_at = |page, query: &str, file: &[u8]| {
         let (status, answer) = upload(page, query, file);

@@ -17,7 +17,10 @@ fn adding_a_disabled_rule_again_enables_it_with_a_warning() {
     let shown = timetable(&studio);
     let id = &column(&shown["rules"], "id")[0];
     studio.run(&format!("schedule disable {id}")).exits(0);
-    (studio.run(add).exits(0)).says(&[&format!("are enabled again: {id}")]);
+    studio
+        .run(add)
+        .exits(0)
+        .says(&[&format!("are enabled again: {id}")]);
     assert!(!text(&studio, "schedule").contains("(disabled)"));
 }
 
@@ -59,18 +62,20 @@ fn rules_are_added_listed_disabled_and_removed() {
         "no passphrase",
     ]);
     in_zone("Asia/Tokyo", line).says(&["already has this", "this computer is in Asia/Tokyo"]);
-    (studio.run("schedule add daily 22:00 --volume 30 --room Attic --station bar")).exits(2);
-    (studio
+    studio
+        .run("schedule add daily 22:00 --volume 30 --room Attic --station bar")
+        .exits(2);
+    studio
         .run("schedule add daily 22:00 --volume 30 --room Attic")
-        .exits(0))
-    .says(&["no room named Attic yet", "the rooms are: hall"]);
-    (studio
+        .exits(0)
+        .says(&["no room named Attic yet", "the rooms are: hall"]);
+    studio
         .run("schedule add 2020-01-01 23:00 --announce chime --station bar")
-        .exits(0))
-    .says(&[
-        "no room is tuned to the station bar",
-        "not due within a year",
-    ]);
+        .exits(0)
+        .says(&[
+            "no room is tuned to the station bar",
+            "not due within a year",
+        ]);
 
     let shown = timetable(&studio);
     let ids = column(&shown["rules"], "id");
@@ -101,10 +106,10 @@ fn rules_are_added_listed_disabled_and_removed() {
         .exits(0);
     assert_eq!(timetable(&studio)["rules"], json!([]));
     for action in ["remove", "try"] {
-        (studio
+        studio
             .run(&format!("schedule {action} {}", ids[0]))
-            .exits(1))
-        .says(&["no rule"]);
+            .exits(1)
+            .says(&["no rule"]);
     }
 }
 
@@ -231,18 +236,23 @@ fn special_days_are_assigned_imported_and_silenced() {
         .run("schedule day short wed 2090-06-30 --label Sports")
         .exits(0);
     assert!(!short.stderr.contains("nothing rings"), "{}", short.stderr);
-    (studio
+    studio
         .run("schedule day exam 2090-05-02..2090-05-05")
-        .exits(0))
-    .says(&["nothing rings on exam days"]);
+        .exits(0)
+        .says(&["nothing rings on exam days"]);
     let event = "BEGIN:VEVENT\nSUMMARY:Easter\nDTSTART;VALUE=DATE:20900410\nDTEND;VALUE=DATE:20900415\nEND:VEVENT";
     let calendar = format!("BEGIN:VCALENDAR\n{event}\nEND:VCALENDAR\n");
     fs::write(studio.path("term.ics"), calendar).unwrap();
-    (studio.run("schedule holidays term.ics").exits(0)).says(&["added 1 special day"]);
+    studio
+        .run("schedule holidays term.ics")
+        .exits(0)
+        .says(&["added 1 special day"]);
     studio
         .run("schedule day remove wed 2090-05-02..2090-05-05")
         .exits(0);
-    (studio.run("schedule no-bells 2090-09-01").exits(0))
+    studio
+        .run("schedule no-bells 2090-09-01")
+        .exits(0)
         .says(&["no bells ring on Fri 2090-09-01"]);
     studio.run("schedule no-bells tomorrow --undo").exits(0);
     let expected = "\
@@ -255,7 +265,10 @@ days                    type      label
 
     let corrected = "schedule day normal 2090-04-10..2090-04-14";
     studio.run(corrected).exits(0);
-    (studio.run("schedule holidays term.ics").exits(0)).says(&["keep it: 2090-04-10..2090-04-14"]);
+    studio
+        .run("schedule holidays term.ics")
+        .exits(0)
+        .says(&["keep it: 2090-04-10..2090-04-14"]);
     assert!(!text(&studio, "schedule day").contains("holiday"));
 }
 
@@ -270,7 +283,10 @@ fn day_type_can_be_assigned_to_tomorrow() {
     };
     // Midnight may pass meanwhile.
     let before = tomorrow();
-    (studio.run("schedule day holiday tomorrow").exits(0)).says(&["assigned the day type holiday"]);
+    studio
+        .run("schedule day holiday tomorrow")
+        .exits(0)
+        .says(&["assigned the day type holiday"]);
     let listed = text(&studio, "schedule day");
     assert!(
         listed.contains(&before) || listed.contains(&tomorrow()),
@@ -329,7 +345,10 @@ fn import_brings_its_sounds_and_is_all_or_nothing() {
         "2 removed",
     ]);
     studio.run("schedule export copy.csv").exits(0);
-    (studio.run("schedule import copy.csv").exits(0)).says(&["added 0 rules; 2 already there"]);
+    studio
+        .run("schedule import copy.csv")
+        .exits(0)
+        .says(&["added 0 rules; 2 already there"]);
     studio.run("schedule sound remove gong.wav").exits(1);
 }
 
@@ -370,7 +389,10 @@ fn rules_follow_a_renamed_room() {
 fn status_shows_the_alarm_and_an_untrusted_clock() {
     let studio = Studio::new();
     let _hall = hall(&studio, "--clock untrusted");
-    (studio.run("schedule add 08:00 --announce bell").exits(0)).says(&["no clock can be trusted"]);
+    studio
+        .run("schedule add 08:00 --announce bell")
+        .exits(0)
+        .says(&["no clock can be trusted"]);
     studio
         .run("schedule no-bells")
         .exits(1)
