@@ -34,7 +34,7 @@ const SONGS: [(&str, &str); 8] = [
     ),
 ];
 
-/// What both servers are asked, in this order. A `;` separates the commands of a list.
+/// The commands sent to both servers, in order. A `;` separates the commands of a list.
 const COMMANDS: &str = r#"
 stats
 lsinfo
@@ -151,7 +151,7 @@ impl<S: Read + Write> Connection<S> {
             let line = self.line();
             let key = line.split(':').next().unwrap();
             if key == "OK" || key.starts_with("ACK") {
-                // The code and the command of an error count, but not its wording.
+                // Compare an error's code and command, but not its wording.
                 records.push(vec![line.split('}').next().unwrap().into()]);
                 return records;
             }

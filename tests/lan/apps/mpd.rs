@@ -6,12 +6,12 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 use testkit::{Process, Studio, require, wait_until};
 
-/// The port of a studio's station for these apps: the one that no node takes.
+/// The MPD port: the one port of the studio that no node uses.
 fn port(studio: &Studio) -> u16 {
     studio.port + 3
 }
 
-/// Four songs, a room, and a sender that takes apps.
+/// A room, and a sender that plays four songs and serves MPD clients.
 struct Station {
     room: Process,
     _sender: Process,
@@ -40,7 +40,7 @@ impl Station {
         wait_until("the library is listed", || {
             station.mpc("listall").lines().count() == 4
         });
-        // That may have taken long.
+        // The wait may have been long, so restart the first song.
         station.studio.run("play 1").exits(0);
         station
     }
@@ -54,13 +54,13 @@ impl Station {
         command
     }
 
-    /// The titles of the queue, as `mpc` has them.
+    /// The titles in the queue, according to `mpc`.
     #[track_caller]
     fn titles(&self) -> String {
         self.mpc("playlist --format %title%").replace('\n', " ")
     }
 
-    /// What `mpc` prints.
+    /// Runs `mpc` and returns its output.
     #[track_caller]
     fn mpc(&self, line: &str) -> String {
         let mut command = self.command("mpc");
@@ -95,28 +95,28 @@ fn mpc_controls_the_station() {
     station.mpc("move 4 2");
     station.mpc("del 4");
     assert_eq!(station.titles(), "a d b ");
-    // Each answer shows what has just been asked for.
-    let heard = |answer: &str, title: &str, state: &str| {
+    // Each response already reflects its command.
+    let assert_shows = |answer: &str, title: &str, state: &str| {
         assert!(
             answer.starts_with(title) && answer.contains(state),
             "{answer}"
         );
     };
-    heard(&station.mpc("next"), "d\n", "[playing] #2/3");
-    heard(&station.mpc("pause"), "d\n", "[paused]");
-    heard(&station.mpc("play 3"), "b\n", "[playing] #3/3");
-    heard(&station.mpc("seek 0:20"), "b\n", " 0:20/0:28");
-    heard(&station.mpc("prev"), "d\n", "#2/3");
+    assert_shows(&station.mpc("next"), "d\n", "[playing] #2/3");
+    assert_shows(&station.mpc("pause"), "d\n", "[paused]");
+    assert_shows(&station.mpc("play 3"), "b\n", "[playing] #3/3");
+    assert_shows(&station.mpc("seek 0:20"), "b\n", " 0:20/0:28");
+    assert_shows(&station.mpc("prev"), "d\n", "#2/3");
     let is_d = |track: &Value| track["title"] == "d";
     station.room.wait_event_that("track", is_d);
-    heard(&station.mpc("repeat on"), "d\n", "repeat: on ");
-    heard(&station.mpc("single on"), "d\n", "single: on ");
-    heard(&station.mpc("repeat off"), "d\n", "repeat: off ");
-    // The queue can have a song twice.
+    assert_shows(&station.mpc("repeat on"), "d\n", "repeat: on ");
+    assert_shows(&station.mpc("single on"), "d\n", "single: on ");
+    assert_shows(&station.mpc("repeat off"), "d\n", "repeat: off ");
+    // The queue can hold a song twice.
     let found = station.mpc("find title a");
     station.mpc(&format!("add {found}"));
     assert_eq!(station.titles(), "a d b a ");
-    heard(&station.mpc("volume 40"), "d\n", "volume: 40%");
+    assert_shows(&station.mpc("volume 40"), "d\n", "volume: 40%");
     let turned = station.room.wait_event("volume");
     assert_eq!(turned["percent"], 40);
     let outputs = station.mpc("outputs");
@@ -169,7 +169,7 @@ fn ncmpcpp_shows_the_queue_and_skips() {
 }
 
 #[test]
-fn home_assistants_library_hears_of_every_change() {
+fn home_assistants_mpd_library_is_notified_of_every_change() {
     let python = ["python3", "/usr/bin/python3"].into_iter().find(|python| {
         let mut asked = Command::new(python);
         asked
@@ -186,7 +186,7 @@ fn home_assistants_library_hears_of_every_change() {
         Process::spawn(command)
     };
     let mut known = watcher.wait_event("connected")["number"].as_u64();
-    let mut told = |subsystem: &str, key: &str, value: &str| {
+    let mut wait_change = |subsystem: &str, key: &str, value: &str| {
         let is_it =
             |state: &Value| state["number"].as_u64() > known && state["status"][key] == value;
         known = watcher.wait_event_that(subsystem, is_it)["number"].as_u64();
@@ -201,9 +201,9 @@ fn home_assistants_library_hears_of_every_change() {
         ("volume kitchen mute", "output", "volume", "30"),
     ] {
         station.studio.run(line).exits(0);
-        told(subsystem, key, value);
+        wait_change(subsystem, key, value);
     }
-    // What it asks for by itself.
+    // Changes that the client makes itself.
     for (asked, subsystem, key, value) in [
         ("setvol 55", "mixer", "volume", "55"),
         ("play 0", "player", "songid", "1"),
@@ -211,6 +211,6 @@ fn home_assistants_library_hears_of_every_change() {
     ] {
         let mut stdin = watcher.stdin.as_ref().unwrap();
         writeln!(stdin, "{asked}").unwrap();
-        told(subsystem, key, value);
+        wait_change(subsystem, key, value);
     }
 }

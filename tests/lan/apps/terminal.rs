@@ -13,7 +13,7 @@ use unicode_width::UnicodeWidthStr;
 
 /// dash does not reset the terminal after a job, so it shows the state that lanradio left.
 #[test]
-fn a_job_reads_the_terminal_only_in_front_and_leaves_it_as_it_was() {
+fn job_reads_the_terminal_only_in_the_foreground_and_restores_it() {
     require("setsid");
     require("dash");
     let studio = Studio::new();
@@ -25,7 +25,7 @@ fn a_job_reads_the_terminal_only_in_front_and_leaves_it_as_it_was() {
     command.stdout(slave.try_clone().unwrap()).stderr(slave);
     let shell = Process::spawn(command);
     let master = File::from(master);
-    let types = |keys: &str| (&master).write_all(keys.as_bytes()).unwrap();
+    let type_keys = |keys: &str| (&master).write_all(keys.as_bytes()).unwrap();
     let reads_lines = || {
         let lines = LocalFlags::ICANON | LocalFlags::ECHO;
         match tcgetattr(master.as_fd()).unwrap().local_flags & lines {
@@ -40,17 +40,17 @@ fn a_job_reads_the_terminal_only_in_front_and_leaves_it_as_it_was() {
         ("fg\n", false),
         ("\x1a", true),
     ] {
-        types(keys);
+        type_keys(keys);
         wait_until(keys, || reads_lines() == Some(is_shells));
     }
-    // What is typed while the job runs in the background is for the shell.
-    types("bg\necho $(( 6 * 7 )) > answer\n");
+    // While the job runs in the background, the shell gets the input.
+    type_keys("bg\necho $(( 6 * 7 )) > answer\n");
     wait_until("the shell answers", || studio.has("answer"));
     for (keys, is_shells) in [("", true), ("fg\n", false), ("\x03", true)] {
-        types(keys);
+        type_keys(keys);
         wait_until(keys, || reads_lines() == Some(is_shells));
     }
-    types("exit\n");
+    type_keys("exit\n");
     shell.wait();
 }
 

@@ -1,4 +1,4 @@
-//! The test signal of the boxes, and the measurement of what a card has made of it.
+//! The test signal for the virtual machines, and the analysis of what a card played.
 //!
 //! The signal is the sum of two tones. The level of the high one shows every hole, and the phase of the low one shows the offset between
 //! two cards.

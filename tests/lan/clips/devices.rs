@@ -1,6 +1,6 @@
 //! Rooms that play on a sound server: announcements, and settings that change while the device plays.
 //!
-//! A device underruns on a busy machine, so these tests judge medians. The figures have the milliseconds.
+//! A device underruns on a busy machine, so these tests judge medians. The tests in `figures` measure the precise offsets.
 
 use std::process::Command;
 use std::thread::sleep;
@@ -20,7 +20,7 @@ use crate::sources::signal::Room;
 const LEFT: usize = 0;
 const RIGHT: usize = 1;
 
-/// Starts the room `N{n}`, on host `n` and as that player of the bus.
+/// Starts the room `N{n}` on host `n`, as player `n` of the bus.
 pub(crate) fn room(lan: &Lan, bus: &Bus, n: usize, flags: &[&str]) -> Process {
     let name = format!("N{n}");
     let listen = ["-n", "-10", testkit::binary(), "listen", "--no-standby"];
@@ -39,7 +39,7 @@ fn noise_on(side: usize, lan: &Lan, name: &str, seconds: usize) -> String {
     lan.path(name)
 }
 
-/// How much later `heard` is than `reference`, in the median. It must follow the reference for 60 % of `seconds`.
+/// The median delay of `heard` after `reference`. Asserts that it follows the reference for at least 60 % of `seconds`.
 #[track_caller]
 fn behind_ms(reference: &[f32], heard: &[f32], seconds: usize) -> f64 {
     let windows = follow(reference, heard, 0.0);
@@ -99,10 +99,8 @@ fn playing_paused_and_switched_off_rooms_play_a_clip_together() {
 #[test]
 fn delay_channel_and_station_change_at_once_on_a_device_that_stays_open() {
     let (lan, bus) = (Lan::new(4), Bus::start());
-    let (left, right) = (
-        noise_on(LEFT, &lan, "left.wav", 90),
-        noise_on(RIGHT, &lan, "right.wav", 90),
-    );
+    let left = noise_on(LEFT, &lan, "left.wav", 90);
+    let right = noise_on(RIGHT, &lan, "right.wav", 90);
     let rooms = [0, 1].map(|n| room(&lan, &bus, n, &[]));
     let _unnamed = lan.start(2, "S", &["send", &left, "--buffer", "1s"]);
     for room in &rooms {

@@ -12,7 +12,7 @@ use crate::insync::bus::{Bus, PLAYERS};
 /// The station of each room. Nothing is on air on the last one.
 const STATIONS: [&str; PLAYERS] = ["hall", "hall", "bar", "quiet"];
 const CLIP_S: usize = 12;
-/// The samples that are compared, and how far apart they are looked for: 12.5 ms.
+/// The length of each compared window in samples, and the largest offset that is searched: 12.5 ms.
 const WINDOW: usize = 2_400;
 const REACH: isize = 600;
 
@@ -41,7 +41,7 @@ fn offset_between_addressed_rooms() {
     for room in &rooms[..3] {
         room.wait_event("tuned_in");
     }
-    // The manual promises the millisecond from 20 s after the start.
+    // The manual promises an offset below a millisecond from 20 s after the start.
     std::thread::sleep(std::time::Duration::from_secs(20));
     let arguments = ["announce", &lan.path("clip.wav"), "--everywhere"];
     let announcer = lan.start(PLAYERS, "A", &arguments);

@@ -7,7 +7,7 @@ use testkit::{Host, Lan, Process, music, reference, wait_until, wav};
 use crate::repair::tuning::first_frame;
 use crate::takeover::song::Song;
 
-/// Above all notes of the song.
+/// Higher than every note of the song.
 const VOICE_HZ: f64 = 9_000.0;
 /// Rooms that tune in together share the leader's repair budget for their first buffer.
 const TUNING_BLOCKS: usize = 25;
@@ -40,7 +40,8 @@ fn assert_heard(lan: &Lan, name: &str, hz: f64, seconds: usize) -> usize {
 
 #[test]
 fn other_rooms_play_bit_for_bit_without_multicast_while_the_leader_and_the_announcer_die() {
-    let (lan, song) = (Lan::new(5), Song::of(20));
+    let lan = Lan::new(5);
+    let song = Song::of(20);
     lan.lock();
     lan.hosts.iter().for_each(Host::block_multicast);
     let path = song.save(&lan, "song");
@@ -62,7 +63,8 @@ fn other_rooms_play_bit_for_bit_without_multicast_while_the_leader_and_the_annou
 
     let song = reference::decode_payloads(song.payloads.iter());
     let changed = |room: &Process, name| {
-        let (heard, first) = (wav::read_blocks(&lan.wav(name)), first_frame(room));
+        let heard = wav::read_blocks(&lan.wav(name));
+        let first = first_frame(room);
         assert_eq!(first + heard.len(), song.len(), "{name}");
         let wrong = reference::different(&heard, &song[first..]).into_iter();
         wrong.filter(|n| *n >= TUNING_BLOCKS).collect::<Vec<_>>()
@@ -71,8 +73,9 @@ fn other_rooms_play_bit_for_bit_without_multicast_while_the_leader_and_the_annou
     let starts = [(&rooms[0], "hall"), (&rooms[1], "yard")].map(|(room, name)| {
         assert_eq!(room.wait_nth_event("clip", 2)["state"], "played");
         let start = assert_heard(&lan, name, VOICE_HZ, 5);
-        // The music goes down for half a second, and is back two seconds after the voice.
-        let (ducked, changed) = (start - 27..start + 355, changed(room, name));
+        // The music is ducked from half a second before the voice until two seconds after it.
+        let ducked = start - 27..start + 355;
+        let changed = changed(room, name);
         assert!(changed.iter().all(|n| ducked.contains(n)), "{changed:?}");
         first_frame(room) + start
     });

@@ -1,6 +1,6 @@
-//! A station with a passphrase, against a prankster who records, replays and alters its packets.
+//! A station with a passphrase, against an attacker who records, replays and alters its packets.
 //!
-//! The test's switch shows him every frame. He sends whole Ethernet frames, so he can use any address.
+//! The test's switch floods every frame to the attacker, who sends raw Ethernet frames and so can use any address.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -20,7 +20,7 @@ use testkit::{reference, wav};
 
 use super::{listener, sender};
 
-/// Where things are in an Ethernet frame with IPv4.
+/// Offsets in an Ethernet frame that carries IPv4.
 const PROTOCOL: usize = 23;
 const TRANSPORT: usize = 34;
 const PAYLOAD: usize = TRANSPORT + 8;
@@ -30,22 +30,24 @@ const TCP: u8 = 6;
 #[derive(Default)]
 struct Tape {
     datagrams: Vec<Vec<u8>>,
-    /// Signed requests that he has sent again and got an answer to, and how many of these were served.
+    /// The number of replayed signed requests that got a response, and how many of those were served.
     requests: (usize, usize),
     sent: usize,
 }
 
-struct Pupil {
+struct Attacker {
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<Tape>>,
 }
 
-impl Pupil {
-    /// Records. If he has a `tape`, he also plays that in a loop, and answers each datagram with three of his own.
-    fn start(host: &Host, tape: Tape) -> Pupil {
-        let (host, stop) = (host.clone(), Arc::new(AtomicBool::new(false)));
-        let (stopped, random) = (Arc::clone(&stop), seed::rng());
-        Pupil {
+impl Attacker {
+    /// Starts recording. If `tape` is not empty, also replays it in a loop and answers each datagram with three forged ones.
+    fn start(host: &Host, tape: Tape) -> Attacker {
+        let host = host.clone();
+        let stop = Arc::new(AtomicBool::new(false));
+        let stopped = Arc::clone(&stop);
+        let random = seed::rng();
+        Attacker {
             stop,
             thread: Some(thread::spawn(move || {
                 host.enter(move || meddle(tape, random, &stopped))
@@ -59,24 +61,26 @@ impl Pupil {
     }
 }
 
-impl Drop for Pupil {
+impl Drop for Attacker {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
     }
 }
 
 fn meddle(mut tape: Tape, mut random: Rng, stop: &AtomicBool) -> Tape {
-    let (mut tap, began) = (open_tap("lan0"), Instant::now());
+    let mut tap = open_tap("lan0");
+    let began = Instant::now();
     tap.set_read_timeout(Some(Duration::from_millis(4)))
         .unwrap();
-    let mut yesterday = tape.datagrams.clone().into_iter().cycle();
-    let (mut buffer, mut requests) = (vec![0; 70_000], Vec::new());
+    let mut replayed = tape.datagrams.clone().into_iter().cycle();
+    let mut buffer = vec![0; 70_000];
+    let mut requests = Vec::new();
     while !stop.load(Ordering::Relaxed) && began.elapsed() < TIMEOUT {
-        let mut out: Vec<Vec<u8>> = yesterday.next().into_iter().collect();
+        let mut out: Vec<Vec<u8>> = replayed.next().into_iter().collect();
         let length = tap.read(&mut buffer).unwrap_or_default();
         let frame = &mut buffer[..length];
         let protocol = (length > PAYLOAD && frame[12..15] == [8, 0, 0x45]).then(|| frame[PROTOCOL]);
-        // He leaves mDNS alone: that is open to all.
+        // Skip mDNS, which is not authenticated.
         if protocol == Some(UDP) && frame[TRANSPORT..][..2] != 5_353u16.to_be_bytes() {
             frame[PAYLOAD - 2..PAYLOAD].fill(0); // no checksum
             tape.datagrams.push(frame.to_vec());
@@ -108,12 +112,13 @@ fn meddle(mut tape: Tape, mut random: Rng, stop: &AtomicBool) -> Tape {
     tape
 }
 
-/// The end of the station in place of a heartbeat, with the old tag; of all else, one bit changed.
+/// Turns a heartbeat into one that ends the station, keeping the old tag. Flips one bit of any other datagram.
 fn altered(frame: &[u8], random: &mut Rng) -> Vec<u8> {
     let mut frame = frame.to_vec();
     if let Some(Message::Heartbeat(mut beat)) = overhear(&frame[PAYLOAD..]) {
-        (beat.state, beat.number) = (State::Over(EndReason::Stopped), beat.number | 1);
-        beat.name.pop(); // as long as before
+        beat.state = State::Over(EndReason::Stopped);
+        beat.number |= 1;
+        beat.name.pop(); // keeps the length unchanged
         let plain = Message::Heartbeat(beat).to_bytes();
         frame[PAYLOAD + 1..][..plain.len()].copy_from_slice(&plain);
     } else {
@@ -130,15 +135,15 @@ fn ask(to: SocketAddr, request: &[u8]) -> Option<[u8; 12]> {
     stream.read_exact(&mut status).ok().map(|()| status)
 }
 
-/// More silent connections than a server has places, from four addresses.
-fn occupy(pupil: &Host, server: SocketAddr) -> Vec<Socket> {
+/// Opens more idle connections than the server has slots, from four addresses.
+fn occupy(attacker: &Host, server: SocketAddr) -> Vec<Socket> {
     let own = |n: usize| Ipv4Addr::new(10, 77, 0, 200 + n as u8 % 4);
-    (0..4).for_each(|n| {
+    for n in 0..4 {
         ip_inside(
-            &pupil.namespace,
+            &attacker.namespace,
             &["addr", "replace", &format!("{}/24", own(n)), "dev", "lan0"],
-        )
-    });
+        );
+    }
     let connect = move |n| {
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
         socket.bind(&SocketAddr::from((own(n), 0)).into()).unwrap();
@@ -146,7 +151,7 @@ fn occupy(pupil: &Host, server: SocketAddr) -> Vec<Socket> {
         thread::sleep(Duration::from_millis(1));
         socket
     };
-    pupil.enter(move || (0..400).map(connect).collect())
+    attacker.enter(move || (0..400).map(connect).collect())
 }
 
 fn locked_hub(hosts: usize) -> Lan {
@@ -159,16 +164,16 @@ fn locked_hub(hosts: usize) -> Lan {
     lan
 }
 
-/// Writes a song into the test's folder. Returns its path and the packets that it becomes.
+/// Writes a song into the test's folder. Returns its path and its Opus packets.
 fn song(lan: &Lan, seconds: f64) -> (String, Vec<Vec<u8>>) {
     let music = testkit::music::piece(48_000, 2, seconds);
     music.save(&lan.dir.join("song.wav"), &[]);
     (lan.path("song.wav"), reference::encode(&music))
 }
 
-/// An evening at which a room was muted, and the music paused and stopped.
-fn yesterday(lan: &Lan, pupil: &Host) -> Tape {
-    let pupil = Pupil::start(pupil, Tape::default());
+/// Records an earlier session, in which a room is muted and the music is paused and stopped.
+fn record_session(lan: &Lan, attacker: &Host) -> Tape {
+    let attacker = Attacker::start(attacker, Tape::default());
     let room = listener(lan, 2, "room", "");
     let sender = sender(lan, 0, "yesterday", "");
     sender.wait_event("joined");
@@ -176,14 +181,14 @@ fn yesterday(lan: &Lan, pupil: &Host) -> Tape {
         lan.run(0, command).exits(0);
     }
     room.wait_event("off_air");
-    pupil.finish()
+    attacker.finish()
 }
 
 #[test]
-fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_over() {
+fn attacker_can_neither_change_a_sample_nor_prevent_a_join_or_takeover() {
     let lan = locked_hub(5);
     let (song, payloads) = song(&lan, 25.0);
-    let pupil = Pupil::start(&lan.hosts[4], yesterday(&lan, &lan.hosts[4]));
+    let attacker = Attacker::start(&lan.hosts[4], record_session(&lan, &lan.hosts[4]));
     let room = lan.listen(2, "plain", &["--once", "--no-standby"]);
     room.wait_stderr("replaying recorded packets");
     assert!(room.events_named("on_air").is_empty());
@@ -207,7 +212,7 @@ fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_o
     wait_until("most of the song", || {
         room.last_stat("received") as usize + 250 > payloads.len()
     });
-    let tape = pupil.finish();
+    let tape = attacker.finish();
     room.wait_for_code(0);
     heir.wait_for_code(0);
 
@@ -234,10 +239,10 @@ fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_o
 }
 
 #[test]
-fn yesterdays_listings_keep_no_listener_from_todays_station() {
+fn replayed_listings_do_not_keep_a_listener_from_the_live_station() {
     let lan = locked_hub(4);
-    let _pupil = Pupil::start(&lan.hosts[3], yesterday(&lan, &lan.hosts[3]));
-    // This one's firewall lets in only multicast, and answers.
+    let _attacker = Attacker::start(&lan.hosts[3], record_session(&lan, &lan.hosts[3]));
+    // This host's firewall admits only multicast and replies.
     lan.hosts[2].nft("table inet wall { chain input { type filter hook input priority 0; ip daddr 10.77.0.3 ct state new drop; }; }");
     let room = listener(&lan, 2, "today", "");
     let _bar = sender(&lan, 1, "jazz", "--station bar");
@@ -246,13 +251,14 @@ fn yesterdays_listings_keep_no_listener_from_todays_station() {
 
 #[test]
 fn the_tag_adds_16_bytes_to_a_packet_and_each_wrong_tag_is_counted() {
-    // The RTP header, and the header extension that a station without a passphrase has, too.
+    // The RTP header and the header extension, which a station without a passphrase also sends.
     const OPEN_HEADER: usize = 12 + 20;
     const FORGED: u64 = 2_000;
     let lan = Lan::new(3);
     let (song, payloads) = song(&lan, 4.0);
     lan.lock();
-    let (capture, room) = (Capture::start(&lan), listener(&lan, 1, "room", ""));
+    let capture = Capture::start(&lan);
+    let room = listener(&lan, 1, "room", "");
     let _sender = lan.start(0, "sender", &["send", "--loop", "--buffer", "2s", &song]);
     wait_until("a hundred packets", || capture.media_count() >= 100);
     let packets = capture.stop();
@@ -280,7 +286,9 @@ fn the_tag_adds_16_bytes_to_a_packet_and_each_wrong_tag_is_counted() {
     // The tag covers the source address, so it is wrong when another host sends it.
     let socket = lan.hosts[2].socket();
     for _ in 0..FORGED / 20 {
-        (0..20).for_each(|_| _ = socket.send_to(beat, "239.255.77.77:5006").unwrap());
+        for _ in 0..20 {
+            socket.send_to(beat, "239.255.77.77:5006").unwrap();
+        }
         thread::sleep(Duration::from_millis(1));
     }
     let stats = room.wait_nth_event("stats", room.events_named("stats").len() + 2);

@@ -9,7 +9,7 @@ use testkit::{Lan, Process, require, wait_until};
 use super::{OWN_MOUNTS, listener, sender};
 use crate::interop::tools;
 
-/// An Avahi with a message bus of its own, which does not meet the machine's.
+/// Runs Avahi on a private message bus, apart from the machine's own.
 const AVAHI: &str = "
     mkdir -p /run/avahi-daemon && mount -t tmpfs none /run/avahi-daemon || exit
     export DBUS_SYSTEM_BUS_ADDRESS=$(dbus-daemon --session --fork --print-address --address=unix:abstract=avahi)
@@ -18,7 +18,7 @@ const AVAHI: &str = "
     while sleep 2; do avahi-browse --resolve --parsable --terminate _lanradio._tcp | grep ^=; done &
     exec stdbuf -oL avahi-browse --all --resolve --parsable --no-db-lookup --no-fail";
 
-/// The lines of a tool's log that have all these words.
+/// Counts the lines of a tool's output that contain all of `words`.
 fn count(tool: &Process, words: &[&str]) -> usize {
     let log = (tool.stderr() + &String::from_utf8_lossy(&tool.stdout())).replace("\\032", " ");
     log.lines()
@@ -88,7 +88,7 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
         r"bar on kitchen \0402\041;_http._tcp",
         "10.77.0.2;7778",
     ]);
-    // A name that Avahi has published stays Avahi's.
+    // lanradio does not take a name that Avahi has already published.
     sees(&["=;", "bar on hall;_http._tcp", "10.77.0.3;80"]);
     let _hall = listener(&lan, 0, "hall", "--station bar");
     sees(&["=;", r"bar on hall \0402\041;_http._tcp", "10.77.0.1;"]);
@@ -102,7 +102,7 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
 fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
     require("vlc");
     let lan = Lan::new(4);
-    // It does not run as root.
+    // VLC refuses to run as root.
     let vlc = "--reuid=65534 --regid=65534 --clear-groups vlc --ignore-config --intf dummy --no-dbus -vv --services-discovery sap";
     let vlc = tools::start(&lan, 3, "vlc", "setpriv", vlc);
     let capture = Capture::start(&lan);
@@ -133,7 +133,7 @@ fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
         [1, 0]
     );
     lan.run(1, "stop --station bar").exits(0);
-    // VLC heeds none, as anybody could send it.
+    // VLC ignores SAP deletions, because anybody could send one. Check the packet instead.
     wait_until("a deletion", || {
         announced().any(|packet| packet.payload[0] == 0x24)
     });

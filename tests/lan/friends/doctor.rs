@@ -38,7 +38,8 @@ impl Diagnosis {
             .filter(move |finding| finding["level"] == level)
     }
 
-    /// These checks have problems, each with a remedy, and no others. The delay depends on the machine's load, so tests check it with `says`.
+    /// Asserts that exactly these checks report problems, each with a remedy. The `delay` check is ignored because it depends on the
+    /// machine's load; tests check it with `says`.
     #[track_caller]
     fn fails(self, checks: &[&str]) -> Diagnosis {
         let found: BTreeSet<&str> = self
@@ -82,7 +83,7 @@ fn drop_at(lan: &Lan, host: usize, rule: &str) {
 }
 
 #[test]
-fn a_healthy_station_is_well_with_its_passphrase_and_not_without() {
+fn healthy_station_passes_only_with_its_passphrase() {
     let lan = Lan::new(3);
     lan.lock();
     examine(&lan)
@@ -93,13 +94,13 @@ fn a_healthy_station_is_well_with_its_passphrase_and_not_without() {
         .fails(&[])
         .says("ok", "room (10.77.0.3) is reachable in both directions");
     let _studio = sender(&lan, 0, "studio", "--buffer 5s");
-    let well = examine(&lan)
+    let healthy = examine(&lan)
         .fails(&[])
         .says("ok", "audio packets")
         .says("ok", "jitter");
     assert!(
-        well.0["nodes"][1]["loss_percent"] == 0.0
-            && well.0["nodes"][0]["round_trip_ms"].as_f64() > Some(0.0)
+        healthy.0["nodes"][1]["loss_percent"] == 0.0
+            && healthy.0["nodes"][0]["round_trip_ms"].as_f64() > Some(0.0)
     );
     examine_under(&lan, &["LANRADIO_NO_KEY=1"]).fails(&["key"]);
     lan.hosts[HERE].stop_answers();
@@ -107,7 +108,7 @@ fn a_healthy_station_is_well_with_its_passphrase_and_not_without() {
 }
 
 #[test]
-fn each_hole_that_a_firewall_lacks_is_found_by_what_arrives() {
+fn each_firewall_fault_is_diagnosed_from_what_arrives() {
     let lan = Lan::new(2);
     let _studio = sender(&lan, 0, "studio", "--buffer 5s");
     for (host, rule, check, words) in [
@@ -162,8 +163,9 @@ fn each_hole_that_a_firewall_lacks_is_found_by_what_arrives() {
         .fails(&["loss"])
         .says("problem", "audio packets");
     // Pings get their own counter. With a shared one, the timing of other datagrams would decide how many pings are lost.
-    for is in ["==", "!="] {
-        let packets = format!("ip daddr 10.77.0.1 ip protocol udp @th,64,16 {is} {PING_PREFIX}");
+    for operator in ["==", "!="] {
+        let packets =
+            format!("ip daddr 10.77.0.1 ip protocol udp @th,64,16 {operator} {PING_PREFIX}");
         drop_at(&lan, 0, &format!("{packets} numgen inc mod 3 0"));
     }
     let loss =
@@ -210,7 +212,7 @@ fn a_unicast_station_is_no_firewall_problem() {
 }
 
 #[test]
-fn a_far_computer_with_another_version_is_told_with_its_delay_and_jitter() {
+fn distant_node_of_another_version_is_reported_with_its_delay_and_jitter() {
     let lan = Lan::new(2);
     let (own, group) = (
         lan.hosts[0].socket(),
@@ -219,8 +221,9 @@ fn a_far_computer_with_another_version_is_told_with_its_delay_and_jitter() {
     own.set_nonblocking(true).unwrap();
     let found = std::thread::scope(|scope| {
         let doctor = scope.spawn(|| examine(&lan));
-        let (mut due, mut buffer, mut delays_ms) =
-            (Vec::new(), [0; 64], [150, 210].into_iter().cycle());
+        let mut due = Vec::new();
+        let mut buffer = [0; 64];
+        let mut delays_ms = [150, 210].into_iter().cycle();
         while !doctor.is_finished() {
             for (socket, is_own) in [(&own, true), (&group, false)] {
                 if let Ok((length, from)) = socket.recv_from(&mut buffer)
@@ -269,15 +272,12 @@ fn a_far_computer_with_another_version_is_told_with_its_delay_and_jitter() {
 fn interfaces_and_the_membership_are_explained() {
     let lan = Lan::new(2);
     let _room = listener(&lan, 0, "room", "");
-    let (here, unchosen) = (&lan.hosts[HERE], ["LANRADIO_INTERFACE="]);
+    let here = &lan.hosts[HERE];
+    let unchosen = ["LANRADIO_INTERFACE="];
     let ip = |words: &str| ip_inside(&here.namespace, &words.split(' ').collect::<Vec<_>>());
-    [
-        "link add docker0 type veth peer name wlan0",
-        "addr add 10.78.0.2/24 dev wlan0",
-        "link set wlan0 up",
-    ]
-    .into_iter()
-    .for_each(ip);
+    ip("link add docker0 type veth peer name wlan0");
+    ip("addr add 10.78.0.2/24 dev wlan0");
+    ip("link set wlan0 up");
     examine_under(&lan, &unchosen)
         .fails(&[])
         .says("ok", "docker0 is not used: leads to containers")
@@ -286,9 +286,8 @@ fn interfaces_and_the_membership_are_explained() {
         .fails(&["interface"])
         .says("problem", "eth9");
     examine_under(&lan, &["LANRADIO_INTERFACE=wlan0"]).says("problem", "no carrier");
-    ["link del wlan0", "link set lan0 down"]
-        .into_iter()
-        .for_each(ip);
+    ip("link del wlan0");
+    ip("link set lan0 down");
     examine(&lan)
         .fails(&["interface"])
         .says("problem", "switched off");
@@ -305,7 +304,7 @@ fn interfaces_and_the_membership_are_explained() {
 }
 
 #[test]
-fn a_querier_is_heard_and_a_user_is_told_what_the_kernel_refuses_him() {
+fn querier_is_detected_and_missing_privileges_are_reported() {
     const AS_USER: [&str; 2] = ["setpriv", "--bounding-set=-net_admin,-net_raw"];
     let lan = Lan::new(2);
     examine(&lan)
@@ -330,13 +329,9 @@ fn a_querier_is_heard_and_a_user_is_told_what_the_kernel_refuses_him() {
                 .collect::<Vec<_>>(),
         )
     };
-    [
-        "mcast_igmp_version 3 mcast_query_interval 100 mcast_startup_query_interval 100",
-        "mcast_snooping 1",
-        "mcast_querier 1",
-    ]
-    .into_iter()
-    .for_each(bridge);
+    bridge("mcast_igmp_version 3 mcast_query_interval 100 mcast_startup_query_interval 100");
+    bridge("mcast_snooping 1");
+    bridge("mcast_querier 1");
     examine(&lan).says("ok", "there is a querier");
     bridge("mcast_igmp_version 2");
     examine_under(&lan, &AS_USER).says("ok", "there is a querier");
@@ -389,10 +384,8 @@ fn a_sound_device_that_is_mute_hangs_or_is_missing_is_found() {
 #[test]
 fn a_sound_card_that_is_busy_stuck_or_has_another_rate_is_found() {
     let studio = Studio::new();
-    let (source, plugin) = (
-        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lan/friends/card.c"),
-        studio.path("card.so"),
-    );
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lan/friends/card.c");
+    let plugin = studio.path("card.so");
     testkit::run(
         Command::new("cc")
             .args(["-shared", "-fPIC", "-DPIC", source, "-lasound", "-o"])

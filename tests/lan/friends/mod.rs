@@ -17,7 +17,8 @@ use testkit::{Finished, Host, Lan, Process, binary, on};
 
 const MULTICAST: &str = "ip daddr 224.0.0.0/4";
 
-/// Runs a script with mounts of its own. In a chroot `/` is no mount point, at which `unshare` would give up.
+/// Runs a script in its own mount namespace. `unshare` must leave the propagation alone, because in a chroot `/` is not a mount point and
+/// changing it would fail.
 const OWN_MOUNTS: [&str; 6] = [
     "unshare",
     "--mount",
@@ -27,7 +28,7 @@ const OWN_MOUNTS: [&str; 6] = [
     "mount --make-rprivate / 2>/dev/null; . \"$0\"",
 ];
 
-/// `lanradio LINE` on a host, to its end, after the words of a `wrapper`.
+/// Runs `WRAPPER lanradio LINE` on a host and waits for it to exit.
 fn run_under(lan: &Lan, host: usize, wrapper: &[&str], line: &str) -> Finished {
     let mut command = on(&lan.hosts[host], "env");
     command
@@ -48,7 +49,7 @@ fn json(finished: Finished) -> Value {
     serde_json::from_slice(&finished.stdout).unwrap()
 }
 
-/// A sender that is on air with a tone called `title`, over and over.
+/// Starts a sender that loops a tone called `title`, and waits until it is on air.
 fn sender(lan: &Lan, host: usize, title: &str, flags: &str) -> Process {
     let song = lan.path(&format!("{title}.wav"));
     std::fs::write(&song, wav(48_000, &tone(8_000, 440.0), &[])).unwrap();
@@ -67,7 +68,7 @@ fn sender(lan: &Lan, host: usize, title: &str, flags: &str) -> Process {
     node
 }
 
-/// A listener that has joined its group.
+/// Starts a listener and waits until it has joined its group.
 fn listener(lan: &Lan, host: usize, name: &str, flags: &str) -> Process {
     let mut words = vec!["listen", "--output", "null", "--name", name];
     words.extend(flags.split_whitespace());
@@ -84,7 +85,7 @@ fn filter(host: &Host, rule: &str) {
     ));
 }
 
-/// The word after `text` in what a process says.
+/// Waits for `text` on a process's standard error, and returns the word after it.
 fn said_after(process: &Process, text: &str) -> String {
     process.wait_stderr(text);
     let said = process.stderr();
@@ -97,7 +98,7 @@ fn said_after(process: &Process, text: &str) -> String {
         .into()
 }
 
-/// Status and body of the answer to a request such as `GET /status`.
+/// Sends a request such as `GET /status`, and returns the response's status and body.
 fn http(address: &str, request: &str, password: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(address).unwrap();
     let head = format!(

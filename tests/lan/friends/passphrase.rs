@@ -32,7 +32,7 @@ fn on_air(flags: &str) -> (Studio, Process) {
 }
 
 #[test]
-fn six_words_are_made_once_kept_private_and_the_same_however_they_are_written() {
+fn passphrase_is_generated_once_kept_private_and_read_in_any_spelling() {
     let studio = Studio::new();
     let words = text(studio.run("key").exits(0).says(&["lanradio.key"]));
     assert_eq!(words.split(' ').count(), 6);
@@ -81,12 +81,12 @@ fn six_words_are_made_once_kept_private_and_the_same_however_they_are_written() 
     typed(&studio, "key enter", "open sesame\n")
         .exits(0)
         .says(&["typing errors"]);
-    // By Argon2's and BLAKE3's own implementations: later releases have to make the same keys.
+    // The value comes from the reference implementations of Argon2 and BLAKE3. Later releases must derive the same keys.
     assert_eq!(text(studio.run("key api")), "49ga3vk9mmkfsqdz");
 }
 
 #[test]
-fn a_key_file_that_is_of_no_use_never_means_an_open_station() {
+fn unusable_key_file_never_yields_an_open_station() {
     let studio = Studio::new();
     studio
         .run("listen -o null --control key")
@@ -106,7 +106,7 @@ fn a_key_file_that_is_of_no_use_never_means_an_open_station() {
 }
 
 #[test]
-fn the_prompt_shows_nothing_and_keeps_nothing() {
+fn passphrase_prompt_neither_echoes_nor_saves() {
     let (studio, _sender) = on_air("");
     let words = text(studio.run("key"));
     fs::remove_file(studio.path("lanradio.key")).unwrap();
@@ -129,7 +129,7 @@ fn the_prompt_shows_nothing_and_keeps_nothing() {
     writeln!(screen, "{words}").unwrap();
     let finished = asking.finish().exits(0);
     let mut shown = Vec::new();
-    let _ = screen.read_to_end(&mut shown); // a terminal ends with an error
+    let _ = screen.read_to_end(&mut shown); // a closed terminal returns an error, not EOF
     let shown = String::from_utf8_lossy(&shown) + &*finished.stderr;
     assert!(
         shown.contains("Passphrase: ") && !shown.contains(&words),
@@ -139,7 +139,7 @@ fn the_prompt_shows_nothing_and_keeps_nothing() {
 }
 
 #[test]
-fn a_wrong_passphrase_and_none_are_told_on_both_sides() {
+fn wrong_or_missing_passphrase_is_reported_on_both_sides() {
     let (studio, sender) = on_air("");
     studio.run("key --key-file wrong").exits(0);
     studio
@@ -176,14 +176,15 @@ fn a_wrong_passphrase_and_none_are_told_on_both_sides() {
 }
 
 #[test]
-fn the_passphrase_is_changed_without_a_gap_and_the_old_one_is_told() {
+fn passphrase_changes_without_a_gap_and_the_old_one_is_reported_as_outdated() {
     let (studio, sender) = on_air("--buffer 2s");
     for file in ["room", "old"] {
         fs::copy(studio.path("lanradio.key"), studio.path(file)).unwrap();
     }
     let room = studio.start("listen -o null --no-standby --once --key-file room --events -");
     room.wait_event("tuned_in");
-    let (mut new, old_password) = (String::new(), text(studio.run("key api")));
+    let mut new = String::new();
+    let old_password = text(studio.run("key api"));
     for (step, [here, there]) in [["next", "enter-next"], ["switch"; 2], ["retire"; 2]]
         .iter()
         .enumerate()
@@ -228,7 +229,7 @@ fn the_passphrase_is_changed_without_a_gap_and_the_old_one_is_told() {
 }
 
 #[test]
-fn each_password_opens_its_own_door_and_no_other() {
+fn each_password_grants_access_only_to_its_own_service() {
     require("mpc");
     let (studio, sender) = on_air("--mpd=127.0.0.1:0");
     let [page, api, mpd, metrics] =
@@ -250,8 +251,8 @@ fn each_password_opens_its_own_door_and_no_other() {
         assert_eq!(got, expected, "{request}");
     }
     let port = said_after(&sender, ", port ");
-    let mut babbler = std::net::TcpStream::connect(format!("127.0.0.1:{port}")).unwrap();
-    assert!(babbler.write_all(&b"noidle\n".repeat(4 << 20)).is_err());
+    let mut flooder = std::net::TcpStream::connect(format!("127.0.0.1:{port}")).unwrap();
+    assert!(flooder.write_all(&b"noidle\n".repeat(4 << 20)).is_err());
     for (login, is_let_in) in [
         (String::new(), false),
         (api + "@", false),
@@ -269,7 +270,7 @@ fn each_password_opens_its_own_door_and_no_other() {
 }
 
 #[test]
-fn guests_of_a_station_with_a_passphrase_look_and_add_and_are_no_nodes() {
+fn guests_of_a_locked_station_can_view_and_add_but_not_act_as_nodes() {
     for (control, pause, announce) in [("guests", 403, 403), ("everyone", 200, 400)] {
         let (studio, sender) = on_air(&format!("--control {control}"));
         let address = said_after(&sender, "http://");
@@ -346,7 +347,7 @@ fn the_first_release_listens_beside_a_passphrase_and_both_sides_say_so() {
         |_| {},
     );
     old.wait_event("track");
-    // While the locked site runs, the open station may be a neighbour's, which must not block a command.
+    // While the locked site is running, the open station could be a neighbour's, so it must not block a command.
     lan.run(0, "status").exits(3).says(&["too old", "--no-key"]);
     assert!(text(lan.run(0, "stations")).contains("song"));
     assert!(

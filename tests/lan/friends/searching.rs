@@ -14,7 +14,9 @@ fn without_multicast(count: usize) -> Lan {
 
 fn only_unicast(count: usize) -> Lan {
     let lan = without_multicast(count);
-    (lan.hosts.iter()).for_each(|host| filter(host, "ip daddr 10.77.0.255"));
+    for host in &lan.hosts {
+        filter(host, "ip daddr 10.77.0.255");
+    }
     lan
 }
 
@@ -75,13 +77,17 @@ fn qr_does_not_print_the_loopback_page_of_another_computer() {
     let lan = without_multicast(2);
     let studio = sender(&lan, 0, "jazz", "--page 127.0.0.1:8080");
     studio.wait_event("track");
-    (lan.run(1, "qr").exits(1)).says(&["no web page that other devices can open"]);
+    lan.run(1, "qr")
+        .exits(1)
+        .says(&["no web page that other devices can open"]);
 }
 
 #[test]
 fn ipv6_stations_are_found_through_the_all_nodes_group() {
     let lan = Lan::new(2);
-    (lan.hosts.iter()).for_each(|host| filter(host, "ip6 daddr ff15::/16"));
+    for host in &lan.hosts {
+        filter(host, "ip6 daddr ff15::/16");
+    }
     let _studio = sender(&lan, 0, "jazz", "--group ff15::77");
     let room = listener(&lan, 1, "room", "--group ff15::77");
     assert_eq!(first_song(&room), "jazz");

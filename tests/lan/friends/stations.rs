@@ -63,12 +63,10 @@ fn stations_are_listed_chosen_by_name_and_keep_it_through_a_takeover() {
 }
 
 #[test]
-fn a_listener_without_a_choice_takes_the_only_station_and_stays_with_it() {
+fn listener_without_a_station_joins_the_only_one_and_stays_with_it() {
     let lan = Lan::new(3);
-    let (early, chosen) = (
-        listener(&lan, 1, "early", ""),
-        listener(&lan, 1, "chosen", "--group 239.255.77.77"),
-    );
+    let early = listener(&lan, 1, "early", "");
+    let chosen = listener(&lan, 1, "chosen", "--group 239.255.77.77");
     let bar = sender(&lan, 0, "jazz", "--station bar");
     let late = listener(&lan, 2, "late", "");
     assert_eq!([first_song(&early), first_song(&late)], ["jazz"; 2]);
@@ -83,7 +81,7 @@ fn a_listener_without_a_choice_takes_the_only_station_and_stays_with_it() {
 }
 
 #[test]
-fn two_names_with_one_group_get_out_of_each_others_way() {
+fn two_names_that_map_to_one_group_are_kept_apart() {
     let lan = Lan::new(4);
     let twin = (0..)
         .map(|n| format!("room{n}"))
@@ -103,21 +101,19 @@ fn two_names_with_one_group_get_out_of_each_others_way() {
 }
 
 #[test]
-fn invented_listings_lure_nobody_away_who_has_the_passphrase() {
+fn forged_listing_does_not_divert_a_listener_with_the_passphrase() {
     let lan = Lan::new(3);
     lan.lock();
-    let (locked, open) = (
-        listener(&lan, 1, "locked", "--station bar"),
-        listener(&lan, 1, "open", "--station bar --no-key"),
-    );
-    let (group, none) = (groups("bar")[3], String::new);
+    let locked = listener(&lan, 1, "locked", "--station bar");
+    let open = listener(&lan, 1, "open", "--station bar --no-key");
+    let group = groups("bar")[3];
     let lure = Listing {
         name: "bar".into(),
         group,
         station: StationId(1),
-        leader: none(),
-        title: none(),
-        artist: none(),
+        leader: String::new(),
+        title: String::new(),
+        artist: String::new(),
         listeners: 0,
         has_key: true,
         is_over: false,

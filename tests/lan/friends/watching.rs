@@ -31,7 +31,7 @@ fn missing(studio: &Studio) -> Vec<String> {
 }
 
 #[test]
-fn the_dead_are_missed_through_a_takeover_until_they_return_or_are_dismissed() {
+fn dead_listeners_stay_missing_through_a_takeover_until_they_return_or_are_dismissed() {
     let (studio, sender) = on_air();
     let heir = room(&studio, "heir");
     let [attic, cellar, guest] =
@@ -83,8 +83,9 @@ fn the_dead_are_missed_through_a_takeover_until_they_return_or_are_dismissed() {
 }
 
 #[test]
-fn a_listener_whose_sound_device_goes_is_silent_until_it_is_back() {
-    let ((studio, sender), mut server) = (on_air(), Server::start());
+fn listener_without_its_sound_device_is_reported_silent_until_it_returns() {
+    let (studio, sender) = on_air();
+    let mut server = Server::start();
     let _room = crate::sound::start(&studio, &server, 1, "listen --name bar --no-standby");
     sender.wait_event("joined");
     server.kill();
@@ -99,7 +100,7 @@ fn a_listener_whose_sound_device_goes_is_silent_until_it_is_back() {
 }
 
 #[test]
-fn promtool_finds_nothing_wrong_and_the_figures_move() {
+fn metrics_pass_promtool_and_follow_changes() {
     require("promtool");
     let (studio, sender) = on_air();
     let [_odd, gone] =

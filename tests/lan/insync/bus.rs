@@ -1,8 +1,8 @@
 //! One sound server on which several nodes play, recorded as a whole to measure their offsets.
 //!
-//! The bus is a null sink of eight channels, and each node has its own sink made of two of them. All channels leave at the same instants,
-//! so the recording is exact to the sample. The server's timestamps are estimates and are not used. Instead, a sample can be read here
-//! shortly after the sink passed it on, and never before ([`Curve`]).
+//! The bus is a null sink of eight channels, and each node has its own sink made of two of them. All channels share one clock, so the
+//! recording is exact to the sample. The server's timestamps are estimates and are not used. Times come from arrivals instead: a sample can
+//! be read here shortly after the sink played it, and never before ([`Curve`]).
 
 use std::io::Read as _;
 use std::process::{Child, Command, Stdio};
@@ -15,20 +15,20 @@ use testkit::{now_ns, wait_until};
 use crate::insync::lines::Curve;
 use testkit::sound_server::{RATE, Server, null_sink};
 
-/// So many nodes can play.
+/// The number of nodes that can play on the bus.
 pub(crate) const PLAYERS: usize = 4;
 const CHANNELS: usize = 2 * PLAYERS;
 const MAP: &str = "aux0,aux1,aux2,aux3,aux4,aux5,aux6,aux7";
-/// Bytes of a frame of the recording: 16 bit.
+/// Bytes per frame of the 16-bit recording.
 const FRAME: usize = 2 * CHANNELS;
 
-/// How much later than the sink's own instant a sample can be read, at least: 0.18 ms until the sink has woken up and mixed a
-/// block, the rest on the way here. Held against the sink's own timer: 0.27 to 0.42 ms on a busy machine.
-const ON_THE_WAY_NS: i64 = 320_000;
-/// After a pause of this the next bytes are the beginning of what the sink passed on.
+/// The minimum delay from when the sink plays a sample until it can be read here. The sink takes 0.18 ms to wake up and mix a block, and
+/// the rest is transit. Measured against the sink's own timer, it is 0.27 to 0.42 ms on a busy machine.
+const TRANSIT_NS: i64 = 320_000;
+/// Bytes that arrive after a pause this long start a new block from the sink.
 const PAUSE_NS: i64 = 5_000_000;
 
-/// Frames in which the server's pace is one, and some arrival was not late: 4 s.
+/// 4 s of frames: short enough for the server's rate to be constant, and long enough to hold an arrival that was not late.
 const STRETCH: f64 = 4.0 * RATE as f64;
 
 /// A server with a bus and a sink `n0`, `n1`, … for each player.
@@ -54,13 +54,13 @@ impl Bus {
         Bus { server }
     }
 
-    /// Makes a program play as this player.
+    /// Routes a program's output to this player's sink.
     pub(crate) fn play_as(&self, player: usize, command: &mut Command) {
         self.server.environment(command);
         command.env("PULSE_SINK", format!("n{player}"));
     }
 
-    /// A program that plays what it is fed with on all channels at once, for tests of what is measured here.
+    /// A command that plays its standard input on all channels, for calibrating the bus.
     pub(crate) fn feed(&self) -> Command {
         let mut command = self.server.client("pacat");
         command
@@ -75,7 +75,7 @@ impl Bus {
         self.record_in_blocks(20)
     }
 
-    /// The same, and the sink mixes no more than so many milliseconds at a time.
+    /// Records all players, with the sink mixing at most `ms` milliseconds at a time.
     pub(crate) fn record_in_blocks(&self, ms: u32) -> Recorder {
         let mut command = self.server.client("parec");
         command
@@ -89,7 +89,7 @@ impl Bus {
             .stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();
         let mut pipe = child.stdout.take().unwrap();
-        // Two seconds fit: should this process stand still, the recorder loses nothing.
+        // The pipe holds two seconds, so nothing is lost if this process stalls.
         fcntl(&pipe, FcntlArg::F_SETPIPE_SZ(1 << 20)).unwrap();
         let tape = Arc::new(Mutex::new(Tape::default()));
         let sink = Arc::clone(&tape);
@@ -111,11 +111,11 @@ impl Bus {
     }
 }
 
-/// What came from the recorder.
+/// The bytes received from `parec`, and their arrival times.
 #[derive(Default)]
 struct Tape {
     bytes: Vec<u8>,
-    /// The frames before each block that the sink passed on, and when it came.
+    /// For each block from the sink, the index of its first frame and its arrival time.
     arrivals: Vec<(f64, i64)>,
     last_ns: i64,
 }
@@ -131,7 +131,7 @@ impl Tape {
     }
 }
 
-/// A recording that goes on.
+/// A recording in progress.
 pub(crate) struct Recorder {
     child: Child,
     tape: Arc<Mutex<Tape>>,
@@ -139,11 +139,11 @@ pub(crate) struct Recorder {
 }
 
 impl Recorder {
-    /// Ends it.
+    /// Stops recording and returns the result.
     pub(crate) fn stop(mut self) -> Recording {
         self.end();
         let tape = std::mem::take(&mut *self.tape.lock().unwrap());
-        // The first blocks are what the server held already.
+        // Skip the first blocks, which the server had already buffered.
         let settled = tape
             .arrivals
             .iter()
@@ -182,18 +182,18 @@ pub(crate) struct Recording {
 }
 
 impl Recording {
-    /// One side of a player.
+    /// A player's left (0) or right (1) channel.
     pub(crate) fn side(&self, player: usize, side: usize) -> &[f32] {
         &self.channels[2 * player + side]
     }
 
     /// When sample `position` was heard, on the clock of captured packets.
     pub(crate) fn heard_ns(&self, position: f64) -> i64 {
-        self.curve.at_ns(position) - ON_THE_WAY_NS
+        self.curve.at_ns(position) - TRANSIT_NS
     }
 
-    /// Which sample was heard at this instant.
+    /// The position of the sample that was heard at `at_ns`.
     pub(crate) fn position(&self, at_ns: i64) -> f64 {
-        self.curve.step(at_ns + ON_THE_WAY_NS)
+        self.curve.step(at_ns + TRANSIT_NS)
     }
 }

@@ -9,7 +9,7 @@ use testkit::recording::programme::{self, NOISE};
 use crate::insync::bus::{Bus, PLAYERS};
 use testkit::sound_server::RATE;
 
-/// How many samples each player is late, the second one half a sample more.
+/// Each player's delay in samples. The second player gets half a sample more.
 const LATE: [usize; PLAYERS] = [0, 24, 480, 2_405];
 
 #[test]

@@ -10,13 +10,13 @@ use crate::insync::judge::FIDELITY_DB;
 use crate::insync::run::{Phase, Run};
 use crate::insync::scene::{Scene, play_for};
 
-/// No two rooms are ever further apart.
+/// The limit on the offset between any two rooms.
 const APART_US: f64 = 1_000.0;
-/// No pair of rooms is further apart half the time.
+/// The limit on the median offset of each pair of rooms.
 const MEDIAN_US: f64 = 200.0;
-/// Nothing is heard further from its due time plus the buffer.
+/// The limit on how far playback may be from its due time plus the buffer.
 const LATE_US: f64 = 1_000.0;
-/// No leader's timeline is further from the first one's.
+/// The limit on how far a leader's timeline may be from the first leader's.
 const DRIFT_US: f64 = 500.0;
 
 #[test]
@@ -75,12 +75,15 @@ fn offset_between_rooms() {
     let drifted = run.drifts_us.iter().filter(|us| us.abs() > DRIFT_US);
     faults.extend(drifted.map(|us| format!("a leader is {us:.0} µs behind the first one")));
     faults.truncate(20);
-    faults.iter().for_each(|fault| println!("{fault}"));
+    for fault in &faults {
+        println!("{fault}");
+    }
     record_all(figures);
     assert!(faults.is_empty(), "see the faults above");
 }
 
-/// Windows that are silent, click, or are heard at the wrong time. An offset is only measured where both rooms play, so it needs these too.
+/// Lists the windows that are silent, click, or are heard at the wrong time. The offsets alone would miss them, because an offset is
+/// measured only where both rooms play.
 fn flaws(run: &Run, phase: &Phase) -> Vec<String> {
     let mut flaws = Vec::new();
     for player in phase.players() {
@@ -104,7 +107,7 @@ fn flaws(run: &Run, phase: &Phase) -> Vec<String> {
     flaws
 }
 
-/// The real-time clock minus the monotonic one. This thread can be held up between the two readings, so the smallest of many counts.
+/// The real-time clock minus the monotonic one. The thread may stall between the two readings, so this takes the smallest of many.
 fn clock_setting_ns() -> i64 {
     let once = |_| {
         let monotonic = clock_gettime(ClockId::CLOCK_MONOTONIC).unwrap();

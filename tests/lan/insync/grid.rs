@@ -1,7 +1,7 @@
 //! Due times of frames, from the captured packets of every leader.
 //!
-//! A leader sends frame n when it is due or a little later, never before, so its earliest packet places its grid. A new leader continues
-//! the grid of the previous one. The difference between them is measured, and must not add up.
+//! A leader sends frame n when it is due or a little later, never before, so its earliest packet locates its grid. A new leader continues
+//! the grid of the previous one. The difference between them is measured, and must not accumulate.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::insync::lines::Line;
 
 pub(crate) const FRAME_NS: i64 = 20_000_000;
 
-/// The time in which one node was on the air.
+/// The period in which one node was the leader.
 #[derive(Debug)]
 pub(crate) struct Reign {
     pub(crate) first_frame: i64,
@@ -24,11 +24,11 @@ pub(crate) struct Grid {
     pub(crate) reigns: Vec<Reign>,
 }
 
-/// Fewer frames say too little.
+/// The fewest frames from which a leader's grid can be estimated.
 const ENOUGH: usize = 50;
 
 impl Grid {
-    /// From all packets since the first frame of the station, in order of arrival.
+    /// Builds the grid from all packets since the station's first frame, in order of arrival.
     pub(crate) fn of(frames: &[Frame]) -> Grid {
         assert!(frames[0].marker, "the first packet is the first frame");
         // On a busy machine the packets of a leader, its covers and its successor are interleaved. Covers carry the term of the leader
@@ -54,7 +54,7 @@ impl Grid {
         Grid { reigns }
     }
 
-    /// When frame `index` was due by the one who was on the air then.
+    /// When frame `index` was due, according to the leader at that time.
     pub(crate) fn due_ns(&self, index: f64) -> i64 {
         let reign = self
             .reigns
@@ -63,7 +63,7 @@ impl Grid {
         reign.unwrap_or(&self.reigns[0]).grid.at_ns(index)
     }
 
-    /// When frame `index` was due by the first leader.
+    /// When frame `index` was due, according to the first leader.
     pub(crate) fn founded_due_ns(&self, index: f64) -> i64 {
         self.reigns[0].grid.at_ns(index)
     }
@@ -106,7 +106,7 @@ mod tests {
             let at_ns = 1_000_000_000 + n * FRAME_NS + late_ns;
             frames.push(match n {
                 0..200 => frame(seq, at_ns, 1, 1),
-                // Covers of the second host, still in the first one's term.
+                // Covers from the second host, still in the first leader's term.
                 200..210 => frame(seq, at_ns + 45_000_000, 2, 1),
                 _ => frame(seq, at_ns + 250_000, 2, 2),
             });

@@ -1,4 +1,4 @@
-//! Bounds on a run that hold on a busy machine, too.
+//! Bounds that a run must meet even on a busy machine.
 //!
 //! An underrun spoils a few windows and can leave a player some milliseconds off for a while. So most windows have to carry the
 //! programme, and medians are judged instead of extremes. [`figures`](super::figures) has the strict bounds.
@@ -8,7 +8,7 @@ use testkit::recording::follow::Heard;
 
 use crate::insync::run::{Phase, Run};
 
-/// The share of windows that carry the programme: in each phase, and in all phases together.
+/// The minimum share of windows that carry the programme: in each phase, and in all phases together.
 const IN_EACH_PHASE: f64 = 0.4;
 const OVERALL: f64 = 0.7;
 /// A busy sound server can mislead a player by up to 30 ms for a while. Players that stay further off are not following the station.
@@ -16,13 +16,13 @@ const APART_US: f64 = 50_000.0;
 const LATE_US: f64 = 50_000.0;
 /// Half a frame: every leader sends the same frame at the same time.
 const DRIFT_US: f64 = 10_000.0;
-/// Content, pitch and level are those of the decoded stream, to a thousandth.
+/// Content, pitch and level must match the decoded stream to one part in a thousand.
 pub(crate) const FIDELITY_DB: f64 = 60.0;
 
-/// Everything that is wrong with a run. Prints what it measures.
+/// Lists the faults of a run, and prints every measurement.
 pub(crate) fn faults(run: &Run, phases: &[Phase]) -> Vec<String> {
     let mut faults = Vec::new();
-    // A median of nothing is NaN, which is within no bound.
+    // The median of no values is NaN, which fails every bound.
     let mut check = |what: String, value: f64, is_right: &dyn Fn(f64) -> bool| {
         println!("{what}: {value:.2}");
         if !is_right(value) {
@@ -128,7 +128,10 @@ mod tests {
     fn a_few_underruns_and_a_short_excursion_pass() {
         let faults = faults_after(|index, window| match index {
             3..6 | 30..33 => window.heard = Heard::Silence,
-            6..10 => (window.heard, window.fidelity_db) = (Heard::At(9_000.0), vec![10.0; 5]),
+            6..10 => {
+                window.heard = Heard::At(9_000.0);
+                window.fidelity_db = vec![10.0; 5];
+            }
             _ => {}
         });
         assert_eq!(faults, [""; 0]);

@@ -1,8 +1,8 @@
-//! Lower envelope of arrival times: when something happened, from when it was noticed.
+//! The lower envelope of arrival times, which estimates when events happened from when they were observed.
 //!
-//! A packet arrives, and a recorded sample can be read, some time after the instant of interest: usually a little, sometimes a lot, never
-//! before. So the instants lie on a line under all points, as close to them as possible. Nothing is averaged, because a stall of the
-//! machine moves no point down.
+//! A packet arrives, or a recorded sample can be read, some time after the instant of interest. The delay is usually small, sometimes
+//! large, and never negative. So the instants lie on a line under all points, as close to them as possible. Nothing is averaged, because a
+//! stall of the machine can only move a point up.
 
 use testkit::measure::percentile;
 
@@ -11,12 +11,12 @@ use testkit::measure::percentile;
 pub(crate) struct Line {
     start: f64,
     per_step: f64,
-    /// Instants are counted from here, so that a double holds them to the nanosecond.
+    /// Times are relative to this epoch, so that an `f64` holds them to the nanosecond.
     epoch_ns: i64,
 }
 
 impl Line {
-    /// The line under all `points` (step, nanoseconds) that is nearest to them in the sum.
+    /// The line under all `points` (step, nanoseconds) with the smallest total distance to them.
     pub(crate) fn under(points: &[(f64, i64)]) -> Line {
         let epoch_ns = points.first().expect("points").1;
         let mut hull: Vec<(f64, f64)> = Vec::new();
@@ -29,7 +29,7 @@ impl Line {
             }
             hull.push(point);
         }
-        // Of all lines under a set, the nearest one passes along the hull where the middle of the set is.
+        // That line is the edge of the lower convex hull at the mean step.
         let middle = points.iter().map(|(step, _)| step).sum::<f64>() / points.len() as f64;
         let right = hull.partition_point(|(step, _)| *step < middle);
         let right = right.clamp(1, hull.len().max(2) - 1);
@@ -64,7 +64,7 @@ impl Line {
     }
 }
 
-/// A line that may bend slowly: a sound server's pace changes by some parts in a hundred thousand with the streams that it mixes.
+/// A line that may bend slowly. A sound server's rate varies by tens of ppm with the streams that it mixes.
 #[derive(Debug)]
 pub(crate) struct Curve {
     overall: Line,
@@ -96,7 +96,7 @@ impl Curve {
         self.overall.step(at_ns - self.above_ns(near))
     }
 
-    /// How far the curve is above the line, which is nearly flat: straight between the knots.
+    /// The curve's height above the overall line, interpolated linearly between the knots.
     fn above_ns(&self, step: f64) -> i64 {
         let above = |(step, at_ns): (f64, i64)| (at_ns - self.overall.at_ns(step)) as f64;
         let right = self.knots.partition_point(|(knot, _)| *knot < step);
@@ -120,11 +120,11 @@ fn stretches(points: &[(f64, i64)], stretch: f64) -> impl Iterator<Item = &[(f64
     points.chunk_by(move |(a, _), (b, _)| (a / stretch).floor() == (b / stretch).floor())
 }
 
-/// Leaves out what is far earlier than nearly all of its stretch: the rest of a block that came in two pieces looks like a block of its
-/// own, and one that is early.
+/// Drops the points that are far earlier than nearly all others in their stretch. When a block arrives in two pieces, the second piece
+/// looks like a separate block that came early.
 fn without_strays(points: &[(f64, i64)], stretch: f64) -> Vec<(f64, i64)> {
     const FAR_NS: i64 = 1_000_000;
-    // Strays would tilt a line under all points. Of the slopes over half of them, they move the median little.
+    // Strays would tilt a line under all points, but barely move the median slope between points that are half the set apart.
     let half = points.len() / 2;
     let pairs = points.iter().zip(&points[half..]);
     let slopes: Vec<f64> = pairs
@@ -146,7 +146,7 @@ fn without_strays(points: &[(f64, i64)], stretch: f64) -> Vec<(f64, i64)> {
     stretches(points, stretch).flat_map(kept).collect()
 }
 
-/// Positive where the way from `a` over `b` to `c` bends to the left.
+/// The cross product, which is positive if the path from `a` through `b` to `c` turns left.
 fn cross(a: (f64, f64), b: (f64, f64), c: (f64, f64)) -> f64 {
     (b.0 - a.0) * (c.1 - a.1) - (b.1 - a.1) * (c.0 - a.0)
 }
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn line_lies_where_nothing_was_late_whatever_was_late_besides() {
+    fn line_follows_the_earliest_arrivals_and_ignores_late_ones() {
         let line = Line::under(&arrivals());
         let rate = 1e9 / line.per_step;
         assert!((rate - 48_002.4).abs() < 0.1, "{rate}");
@@ -189,8 +189,8 @@ mod tests {
     }
 
     #[test]
-    fn curve_follows_a_device_whose_pace_changes_and_no_stall() {
-        // From 20 s on it is 25 ppm slower: a line would be off by a quarter of a millisecond in the middle.
+    fn curve_follows_a_change_of_rate_but_not_a_stall() {
+        // From 20 s on the device is 25 ppm slower. A straight line would be off by a quarter of a millisecond in the middle.
         let left_s = |step: f64| step / 48_002.4 + 25e-6 * (step / 48_002.4 - 20.0).max(0.0);
         let curve = Curve::under(&late_arrivals(left_s), 192_000.0);
         for step in [100_000.0, 700_000.0, 960_000.0, 1_500_000.0, 2_100_000.0] {
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn curve_is_not_bent_by_the_rest_of_a_block() {
+    fn curve_is_not_bent_by_a_block_that_arrives_in_two_pieces() {
         let mut points = arrivals();
         let whole = Curve::under(&points, 192_000.0);
         // Half a block, 3 ms after the first half.
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn grid_of_known_pace_is_moved_by_the_earliest_and_by_no_late_one() {
+    fn line_of_known_slope_is_moved_by_early_points_but_not_late_ones() {
         let mut points: Vec<_> = (0..100_i64)
             .map(|n| {
                 (

@@ -24,7 +24,7 @@ pub(crate) use testkit::recording::{follow, programme};
 fn rooms_stay_together_through_a_restart_two_takeovers_and_a_stopped_listener() {
     const RESTARTED: usize = 2;
     const STOPPED: usize = 1;
-    /// A player finds its place within 1.5 s of opening its device.
+    /// A player is in sync within 1.5 s of opening its device.
     const SETTLE_S: u64 = 2;
     let mut scene = Scene::start(75, 1_000);
     play_for(SETTLE_S);

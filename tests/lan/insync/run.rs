@@ -16,12 +16,12 @@ pub(crate) struct Phase {
     pub(crate) name: &'static str,
     /// On the real-time clock.
     pub(crate) span_ns: Range<i64>,
-    /// The player that was stopped meanwhile.
+    /// The player that was stopped during this phase.
     pub(crate) absent: Option<usize>,
 }
 
 impl Phase {
-    /// The players that have to play.
+    /// The players that are expected to play.
     pub(crate) fn players(&self) -> impl Iterator<Item = usize> {
         (0..PLAYERS).filter(|player| Some(*player) != self.absent)
     }
@@ -35,13 +35,13 @@ pub(crate) struct Window {
     pub(crate) heard: Heard,
     /// How well each of its pieces matches the decoded stream. Empty unless the programme was heard.
     pub(crate) fidelity_db: Vec<f64>,
-    /// How much later than its due time plus the buffer it was heard: by the timeline of the current leader, and of the first one.
+    /// The delay beyond its due time plus the buffer, on the current leader's timeline and on the first leader's.
     pub(crate) late_us: Option<[f64; 2]>,
 }
 
 /// The analysis of a run.
 pub(crate) struct Run {
-    /// By player. Windows with the same index are the same part of the recording.
+    /// Indexed by player. Windows with the same index cover the same part of the recording.
     pub(crate) windows: Vec<Vec<Window>>,
     /// How far each leader's timeline is behind the first one's.
     pub(crate) drifts_us: Vec<f64>,
@@ -94,7 +94,8 @@ fn windows(evidence: &Evidence, grid: &Grid, player: usize) -> Vec<Window> {
     let window = |(index, heard): (usize, Heard)| {
         let middle = (index * WINDOW + WINDOW / 2) as f64;
         let at_ns = recording.heard_ns(middle);
-        let (mut fidelity_db, mut late_us) = (Vec::new(), None);
+        let mut fidelity_db = Vec::new();
+        let mut late_us = None;
         if let Heard::At(delay) = heard {
             let sine = recording.side(player, SINE);
             fidelity_db = follow::fidelity(&evidence.decoded[SINE], sine, index, delay);

@@ -1,4 +1,4 @@
-//! The nodes of a run, and what is done to them.
+//! The nodes of a run, and the operations that tests perform on them.
 //!
 //! Four nodes play on one bus with `--no-standby`, so everything they play came over the network. A fifth writes what it decodes to a file,
 //! which gives the content of each frame. One node sends, and two more hold copies and can take over. Every node has its own network and
@@ -19,31 +19,31 @@ use crate::insync::run::Phase;
 const WRITER: usize = PLAYERS;
 /// The host that sends at first.
 const SENDER: usize = PLAYERS + 1;
-/// The hosts that can be on the air.
+/// The hosts that can lead.
 const SENDERS: std::ops::Range<usize> = SENDER..SENDER + 3;
 
-/// A station on the air, with four who play it.
+/// A station on air, with four players.
 pub(crate) struct Scene {
     players: Vec<Process>,
     writer: Process,
-    /// By host, from [`SENDER`] on.
+    /// Indexed by host, starting at [`SENDER`].
     senders: Vec<Process>,
-    /// How often a node was started.
+    /// The number of restarts so far, which gives each process a unique name.
     starts: usize,
     recorder: Option<Recorder>,
     observer: Capture,
     buffer_ms: u32,
     bus: Bus,
-    /// Last: the nodes show what lies in its folder when they are dropped.
+    /// Dropped last, because the nodes print files from its folder when they are dropped.
     lan: Lan,
 }
 
-/// What a scene left behind.
+/// The data collected during a scene.
 pub(crate) struct Evidence {
     pub(crate) recording: Recording,
     /// The media packets.
     pub(crate) frames: Vec<Frame>,
-    /// What was decoded: both sides, from frame `first_frame` on.
+    /// Both channels of the decoded stream, starting at frame `first_frame`.
     pub(crate) decoded: [Vec<f32>; 2],
     pub(crate) first_frame: i64,
     /// How long after its due time a frame is played.
@@ -51,7 +51,7 @@ pub(crate) struct Evidence {
 }
 
 impl Scene {
-    /// Sends a programme of so many seconds, and returns when every player has tuned in.
+    /// Starts sending `seconds` of test music, and returns when every player has tuned in.
     pub(crate) fn start(seconds: usize, buffer_ms: u32) -> Scene {
         let lan = Lan::new(SENDERS.end);
         programme::of(seconds).save(&lan.dir.join("programme.wav"), &[]);
@@ -63,7 +63,8 @@ impl Scene {
             .collect();
         players.iter().for_each(Process::wait_joined);
         let writer = lan.listen(WRITER, "W", &["--no-standby"]);
-        let (path, buffer) = (lan.path("programme.wav"), format!("{buffer_ms}ms"));
+        let path = lan.path("programme.wav");
+        let buffer = format!("{buffer_ms}ms");
         let mut senders = vec![lan.start(SENDER, "S5", &["send", &path, "--buffer", &buffer])];
         for host in SENDERS.skip(1) {
             senders.push(stand_by(&lan, host, 0));
@@ -85,7 +86,7 @@ impl Scene {
         scene
     }
 
-    /// Runs `act`, and returns the time that it took as a phase in which everyone has to play.
+    /// Runs `act` and returns its duration as a phase in which every player must play.
     pub(crate) fn phase(&mut self, name: &'static str, act: impl FnOnce(&mut Scene)) -> Phase {
         let from_ns = now_ns();
         act(self);
@@ -97,7 +98,7 @@ impl Scene {
         }
     }
 
-    /// Kills the node that is on air once another one has a whole copy, and restarts it as a standby.
+    /// Kills the leader once another node has a complete copy, and restarts it as a standby.
     pub(crate) fn kill_leader(&mut self) {
         let leader = self.on_air();
         let senders = &self.senders;
@@ -111,7 +112,7 @@ impl Scene {
         self.senders[leader] = stand_by(&self.lan, SENDER + leader, self.starts);
     }
 
-    /// The sender whose media packet is the newest, by its place in `senders`.
+    /// The index in `senders` of the node that sent the latest media packet.
     fn on_air(&self) -> usize {
         let packets = self.observer.so_far();
         let newest = packets
@@ -137,7 +138,7 @@ impl Scene {
         self.players[player].signal(signal);
     }
 
-    /// Ends it all.
+    /// Stops recording and returns the collected data.
     pub(crate) fn end(mut self) -> Evidence {
         // The decoded stream has to reach beyond the last window that is judged.
         play_for(1);

@@ -28,7 +28,7 @@ fn recorders(lan: &Lan, sdp: &str) -> Vec<(&'static str, &'static str, String)> 
     let description = lan.path("station.sdp");
     let protocols = "-protocol_whitelist file,udp,rtp";
     let [address, port, payload, encoding, rate] = parse(sdp);
-    // The caps are one argument; GStreamer knows encodings in capitals.
+    // The caps must be one argument, and GStreamer expects the encoding in upper case.
     let source = format!(
         "udpsrc address={address} port={port} multicast-iface=lan0 retrieve-sender-address=false \
          caps=application/x-rtp,media=audio,encoding-name={},clock-rate={rate},payload={payload}",
@@ -137,9 +137,9 @@ pub(super) fn play_to_others(lan: &Lan, is_locked: bool, seconds: u64) {
     let running: Vec<_> = recorders.iter().enumerate().map(start).collect();
     let recording = |name: &str| lan.dir.join(format!("{name}.pcm"));
     if let Some(heirs) = &heirs {
-        recorders
-            .iter()
-            .for_each(|(name, ..)| tools::await_sound(&recording(name), 2));
+        for (name, ..) in &recorders {
+            tools::await_sound(&recording(name), 2);
+        }
         sender.signal(Signal::SIGKILL);
         wait_until("a successor", || {
             heirs

@@ -10,7 +10,7 @@ use crate::network::common::BUFFER_MS;
 /// How many seconds of a stream are recorded.
 const LISTENED_S: u64 = 5;
 
-/// A stream of another program: its name, what sends it, and its channels.
+/// A stream from another program: its name, the command that sends it, and its number of channels.
 pub(super) struct Stream {
     name: &'static str,
     program: &'static str,
@@ -82,7 +82,7 @@ impl Scene {
         sender
     }
 
-    /// Both sides of the music that was sent.
+    /// Both channels of the music that was sent.
     fn source(&self) -> Vec<Vec<f32>> {
         match &self.music.channels[..] {
             [mono] => vec![mono.clone(), mono.clone()],
@@ -90,7 +90,7 @@ impl Scene {
         }
     }
 
-    /// What the listener wrote, after Ctrl-C.
+    /// Stops the listener with Ctrl-C and returns its recording.
     fn heard(&self) -> Vec<Vec<f32>> {
         self.listener.signal(Signal::SIGINT);
         self.listener.wait_for_code(0);
@@ -129,7 +129,7 @@ pub(super) struct Interruption {
     pub(super) waited_s: f64,
 }
 
-/// Kills the sender and starts it again. The first stream must be played as far as it came, and the second from its beginning.
+/// Kills the sender and starts it again. All that arrived of the first stream must be played, and the second from its beginning.
 pub(super) fn restarts(stream: Stream, buffer_ms: usize) -> Interruption {
     let name = stream.name;
     let scene = Scene::new(stream, buffer_ms);
@@ -185,7 +185,7 @@ fn ffmpegs_frames_of_5_and_10_ms_are_played_without_a_hole() {
 #[test]
 fn ffmpegs_frames_of_40_and_60_ms_are_played_without_a_hole() {
     plays(ffmpeg("ffmpeg 40 ms", "-b:a 128k -frame_duration 40", 2));
-    // ffmpeg ends itself at a packet of more than 1,460 bytes, which 60 ms of 128k sometimes are.
+    // ffmpeg exits on a packet of more than 1,460 bytes, which 60 ms at 128 kbit/s sometimes exceed.
     let options = "-b:a 96k -vbr off -frame_duration 60";
     plays(ffmpeg("ffmpeg 60 ms", options, 2));
 }

@@ -54,7 +54,7 @@ pub(crate) fn await_sound(path: &Path, seconds: u64) {
     });
 }
 
-/// The two sides of raw 16-bit stereo at 48 kHz.
+/// Reads both channels of a raw 16-bit stereo file at 48 kHz.
 pub(crate) fn raw_stereo(path: &Path) -> Vec<Vec<f32>> {
     let bytes = fs::read(path).unwrap();
     let side = |side: usize| {

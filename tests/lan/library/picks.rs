@@ -7,7 +7,7 @@ use testkit::sound::{tone, wav};
 use testkit::{Lan, wait_until};
 
 #[test]
-fn songs_of_a_third_computer_play_on_when_the_room_that_picked_them_dies() {
+fn songs_from_a_third_computer_keep_playing_when_the_room_that_added_them_dies() {
     let lan = Lan::new(3);
     lan.wait_links();
     let folder = lan.path("music");

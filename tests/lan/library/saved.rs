@@ -10,7 +10,7 @@ use testkit::{Lan, Process, ip_inside, wait_until};
 
 const PUBLIC: &str = "11.0.0.1";
 
-/// Two hosts and the server, whose requests are reported by their paths. `/inside` redirects to its private address.
+/// Two hosts and an HTTP server, which reports the path of each request on the channel. `/inside` redirects to its private address.
 fn with_server() -> (Lan, Receiver<String>) {
     let lan = Lan::new(3);
     ip_inside(
@@ -25,7 +25,8 @@ fn with_server() -> (Lan, Receiver<String>) {
     }
     lan.wait_links();
     let listener = lan.hosts[2].enter(|| TcpListener::bind("0.0.0.0:80").unwrap());
-    let (private, (to, requests)) = (lan.hosts[2].ip, channel());
+    let private = lan.hosts[2].ip;
+    let (to, requests) = channel();
     thread::spawn(move || {
         for mut client in listener.incoming().flatten() {
             let lines = BufReader::new(&client).lines().map_while(Result::ok);

@@ -1,4 +1,4 @@
-//! The library between computers: who may read files, and what is left of a computer that dies.
+//! Library sharing: which computers may read files, and what stays listed when a computer dies.
 
 use std::fs;
 
@@ -6,7 +6,7 @@ use serde_json::Value;
 use testkit::sound::{tone, wav};
 use testkit::{Lan, Process, wait_until};
 
-/// A network whose first host offers one song, which is larger than the first pieces in which it is read.
+/// A network whose first host offers one song. The song is larger than the first chunks in which it is read.
 fn offering(is_locked: bool) -> (Lan, Process) {
     let lan = Lan::new(3);
     lan.wait_links();

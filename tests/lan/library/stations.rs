@@ -41,14 +41,14 @@ fn json_of(lan: &Lan, host: usize, line: &str) -> Value {
     serde_json::from_slice(&lan.run(host, line).stdout).unwrap_or_default()
 }
 
-/// Waits until this very node has the library. The command `library` would ask an older node instead.
+/// Waits until `node` itself has the library. The `library` command would ask an older node instead.
 fn wait_for_library(lan: &Lan, host: usize, node: &Process) {
     wait_until("the library to spread", || {
         request(lan, host, (node, "library"), None).1["songs"] == 3
     });
 }
 
-/// A phone's request: a POST if it has a body.
+/// Sends an API request from the host `phone`. It is a POST if it has a body.
 fn request(
     lan: &Lan,
     phone: usize,
@@ -146,10 +146,8 @@ fn station_with_several_hosts_pauses_and_is_not_borrowed() {
 fn restarted_resident_continues_when_a_room_comes() {
     let (lan, first) = with_library(2, "");
     drop(first);
-    let (line, disk) = (
-        ["send", "--resident", "--library", &lan.path("music")],
-        lan.dir.join("disk"),
-    );
+    let line = ["send", "--resident", "--library", &lan.path("music")];
+    let disk = lan.dir.join("disk");
     let resident = |name| {
         lan.start_with(0, name, &line, |command| {
             _ = command.env("XDG_STATE_HOME", &disk)
@@ -192,7 +190,7 @@ fn pause_by_a_user_outlasts_the_next_listener() {
 }
 
 #[test]
-fn guests_flag_on_one_node_holds_on_all_and_wishes_are_counted_across_them() {
+fn guest_mode_spreads_to_all_nodes_and_requests_are_counted_across_them() {
     let (lan, server) = with_library(4, "--control guests");
     let (phone, other_phone) = (2, 3);
     let room = start(&lan, 1, "bar", "listen --output null --control everyone");

@@ -1,4 +1,4 @@
-//! A full disk costs one error and exit code 1, but does not end the programme.
+//! A full disk causes one error and exit code 1, but does not stop playback.
 
 use std::fs;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 use testkit::sound::blocks;
 use testkit::{Studio, named};
 
-/// A disk of 256 KiB at `small` in the studio, gone when dropped.
+/// A tmpfs of 256 KiB at `small` in the studio. It is unmounted when dropped.
 struct SmallDisk<'a>(&'a Studio);
 
 impl SmallDisk<'_> {
@@ -34,10 +34,10 @@ impl Drop for SmallDisk<'_> {
 }
 
 #[test]
-fn full_disk_is_one_error_and_the_listener_goes_on_to_the_end() {
+fn full_disk_is_reported_once_and_the_listener_plays_to_the_end() {
     let studio = Studio::new();
     let _disk = SmallDisk::at(&studio);
-    // 4 s are 768 kB: full after a third of it.
+    // 4 s take 768 kB, so the disk is full after a third of the song.
     studio.tone("a.wav", 4_000, 440.0);
     let listener = studio.listener("listen --output file:small/out.wav --once --events -");
     studio.run("send a.wav").exits(0);

@@ -51,7 +51,7 @@ fn a_song_behind_one_that_is_still_encoded_is_copied_and_known_to_be_safe() {
 }
 
 #[test]
-fn what_a_lone_listener_has_of_a_song_is_played_and_then_the_source_is_lost() {
+fn lone_listener_plays_its_partial_copy_and_then_reports_the_source_lost() {
     let studio = Studio::new();
     studio.tone("a.wav", 60_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events - --cache 1MiB");
@@ -75,7 +75,7 @@ fn what_a_lone_listener_has_of_a_song_is_played_and_then_the_source_is_lost() {
     assert!((100..2_500).contains(&heard), "{heard} frames");
 }
 
-/// The released plan has room for 4,096 songs.
+/// A plan in the released format holds at most 4,096 songs.
 #[test]
 fn a_loop_that_is_longer_than_a_released_plan_has_all_its_songs() {
     let studio = Studio::new();
@@ -102,7 +102,7 @@ fn a_loop_that_is_longer_than_a_released_plan_has_all_its_songs() {
 }
 
 #[test]
-fn long_waits_and_long_programmes_are_told_about_in_plain_lines() {
+fn long_wait_prints_hints_and_normal_playback_prints_no_statistics() {
     let studio = Studio::new();
     studio.tone("a.wav", 11_500, 440.0);
     let listener = studio.listener("listen --output null --once");
@@ -130,7 +130,7 @@ fn long_waits_and_long_programmes_are_told_about_in_plain_lines() {
         .says(&["firewall", "docker", "host", "wi-fi", "--interface"])
         .says_not(&["\r"]);
 
-    // What goes on as it should is no news.
+    // Normal playback prints no statistics.
     for process in [sender, listener] {
         process
             .finish()

@@ -25,28 +25,28 @@ const SEND: [&str; 8] = [
 const SONG_MS: usize = 10_000;
 const SONG_BLOCKS: usize = SONG_MS / 20 + 1;
 
-/// Who hears every gap: no copy of the song helps it.
+/// Starts a listener that keeps no copy of the song, and so records every gap.
 fn witness(studio: &Studio) -> Process {
     studio.tone("a.wav", SONG_MS, 440.0);
     studio.listener("listen --output file:out.wav --once --no-standby --events -")
 }
 
 #[track_caller]
-fn heard_everything(studio: &Studio, witness: Process) {
+fn assert_heard_everything(studio: &Studio, witness: Process) {
     let events = witness.finish().exits(0).events();
     let last = named(&events, "stats").pop().unwrap();
     assert_eq!((&last["concealed"], &last["lost"]), (&0.into(), &0.into()));
     assert_eq!(blocks(&studio.recording("out.wav")), SONG_BLOCKS);
 }
 
-/// A pipe with room for four seconds of events.
+/// Shrinks a pipe so that it holds only four seconds of events.
 fn narrow(pipe: ChildStdout) -> ChildStdout {
     fcntl(&pipe, FcntlArg::F_SETPIPE_SZ(4_096)).unwrap();
     pipe
 }
 
 #[test]
-fn a_paused_reader_of_events_holds_up_nothing_and_gets_them_all_when_it_reads_on() {
+fn paused_event_reader_blocks_nothing_and_gets_every_event_when_it_resumes() {
     let studio = Studio::new();
     let witness = witness(&studio);
     let (sender, pipe) = Process::spawn_unread(studio.command(SEND));
@@ -55,7 +55,7 @@ fn a_paused_reader_of_events_holds_up_nothing_and_gets_them_all_when_it_reads_on
     let mut text = Vec::new();
     pipe.read_to_end(&mut text).unwrap();
     sender.finish().exits(0);
-    heard_everything(&studio, witness);
+    assert_heard_everything(&studio, witness);
     let events = parse_events(&text);
     let at = |event: &Value| event["t_us"].as_u64().unwrap();
     assert!(events.is_sorted_by_key(at), "in order");
@@ -65,18 +65,18 @@ fn a_paused_reader_of_events_holds_up_nothing_and_gets_them_all_when_it_reads_on
 }
 
 #[test]
-fn a_reader_that_never_reads_on_keeps_nobody_from_ending() {
+fn stuck_event_reader_does_not_prevent_exit() {
     let studio = Studio::new();
     let witness = witness(&studio);
     let (sender, pipe) = Process::spawn_unread(studio.command(SEND));
     let pipe = narrow(pipe);
-    heard_everything(&studio, witness);
+    assert_heard_everything(&studio, witness);
     sender.finish().exits(0);
     drop(pipe);
 }
 
 #[test]
-fn a_reader_that_goes_ends_the_sender_as_ctrl_c_does() {
+fn closed_event_pipe_ends_the_sender_like_ctrl_c() {
     let studio = Studio::new();
     studio.tone("a.wav", 60_000, 440.0);
     let heir = studio.listener("listen --output null --events -");
@@ -89,7 +89,7 @@ fn a_reader_that_goes_ends_the_sender_as_ctrl_c_does() {
 }
 
 #[test]
-fn ctrl_s_in_the_terminal_of_a_sender_holds_up_nothing_and_ctrl_q_shows_what_was_said() {
+fn ctrl_s_does_not_block_a_sender_and_ctrl_q_shows_its_messages() {
     let studio = Studio::new();
     let witness = witness(&studio);
     let OpenptyResult { master, slave } = terminal(80);
@@ -98,19 +98,19 @@ fn ctrl_s_in_the_terminal_of_a_sender_holds_up_nothing_and_ctrl_q_shows_what_was
     let mut command = studio.command(SEND);
     command.stderr(Stdio::from(slave));
     let sender = Process::spawn(command);
-    // Scripts are not held up either.
+    // Events for scripts keep flowing, too.
     sender.wait_events("stats", 8);
     keys.write_all(b"\x11").unwrap();
     let mut shown = Vec::new();
-    let _ = keys.read_to_end(&mut shown); // ends with an error, as terminals do
+    let _ = keys.read_to_end(&mut shown); // a closed terminal returns an error, not EOF
     sender.finish().exits(0);
-    heard_everything(&studio, witness);
+    assert_heard_everything(&studio, witness);
     let shown = String::from_utf8_lossy(&shown);
     assert!(shown.contains("on air"), "{shown}");
 }
 
 #[test]
-fn a_listener_whose_output_nobody_reads_takes_over_all_the_same() {
+fn listener_with_unread_output_still_takes_over() {
     let studio = Studio::new();
     let witness = witness(&studio);
     let heir = studio.command(["listen", "--output", "-", "--events", "heir.jsonl"]);
@@ -121,7 +121,7 @@ fn a_listener_whose_output_nobody_reads_takes_over_all_the_same() {
     sender.wait_event("safe");
     sender.wait_events("stats", 3);
     sender.signal(Signal::SIGKILL);
-    heard_everything(&studio, witness);
+    assert_heard_everything(&studio, witness);
     let events = parse_events(&std::fs::read(studio.path("heir.jsonl")).unwrap());
     assert!(!named(&events, "took_over").is_empty());
     drop(pipe);

@@ -66,7 +66,7 @@ impl OnAir {
     }
 }
 
-/// The indices of the frames that never reached the host of `ear`.
+/// The indices of the frames that never arrived at `ear`.
 fn holes(frames: &[Frame], ear: &UdpSocket) -> BTreeSet<usize> {
     let mut passed = BTreeSet::new();
     let mut buffer = [0; 2048];
@@ -81,8 +81,13 @@ fn holes(frames: &[Frame], ear: &UdpSocket) -> BTreeSet<usize> {
     missed.map(|(index, _)| index).collect()
 }
 
-/// Asserts that the listener missed `holes` and nothing else: its counters, and every block outside the damage.
-fn missed_exactly(on_air: &OnAir, host: usize, expected: &[wav::Block], holes: &BTreeSet<usize>) {
+/// Asserts that the listener missed exactly `holes`. Checks its counters, and every block outside the holes.
+fn assert_missed_exactly(
+    on_air: &OnAir,
+    host: usize,
+    expected: &[wav::Block],
+    holes: &BTreeSet<usize>,
+) {
     let listener = &on_air.listeners[host - 1];
     let (received, concealed) = (
         listener.last_stat("received"),
@@ -127,8 +132,8 @@ fn at_five_percent_loss_and_with_no_answer_each_lost_packet_costs_one_concealed_
         dropped,
         "the ear and the kernel's counter agree"
     );
-    missed_exactly(&on_air, 1, &expected, &holes);
-    missed_exactly(&on_air, 2, &expected, &BTreeSet::new());
+    assert_missed_exactly(&on_air, 1, &expected, &holes);
+    assert_missed_exactly(&on_air, 2, &expected, &BTreeSet::new());
 }
 
 #[test]
@@ -149,12 +154,12 @@ fn cable_outage_costs_one_listener_the_frames_that_its_buffer_cannot_bridge() {
     // Frames that were due before the cable was back are lost. The newest have most of a buffer in which to be repaired.
     let too_old = outage.start..outage.end - BUFFER_FRAMES - 1;
     let at_risk = outage.start..outage.end - BUFFER_FRAMES / 3;
-    missed_between(&on_air, 1, &expected, &too_old, &at_risk.collect());
-    missed_exactly(&on_air, 2, &expected, &BTreeSet::new());
+    assert_missed_between(&on_air, 1, &expected, &too_old, &at_risk.collect());
+    assert_missed_exactly(&on_air, 2, &expected, &BTreeSet::new());
 }
 
 /// Asserts that the listener concealed all frames in `least`, and none outside `most`.
-fn missed_between(
+fn assert_missed_between(
     on_air: &OnAir,
     host: usize,
     expected: &[wav::Block],
@@ -179,9 +184,9 @@ fn stalled_sender_sends_the_frames_that_are_still_wanted_and_keeps_its_timeline(
 
 /// How a sender caught up after a stall.
 pub(super) struct CatchUp {
-    /// The overdue frames that it sent.
+    /// The number of overdue frames that it sent in a burst.
     pub(super) burst_frames: usize,
-    /// The time from the first of them to the last.
+    /// The time from the first frame of the burst to the last.
     pub(super) burst_ms: f64,
     /// How far later frames are from the grid of those before the stall.
     pub(super) grid_moved_ms: f64,
@@ -233,7 +238,7 @@ pub(super) fn stall_the_sender(buffer_ms: usize) -> CatchUp {
         expected[*offset as usize] = *block;
     }
     for (host, listener) in (1..).zip(&on_air.listeners) {
-        missed_between(&on_air, host, &expected, &skipped, &at_risk);
+        assert_missed_between(&on_air, host, &expected, &skipped, &at_risk);
         // A skipped frame counts as late if a repair of it still arrives, and otherwise as lost.
         let [concealed, late, lost] =
             ["concealed", "late", "lost"].map(|field| listener.last_stat(field));
@@ -263,8 +268,8 @@ fn listener_that_was_stopped_for_longer_than_the_buffer_still_writes_every_frame
     let frames = on_air.frames();
     reference::assert_one_run(&frames);
     let expected = reference::decode(&frames);
-    missed_exactly(&on_air, 1, &expected, &BTreeSet::new());
-    missed_exactly(&on_air, 2, &expected, &BTreeSet::new());
+    assert_missed_exactly(&on_air, 1, &expected, &BTreeSet::new());
+    assert_missed_exactly(&on_air, 2, &expected, &BTreeSet::new());
 }
 
 #[test]
@@ -282,7 +287,7 @@ fn listener_outlives_a_killed_sender_and_plays_the_next_station() {
     let from_first = capture::media(&capture.so_far());
     let expected_first = reference::decode(&from_first);
     let after_first = wav::read_blocks(&lan.wav("listener"));
-    ends_in_concealment(&after_first, &expected_first, &listener);
+    assert_ends_in_concealment(&after_first, &expected_first, &listener);
 
     let second = lan.start(0, "second", &["send", BUFFER, &lan.path("second.wav")]);
     second.wait_for_code(0);
@@ -301,9 +306,9 @@ fn listener_outlives_a_killed_sender_and_plays_the_next_station() {
     );
 }
 
-/// Everything that the dead sender had sent was played exactly. The listener cannot know that no more will come, so it conceals until
-/// that has faded to silence, and then waits.
-fn ends_in_concealment(heard: &[wav::Block], expected: &[wav::Block], listener: &Process) {
+/// Asserts that everything the dead sender sent was played exactly. The listener cannot know that no more will come, so it conceals until
+/// the sound has faded to silence, and then waits.
+fn assert_ends_in_concealment(heard: &[wav::Block], expected: &[wav::Block], listener: &Process) {
     let extra = heard
         .len()
         .checked_sub(expected.len())
@@ -375,7 +380,7 @@ pub(super) fn send_garbage(per_second: u32, buffer_ms: usize) -> Vec<u64> {
             counts.iter().sum::<u64>(),
             stats["rejected"].as_u64().unwrap()
         );
-        missed_exactly(&on_air, host, &expected, &BTreeSet::new());
+        assert_missed_exactly(&on_air, host, &expected, &BTreeSet::new());
     }
     memory_kib
 }

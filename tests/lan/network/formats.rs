@@ -12,14 +12,14 @@ use super::common::{BUFFER, PLAIN, listen, listener_name, song};
 pub(crate) struct Played {
     pub(crate) packets: Vec<Packet>,
     pub(crate) frames: Vec<Frame>,
-    /// The straight decode of what was captured.
+    /// The captured frames, decoded directly.
     pub(crate) expected: Vec<Block>,
     pub(crate) sender: Process,
     pub(crate) listeners: Vec<Process>,
 }
 
-/// Sends from host 0 with `arguments`; every other host listens from the start. Waits until all have ended well, and
-/// panics unless each listener wrote exactly what the wire carried.
+/// Runs a sender with `arguments` on host 0, with every other host listening from the start. Waits until all have exited successfully, and
+/// asserts that each listener recorded exactly what was on the wire.
 pub(crate) fn play(lan: &Lan, arguments: &[&str]) -> Played {
     let capture = Capture::start(lan);
     let listeners: Vec<_> = (1..lan.hosts.len())
@@ -66,16 +66,16 @@ fn mp3_44k_stereo_plays_on_three_hosts() {
         1
     );
     assert!(played.frames.last().unwrap().is_last_of_sound());
-    is_the_music(&source, &played.expected);
-    // The whole length, to 40 ms: what codecs pad is cut off.
+    assert_matches_source(&source, &played.expected);
+    // The length is right to within 40 ms, so the codec's padding was trimmed.
     let whole = reference::frames_of(4 * 48_000);
     let sent = played.frames.len();
     assert!(sent.abs_diff(whole) <= 2, "{sent} frames for {whole}");
-    events_are_complete(&played);
-    controls_are_where_they_belong(&lan, &played.packets);
+    assert_events_complete(&played);
+    assert_control_traffic(&lan, &played.packets);
 }
 
-fn is_the_music(source: &[Vec<f32>], played: &[Block]) {
+fn assert_matches_source(source: &[Vec<f32>], played: &[Block]) {
     let sides = [wav::channel(played, 0), wav::channel(played, 1)];
     for side in 0..2 {
         let likeness = measure::likeness(&source[side], &sides[side], 4_800, false);
@@ -98,7 +98,7 @@ fn is_the_music(source: &[Vec<f32>], played: &[Block]) {
     );
 }
 
-fn events_are_complete(played: &Played) {
+fn assert_events_complete(played: &Played) {
     let frames = played.frames.len() as u64;
     assert_eq!(played.sender.events_named("on_air").len(), 1);
     for listener in &played.listeners {
@@ -126,13 +126,13 @@ fn events_are_complete(played: &Played) {
     }
 }
 
-/// RTCP on port + 1: reports from the start on, a BYE at the end. Heartbeats on port + 2. Their rates are tested in virtual time.
-fn controls_are_where_they_belong(lan: &Lan, packets: &[Packet]) {
+/// Checks RTCP on port + 1 (reports from the start, a BYE at the end) and heartbeats on port + 2. Their rates are tested in virtual time.
+fn assert_control_traffic(lan: &Lan, packets: &[Packet]) {
     for packet in packets
         .iter()
         .filter(|packet| packet.to.ip().is_multicast())
     {
-        // The group of mDNS is never routed, and RFC 6762 asks for 255 there.
+        // The mDNS group is never routed, and RFC 6762 asks for a TTL of 255 on it.
         let is_mdns = packet.to.ip() == std::net::Ipv4Addr::new(224, 0, 0, 251);
         assert_eq!(
             packet.ttl,
@@ -151,8 +151,11 @@ fn controls_are_where_they_belong(lan: &Lan, packets: &[Packet]) {
         .map(|packet| rtcp_types(&packet.payload))
         .collect();
     let is_report = |types: &Vec<u8>| types.starts_with(&[200, 202]);
-    let told = types[..types.len() - 1].iter().all(is_report);
-    assert!(types.len() > 1 && told, "from the start on: {types:?}");
+    let are_reports = types[..types.len() - 1].iter().all(is_report);
+    assert!(
+        types.len() > 1 && are_reports,
+        "from the start on: {types:?}"
+    );
     assert_eq!(
         types.iter().filter(|types| types.contains(&203)).count(),
         1,
@@ -205,7 +208,7 @@ fn every_second_is_played_once_and_in_order() {
     let played = play(&lan, &["send", BUFFER, &lan.path("numbers.wav")]);
     assert_eq!(played.frames.len(), reference::frames_of(SECONDS * 48_000));
     for side in 0..2 {
-        // The decoder is 312 samples behind: without them the seconds are where they were.
+        // Skip the codec's delay of 312 samples, so that the seconds line up with the source.
         let sound = &wav::channel(&played.expected, side)[312..];
         for second in 0..SECONDS {
             assert_eq!(number_of(&sound[second * 48_000..]), second, "side {side}");
@@ -225,7 +228,7 @@ fn every_second_is_played_once_and_in_order() {
     }
 }
 
-/// The number that a second tells by its eight tones.
+/// Decodes the number that a second of music encodes in its eight tones.
 fn number_of(second: &[f32]) -> usize {
     let bit = |index: &usize| {
         let from = music::BITS_AT + index * music::BIT_LENGTH;
@@ -260,15 +263,20 @@ fn several_files_are_one_timeline_and_one_sound() {
     let paths = pieces.map(|(title, ..)| lan.path(&format!("{title}.flac")));
     let played = play(&lan, &["send", BUFFER, &paths[0], &paths[1], &paths[2]]);
     reference::assert_one_run(&played.frames);
-    // Nothing is added where they meet.
+    // No frames are added between the files.
     assert_eq!(played.frames.len(), reference::frames_of(samples));
-    let marked = (played.frames.iter()).position(|frame| frame.is_last_of_sound());
+    let marked = played
+        .frames
+        .iter()
+        .position(|frame| frame.is_last_of_sound());
     assert_eq!(marked, Some(played.frames.len() - 1), "they are one sound");
     let begins = played.sender.events_named("track");
-    let begins = (begins.iter()).map(|event| event["first_frame"].as_u64().unwrap() as usize);
+    let begins = begins
+        .iter()
+        .map(|event| event["first_frame"].as_u64().unwrap() as usize);
     let firsts: Vec<_> = begins.chain([played.frames.len()]).collect();
     assert_eq!(firsts.len(), 4);
-    // What is not 48 kHz comes out of the resampler a little later.
+    // A file that is not at 48 kHz is delayed slightly by the resampler.
     let meet = firsts[1..3].iter().zip(&ends);
     assert!(
         meet.clone()
@@ -291,7 +299,7 @@ fn several_files_are_one_timeline_and_one_sound() {
 }
 
 fn tracks_are_announced(node: &Process, firsts: &[usize]) {
-    let told: Vec<_> = node
+    let announced: Vec<_> = node
         .events_named("track")
         .iter()
         .map(|event| {
@@ -308,7 +316,7 @@ fn tracks_are_announced(node: &Process, firsts: &[usize]) {
         .zip(firsts)
         .map(|(title, first)| (format!("Song {title}"), "The Testers".to_owned(), *first))
         .collect();
-    assert_eq!(told, expected, "{:?}", node.events());
+    assert_eq!(announced, expected, "{:?}", node.events());
 }
 
 fn sounds_like_each_piece(dir: &Path, played: &[Block], firsts: &[usize]) {
@@ -326,7 +334,7 @@ fn sounds_like_each_piece(dir: &Path, played: &[Block], firsts: &[usize]) {
 }
 
 #[test]
-fn packets_cross_as_many_routers_as_they_are_told_to() {
+fn ttl_flag_sets_the_ttl_of_packets() {
     let lan = Lan::new(1);
     let capture = Capture::start(&lan);
     let sender = lan.start(

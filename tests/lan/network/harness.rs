@@ -134,8 +134,10 @@ fn parted_hosts_do_not_hear_each_other_and_a_third_hears_both() {
     let sockets = [0, 1].map(|host| lan.hosts[host].socket());
     let heard = || {
         let mut counts = [0; 3];
-        sockets.iter().for_each(|socket| send_numbers(socket, 20));
-        // The switch serves the third one last.
+        for socket in &sockets {
+            send_numbers(socket, 20);
+        }
+        // The switch forwards to the third host last.
         wait_until("the third one hears both", || {
             counts[2] += drain(&ears[2]);
             counts[2] == 40
@@ -144,7 +146,7 @@ fn parted_hosts_do_not_hear_each_other_and_a_third_hears_both() {
     };
     lan.hosts[0].part_from([&lan.hosts[1]]);
     lan.hosts[1].part_from([&lan.hosts[0]]);
-    // A host hears itself, too: what it sends comes back to the other members on it.
+    // A host also hears itself, because multicast is looped back to its own members.
     assert_eq!(heard(), [20, 20, 40]);
     lan.hosts[0].join_again();
     lan.hosts[1].join_again();

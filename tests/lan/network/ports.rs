@@ -12,7 +12,7 @@ use testkit::{Host, Lan, binary, ip_inside, on, run, wait_until};
 use super::common::{BUFFER, song};
 
 /// Drops all incoming packets except UDP and TCP ports 5004 to 5035, and IPv6 neighbour discovery.
-fn wall_in(host: &Host) {
+fn restrict_ports(host: &Host) {
     host.nft(
         "table inet wall {
             chain input {
@@ -122,12 +122,12 @@ fn everything_works(lan: &Lan, group: &[&str]) {
 #[test]
 fn the_ports_of_the_station_are_enough_for_everything() {
     let lan = Lan::new(3);
-    lan.hosts.iter().for_each(wall_in);
+    lan.hosts.iter().for_each(restrict_ports);
     everything_works(&lan, &[]);
 }
 
 #[test]
-fn addresses_of_the_link_are_enough_for_everything() {
+fn link_local_addresses_are_enough_for_everything() {
     let lan = Lan::new(3);
     for host in &lan.hosts {
         ip_inside(
@@ -135,13 +135,13 @@ fn addresses_of_the_link_are_enough_for_everything() {
             &["addr", "flush", "dev", "lan0", "scope", "global"],
         );
     }
-    lan.hosts.iter().for_each(wall_in);
+    lan.hosts.iter().for_each(restrict_ports);
     everything_works(&lan, &["--group", "[ff15::cc52:1]:5004"]);
 }
 
 /// With more nodes than ports, the last ones use other ports and warn that a firewall may block them.
 #[test]
-fn where_all_ports_are_taken_another_one_is_used_and_said() {
+fn node_uses_another_port_and_warns_when_all_are_taken() {
     let lan = Lan::new(1);
     let host = &lan.hosts[0];
     let ip = host.ip;

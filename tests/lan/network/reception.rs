@@ -33,7 +33,7 @@ const NO_MULTICAST: &str = "is missing, lossy or late on lan0: receiving the mus
 /// The sender's host.
 const SENDER: usize = 0;
 
-/// What a scenario measured on its way. Only [`figures`](super::figures) judges it.
+/// The measurements of a scenario. Only [`figures`](super::figures) checks them.
 #[derive(Debug, Default)]
 pub(super) struct Measured {
     /// From each change of the network to a node's reaction.
@@ -65,7 +65,7 @@ impl Bench {
     /// Starts a sender on host 0, and a listener with the given flags on each host after it. Returns when all nodes know each other.
     fn start(lan: Lan, buffer_ms: usize, flags: &[&[&str]]) -> Bench {
         let song = song(&lan, SONG_S);
-        // Nothing is done to the last listener. A capture on a snooping switch would miss the group.
+        // Capture at the last listener, which no test disturbs. A capture on a snooping switch would miss the group.
         let capture = Capture::at(&lan.hosts[flags.len()]);
         let listeners: Vec<_> = (1..)
             .zip(flags)
@@ -80,7 +80,7 @@ impl Bench {
         for listener in &listeners {
             listener.wait_event("tuned_in");
         }
-        // Each node says hello once a second.
+        // Each node sends a Hello once a second.
         wait_until("two rounds of hellos", || capture.media_count() >= 125);
         Bench {
             began_ns: capture::media(&capture.so_far())[0].at_ns,
@@ -144,7 +144,8 @@ impl Bench {
 
     /// The send times of the frames that `host` did not play exactly.
     fn wrong_at(&self, host: usize, frames: &[Frame]) -> Vec<i64> {
-        let (heard, sent) = (self.heard(host), reference::decode(frames));
+        let heard = self.heard(host);
+        let sent = reference::decode(frames);
         let offsets = reference::offsets(frames);
         let whole = (0..).zip(&offsets).all(|(index, offset)| index == *offset);
         assert!(whole, "the observer missed some: {offsets:?}");
@@ -285,7 +286,7 @@ pub(super) fn forgetful(buffer_ms: usize, igmp_version: u8, last: &[&str]) -> Me
     bench.host(1).be_forgotten(GROUP);
     bench.wait_notice(1, NO_MULTICAST, forgotten_ns);
     wait_until("a report", || bench.host(1).is_known(GROUP));
-    // The listeners' hellos also reach the sender by unicast. The wait for the recovery is longer than it takes to miss a listener.
+    // The listeners' Hellos also reach the sender by unicast. The recovery takes longer than the timeout for a missing listener.
     bench.host(SENDER).be_forgotten(GROUP);
     bench.wait_warning(1, HEALED);
     assert!(nodes(&bench).iter().all(Value::is_object));
@@ -302,13 +303,13 @@ pub(super) fn forgetful(buffer_ms: usize, igmp_version: u8, last: &[&str]) -> Me
 }
 
 #[test]
-fn switch_that_forgets_a_node_is_reminded() {
+fn membership_is_restored_on_a_switch_that_forgets_it() {
     forgetful(BUFFER_MS, 3, STANDBY);
 }
 
 #[test]
-fn switch_that_forgets_a_node_is_reminded_in_the_old_version_of_igmp() {
-    // Nobody there confirms what the sender says.
+fn membership_is_restored_on_a_switch_that_forgets_it_with_igmp_v2() {
+    // There is no heir, so no node confirms the sender's heartbeats.
     forgetful(BUFFER_MS, 2, PLAIN);
 }
 
@@ -329,7 +330,7 @@ pub(super) fn replace_a_deaf_sender(buffer_ms: usize) -> Measured {
     let after_ns = written_ns(bench.host(SENDER), &event) - back_ns;
     bench.measured.reaction_ms.push(ms(after_ns));
     bench.end();
-    // It plays nothing, so its reception is no concern of its user.
+    // The sender plays nothing, so it does not warn about its reception.
     assert!(
         !bench
             .warnings(SENDER)
@@ -344,7 +345,7 @@ pub(super) fn replace_a_deaf_sender(buffer_ms: usize) -> Measured {
 }
 
 #[test]
-fn cable_and_adapter_that_were_out_are_said_and_sound_is_back_with_them() {
+fn lost_cable_and_adapter_are_reported_and_sound_returns_with_them() {
     take_links_out(BUFFER_MS);
 }
 
@@ -353,7 +354,7 @@ pub(super) fn take_links_out(buffer_ms: usize) -> Measured {
     let mut bench = Bench::start(Lan::new(6), buffer_ms, &flags);
     wait_until("a whole copy at host 4", || bench.node(4).has_copy());
 
-    // An adapter is replaced between two looks of the node, which is stopped to make sure of that.
+    // Replace an adapter between two of the node's interface checks. Stopping the node guarantees that.
     let began_ns = now_ns();
     bench.node(3).signal(Signal::SIGSTOP);
     bench.host(3).pull_out();
@@ -407,7 +408,7 @@ pub(super) fn take_links_out(buffer_ms: usize) -> Measured {
 }
 
 #[test]
-fn address_that_changes_is_said_and_everything_goes_on_from_the_new_one() {
+fn address_change_is_reported_and_playback_continues_from_the_new_address() {
     change_addresses(BUFFER_MS);
 }
 
@@ -425,7 +426,7 @@ pub(super) fn change_addresses(buffer_ms: usize) -> Measured {
     bench.lan.hosts[SENDER].move_to(now);
     let words = format!("lan0 changed its address from {before} to {now}");
     bench.wait_notice(SENDER, &words, moved_ns);
-    // A newcomer finds it and its node API, and copies all of the song.
+    // A new listener finds the sender and its node API, and copies the whole song.
     let newcomer = bench
         .lan
         .start(4, "newcomer", &["listen", "--output", "null", "--once"]);
@@ -438,10 +439,12 @@ pub(super) fn change_addresses(buffer_ms: usize) -> Measured {
         !on_the_wire.is_empty(),
         "the sender leads from its new address"
     );
-    // A frame that was due while the sender had no address at all was never on the wire, and was asked for.
+    // A frame that was due while the sender had no address was never multicast, so listeners requested a repair.
     let offsets = reference::offsets(&frames);
     let all = *offsets.last().unwrap() as usize + 1;
-    let hole = (offsets.iter().zip(0..))
+    let hole = offsets
+        .iter()
+        .zip(0..)
         .find_map(|(offset, index)| (*offset != index).then_some(index as usize));
     let before = hole.unwrap_or(all);
     println!("{} of {all} frames on the wire", frames.len());
@@ -460,25 +463,25 @@ pub(super) fn change_addresses(buffer_ms: usize) -> Measured {
         let off_air = listener.events_named("off_air");
         assert_eq!(off_air.len(), 1, "{off_air:?}");
     }
-    // That the leader has moved is no reason to suspect anybody.
+    // The leader's change of address causes no warning at a listener.
     assert_eq!(bench.warnings(3), [""; 0]);
     bench.measured
 }
 
-/// What a host reported of its membership, in order.
+/// A host's group membership reports, in order.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Reports(Vec<Report>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Report {
-    /// IGMPv3 and MLDv2: a change "to exclude nothing".
+    /// A CHANGE_TO_EXCLUDE record without sources, in IGMPv3 or MLDv2.
     Joins,
-    /// What makes a switch forget.
+    /// Any message that makes a switch drop the membership.
     Leaves,
 }
 
 impl Reports {
-    /// Reads what `tap` got until now.
+    /// Reads the packets that `tap` has captured so far.
     fn read(tap: &socket2::Socket) -> Reports {
         use std::os::fd::AsRawFd as _;
         let mut reports = Reports::default();
@@ -516,7 +519,7 @@ impl Reports {
                 continue;
             }
             assert_eq!(record[2..4], [0, 0], "no sources");
-            // To include nothing (3), to exclude nothing (4).
+            // CHANGE_TO_INCLUDE (3) without sources is a leave, and CHANGE_TO_EXCLUDE (4) is a join.
             match record[0] {
                 3 => self.0.push(Report::Leaves),
                 4 => self.0.push(Report::Joins),
@@ -527,7 +530,7 @@ impl Reports {
 }
 
 /// A listener renews its membership five times a second while `seconds` of music play. It must report each time, never leave, and
-/// miss no packet. Returns the largest share of frames that were repaired or came twice, in per cent.
+/// miss no packet. Returns the share of frames that were repaired or duplicated, whichever is larger, in per cent.
 pub(super) fn renew_membership(group: &str, seconds: usize) -> f64 {
     let lan = Lan::new(2);
     let song = song(&lan, seconds as f64);
@@ -562,22 +565,22 @@ pub(super) fn renew_membership(group: &str, seconds: usize) -> f64 {
     let reports = Reports::read(&tap);
     listener.wait_for_code(0);
     let total = reference::frames_of(seconds * 48_000) as u64;
-    // At its end the listener leaves.
+    // The listener leaves the group when it exits, so ignore trailing leaves.
     let Reports(mut reports) = reports;
     while reports.pop_if(|last| *last == Report::Leaves).is_some() {}
     println!("{total} frames, {} reports", reports.len());
-    // Five a second, and the kernel says each change twice, unless the next one comes before that.
+    // There are five renewals a second, and the kernel reports each twice unless the next one comes first.
     let most = (opened.elapsed().as_secs_f64() * 10.0) as usize + 2;
     assert!((seconds..=most).contains(&reports.len()));
     let leaves = reports.iter().filter(|report| **report == Report::Leaves);
     assert_eq!(leaves.count(), 0, "no switch was told that it leaves");
     let count = |name| listener.last_stat(name);
     assert_eq!(count("received"), total);
-    // Each frame came by the stream before it was played, whatever came beside it.
+    // Each frame arrived by multicast before it was played, whether or not a repair came too.
     for none in ["lost", "late", "concealed", "longest_burst"] {
         assert_eq!(count(none), 0, "{none}");
     }
-    // Where the machine stands still for more than 8 ms, what is only late is asked for, and comes twice.
+    // If the machine stalls for more than 8 ms, a frame that is merely late is requested and so arrives twice.
     100.0 * count("repaired").max(count("duplicate")) as f64 / total as f64
 }
 
