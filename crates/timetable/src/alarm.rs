@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     const START_US: u64 = 1_800_000_000_000_000;
-    /// With the pause, two seconds.
+    /// The sound's length. Together with the pause, it repeats every two seconds.
     const FRAMES: u64 = 75;
 
     fn ms(ms: u64) -> Instant {
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn it_starts_at_the_beginning_and_a_late_room_joins_in_step() {
+    fn alarm_starts_at_its_beginning_and_a_late_room_joins_in_step() {
         let (alarm, site) = (siren(START_US), clock(ms(1_000), START_US));
         let (mut first, mut late) = (RoomAlarm::default(), RoomAlarm::default());
         assert!(first.follow(Some(&alarm), site, ms(0)));
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn it_sounds_in_step_whatever_the_time_and_the_start_are() {
+    fn alarm_is_in_step_for_any_site_time_and_start() {
         for (start_us, shown_us) in [(START_US, 5), (0, START_US), (u64::MAX, 0), (7, 1 << 62)] {
             let positions = [0, 1_234].map(|joined| {
                 let (mut room, site) = (RoomAlarm::default(), clock(ms(0), shown_us));
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_time_it_sounds_by_the_last_clock_or_by_its_own() {
+    fn alarm_without_a_site_time_uses_the_last_clock_or_the_local_one() {
         let (mut room, alarm) = (RoomAlarm::default(), siren(START_US));
         assert!(room.follow(Some(&alarm), None, ms(0)));
         room.follow(Some(&alarm), None, ms(1_500));

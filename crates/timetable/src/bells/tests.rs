@@ -1,4 +1,4 @@
-//! One room through crashes, clock steps and failing disks.
+//! Tests of one room's bells under crashes, clock steps and failing disks.
 
 mod site_log;
 
@@ -108,7 +108,8 @@ fn a_restart_rings_for_30_seconds_and_then_logs_the_bell_as_missed() {
 fn a_visitor_skips_what_was_due_before_it_started() {
     for (delay_us, crash, back) in [(0, "08:00:01", "08:00:02"), (-5, "07:59:56", "07:59:57")] {
         let mut rig = Rig::new(&["08:00", "08:00:20"]);
-        (rig.is_resident, rig.delay_us) = (false, delay_us * SECOND);
+        rig.is_resident = false;
+        rig.delay_us = delay_us * SECOND;
         rig.crash_until(at("07:59:00"));
         rig.run_to(crash);
         rig.crash_until(at(back));
@@ -124,7 +125,10 @@ fn a_visitor_skips_what_was_due_before_it_started() {
 fn a_full_or_hanging_disk_neither_delays_nor_doubles_a_bell() {
     for hangs in [false, true] {
         let mut rig = room_at("07:30:00");
-        (rig.is_full, rig.disk_time) = (!hangs, if hangs { HANGS } else { rig.disk_time });
+        rig.is_full = !hangs;
+        if hangs {
+            rig.disk_time = HANGS;
+        }
         rig.run_to("08:00:05");
         assert_eq!(rig.log(), [Rang]);
         rig.crash_until(at("08:00:06"));
@@ -263,7 +267,7 @@ fn a_stall_moves_a_bell_or_is_logged() {
 }
 
 #[test]
-fn a_bell_can_be_called_off_until_the_output_needs_it() {
+fn a_bell_can_be_cancelled_until_it_is_handed_to_the_output() {
     let changes: [fn(&mut Rig); 4] = [
         |rig| rig.edit(|table| table.rules.clear()),
         |rig| rig.edit(|table| table.rules[0].is_enabled = false),
@@ -318,7 +322,7 @@ fn edits_and_moves_around_a_bell_neither_lose_nor_double_it() {
 }
 
 #[test]
-fn a_bell_that_has_passed_rings_only_if_its_rule_and_its_room_were_there_in_time() {
+fn a_past_bell_rings_only_if_its_rule_applied_to_the_room_when_it_was_due() {
     let arrives = |time, since| {
         let mut rig = Rig::new(&[]);
         rig.run_to(time);
@@ -353,7 +357,11 @@ fn a_rule_that_was_added_while_the_room_was_down_is_logged_when_it_arrives() {
     rig.crash_until(at("09:00:00"));
     rig.run_to("09:00:05");
     rig.table = table(&["23:00", "07:20", "08:00"]).into();
-    rig.edit(|table| (table.rules[1..].iter_mut()).for_each(|it| it.since = Some(at("07:30:00"))));
+    rig.edit(|table| {
+        for rule in &mut table.rules[1..] {
+            rule.since = Some(at("07:30:00"));
+        }
+    });
     assert_ends(&mut rig, &[], &[Missed(Reason::NotRunning)]);
 }
 

@@ -1,4 +1,4 @@
-//! The site's clock in virtual time.
+//! Tests of the site's clock, in virtual time.
 
 mod world;
 
@@ -41,7 +41,7 @@ fn clock_before_2026_is_not_trusted_whatever_it_claims() {
 }
 
 #[test]
-fn untrusted_time_is_common_for_the_alarm() {
+fn untrusted_clocks_agree_on_a_time_for_the_alarm() {
     let mut world = World::idle(&[BOX, (Untrusted, -DAY), (Untrusted, HOUR)]);
     world.run(MINUTE);
     world.demand(Demand::Alarm);
@@ -56,7 +56,8 @@ fn rooms_agree_closely_at_every_bell() {
     clocks.extend([(Battery, -SECOND), (Battery, 0), (Battery, 3 * SECOND)]);
     for (jitter_us, loss_percent, limit_us) in [(200, 0, 150), (1_500, 10, 900)] {
         let mut world = World::of(&clocks);
-        (world.jitter_us, world.loss_percent) = (jitter_us, loss_percent);
+        world.jitter_us = jitter_us;
+        world.loss_percent = loss_percent;
         for _ in 0..20 {
             world.bell_in(45 * MINUTE);
             world.run(45 * MINUTE);
@@ -205,7 +206,7 @@ fn small_step_waits_until_the_bell_has_rung() {
 }
 
 #[test]
-fn time_outlasts_its_source_and_every_node_that_learned_it() {
+fn time_survives_the_loss_of_its_source_and_the_replacement_of_every_node() {
     let mut world = running(&[(Ntp, 0), BOX, (Battery, HOUR)]);
     world.run(HOUR);
     for id in 1..=15 {
@@ -219,7 +220,7 @@ fn time_outlasts_its_source_and_every_node_that_learned_it() {
 }
 
 #[test]
-fn time_set_by_staff_spreads_and_survives_the_node_that_took_it() {
+fn time_set_by_staff_spreads_and_survives_the_node_where_it_was_set() {
     let mut world = World::idle(&[BOX, (Battery, HOUR), BOX]);
     world.run(MINUTE);
     world.set_time(3, 0).unwrap();
@@ -349,7 +350,8 @@ fn traffic_of_a_hundred_nodes_is_bounded() {
     let mut world = World::of(&[(Battery, 0); 100]);
     world.run(10 * MINUTE);
     assert!(world.datagrams < 8_000, "{}", world.datagrams);
-    (world.datagrams, world.beacons) = (0, 0);
+    world.datagrams = 0;
+    world.beacons = 0;
     world.bell_in(HOUR);
     world.run(HOUR + MINUTE);
     assert!(world.datagrams < 20_000, "{}", world.datagrams);
@@ -360,10 +362,13 @@ fn traffic_of_a_hundred_nodes_is_bounded() {
 fn site_converges_after_random_faults() {
     for seed in 0..60 {
         let mut world = World::of(&[BOX; 2]);
-        (0..seed).for_each(|_| _ = world.draw(2));
+        for _ in 0..seed {
+            world.draw(2);
+        }
         world.loss_percent = 10;
         for step in 3..40 {
-            let (ids, error_us) = (world.ids(), (world.draw(7) as i64 - 3).pow(5) * SECOND);
+            let ids = world.ids();
+            let error_us = (world.draw(7) as i64 - 3).pow(5) * SECOND;
             let id = ids[world.draw(ids.len() as u64) as usize];
             let source = [Untrusted, Untrusted, Battery, Ntp][world.draw(4) as usize];
             let partition = world.draw(2) as u8;
@@ -378,7 +383,9 @@ fn site_converges_after_random_faults() {
             let wait_us = 1 << world.draw(28);
             world.run(wait_us);
         }
-        world.ids().into_iter().for_each(|id| world.move_to(0, id));
+        for id in world.ids() {
+            world.move_to(0, id);
+        }
         world.run(20 * MINUTE);
         world.demand(Demand::Alarm);
         world.run(10 * SECOND);

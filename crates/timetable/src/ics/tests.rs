@@ -1,4 +1,4 @@
-//! Calendars as the usual programs write them.
+//! Tests of the iCalendar reader, on files as common programs write them.
 
 use proptest::prelude::*;
 

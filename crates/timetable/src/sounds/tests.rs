@@ -1,4 +1,4 @@
-//! Tests of the sounds' copies, in virtual time.
+//! Tests of the replication of sounds, in virtual time.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -63,7 +63,7 @@ impl Files {
     }
 }
 
-/// Does all that is due, with `others` as the nodes 0, 1 and so on. Returns the nodes that were asked.
+/// Carries out every output that is due, with `others` as nodes 0, 1 and so on. Returns the nodes that were asked for a sound.
 fn run(copies: &mut Copies, files: &mut Files, others: &[&Copies], now: Instant) -> Vec<u64> {
     let peers = (0..).zip(others).map(|(n, other)| peer(n, other.digest()));
     copies.handle_peers(peers, now);
@@ -73,8 +73,9 @@ fn run(copies: &mut Copies, files: &mut Files, others: &[&Copies], now: Instant)
             Output::Disk(job) => files.run(job, copies, now),
             Output::Fetch(peer, sound) => {
                 asked.push(peer.process.0);
-                let file =
-                    (others[peer.process.0 as usize].by_id(sound.id)).map(Recording::to_file);
+                let file = others[peer.process.0 as usize]
+                    .by_id(sound.id)
+                    .map(Recording::to_file);
                 copies.handle_fetched(file.as_deref().ok_or(FetchFailure::NotHeld), now);
             }
         }
@@ -84,7 +85,8 @@ fn run(copies: &mut Copies, files: &mut Files, others: &[&Copies], now: Instant)
 
 #[test]
 fn without_sounds_there_is_no_deadline_and_no_disk_work() {
-    let (mut copies, mut files) = (Copies::new(true, 0), Files::default());
+    let mut copies = Copies::new(true, 0);
+    let mut files = Files::default();
     files.stored.insert("a".into(), recording(1));
     copies.handle_listed(&[], at(0));
     run(&mut copies, &mut files, &[], at(100_000));
@@ -98,7 +100,8 @@ fn a_node_with_everything_is_preferred_and_the_load_is_spread() {
     let (some, all) = (holding(&sounds, &[1]), holding(&sounds, &[1, 2]));
     let mut counts = [0; 3];
     for seed in 0..20 {
-        let (mut copies, mut files) = (Copies::new(true, seed), Files::default());
+        let mut copies = Copies::new(true, seed);
+        let mut files = Files::default();
         copies.handle_listed(&sounds, at(0));
         for asked in run(&mut copies, &mut files, &[&some, &all, &all], at(0)) {
             counts[asked as usize] += 1;
@@ -113,10 +116,11 @@ fn a_node_with_everything_is_preferred_and_the_load_is_spread() {
 }
 
 #[test]
-fn nodes_with_some_sounds_give_those_and_are_asked_again_only_when_they_have_more() {
+fn node_with_some_sounds_serves_them_and_is_asked_again_only_when_it_has_more() {
     let sounds = [listed("a", 1), listed("b", 2), listed("c", 3)];
     let (first, mut second) = (holding(&sounds, &[1]), holding(&sounds, &[2]));
-    let (mut copies, files) = (holding(&sounds, &[]), &mut Files::default());
+    let mut copies = holding(&sounds, &[]);
+    let files = &mut Files::default();
     run(&mut copies, files, &[&first, &second], at(0));
     assert!(copies.by_name("A").is_some() && copies.by_name("b").is_some());
     assert!(copies.is_lost(sounds[2].id) && copies.poll_timeout().is_none());
@@ -128,9 +132,10 @@ fn nodes_with_some_sounds_give_those_and_are_asked_again_only_when_they_have_mor
 }
 
 #[test]
-fn failures_and_wrong_files_are_retried_ever_more_rarely_and_a_new_node_at_once() {
+fn failed_fetches_back_off_but_a_new_node_is_asked_at_once() {
     let sounds = [listed("a", 1)];
-    let (mut copies, all) = (holding(&sounds, &[]), holding(&sounds, &[1]));
+    let mut copies = holding(&sounds, &[]);
+    let all = holding(&sounds, &[1]);
     copies.handle_peers([peer(7, all.digest())], at(0));
     let (other, garbage) = (recording(2).to_file(), [0xff; 40]);
     let answers = [
@@ -158,7 +163,8 @@ fn failures_and_wrong_files_are_retried_ever_more_rarely_and_a_new_node_at_once(
 #[test]
 fn a_replaced_sound_keeps_its_old_contents_over_a_restart_until_the_new_ones_come() {
     let (old, new) = ([listed("Bell.mp3", 1)], [listed("Bell.mp3", 2)]);
-    let (mut copies, files) = (Copies::new(true, 0), &mut Files::default());
+    let mut copies = Copies::new(true, 0);
+    let files = &mut Files::default();
     copies.handle_listed(&old, at(0));
     run(&mut copies, files, &[&holding(&old, &[1])], at(0));
     for mut copies in [copies, Copies::new(true, 0)] {
@@ -176,7 +182,8 @@ fn a_replaced_sound_keeps_its_old_contents_over_a_restart_until_the_new_ones_com
 
 #[test]
 fn a_removed_sound_is_deleted_at_once_but_an_unknown_file_only_after_a_while() {
-    let (mut copies, files) = (Copies::new(true, 0), &mut Files::default());
+    let mut copies = Copies::new(true, 0);
+    let files = &mut Files::default();
     for (name, number) in [("a", 1), ("b", 2), ("c", 3)] {
         files.stored.insert(name.into(), recording(number));
     }
@@ -195,7 +202,8 @@ fn a_removed_sound_is_deleted_at_once_but_an_unknown_file_only_after_a_while() {
 #[test]
 fn a_full_disk_leaves_the_sounds_in_memory_and_is_tried_once_a_minute() {
     let sounds = [listed("a", 1), listed("b", 2)];
-    let (mut copies, files) = (Copies::new(true, 0), &mut Files::default());
+    let mut copies = Copies::new(true, 0);
+    let files = &mut Files::default();
     files.is_full = true;
     copies.handle_listed(&sounds, at(0));
     for second in 0..60 {
@@ -228,7 +236,7 @@ fn a_hanging_disk_delays_fetching_by_two_seconds() {
         (copies.poll_output(due), copies.poll_timeout()),
         (None, None)
     );
-    // The read ends at last, with older contents.
+    // The read finally completes, with older contents.
     copies.handle_read(vec![("a".into(), recording(9))], at(50));
     let write = DiskJob::Write("a".into(), recording(1));
     assert_eq!(copies.poll_output(at(50)), Some(Output::Disk(write)));
@@ -249,7 +257,7 @@ fn sounds_beyond_the_limits_are_not_fetched() {
 }
 
 #[test]
-fn other_contents_get_a_number_and_the_same_file_gets_the_same_name() {
+fn different_upload_gets_a_numbered_name_and_an_identical_one_keeps_its_name() {
     let table = Timetable {
         sounds: vec![
             listed("Bell.mp3", 1),
@@ -299,9 +307,10 @@ proptest! {
     fn a_changed_file_is_refused_or_has_another_id(index in 0..323usize, bits in 1..=255u8, is_cut: bool) {
         let mut file = recording(1).to_file();
         prop_assert_eq!(Recording::parse(&file), Some(recording(1)));
-        match is_cut {
-            true => file.truncate(index),
-            false => file[index] ^= bits,
+        if is_cut {
+            file.truncate(index);
+        } else {
+            file[index] ^= bits;
         }
         prop_assert!(Recording::parse(&file).is_none_or(|other| other.id() != recording(1).id()));
     }

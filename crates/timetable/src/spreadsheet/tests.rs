@@ -1,4 +1,4 @@
-//! Files as people write them, the files that are refused, and exports.
+//! Tests of spreadsheets: files as people write them, files that are refused, and exports.
 
 use proptest::prelude::*;
 
@@ -163,7 +163,7 @@ fn dates_and_day_types_are_read() {
 }
 
 #[test]
-fn period_rings_at_both_ends_but_only_once_between_two() {
+fn period_rings_at_both_ends_and_adjacent_periods_share_a_bell() {
     let sheet = sheet("Period,Start,End\n1,8:00,8:45\n2,8:45,9:30\nAssembly,10:00,\n").unwrap();
     let rules = sheet
         .rules
@@ -468,7 +468,8 @@ proptest! {
     ) {
         let [sound, room, other_room, label] = texts;
         let mut rule = Rule::new("mon 08:00".parse().unwrap(), Action::Announce(sound));
-        (rule.rooms, rule.label) = (vec![room, other_room], label);
+        rule.rooms = vec![room, other_room];
+        rule.label = label;
         assert_round_trip(&[rule]);
     }
 

@@ -28,7 +28,7 @@ struct Site {
     nodes: Vec<Node>,
     /// The stations that are on air, by the side of the partition and by name.
     air: BTreeMap<(u8, String), Air>,
-    /// Why no music can be started.
+    /// If set, attempts to start music fail for this reason.
     failure: Option<Failure>,
     now: Instant,
     time: SiteTime,
@@ -43,7 +43,7 @@ struct Node {
     document: Document,
     presence: Presence,
     side: u8,
-    /// It has died, but the others still list it.
+    /// The node has died, but the others still list it.
     is_stuck: bool,
 }
 
@@ -68,12 +68,15 @@ fn at(text: &str) -> Timestamp {
     let (day, time) = text.split_once(' ').unwrap();
     let date = jiff::civil::date(2027, 3, day.parse().unwrap());
     let zone = TimeZone::posix(ZONE).unwrap();
-    (zone.to_timestamp(date.to_datetime(time.parse().unwrap()))).unwrap()
+    zone.to_timestamp(date.to_datetime(time.parse().unwrap()))
+        .unwrap()
 }
 
 fn play(music: &str) -> Action {
-    let (music, shuffle) = (music.into(), false);
-    Action::Play { music, shuffle }
+    Action::Play {
+        music: music.into(),
+        shuffle: false,
+    }
 }
 
 fn presence(n: usize) -> Presence {
@@ -145,9 +148,10 @@ impl Site {
         self.time.clock = ClockMap::new(self.now, at(time).as_microsecond() as f64, 0.0);
     }
 
-    /// Returns its index, which is also its id.
+    /// Adds a rule and returns its index, which is also its id.
     fn add(&mut self, when: &str, action: Action) -> usize {
-        let (mut table, since) = (Timetable::clone(&self.table), Some(self.time.at(self.now)));
+        let mut table = Timetable::clone(&self.table);
+        let since = Some(self.time.at(self.now));
         let id = table.rules.last().map_or(0, |last| last.id.0 + 1);
         table.rules.push(Rule {
             id: RuleId(id),
@@ -174,7 +178,8 @@ impl Site {
     }
 
     fn assign(&mut self, day_type: DayType, days: &str) {
-        let (days, label) = (days.parse().unwrap(), String::new());
+        let days = days.parse().unwrap();
+        let label = String::new();
         self.edit(|table| {
             table.calendar.special = vec![SpecialDay {
                 days,
@@ -189,11 +194,13 @@ impl Site {
     }
 
     fn cut_power(&mut self) {
-        self.nodes.iter_mut().for_each(|node| node.states = None);
+        for node in &mut self.nodes {
+            node.states = None;
+        }
         self.air.clear();
     }
 
-    /// Somebody does this to the unnamed station, which the first room leads.
+    /// Simulates a user who plays, pauses or ends the music on the unnamed station, which the first room leads.
     fn by_hand(&mut self, fate: Fate) {
         let station = (0, String::new());
         match fate {
@@ -266,7 +273,7 @@ impl Site {
         };
         self.gossip(n);
         let node = &self.nodes[n];
-        let air = (self.air).get(&(node.side, node.station()));
+        let air = self.air.get(&(node.side, node.station()));
         let is_seen =
             |other: &Node| other.side == node.side && (other.states.is_some() || other.is_stuck);
         let others = self
@@ -327,7 +334,7 @@ impl Site {
                 number,
                 ..
             } => {
-                let failure = (self.failure.clone()).filter(|failure| {
+                let failure = self.failure.clone().filter(|failure| {
                     *failure != Failure::Scanning || states.waits_for_scan(&station)
                 });
                 states.handle_result(
@@ -360,7 +367,8 @@ impl Site {
         let time = TimeZone::posix(ZONE)
             .unwrap()
             .to_datetime(self.time.at(self.now));
-        (self.log).push(format!("{} {n} {line}", time.strftime("%-d %T")));
+        self.log
+            .push(format!("{} {n} {line}", time.strftime("%-d %T")));
     }
 
     fn write(&mut self, n: usize, key: Key, value: Value) {

@@ -12,12 +12,12 @@ use lanradio_wire::time::Instant;
 
 const STEP: Duration = Duration::from_millis(250);
 /// A node takes this long to hear the others.
-const BOOTS_FOR: Duration = Duration::from_secs(1);
+const BOOT_TIME: Duration = Duration::from_secs(1);
 const HOUR_S: u64 = 3_600;
 
 struct Room {
     site: Site,
-    /// With the time of its start; `None` while the room is off.
+    /// The watch and the time at which it started; `None` while the room is off.
     watch: Option<(Watch, Instant)>,
     is_cut_off: bool,
     has_sounded: bool,
@@ -63,7 +63,7 @@ impl School {
         self.run(5);
     }
 
-    /// The edit of a room with 16134ff4.
+    /// Edits the alarm as a room that runs release 16134ff4 does.
     fn edit_as_released(&mut self, room: usize, alarm: Option<Alarm>) {
         let value = alarm.map(|alarm| Value::Text(serde_json::to_string(&alarm).unwrap()));
         let site = &mut self.rooms[room].site;
@@ -84,7 +84,7 @@ impl School {
         room.has_sounded = false;
     }
 
-    /// Runs the first five seconds step by step. Nothing happens after those.
+    /// Runs the first five seconds step by step, and skips the rest, in which nothing happens.
     fn run(&mut self, seconds: u64) {
         let until = self.now + Duration::from_secs(seconds);
         let quiet_from = self.now + Duration::from_secs(5);
@@ -107,7 +107,9 @@ impl School {
 
     fn step(&mut self) {
         let now = self.now;
-        self.rooms.iter_mut().for_each(|room| room.advance(now));
+        for room in &mut self.rooms {
+            room.advance(now);
+        }
         let is_reached = |room: &&mut Room| {
             !room.is_cut_off
                 && room
@@ -117,11 +119,15 @@ impl School {
         };
         let mut reached = Vec::from_iter(self.rooms.iter_mut().filter(is_reached));
         let mut all = Site::empty();
-        reached.iter().for_each(|room| all.merge(&room.site));
-        reached.iter_mut().for_each(|room| room.site.merge(&all));
+        for room in &reached {
+            all.merge(&room.site);
+        }
+        for room in &mut reached {
+            room.site.merge(&all);
+        }
     }
 
-    /// The sound in each room, or an empty name.
+    /// The name of the alarm that is sounding in each room, or an empty string.
     fn sounds(&self) -> [&str; 3] {
         self.rooms.each_ref().map(|room| {
             let sounded = room.watch.as_ref().and_then(|(watch, _)| watch.sounded());
@@ -129,7 +135,7 @@ impl School {
         })
     }
 
-    /// The sound that a room with 16134ff4 finds in the document of this one.
+    /// The alarm sound that release 16134ff4 would read from this room's document.
     fn released_sound(&self, room: usize) -> Option<String> {
         let Value::Text(text) = self.rooms[room]
             .site
@@ -149,7 +155,7 @@ impl Room {
         let Some((watch, started)) = &mut self.watch else {
             return;
         };
-        for output in watch.advance(&self.site.document, now < *started + BOOTS_FOR, now) {
+        for output in watch.advance(&self.site.document, now < *started + BOOT_TIME, now) {
             match output {
                 Output::Amend(changes) => {
                     let amend = |(key, value)| self.site.document.amendment(key, value);
@@ -176,8 +182,9 @@ fn released_key() -> Key {
     Key::new("alarm", "site", "alarm")
 }
 
-/// Somebody has tested the alarm on room 2 alone, and has pulled its plug. It returns a day later.
-fn after_a_test_on_a_desk() -> School {
+/// The alarm was tested on room 2 while it was isolated, and the room was then unplugged. A day has passed, and it is back on the network
+/// but still off.
+fn after_isolated_alarm_test() -> School {
     let mut school = School::new();
     school.rooms[2].is_cut_off = true;
     school.raise(2, "test");
@@ -188,8 +195,8 @@ fn after_a_test_on_a_desk() -> School {
 }
 
 #[test]
-fn old_test_from_a_disk_is_reported_once_and_sounds_nowhere() {
-    let mut school = after_a_test_on_a_desk();
+fn stale_alarm_from_a_disk_is_reported_once_and_never_sounds() {
+    let mut school = after_isolated_alarm_test();
     school.boot(2);
     school.run(HOUR_S);
     for room in &school.rooms {
@@ -198,7 +205,9 @@ fn old_test_from_a_disk_is_reported_once_and_sounds_nowhere() {
     }
     assert_eq!(school.released_sound(0), None);
 
-    (0..3).for_each(|room| school.boot(room));
+    for room in 0..3 {
+        school.boot(room);
+    }
     school.run(HOUR_S);
     assert!(school.rooms.iter().all(|room| !room.has_sounded));
     school.raise(0, "siren");
@@ -210,8 +219,10 @@ fn old_test_from_a_disk_is_reported_once_and_sounds_nowhere() {
 #[test]
 fn alarm_from_a_disk_sounds_unless_another_room_has_run_for_two_minutes() {
     for (uptime_s, sound) in [(110, "test"), (125, "")] {
-        let mut school = after_a_test_on_a_desk();
-        (0..2).for_each(|room| school.boot(room));
+        let mut school = after_isolated_alarm_test();
+        for room in 0..2 {
+            school.boot(room);
+        }
         school.run(uptime_s);
         school.boot(2);
         school.run(5);
@@ -223,7 +234,9 @@ fn alarm_from_a_disk_sounds_unless_another_room_has_run_for_two_minutes() {
 fn alarm_continues_after_a_power_cut_however_late_the_rooms_boot() {
     let mut school = School::new();
     school.raise(0, "siren");
-    (0..3).for_each(|room| school.switch_off(room));
+    for room in 0..3 {
+        school.switch_off(room);
+    }
     school.run(HOUR_S);
     for room in [1, 0, 2] {
         school.boot(room);
@@ -259,12 +272,14 @@ fn room_that_was_off_during_the_clear_stays_silent() {
 }
 
 #[test]
-fn clear_from_a_stray_room_ends_only_the_raises_that_it_knew() {
+fn clear_from_an_isolated_room_ends_only_the_alarms_that_it_knew() {
     for is_clear_later in [false, true] {
         let mut school = School::new();
         school.raise(0, "drill");
         school.rooms[2].is_cut_off = true;
-        (0..10).for_each(|_| school.clear(2));
+        for _ in 0..10 {
+            school.clear(2);
+        }
         school.boot(2);
         school.run(5 * HOUR_S);
         school.raise(0, "fire");

@@ -1,4 +1,4 @@
-//! Edits, their limits, and what becomes of them in a partition.
+//! Tests of edits, their limits, and their merging after a partition.
 
 use jiff::civil::date;
 use jiff::tz::TimeZone;
@@ -69,7 +69,7 @@ fn first_rule_sets_the_zone_and_is_stored_whole() {
 }
 
 #[test]
-fn import_keeps_the_rules_that_it_has_too() {
+fn import_keeps_existing_rules_that_it_also_contains() {
     let mut site = Site::new("UTC", ["08:00", "09:00"].map(bell));
     let before = site.table();
     site.now = Some(at("2027-04-01T00:00Z"));
@@ -94,7 +94,7 @@ fn import_reports_the_rules_that_it_enables() {
 }
 
 #[test]
-fn imported_rule_keeps_the_id_of_the_one_that_it_continues() {
+fn imported_rule_keeps_the_id_of_the_rule_that_it_replaces() {
     let mut site = Site::new(
         "UTC",
         ["mon 08:00-23:00", "tue 08:00-23:00", "wed 08:00-23:00"].map(volume),
@@ -129,7 +129,7 @@ fn alarm_that_nobody_would_hear_is_refused() {
 }
 
 #[test]
-fn rule_keeps_its_past_until_more_than_its_volume_changes() {
+fn scheduled_since_is_kept_while_only_the_volume_changes() {
     let at_volume = |percent| Rule {
         action: Action::Volume(percent),
         ..bell("08:00")
@@ -152,7 +152,7 @@ fn rule_keeps_its_past_until_more_than_its_volume_changes() {
 }
 
 #[test]
-fn since_changes_only_with_what_a_rule_does() {
+fn since_changes_only_when_the_effect_of_a_rule_changes() {
     let rooms = vec!["Hall".into(), "Gym".into()];
     let mut site = Site::new(
         "UTC",
@@ -186,7 +186,7 @@ fn since_changes_only_with_what_a_rule_does() {
 }
 
 #[test]
-fn full_imports_never_wear_the_table_out() {
+fn repeated_full_imports_do_not_exhaust_the_table() {
     let mut site = Site::new("UTC", []);
     for round in 0..6 {
         site.add(distinct(&round.to_string(), MAX_RULES), true)
@@ -266,7 +266,7 @@ fn music_on_too_many_stations_is_refused() {
 }
 
 #[test]
-fn past_days_give_way_to_new_ones() {
+fn past_special_days_are_evicted_for_new_ones() {
     let mut site = Site::new("UTC", []);
     let dates = date(2027, 3, 1).series(1.day()).take(MAX_SPECIAL_DAYS);
     site.edit(Edit::AssignDays(

@@ -32,7 +32,7 @@ fn record_message(site: &mut Site, contents: u8, when: &str) {
     site.add([rule], false).unwrap();
 }
 
-/// The contents of each rule's sound.
+/// The byte that identifies the contents of each rule's sound.
 fn rung(site: &Site) -> Vec<u8> {
     let table = site.table();
     let contents = |rule: &Rule| {
@@ -44,7 +44,7 @@ fn rung(site: &Site) -> Vec<u8> {
 
 #[test]
 fn assumed_zone_never_beats_a_chosen_one() {
-    // 16134ff4 stamps without a time.
+    // Release 16134ff4 stamps its edits without a time.
     for is_released in [false, true] {
         let mut school = Site::empty();
         let mut desk = school.fork();
@@ -70,7 +70,7 @@ fn two_sounds_of_one_name_both_survive_and_each_rule_rings_its_own() {
     assert_eq!(names, ["message-2.wav", "message.wav"]);
     assert_eq!(rung(&one), [1, 2]);
 
-    // The numbered one keeps its name when the other goes.
+    // The numbered sound keeps its name when the other is removed.
     let rules = one.table().rules;
     let is_plain = |rule: &&Rule| rule.action == Action::Announce("message.wav".into());
     let plain = rules.iter().find(is_plain).unwrap().id;
@@ -81,7 +81,7 @@ fn two_sounds_of_one_name_both_survive_and_each_rule_rings_its_own() {
 }
 
 #[test]
-fn same_sound_that_is_added_on_both_sides_is_one() {
+fn identical_sounds_added_on_both_sides_are_merged() {
     let mut one = Site::new("UTC", []);
     let mut other = one.fork();
     record_message(&mut one, 1, "08:00");

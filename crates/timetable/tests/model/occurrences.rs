@@ -1,4 +1,4 @@
-//! When rules are due, also around changes of daylight saving.
+//! Tests of the times at which rules are due, including around daylight saving changes.
 
 use jiff::civil::date;
 use jiff::{SignedDuration, Timestamp};
@@ -131,13 +131,13 @@ fn silent_date_lasts_from_midnight_to_midnight() {
 }
 
 #[test]
-fn search_lists_no_more_than_it_is_asked_for() {
+fn search_for_occurrences_is_lazy() {
     let dense = (0..MAX_RULES).map(|n| Rule {
         label: n.to_string(),
         ..bell("00:00-24:00 every 10s")
     });
     let table = Site::new(BERLIN, dense).table();
-    // Listing their days would take minutes.
+    // Listing all occurrences of these days would take minutes.
     for hour in 0..24 {
         let after = at("2027-03-01T00:00:05Z") + SignedDuration::from_hours(hour);
         let next = table
@@ -166,7 +166,7 @@ fn search_ends_when_nothing_can_be_due_any_more() {
     assert!(count(&site, Timestamp::MAX - SignedDuration::from_hours(72)) > 0);
 }
 
-/// Zones, each with the instant of a change.
+/// Time zones, each with an instant at which its offset changes.
 const CHANGES: [(&str, &str); 8] = [
     (BERLIN, "2027-03-28T01:00Z"),
     (BERLIN, "2027-10-31T01:00Z"),
@@ -180,7 +180,7 @@ const CHANGES: [(&str, &str); 8] = [
 
 proptest! {
     #[test]
-    fn search_in_pieces_finds_what_the_days_list(
+    fn piecewise_search_agrees_with_the_daily_lists(
         (zone, change) in prop::sample::select(&CHANGES[..]),
         times in prop::collection::vec("(0[0-3]|23):[03]0(-(0[0-3]|23):[01]5( every 5m)?)?", 1..5),
         mut cuts_min in prop::collection::vec(-200..200_i64, 2..8),

@@ -1,4 +1,4 @@
-//! One node's copy of the document, and short ways to write rules.
+//! One node's copy of the site document, and shorthands for building rules.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -41,7 +41,9 @@ impl Site {
         self.edits += 1;
         let seed = self.author << 32 | self.edits;
         let effect = edit.effect(&self.table(), &self.document, self.now, seed)?;
-        let assumed = (self.document).assumptions(effect.assumed.clone(), NodeId(self.author));
+        let assumed = self
+            .document
+            .assumptions(effect.assumed.clone(), NodeId(self.author));
         self.put(assumed);
         self.write(effect.changes.clone());
         Ok(effect)
@@ -77,7 +79,7 @@ impl Site {
             .unwrap();
     }
 
-    /// The same document on the other side of a partition.
+    /// A copy of the document for a node on the other side of a partition.
     pub(crate) fn fork(&self) -> Site {
         Site {
             author: self.author + 1,

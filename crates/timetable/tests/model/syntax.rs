@@ -1,4 +1,4 @@
-//! How rules are written, and whom they address.
+//! Tests of the syntax of rules, and of the rooms that a rule addresses.
 
 use proptest::prelude::*;
 
@@ -151,7 +151,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
-    fn what_is_read_is_shown_so_that_it_reads_the_same(
+    fn parsed_days_and_times_round_trip_through_text(
         text in "(any |short |normal |[a-zİß]{1,5} )?((mon|wed|fri|sun)([-, ](tue|thu|sat|sun)){0,3} |2027-0[1-9]-[012][1-8](\\.\\.2028-02-29)? )?\
                  [01]?[0-9]:[0-5]0(:30)?( pm)?(-2[0-4]:00( every [0-9]{1,3}[hms](5s)?)?)?"
     ) {
@@ -167,7 +167,7 @@ proptest! {
     }
 
     #[test]
-    fn ids_survive_their_text(rule: u32, sound: [u8; 16]) {
+    fn ids_round_trip_through_text(rule: u32, sound: [u8; 16]) {
         prop_assert_eq!(RuleId(rule).to_string().parse(), Ok(RuleId(rule)));
         prop_assert_eq!(SoundId(sound).to_string().parse(), Ok(SoundId(sound)));
     }

@@ -1,4 +1,4 @@
-//! The invariants, and the counts that show how much they were put to the test.
+//! The simulation's invariants, and counters that show how thoroughly they were exercised.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,8 +11,9 @@ use lanradio_timetable::bells::Bell;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::time::Source;
 
-/// A room owes a bell if it has the rule and the right time for one of these spans around it, and has run since the first began. The
-/// first is long enough for all sounds of one instant. The second is for a room that gets the time late.
+/// A room owes (must ring) a bell if it has the right time throughout one of these spans around the bell, and has been running with the
+/// rule since the first span began. The first span is long enough for all sounds of one instant. The second is for a room that gets the
+/// time late.
 pub(crate) const OWED_US: [Range<i64>; 2] = [-3 * SECOND..8 * SECOND, 15 * SECOND..30 * SECOND];
 
 /// A bell may be 30 s late, after waiting 3 s for another sound of its instant, by a clock that is a second off.
@@ -24,7 +25,7 @@ const HEARD_BY_WRONG_CLOCK: &str = "bells heard by a wrong clock";
 const OWED_BUT_RUNG: &str = "bells owed that a wrong clock had rung";
 const HEARD_LATE: &str = "bells heard over 8 s late";
 
-/// What the judge lets pass, and how often that may happen for every 1,000 bells that are owed.
+/// The deviations that the judge tolerates, each with its limit per 1,000 owed bells.
 pub(crate) const EXCUSES: [(&str, i64); 5] = [
     (REPEAT_BY_WRONG_CLOCK, 10),
     (REPEAT_BY_RECOVERY, 5),
@@ -60,7 +61,7 @@ pub(crate) struct Judge {
 
 #[derive(Clone, Copy, Debug)]
 struct Heard {
-    /// Without the room's delay.
+    /// The true time at which the sound began, less the room's delay.
     start_us: i64,
     process: NodeId,
     is_recorded: bool,
@@ -72,9 +73,10 @@ impl Judge {
         *self.counts.entry(what).or_default() += 1;
     }
 
-    /// A room begins to play a bell.
+    /// Records and checks a bell that a room has begun to play.
     pub(crate) fn hear(&mut self, number: usize, room: &Room, bell: &Bell, now_us: i64) {
-        let (process, at_us) = (room.process.as_ref().unwrap(), instant_of(bell.local));
+        let process = room.process.as_ref().unwrap();
+        let at_us = instant_of(bell.local);
         let heard = Heard {
             start_us: now_us - room.delay_us,
             process: process.id,
@@ -104,8 +106,8 @@ impl Judge {
         else {
             return;
         };
-        // A room that could not record a bell has no trace of it after a restart. It can still skip all that was due before its start,
-        // but that is of no use if a clock was wrong, and it has no reason to if its disk works again.
+        // A room that could not record a bell has no trace of it after a restart. It can still skip every bell that was due before it
+        // started. But that does not help if a clock was wrong, and the room has no reason to skip if its disk works again.
         let is_forgotten = !first.is_recorded && first.process != process.id;
         if is_forgotten && (first.is_misled || heard.is_misled) {
             self.count(REPEAT_BY_WRONG_CLOCK);
@@ -121,7 +123,7 @@ impl Judge {
         }
     }
 
-    /// One of the [`OWED_US`] around an instant has ended.
+    /// Checks that every room rang the bells that it owed at `at_us`. Called when this `span` of [`OWED_US`] has ended.
     pub(crate) fn check_bells(&mut self, rooms: &[Room], at_us: i64, span: usize) {
         let (from_us, now_us) = (at_us + OWED_US[0].start, at_us + OWED_US[span].end);
         for (number, room, process) in running(rooms) {
@@ -156,7 +158,7 @@ impl Judge {
         }
     }
 
-    /// Checks the rooms' times, and how well the bells of an instant agreed.
+    /// Checks that the rooms have a time, and that the bells of an instant were punctual and in step.
     pub(crate) fn check_times(&mut self, rooms: &[Room], at_us: i64, now_us: i64) {
         let calm_us = at_us - self.changed_us;
         let mut starts = BTreeMap::new();
@@ -234,6 +236,8 @@ impl Judge {
 }
 
 fn running(rooms: &[Room]) -> impl Iterator<Item = (usize, &Room, &Process)> {
-    (rooms.iter().enumerate())
+    rooms
+        .iter()
+        .enumerate()
         .filter_map(|(number, room)| Some((number, room, room.process.as_deref()?)))
 }

@@ -31,7 +31,7 @@ fn seed() -> u64 {
 }
 
 #[track_caller]
-fn assert_sound(days: Range<i64>, seed: u64) {
+fn assert_invariants_hold(days: Range<i64>, seed: u64) {
     let Judge {
         counts, breaches, ..
     } = school::run(days.clone(), seed, None);
@@ -63,10 +63,10 @@ fn assert_sound(days: Range<i64>, seed: u64) {
 #[test]
 fn no_room_hears_a_bell_twice_or_misses_one() {
     if std::env::var_os("LANRADIO_SOAK").is_some_and(|value| value == "1") {
-        return assert_sound(YEAR, seed());
+        return assert_invariants_hold(YEAR, seed());
     }
-    assert_sound(AUTUMN, seed());
-    assert_sound(SPRING, seed());
+    assert_invariants_hold(AUTUMN, seed());
+    assert_invariants_hold(SPRING, seed());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Which bells are due, worked out from plain numbers.
+//! An independent calculation, from plain numbers, of the bells that are due.
 //!
 //! Each rule and special day is made from a plan, and its label is the plan's number. So the oracle takes from a room's timetable only
 //! which plans the room knows.
@@ -16,20 +16,20 @@ pub(crate) const DAY: i64 = 24 * HOUR;
 /// Berlin's clocks change at 01:00 UTC on 31 October 2027 and on 26 March 2028.
 pub(crate) const AUTUMN_DAY: i64 = 21_122;
 pub(crate) const SPRING_DAY: i64 = 21_269;
-/// Each with its length in frames.
+/// The sounds' names and their lengths in frames.
 pub(crate) const SOUNDS: [(&str, u32); 2] = [("bell", 150), ("chime", 100)];
 const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 #[derive(Clone, Debug)]
 pub(crate) struct BellPlan {
-    /// `any` for all.
+    /// The type of day on which the bell rings, or `any` for every type.
     pub(crate) day_type: &'static str,
-    /// From Monday.
+    /// The number of weekdays on which the bell rings, counted from Monday.
     pub(crate) weekdays: usize,
     /// Evenly spaced minutes after midnight, which may reach into the next day.
     pub(crate) minutes: Vec<i64>,
     pub(crate) sound: &'static str,
-    /// Empty for all that are not off.
+    /// The rooms that ring. If empty, all rooms that are not off ring.
     pub(crate) rooms: Vec<usize>,
 }
 
@@ -60,7 +60,10 @@ impl Knowledge {
         let enabled = table.rules.iter().filter(|rule| rule.is_enabled);
         Knowledge {
             bells: enabled.map(|rule| rule.label.parse().unwrap()).collect(),
-            days: (table.calendar.special.iter())
+            days: table
+                .calendar
+                .special
+                .iter()
                 .map(|day| day.label.parse().unwrap())
                 .collect(),
             silent: table.calendar.silent.clone(),
@@ -134,7 +137,10 @@ impl Oracle {
             let mut starts = plan.minutes.iter().map(|minute| wall - minute);
             starts.any(|midnight| midnight % 1_440 == 0 && self.runs(known, plan, midnight / 1_440))
         };
-        (known.bells.iter().map(|plan| &self.bells[*plan]))
+        known
+            .bells
+            .iter()
+            .map(|plan| &self.bells[*plan])
             .filter(|plan| plan.rooms.contains(&room) || plan.rooms.is_empty() && !is_off)
             .filter(|plan| wall_minutes(at_us).any(|wall| rings(plan, wall) && !is_silent(wall)))
             .map(|plan| plan.sound)
@@ -166,9 +172,10 @@ pub(crate) fn instant_of(local: DateTime) -> i64 {
         .duration_since(date(1970, 1, 1).at(0, 0, 0, 0))
         .as_mins();
     let (summer, winter) = ((wall - 120) * MINUTE, (wall - 60) * MINUTE);
-    match summer {
-        _ if !is_winter(summer) => summer,
-        _ => winter.min(SPRING_DAY * DAY + HOUR),
+    if is_winter(summer) {
+        winter.min(SPRING_DAY * DAY + HOUR)
+    } else {
+        summer
     }
 }
 
@@ -176,7 +183,7 @@ pub(crate) fn is_winter(at_us: i64) -> bool {
     (AUTUMN_DAY * DAY + HOUR..SPRING_DAY * DAY + HOUR).contains(&at_us)
 }
 
-/// The minutes since 1970 on the wall clock that are due at an instant.
+/// The wall-clock minutes since 1970 whose bells are due at an instant.
 fn wall_minutes(at_us: i64) -> std::ops::Range<i64> {
     let wall = at_us / MINUTE + if is_winter(at_us) { 60 } else { 120 };
     if at_us == SPRING_DAY * DAY + HOUR {

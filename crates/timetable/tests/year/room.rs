@@ -45,9 +45,9 @@ pub(crate) struct Room {
     pub(crate) is_resident: bool,
     pub(crate) is_off: bool,
     pub(crate) delay_us: i64,
-    /// The best that its system clock can be.
+    /// The best source that its system clock can have.
     pub(crate) hardware: Source,
-    /// What that clock is now, and how far ahead of the true time.
+    /// The system clock's current source. `error_us` is how far it is ahead of the true time.
     pub(crate) source: Source,
     pub(crate) error_us: i64,
     pub(crate) partition: u64,
@@ -64,22 +64,22 @@ pub(crate) struct Process {
     quartz: ClockMap,
     pub(crate) clock: SiteClock,
     pub(crate) offer: ClockOffer,
-    /// The other processes, each with its room, its offer and its start.
+    /// The other processes, each with its room, its clock offer and its start time.
     pub(crate) peers: BTreeMap<NodeId, (usize, ClockOffer, i64)>,
     pub(crate) is_settled: bool,
     pub(crate) bells: Bells,
     pub(crate) job: Option<Disk>,
-    /// The sounds that the mixer has and that have not begun.
+    /// The sounds that were handed to the mixer and have not begun yet.
     pub(crate) clips: BTreeMap<u64, Bell>,
     pub(crate) document: Rc<Document>,
     pub(crate) table: Arc<Timetable>,
-    /// The demand, and the site's times for which it holds.
+    /// The cached demand, and the range of site time in which it is valid.
     demand: Option<(Demand, Range<Timestamp>)>,
-    /// What it has known, each from when.
+    /// The history of the plans that the process has known, each with the true time at which it learnt them.
     pub(crate) known: Vec<(i64, Knowledge)>,
-    /// Since when its time has been trusted, and within a second of the true one.
+    /// The true time since which the process's time has been trusted and right to within a second.
     pub(crate) right_since_us: Option<i64>,
-    /// When its time was last trusted and wrong.
+    /// The last true time at which the process trusted a wrong time.
     pub(crate) misled_us: i64,
 }
 
@@ -111,7 +111,9 @@ impl Room {
     pub(crate) fn turn(&mut self, now_us: i64) {
         let process = self.process.as_mut().unwrap();
         let now = process.local(now_us);
-        (process.clock).handle_system_clock(self.source, (now_us + self.error_us) as u64, now);
+        process
+            .clock
+            .handle_system_clock(self.source, (now_us + self.error_us) as u64, now);
         let demand = process.demand(now);
         process.clock.set_demand(demand, now);
         process.clock.handle_timeout(now);
@@ -132,12 +134,15 @@ impl Room {
         process.bells.handle_timeout(&view, now);
         match process.error_us(now_us).map(|us| us.abs() < SECOND) {
             Some(true) => drop(process.right_since_us.get_or_insert(now_us)),
-            Some(false) => (process.right_since_us, process.misled_us) = (None, now_us),
+            Some(false) => {
+                process.right_since_us = None;
+                process.misled_us = now_us;
+            }
             None => process.right_since_us = None,
         }
     }
 
-    /// Whether what it has just written is on its disk.
+    /// Whether a record that the room has just written has reached its disk.
     pub(crate) fn keeps_records(&self, now_us: i64) -> bool {
         self.is_resident && matches!(self.disk, Health::WorksSince(us) if us < now_us - 3 * SECOND)
     }
@@ -188,12 +193,12 @@ impl Process {
         )
     }
 
-    /// How far that is ahead.
+    /// How far the site's time is ahead of the true time, if it is trusted.
     pub(crate) fn error_us(&self, true_us: i64) -> Option<i64> {
         Some(self.time(true_us)?.as_microsecond() - true_us)
     }
 
-    /// Its document has changed.
+    /// Rebuilds the timetable after the document has changed.
     pub(crate) fn read_timetable(&mut self, flaw: Option<Flaw>, now_us: i64) {
         let mut table = Timetable::of(&self.document, |name| TimeZone::get(name).ok());
         self.known.push((now_us, Knowledge::of(&table)));
@@ -202,10 +207,11 @@ impl Process {
             Some(Flaw::IgnoresSpecialDays) => table.calendar.special.clear(),
             _ => {}
         }
-        (self.table, self.demand) = (Arc::new(table), None);
+        self.table = Arc::new(table);
+        self.demand = None;
     }
 
-    /// All that it has known during a time.
+    /// Every version of the plans that the process knew during `time`.
     pub(crate) fn known_during(&self, time: Range<i64>) -> impl Iterator<Item = &Knowledge> {
         let [first, last] =
             [time.start, time.end].map(|at| self.known.partition_point(|(from, _)| *from <= at));
@@ -226,12 +232,13 @@ impl Process {
                 .between(after, until, |_| true)
                 .next()
                 .map(|next| next.at);
-            match self.table.rules.is_empty() {
-                true => (Demand::Idle, after..until),
-                false => (
+            if self.table.rules.is_empty() {
+                (Demand::Idle, after..until)
+            } else {
+                (
                     Demand::Rules { next_bell },
                     after..next_bell.unwrap_or(until),
-                ),
+                )
             }
         });
         *demand

@@ -14,14 +14,14 @@ use crate::room::{Flaw, Health, ROOMS, Room, ZONE};
 use crate::world::{End, World};
 use lanradio_timetable::{Edit, Rule};
 
-/// Of the minutes in which a bell may be due, so many in a hundred get a fault or an edit.
+/// The percentage of minutes with a possible bell that get a fault or an edit.
 const AIMED_PERCENT: i64 = 50;
-/// Of all minutes, one in so many.
+/// One in this many minutes gets a fault or an edit, whether or not a bell is due.
 const UNAIMED_EVERY: i64 = 500;
 
 #[derive(Debug)]
 enum Step {
-    Trouble,
+    FaultOrEdit,
     Start { room: usize, boots: bool },
     Rejoin(u64),
     RepairDisk(usize),
@@ -37,7 +37,7 @@ struct School {
     is_traced: bool,
 }
 
-/// Runs these days since 1970.
+/// Simulates these days, which are counted from 1970.
 pub(crate) fn run(days: Range<i64>, seed: u64, flaw: Option<Flaw>) -> Judge {
     let mut school = School {
         world: World::new(days.start * DAY - HOUR, seed, flaw),
@@ -45,7 +45,9 @@ pub(crate) fn run(days: Range<i64>, seed: u64, flaw: Option<Flaw>) -> Judge {
         planned: 0,
         is_traced: std::env::var_os("LANRADIO_TRACE").is_some(),
     };
-    (0..ROOMS).for_each(|room| school.world.start(room, true));
+    for room in 0..ROOMS {
+        school.world.start(room, true);
+    }
     school.set_up();
     for at_us in (days.start * DAY..days.end * DAY).step_by(MINUTE as usize) {
         school.run_until(at_us - 45 * SECOND);
@@ -91,12 +93,12 @@ impl School {
         let lessons = [480, 525, 530, 575, 595, 640, 645, 690, 750, 795];
         let lessons = lessons.map(|minute| plan("normal", 5, &[minute], "bell", 0..0));
         let others = [
-            // The first is the same bell as a lesson's, and the second follows one.
+            // The first rule duplicates a lesson's bell, and the second rings right after one.
             plan("normal", 5, &[480], "bell", 0..10),
             plan("normal", 5, &[690], "chime", 4..20),
             plan("short", 5, &[480, 510, 540, 570, 600, 630], "bell", 0..0),
             plan("exam", 5, &[540, 660, 780], "chime", 0..12),
-            // A boarding house rings all year, in the hours that daylight saving skips and repeats.
+            // A boarding house rings all year, including the hours that daylight saving skips and repeats.
             plan("any", 7, &[150], "bell", 10..20),
             plan(
                 "any",
@@ -116,7 +118,7 @@ impl School {
 
     fn plan_minute(&mut self, at_us: i64) {
         if self.world.draw(0..UNAIMED_EVERY) == 0 {
-            self.plan(at_us, Step::Trouble);
+            self.plan(at_us, Step::FaultOrEdit);
         }
         if !self.world.judge.oracle.may_be_due(at_us) {
             return;
@@ -127,7 +129,7 @@ impl School {
         while self.world.draw(0..100) < AIMED_PERCENT {
             let reach_us = self.pick(&[2, 2, 10, 40]) * SECOND;
             let off_us = self.world.draw(-reach_us..reach_us);
-            self.plan(at_us + off_us, Step::Trouble);
+            self.plan(at_us + off_us, Step::FaultOrEdit);
         }
     }
 
@@ -145,20 +147,20 @@ impl School {
     }
 
     fn take(&mut self, step: Step) {
-        if !matches!(step, Step::Trouble | Step::Judge { .. }) {
+        if !matches!(step, Step::FaultOrEdit | Step::Judge { .. }) {
             self.trace(format_args!("{step:?}"));
         }
         let world = &mut self.world;
         match step {
-            Step::Trouble => self.make_trouble(),
+            Step::FaultOrEdit => self.inject_fault_or_edit(),
             Step::Start { room, boots } => world.start(room, boots),
             Step::Rejoin(partition) => {
                 let moved = Vec::from_iter(
                     (0..ROOMS).filter(|room| world.rooms[*room].partition == partition),
                 );
-                moved
-                    .iter()
-                    .for_each(|room| world.rooms[*room].partition = 0);
+                for room in &moved {
+                    world.rooms[*room].partition = 0;
+                }
                 world.handle_network(&moved);
             }
             Step::RepairDisk(room) => world.set_disk(room, Health::WorksSince(world.now_us)),
@@ -172,8 +174,8 @@ impl School {
         }
     }
 
-    fn make_trouble(&mut self) {
-        // The rooms with a trusted clock suffer most.
+    fn inject_fault_or_edit(&mut self) {
+        // Faults hit the rooms with a trusted clock most often.
         let any = self.world.draw(0..ROOMS as i64) as usize;
         let room = self.pick(&[any, any, any, any, any, 0, 3, 7, 11, 19]);
         let longest_us = self.pick(&[2 * SECOND, 20 * SECOND, MINUTE, 10 * MINUTE, 3 * HOUR]);
@@ -192,10 +194,11 @@ impl School {
                 "power cuts in all rooms",
             ),
             8..11 => {
-                let (partition, moved) = (self.planned + 1, self.some_rooms());
-                moved
-                    .iter()
-                    .for_each(|room| self.world.rooms[*room].partition = partition);
+                let partition = self.planned + 1;
+                let moved = self.some_rooms();
+                for room in &moved {
+                    self.world.rooms[*room].partition = partition;
+                }
                 self.world.handle_network(&moved);
                 self.plan(until_us, Step::Rejoin(partition));
                 "partitions"
@@ -247,13 +250,14 @@ impl School {
     }
 
     fn edit(&mut self, room: usize) -> &'static str {
-        let (now_us, phone_us) = (self.world.now_us, self.world.draw(-300_000..300_000));
+        let now_us = self.world.now_us;
+        let phone_error_us = self.world.draw(-300_000..300_000);
         let process = self.world.rooms[room].process.as_mut();
         let Some(process) = process.filter(|process| !process.table.rules.is_empty()) else {
             return "edits that were refused";
         };
         if process.time(now_us).is_none() && process.is_settled {
-            let time = Timestamp::from_microsecond(now_us + phone_us).unwrap();
+            let time = Timestamp::from_microsecond(now_us + phone_error_us).unwrap();
             let is_set = process.clock.set_time(time, process.local(now_us)).is_ok();
             self.world.judge.changed_us = now_us;
             self.world.turn(room);
@@ -284,7 +288,9 @@ impl School {
             }
             2 | 3 => {
                 let shift = self.pick(&[-5, 0, 5]);
-                plan.minutes.iter_mut().for_each(|minute| *minute += shift);
+                for minute in &mut plan.minutes {
+                    *minute += shift;
+                }
                 Edit::ChangeRule(Rule {
                     id: rule.id,
                     ..self.world.judge.oracle.rule(plan)

@@ -35,11 +35,11 @@ pub(crate) struct World {
     pub(crate) judge: Judge,
     random: Random,
     flaw: Option<Flaw>,
-    /// Each for a process in a room, and void once that has ended.
+    /// Each event is for one process in a room, and is dropped if that process has ended.
     events: BTreeMap<(i64, u64), (usize, NodeId, Event)>,
     scheduled: u64,
     timers_us: [i64; ROOMS],
-    /// The results of recent merges, by the two digests. Most rooms make the same ones.
+    /// The results of recent merges, keyed by the two digests. Most rooms make the same merges.
     joins: BTreeMap<(u64, u64), Rc<Document>>,
 }
 
@@ -48,7 +48,7 @@ enum Event {
     Beacon(NodeId, (usize, ClockOffer, i64)),
     Settle,
     Expire,
-    /// It merges the documents of the rooms that it reaches.
+    /// The process merges the documents of the rooms that it reaches.
     Exchange,
     Synchronised,
     DiskDone,
@@ -97,13 +97,15 @@ impl World {
         }
     }
 
-    /// Starts a process, unless one is running. After a boot, only a battery has the time.
+    /// Starts a process, unless one is running. After a boot, only a clock with a battery still has the time.
     pub(crate) fn start(&mut self, number: usize, boots: bool) {
         if self.rooms[number].process.is_some() {
             return;
         }
-        let (id, skew_ppm) = (NodeId(self.random.bits()), self.draw(-50..51) as f64);
-        let (now_us, room) = (self.now_us, &mut self.rooms[number]);
+        let id = NodeId(self.random.bits());
+        let skew_ppm = self.draw(-50..51) as f64;
+        let now_us = self.now_us;
+        let room = &mut self.rooms[number];
         // A time server corrects the rate of the local clock too.
         let skew_ppm = if room.hardware == Source::Ntp {
             0.0
@@ -118,7 +120,8 @@ impl World {
         process.read_timetable(self.flaw, now_us);
         room.process = Some(Box::new(process));
         if boots && room.hardware != Source::Battery {
-            (room.source, room.error_us) = (Source::Untrusted, 20 * SECOND - now_us);
+            room.source = Source::Untrusted;
+            room.error_us = 20 * SECOND - now_us;
             self.judge.count("boots in 1970");
         }
         if room.source != room.hardware {
@@ -134,7 +137,8 @@ impl World {
             return;
         };
         self.timers_us[number] = i64::MAX;
-        let (now, is_lost) = (process.local(self.now_us), self.draw(0..2) == 0);
+        let now = process.local(self.now_us);
+        let is_lost = self.draw(0..2) == 0;
         match (process.job.take(), end) {
             (Some(Disk::Append(mut bytes)), End::PowerCut) => {
                 bytes.truncate(self.draw(0..bytes.len() as i64) as usize);
@@ -154,7 +158,7 @@ impl World {
         self.handle_network(&[]);
     }
 
-    /// Who reaches whom has changed, and these rooms may have new neighbours.
+    /// Handles a change of connectivity. The `moved` rooms may have new neighbours.
     pub(crate) fn handle_network(&mut self, moved: &[usize]) {
         self.judge.changed_us = self.now_us;
         for room in 0..ROOMS {
@@ -181,7 +185,8 @@ impl World {
 
     /// Makes an edit in a running room. Returns whether it was accepted.
     pub(crate) fn edit(&mut self, room: usize, edit: Edit) -> bool {
-        let (seed, now_us) = (self.random.bits(), self.now_us);
+        let seed = self.random.bits();
+        let now_us = self.now_us;
         let process = self.process(room);
         let Ok(effect) = edit.effect(
             &process.table,
@@ -192,13 +197,20 @@ impl World {
             return false;
         };
         let mut fields = process.document.assumptions(effect.assumed, process.id);
-        fields.extend((process.document.stamp(effect.changes, process.id, None)).unwrap());
+        fields.extend(
+            process
+                .document
+                .stamp(effect.changes, process.id, None)
+                .unwrap(),
+        );
         for (key, field) in fields {
             Rc::make_mut(&mut process.document).merge(&key, &field);
         }
         self.handle_document(room);
         self.turn(room);
-        (0..ROOMS).for_each(|room| self.schedule(room, 1_000..300_000, Event::Exchange));
+        for room in 0..ROOMS {
+            self.schedule(room, 1_000..300_000, Event::Exchange);
+        }
         true
     }
 
@@ -210,12 +222,17 @@ impl World {
         let now_us = self.now_us;
         self.rooms[room].turn(now_us);
         let process = self.process(room);
-        let (id, now, offer) = (process.id, process.local(now_us), process.clock.offer());
+        let id = process.id;
+        let now = process.local(now_us);
+        let offer = process.clock.offer();
         if std::mem::replace(&mut process.offer, offer) != offer {
-            (0..ROOMS).for_each(|to| self.beacon(room, to));
+            for to in 0..ROOMS {
+                self.beacon(room, to);
+            }
         }
         while let Some((to, message)) = self.process(room).clock.poll_output() {
-            let (to, is_lost) = (usize::from(to.port()), self.draw(0..100) < LOSS_PERCENT);
+            let to = usize::from(to.port());
+            let is_lost = self.draw(0..100) < LOSS_PERCENT;
             if self.reaches(room, to) && !is_lost && self.flaw != Some(Flaw::KeepsTimeToItself) {
                 self.schedule(to, 100..400, Event::Message(room, id, message));
             }
@@ -264,7 +281,8 @@ impl World {
         let now = self.process(room).local(now_us);
         match event {
             Event::Message(from, id, message) => {
-                (self.process(room).clock)
+                self.process(room)
+                    .clock
                     .handle_message(addr(from), id, message, now, now)
                     .unwrap();
             }
@@ -286,8 +304,8 @@ impl World {
             }
             Event::Exchange => self.exchange(room),
             Event::Synchronised => {
-                (self.rooms[room].source, self.rooms[room].error_us) =
-                    (Source::Ntp, Room::new(room).error_us);
+                self.rooms[room].source = Source::Ntp;
+                self.rooms[room].error_us = Room::new(room).error_us;
                 self.judge.changed_us = now_us;
             }
             Event::DiskDone if self.rooms[room].disk == Health::Hangs => {}
@@ -343,7 +361,8 @@ impl World {
     /// Merges a document into that of a running room.
     fn merge(&mut self, room: usize, other: Rc<Document>) {
         let own = Rc::clone(&self.process(room).document);
-        let (digest, document) = (own.digest(), self.join(own, &other));
+        let digest = own.digest();
+        let document = self.join(own, &other);
         if document.digest() != digest {
             self.process(room).document = document;
             self.handle_document(room);
@@ -378,10 +397,8 @@ impl World {
     }
 
     fn list_peers(&mut self, room: usize) {
-        let (now_us, is_resident) = (
-            self.now_us,
-            Vec::from_iter(self.rooms.iter().map(|room| room.is_resident)),
-        );
+        let now_us = self.now_us;
+        let is_resident = Vec::from_iter(self.rooms.iter().map(|room| room.is_resident));
         let process = self.process(room);
         let peers = process
             .peers
@@ -436,7 +453,7 @@ impl World {
     }
 }
 
-/// It only names a room; nothing is sent.
+/// An address that only identifies a room. Nothing is sent to it.
 fn addr(room: usize) -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], room as u16))
 }

@@ -1,4 +1,4 @@
-//! A site of clocks in virtual time, with drifting quartzes, a network that delays and loses, and beacons that expire late.
+//! A simulated site of clocks, with drifting oscillators, a network that delays and drops datagrams, and beacons that expire late.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -58,14 +58,14 @@ enum Event {
 }
 
 impl World {
-    /// Nodes with these clocks and errors, numbered from 1, that boot together and have rules.
+    /// Boots one node for each clock source and error, numbered from 1. The timetable has rules.
     pub(super) fn of(clocks: &[(Source, i64)]) -> World {
         let mut world = World::idle(clocks);
         world.demand(Demand::Rules { next_bell: None });
         world
     }
 
-    /// The same with an empty timetable.
+    /// Like `of`, with an empty timetable.
     pub(super) fn idle(clocks: &[(Source, i64)]) -> World {
         let mut world = World {
             now_us: 0,
@@ -131,7 +131,8 @@ impl World {
     }
 
     pub(super) fn set_system_clock(&mut self, id: u16, source: Source, error_us: i64) {
-        (self.node(id).source, self.node(id).error_us) = (source, error_us);
+        self.node(id).source = source;
+        self.node(id).error_us = error_us;
         self.turn(id, |_, _| ());
     }
 
@@ -142,12 +143,12 @@ impl World {
 
     pub(super) fn demand(&mut self, demand: Demand) {
         self.demand = demand;
-        self.ids()
-            .into_iter()
-            .for_each(|id| self.turn(id, |_, _| ()));
+        for id in self.ids() {
+            self.turn(id, |_, _| ());
+        }
     }
 
-    /// The next bell is due this long after the true time.
+    /// Sets the next bell to `us` from now, in true time.
     pub(super) fn bell_in(&mut self, us: i64) {
         let next_bell = Some(self.time_in(us));
         self.demand(Demand::Rules { next_bell });
@@ -156,7 +157,11 @@ impl World {
     pub(super) fn run(&mut self, us: i64) {
         let end_us = self.now_us + us;
         loop {
-            let timer = (self.nodes.iter().map(|(id, node)| (node.timeout_us, *id))).min();
+            let timer = self
+                .nodes
+                .iter()
+                .map(|(id, node)| (node.timeout_us, *id))
+                .min();
             let (timer_us, id) = timer.unwrap_or((i64::MAX, 0));
             let event_us = self.events.keys().next().map_or(i64::MAX, |(us, _)| *us);
             self.now_us = self.now_us.max(timer_us.min(event_us).min(end_us));
@@ -171,7 +176,7 @@ impl World {
         }
     }
 
-    /// Runs, and calls `check` every 10 ms.
+    /// Runs for `us`, and calls `check` every 10 ms.
     pub(super) fn watch(&mut self, us: i64, mut check: impl FnMut(&World)) {
         for _ in 0..us / 10_000 {
             self.run(10_000);
@@ -187,7 +192,10 @@ impl World {
     }
 
     pub(super) fn errors_us(&self) -> Vec<i64> {
-        (self.nodes.keys().map(|id| self.time(*id).unwrap().0)).collect()
+        self.nodes
+            .keys()
+            .map(|id| self.time(*id).unwrap().0)
+            .collect()
     }
 
     pub(super) fn spread_us(&self) -> i64 {
@@ -275,9 +283,11 @@ impl World {
         Duration::from_micros(age_us as u64)
     }
 
-    /// One turn of a node, as the driver takes it.
+    /// Runs one turn of a node, in the same order as the real driver.
     fn turn<T>(&mut self, id: u16, input: impl FnOnce(&mut SiteClock, Instant) -> T) -> T {
-        let (now, demand, true_us) = (self.local(id), self.demand, BEGINS_US + self.now_us);
+        let now = self.local(id);
+        let demand = self.demand;
+        let true_us = BEGINS_US + self.now_us;
         let node = self.node(id);
         let system_us = (true_us + node.error_us) as u64;
         node.clock.handle_system_clock(node.source, system_us, now);
@@ -291,7 +301,9 @@ impl World {
         let offer = node.clock.offer();
         if std::mem::replace(&mut node.offer, offer) != offer {
             self.beacons += 1;
-            self.ids().into_iter().for_each(|to| self.beacon(id, to));
+            for to in self.ids() {
+                self.beacon(id, to);
+            }
         }
         while let Some((to, message)) = self.node(id).clock.poll_output() {
             self.datagrams += 1;
@@ -322,13 +334,16 @@ impl World {
     }
 
     fn reaches(&self, from: u16, to: u16) -> bool {
-        (self.nodes.get(&from).zip(self.nodes.get(&to)))
+        self.nodes
+            .get(&from)
+            .zip(self.nodes.get(&to))
             .is_some_and(|(from, to)| from.partition == to.partition)
     }
 
     fn schedule(&mut self, in_us: i64, event: Event) {
         self.scheduled += 1;
-        (self.events).insert((self.now_us + in_us, self.scheduled), event);
+        self.events
+            .insert((self.now_us + in_us, self.scheduled), event);
     }
 
     fn time_in(&self, us: i64) -> Timestamp {

@@ -1,10 +1,10 @@
-//! Opening hours.
+//! Tests of scheduled music, such as a café's opening hours.
 
 use super::{Failure, Fate, Site, play};
 use crate::DayType;
 use lanradio_core::site::Radio;
 
-/// Three rooms at noon, whose music has begun at 08:00.
+/// Three rooms at noon, whose music began at 08:00.
 fn cafe() -> Site {
     let mut site = Site::new(3, "1 07:00", &[("08:00-23:00", play("jazz"))]);
     site.expect("1 12:00", &["1 08:00:00 0 plays jazz"]);
@@ -122,7 +122,7 @@ fn enabling_a_rule_applies_it_again() {
 }
 
 #[test]
-fn only_an_edit_of_what_plays_now_applies_anything() {
+fn only_an_edit_of_the_current_music_takes_effect_at_once() {
     let mut site = cafe();
     let lunch = site.add("12:30-13:00", play("rock"));
     site.expect(
@@ -169,7 +169,9 @@ fn music_returns_after_a_power_cut_without_a_stored_queue() {
     let mut site = cafe();
     site.cut_power();
     site.expect("1 13:00", &[]);
-    (1..3).for_each(|n| site.boot(n));
+    for n in 1..3 {
+        site.boot(n);
+    }
     site.expect("1 14:00", &["1 13:00:05 1 plays jazz"]);
 }
 
@@ -226,11 +228,12 @@ fn music_that_was_started_at_night_continues() {
 }
 
 #[test]
-fn the_next_node_steps_in() {
+fn the_next_node_acts_when_the_first_ones_are_dead() {
     let mut site = cafe();
     site.expect("2 07:59:59", &["1 23:00:00 0 pauses"]);
     for node in &mut site.nodes[..2] {
-        (node.states, node.is_stuck) = (None, true);
+        node.states = None;
+        node.is_stuck = true;
     }
     site.expect("2 09:00", &["2 08:00:04 2 plays jazz"]);
 }
@@ -246,7 +249,8 @@ fn a_node_on_the_station_acts_first_and_any_other_can() {
     site.change(1, |rule| rule.station = Some("Bar".into()));
     site.nodes[1].presence.station = Some("BAR".into());
     site.expect("1 08:30", &["1 08:00:00 1 plays jazz"]);
-    (site.nodes[1].states, site.nodes[1].is_stuck) = (None, true);
+    site.nodes[1].states = None;
+    site.nodes[1].is_stuck = true;
     site.expect(
         "1 10:30",
         &["1 09:00:02 0 pauses", "1 10:00:02 0 plays rock"],

@@ -1,4 +1,4 @@
-//! The volume of a room.
+//! Tests of scheduled changes to a room's volume.
 
 use super::Site;
 use crate::Action::Volume;
@@ -19,11 +19,12 @@ fn a_single_time_holds_from_the_day_on_which_it_was_added() {
 }
 
 #[test]
-fn a_span_returns_to_the_volume_that_holds_otherwise() {
+fn the_end_of_a_span_restores_the_scheduled_volume() {
     let rules = [("mon 08:00", Volume(60)), ("12:00-14:00", Volume(80))];
     let mut site = Site::new(1, "1 07:00", &rules);
     site.run("6 11:00");
-    (site.log, *site.volume(0)) = (Vec::new(), 50);
+    site.log.clear();
+    *site.volume(0) = 50;
     site.expect(
         "6 15:00",
         &["6 12:00:00 0 volume 80", "6 14:00:00 0 volume 60"],
@@ -31,7 +32,7 @@ fn a_span_returns_to_the_volume_that_holds_otherwise() {
 }
 
 #[test]
-fn spans_return_to_the_volume_from_before_them_also_after_a_restart() {
+fn the_volume_from_before_adjacent_spans_is_restored_even_after_a_restart() {
     let rules = [("20:00-22:00", Volume(50)), ("22:00-06:00", Volume(20))];
     let mut site = Site::new(1, "1 12:00", &rules);
     *site.volume(0) = 70;
@@ -58,7 +59,9 @@ fn a_change_by_hand_survives_edits_clock_steps_and_the_restart_of_a_resident() {
     site.add("22:00", Volume(30));
     site.change(0, |rule| rule.label = "Morning".into());
     site.expect("1 10:00", &[]);
-    (0..2).for_each(|n| site.boot(n));
+    for n in 0..2 {
+        site.boot(n);
+    }
     site.expect("1 11:00", &["1 10:00:00 1 volume 60"]);
 }
 
@@ -178,9 +181,10 @@ fn a_room_that_was_off_ends_a_span_whose_rule_has_since_been_moved_or_removed() 
         site.expect("1 22:30", &["1 20:00:00 0 volume 40"]);
         site.cut_power();
         site.expect("2 09:00", &[]);
-        match is_removed {
-            true => site.edit(|table| table.rules.clear()),
-            false => site.change(0, |rule| rule.when = "21:00-23:00".parse().unwrap()),
+        if is_removed {
+            site.edit(|table| table.rules.clear());
+        } else {
+            site.change(0, |rule| rule.when = "21:00-23:00".parse().unwrap());
         }
         site.boot(0);
         site.expect("2 10:00", &["2 09:00:00 0 volume 70"]);
