@@ -15,7 +15,7 @@ use std::process::ExitCode;
 const RATE: usize = 48_000;
 const BEAT: f32 = 60.0 / 92.0;
 const BAR: f32 = 4.0 * BEAT;
-/// One bar before the melody, eight of it, one of the last chord, and the room to let it fade.
+/// One bar of introduction, eight of melody, one for the last chord, and time for it to fade.
 const SECONDS: f32 = 11.0 * BAR + 2.0;
 
 fn main() -> ExitCode {
@@ -27,7 +27,7 @@ fn main() -> ExitCode {
     compose(&mut song);
     song.echo(0.75 * BEAT, 0.30);
     song.fade(0.4, 4.0);
-    song.normalise(0.72); // −16 LUFS, and room for what a lossy encoder adds to the peaks
+    song.normalise(0.72); // −16 LUFS, with headroom for a lossy encoder's overshoot
     match song.write_wav(&path) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -114,7 +114,7 @@ fn compose(song: &mut Song) {
     bell(song, 10.0 * BAR + 0.04, 6.0 * BEAT, 81);
 }
 
-/// Soft strings: each note on its own place, twice, a few cents apart, so that the sides beat differently.
+/// Soft strings. Each note has its own stereo position and is played twice, a few cents apart, so that the channels beat differently.
 fn pad(song: &mut Song, start: f32, length: f32, chord: &Chord) {
     for (i, &note) in chord.notes.iter().enumerate() {
         for (cents, pan) in [(-4.0, 0.15 + 0.1 * i as f32), (5.0, 0.85 - 0.1 * i as f32)] {
@@ -219,7 +219,7 @@ fn pitch(note: i32) -> f32 {
     440.0 * ((note - 69) as f32 / 12.0).exp2()
 }
 
-/// White noise with its lows taken off; seeded, so that every run makes the same file.
+/// High-passed white noise. It is seeded, so that every run makes the same file.
 struct Noise {
     state: u32,
     low: f32,

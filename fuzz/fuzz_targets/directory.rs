@@ -18,7 +18,8 @@ fuzz_target!(|bytes: &[u8]| {
     };
     assert_eq!(Notice::parse(&notice.to_bytes()).as_ref(), Ok(&notice));
     if let Notice::Listing(listing) = notice {
-        let (name, home) = (listing.name.clone(), ([239, 255, 77, 77], 5_004).into());
+        let name = listing.name.clone();
+        let home = ([239, 255, 77, 77], 5_004).into();
         let mut directory = Directory::new(home);
         directory.handle_listing(listing, Instant::default());
         let found = directory.group_for(&name);

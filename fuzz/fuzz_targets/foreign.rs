@@ -15,13 +15,13 @@ use lanradio_wire::ids::{RtpTimestamp, Seq};
 use lanradio_wire::time::Instant;
 use libfuzzer_sys::fuzz_target;
 
-/// What happens next: its kind, a jump, a pause before it in ms, and a twist.
+/// One step of the input: its kind, the size of a jump, a pause in ms, and a byte that varies the details.
 type Step = (u8, i32, u16, u8);
 
-/// Steps of one input: more teach a fuzzer nothing.
+/// The most steps taken from one input. Longer inputs find nothing new.
 const MAX_STEPS: usize = 2_000;
 const HOST: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
-/// Deadlines met in a row without time passing: more is a busy loop.
+/// This many timeouts in a row without time passing count as a busy loop.
 const MAX_IDLE: usize = 3;
 
 fuzz_target!(|input: (u8, Vec<Step>)| {
@@ -49,7 +49,7 @@ struct World {
     seq: u16,
     timestamp: u32,
     samples: u32,
-    /// Samples appended and not played.
+    /// The number of samples that were appended but not yet played.
     waiting: u64,
     blocks: u64,
 }
@@ -68,22 +68,22 @@ impl World {
         }
     }
 
-    fn take(&mut self, (kind, jump, pause_ms, twist): Step) {
+    fn take(&mut self, (kind, jump, pause_ms, variant): Step) {
         self.run_for(u64::from(self.samples) * 125 / 6);
         match kind % 10 {
             0 => self.seq = self.seq.wrapping_add_signed(jump as i16),
             1 => self.timestamp = self.timestamp.wrapping_add_signed(jump),
             2 => self.timestamp = self.timestamp.wrapping_add_signed(jump % 6_000),
             3 => self.run_for(u64::from(pause_ms) * 1_000),
-            4 => self.source = u32::from(twist % 6),
-            5 => self.samples = 120 * (1 + u32::from(twist % 48)),
+            4 => self.source = u32::from(variant % 6),
+            5 => self.samples = 120 * (1 + u32::from(variant % 48)),
             6 => {
                 let goodbye = [StationId(self.source)];
                 self.foreign.handle_goodbyes(&goodbye, HOST);
             }
             _ => {}
         }
-        let payload = [twist];
+        let payload = [variant];
         let packet = ForeignPacket {
             source: StationId(self.source),
             seq: Seq(self.seq),
@@ -91,13 +91,13 @@ impl World {
             samples: self.samples,
             payload: &payload,
         };
-        let late = Duration::from_millis(u64::from(twist % 8));
+        let late = Duration::from_millis(u64::from(variant % 8));
         let _ = self
             .foreign
             .handle_packet(&packet, HOST, self.now - late, self.now);
         self.seq = self.seq.wrapping_add(1);
         self.timestamp = self.timestamp.wrapping_add(self.samples);
-        self.drain(twist);
+        self.drain(variant);
     }
 
     fn run_for(&mut self, us: u64) {
@@ -115,10 +115,10 @@ impl World {
         self.drain(1);
     }
 
-    fn drain(&mut self, twist: u8) {
+    fn drain(&mut self, variant: u8) {
         while let Some(output) = self.foreign.poll_output() {
             match output {
-                Output::Decode { .. } if twist == 0 => self.foreign.undecodable(),
+                Output::Decode { .. } if variant == 0 => self.foreign.undecodable(),
                 Output::Decode { samples, skip, .. } => self.waiting += u64::from(samples - skip),
                 Output::Conceal { samples, .. } | Output::Pad { samples } => {
                     self.waiting += u64::from(samples);

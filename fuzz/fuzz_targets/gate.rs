@@ -22,14 +22,14 @@ const CHANNELS: [Channel; 4] = [
 const NOW: Instant = Instant::from_micros(0);
 
 thread_local! {
-    /// A gate that knows host 1, and for each port a datagram of that host which it has not seen.
-    static MET: RefCell<(Gate, [Vec<u8>; 4])> = RefCell::new(meet());
+    /// A gate that has authenticated host 1, and for each port a genuine datagram from that host which the gate has not seen.
+    static AUTHENTICATED: RefCell<(Gate, [Vec<u8>; 4])> = RefCell::new(handshake());
 }
 
 fuzz_target!(|input: &[u8]| {
     let [how, rest @ ..] = input else { return };
     let port = usize::from(how % 4);
-    MET.with_borrow_mut(|(gate, genuine)| {
+    AUTHENTICATED.with_borrow_mut(|(gate, genuine)| {
         let mut bytes = rest.to_vec();
         if how & 4 != 0 {
             bytes
@@ -61,7 +61,7 @@ fn from(host: u8, channel: Channel, bytes: &[u8]) -> Datagram<'_> {
     }
 }
 
-fn meet() -> (Gate, [Vec<u8>; 4]) {
+fn handshake() -> (Gate, [Vec<u8>; 4]) {
     let [mut member, mut gate] = [1, 2].map(|host| {
         Gate::new(
             Key::new([1; 32]).into(),

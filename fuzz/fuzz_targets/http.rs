@@ -37,7 +37,7 @@ fn proposal(format: ProposalFormat, bytes: &[u8]) {
         }
     }
     assert!(world.subject.node().plan().queue().len() <= MAX_ENTRIES);
-    // The lists of others are played to their ends, too, as far as anything of them comes.
+    // Play the proposed entries to their end too, as far as their frames are available.
     world.stand_still(40_000);
     for _ in 0..10 {
         world.advance(20);

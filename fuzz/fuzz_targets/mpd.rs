@@ -20,21 +20,22 @@ fuzz_target!(|input: &[u8]| {
         return;
     };
     let hear = |size: usize| {
-        let (mut conversation, mut turns) = (Conversation::default(), Vec::new());
+        let mut conversation = Conversation::default();
+        let mut turns = Vec::new();
         for piece in bytes.chunks(size) {
             conversation.handle_bytes(piece);
             loop {
                 match conversation.poll() {
                     Ok(Some(turn)) => turns.push(turn),
                     Ok(None) => break,
-                    Err(rudeness) => return (turns, Some(rudeness)),
+                    Err(violation) => return (turns, Some(violation)),
                 }
             }
         }
         (turns, None)
     };
-    let (turns, rudeness) = hear(bytes.len().max(1));
-    assert_eq!(hear(usize::from(*size).max(1)), (turns.clone(), rudeness));
+    let (turns, violation) = hear(bytes.len().max(1));
+    assert_eq!(hear(usize::from(*size).max(1)), (turns.clone(), violation));
     for turn in turns {
         if let Turn::Commands { lines, .. } = turn {
             lines.iter().for_each(|line| read(line));

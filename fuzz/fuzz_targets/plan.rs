@@ -13,10 +13,10 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, Term, TrackId};
 use libfuzzer_sys::fuzz_target;
 
-/// Whatever a plan names is here.
-struct All;
+/// A store that holds every frame that a plan can name.
+struct AllFrames;
 
-impl Frames for All {
+impl Frames for AllFrames {
     fn packet(&self, _: TrackId, _: u64) -> Option<&[u8]> {
         Some(&[])
     }
@@ -42,7 +42,7 @@ fn install(bytes: &[u8]) {
         leader: NodeId(1),
     };
     let situation = (NodeId(2), term, FrameIndex(0));
-    // The second time, it is a duplicate.
+    // The second response is a duplicate.
     for _ in 0..2 {
         let response = Response::from_bytes(bytes, name).expect("the true name is accepted");
         if sync
@@ -82,7 +82,9 @@ fn lead(plan: &mut Plan, sync: &mut PlanSync, situation: (NodeId, Term, FrameInd
         .next()
         .map(|(entry, from)| (entry.clone(), from))
     {
-        plan.edit_timeline(|timeline, queue| append_song(timeline, queue, (&entry, from), &All));
+        plan.edit_timeline(|timeline, queue| {
+            append_song(timeline, queue, (&entry, from), &AllFrames)
+        });
         plan.apply(1, Op::Pass(entry.id));
     }
     plan.widen();

@@ -16,12 +16,12 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, PlanDigest, Slot, StationId, Term};
 use libfuzzer_sys::fuzz_target;
 
-/// What happens next: its kind, how far from where the station is, the pause before it in ms, and a twist.
+/// One step of the input: its kind, an offset from the station's next frame, a pause in ms, and a byte that varies the details.
 type Step = (u8, i16, u16, u8);
 
-/// Steps of one input: more teach a fuzzer nothing.
+/// The most steps taken from one input. Longer inputs find nothing new.
 const MAX_STEPS: usize = 2_000;
-/// The limits of a buffer that adapts.
+/// The limits of the adaptive buffer.
 const MIN_BUFFER: Duration = Duration::from_millis(60);
 const MAX_BUFFER: Duration = Duration::from_secs(2);
 
@@ -69,12 +69,12 @@ impl World {
         }
     }
 
-    fn take(&mut self, (kind, offset, pause_ms, twist): Step) {
+    fn take(&mut self, (kind, offset, pause_ms, variant): Step) {
         let index = FrameIndex(self.next.saturating_add_signed(offset.into()));
         let ordinary = Instant::from_micros(self.now.as_micros() + FRAME_MICROS);
         let paused = Instant::from_micros(self.now.as_micros() + u64::from(pause_ms) * 1_000);
         match kind % 10 {
-            // The usual thing, so that an input gets somewhere: the next frame, in time.
+            // The normal case, which lets an input make progress: the next frame arrives on time.
             0..=2 => {
                 self.now = ordinary;
                 self.media(StationId(7), FrameIndex(self.next), self.idle, 0);
@@ -82,25 +82,25 @@ impl World {
             }
             3 => {
                 self.now = paused;
-                let idle = self.idle.saturating_add_signed(i64::from(twist as i8));
-                self.media(StationId(7), index, idle, twist);
+                let idle = self.idle.saturating_add_signed(i64::from(variant as i8));
+                self.media(StationId(7), index, idle, variant);
             }
-            4 => self.media(StationId(u32::from(twist)), index, self.idle, twist),
+            4 => self.media(StationId(u32::from(variant)), index, self.idle, variant),
             5 => {
                 self.now = paused;
-                self.beat(index, twist);
+                self.beat(index, variant);
             }
             6 => {
                 let frames = u64::from(pause_ms) * 1_000 / FRAME_MICROS;
                 self.now = paused;
-                self.idle += if twist % 2 == 0 { frames } else { 0 };
-                self.next += if twist % 2 == 0 { 0 } else { frames };
+                self.idle += if variant % 2 == 0 { frames } else { 0 };
+                self.next += if variant % 2 == 0 { 0 } else { frames };
             }
-            7 => self.repair(index, twist),
-            // All that is missing comes, as it was sent.
+            7 => self.repair(index, variant),
+            // Every missing frame is repaired, as it was sent.
             8 => {
                 for missing in self.selector.missing(self.now) {
-                    self.repair(missing.index, twist & 3);
+                    self.repair(missing.index, variant & 3);
                 }
             }
             _ => {
@@ -110,25 +110,25 @@ impl World {
         }
     }
 
-    fn term(twist: u8) -> Term {
+    fn term(variant: u8) -> Term {
         Term {
-            counter: 1 + u32::from(twist >> 6),
+            counter: 1 + u32::from(variant >> 6),
             leader: NodeId(1 << 32),
         }
     }
 
-    fn media(&mut self, station: StationId, index: FrameIndex, idle: u64, twist: u8) {
-        let payload = [0xfc, twist];
-        let packet = World::packet(station, index, idle, twist, &payload);
+    fn media(&mut self, station: StationId, index: FrameIndex, idle: u64, variant: u8) {
+        let payload = [0xfc, variant];
+        let packet = World::packet(station, index, idle, variant, &payload);
         let _ = self.selector.handle_media(&packet, self.now, self.now);
     }
 
-    fn repair(&mut self, index: FrameIndex, twist: u8) {
+    fn repair(&mut self, index: FrameIndex, variant: u8) {
         let ways = [Via::Replica, Via::Unicast, Via::Multicast, Via::Fetched];
-        let via = ways[usize::from(twist % 4)];
-        let payload = [0xfc, twist];
-        let packet = World::packet(StationId(7), index, self.idle, twist, &payload);
-        let asked = (twist >= 128).then(|| Duration::from_millis(u64::from(twist)));
+        let via = ways[usize::from(variant % 4)];
+        let payload = [0xfc, variant];
+        let packet = World::packet(StationId(7), index, self.idle, variant, &payload);
+        let asked = (variant >= 128).then(|| Duration::from_millis(u64::from(variant)));
         let how = (via, asked);
         let _ = self
             .selector
@@ -139,42 +139,46 @@ impl World {
         station: StationId,
         index: FrameIndex,
         idle: u64,
-        twist: u8,
+        variant: u8,
         payload: &[u8],
     ) -> MediaPacket<'_> {
         let numbering = Numbering::of(station);
-        let flags = match twist >> 4 & 3 {
+        let flags = match variant >> 4 & 3 {
             0 => Flags::default(),
             1 => Flags::COVER,
             2 => Flags::SOLO,
             _ => Flags::LAST_OF_TRACK,
         };
-        let identity = (World::term(twist).short(), PlanDigest(twist.into()), flags);
-        let (slot, marker) = (Slot(index.0 + idle), index.0 == 0 || twist % 4 == 3);
+        let identity = (
+            World::term(variant).short(),
+            PlanDigest(variant.into()),
+            flags,
+        );
+        let (slot, marker) = (Slot(index.0 + idle), index.0 == 0 || variant % 4 == 3);
         MediaPacket::place(&numbering, index, slot, marker, identity, payload)
     }
 
-    fn beat(&mut self, next: FrameIndex, twist: u8) {
-        self.number += u64::from(twist & 0x3f);
-        let first = FrameIndex(next.0 - next.0.min(u64::from(twist)));
+    fn beat(&mut self, next: FrameIndex, variant: u8) {
+        self.number += u64::from(variant & 0x3f);
+        let first = FrameIndex(next.0 - next.0.min(u64::from(variant)));
         let beat = Heartbeat {
-            station: StationId(if twist % 16 == 15 { 9 } else { 7 }),
-            term: World::term(twist),
+            station: StationId(if variant % 16 == 15 { 9 } else { 7 }),
+            term: World::term(variant),
             number: self.number,
             sent_at_us: (next.0 + self.idle) * FRAME_MICROS,
             young: false,
-            state: match twist % 5 {
+            state: match variant % 5 {
                 0 => State::Idle,
                 1 => State::Over(EndReason::Ended),
                 _ => State::Playing,
             },
             next,
-            buffer_ms: 40 + u32::from(twist),
-            plan: PlanDigest(twist.into()),
-            run: (!twist.is_multiple_of(3)).then_some(RunInfo {
+            buffer_ms: 40 + u32::from(variant),
+            plan: PlanDigest(variant.into()),
+            run: (!variant.is_multiple_of(3)).then_some(RunInfo {
                 first,
                 starts_at: Slot(first.0 + self.idle),
-                end: (twist % 3 > 1).then_some(next),
+                end: (variant % 3 > 1).then_some(next),
             }),
             tracks: [None, None],
             name: String::new(),

@@ -1,7 +1,7 @@
 //! Fuzz target for the site: its file, and its datagrams, which include those of clips and of resuming.
 //!
-//! A resident node reads any file and takes any datagrams, with edits in between. It never panics, its flags hold, what it sends is valid
-//! and small, and its file ends up with its document.
+//! A resident node reads an arbitrary file and receives arbitrary datagrams, with edits in between. It never panics, obeys its command-line
+//! flags, sends only valid and small datagrams, and ends with its document stored in its file.
 #![no_main]
 
 #[allow(dead_code, reason = "the seeds are for tests/fuzz_corpus")]

@@ -24,7 +24,7 @@ const MAX_DATAGRAM_BYTES: usize = 1_200;
 const EDIT: u8 = 2;
 const WAIT: u8 = 3;
 
-/// Runs the input, and returns what it has reached.
+/// Runs the input, and returns the names of the cases that it reached.
 pub(crate) fn run(mut input: &[u8]) -> BTreeSet<&'static str> {
     let mut node = Node::new(chunk(&mut input).map_or(&[], |(_, file)| file));
     while let Some((kind, bytes)) = chunk(&mut input) {
@@ -40,7 +40,7 @@ pub(crate) fn run(mut input: &[u8]) -> BTreeSet<&'static str> {
     node.reached
 }
 
-/// Inputs that reach everything that [`run`] reports.
+/// Inputs that together reach every case that [`run`] reports.
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let chunk = |kind: u8, bytes: &[u8]| [&[kind, bytes.len() as u8], bytes].concat();
     let mut node = Node::new(&[]);
@@ -57,7 +57,11 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         [&start[..], &summary.repeat(17)].concat(),
         [&start[..], &chunk(0, &datagram(Body::Query)[..20])].concat(),
     ];
-    seeds.extend((datagrams.iter()).map(|one| [&start[..], beacon, one].concat()));
+    seeds.extend(
+        datagrams
+            .iter()
+            .map(|one| [&start[..], beacon, one].concat()),
+    );
     seeds
 }
 
@@ -89,7 +93,8 @@ impl Node {
             }),
             seed: 1,
         };
-        let (now, contents) = (Instant::from_micros(5_000_000), Contents::parse(file));
+        let now = Instant::from_micros(5_000_000);
+        let contents = Contents::parse(file);
         let mut site = Site::new(config, now);
         site.handle_read(&contents);
         let stored = contents.document.fields().next().map(|_| "stored fields");
@@ -119,7 +124,9 @@ impl Node {
             Body::Clip(_) => "clip",
             Body::Time(_) => "time",
         };
-        let result = (self.site).handle_message(from, packet.from, packet.body, self.now);
+        let result = self
+            .site
+            .handle_message(from, packet.from, packet.body, self.now);
         self.reached.insert(result.err().unwrap_or(name));
     }
 
@@ -143,7 +150,8 @@ impl Node {
             }
         };
         let result = self.site.handle_edit(0, edit, self.now);
-        (self.reached).insert(result.map_or("refused edit", |()| "edit"));
+        self.reached
+            .insert(result.map_or("refused edit", |()| "edit"));
     }
 
     fn turn(&mut self) {
@@ -181,15 +189,19 @@ fn chunk<'a>(input: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
 }
 
 fn datagram(body: Body) -> Vec<u8> {
-    let (site, from) = (SiteId::of(([239, 255, 77, 77], 5_004).into()), NodeId(2));
+    let site = SiteId::of(([239, 255, 77, 77], 5_004).into());
+    let from = NodeId(2);
     Packet { site, from, body }.to_bytes()
 }
 
 /// One message of each kind, from a visitor named hall.
 fn bodies(site: &Site) -> [Body; 12] {
     let mut presence = site.presence().clone();
-    (presence.name, presence.is_resident) = ("hall".into(), false);
-    (presence.speaker.iter_mut()).for_each(|speaker| speaker.id = SpeakerId(2));
+    presence.name = "hall".into();
+    presence.is_resident = false;
+    if let Some(speaker) = &mut presence.speaker {
+        speaker.id = SpeakerId(2);
+    }
     let field = |id, column, value| {
         let (counter, author) = (7, NodeId(2));
         let (stamp, value) = (Stamp { counter, author }, Some(value));

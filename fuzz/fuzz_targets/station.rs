@@ -33,19 +33,19 @@ use lanradio_wire::{Channel, FrameIndex, NodeId, PlanDigest, Slot, StationId, Te
 
 const STATION: StationId = StationId(0x1234_5678);
 const TRACK: TrackId = TrackId([1; 16]);
-/// Frames and slots that are heard are below this.
+/// The limit on frame indices and slots in received messages.
 const LIMIT: u64 = FrameIndex::LIMIT / 2;
-/// Frames of the track: 40 s.
+/// The track's length in frames: 40 s.
 const FRAMES: u64 = 2_000;
-/// What one input, or one wake, may make a node put out: two buffers of frames, questions to all heirs, events.
+/// The most outputs that one input or timeout may cause: two buffers of frames, requests to all heirs, and events.
 const MAX_OUTPUTS: usize = 160;
-/// Datagrams to single nodes in one second: answers of every kind, a candidate's questions to its heirs, and a report to each
-/// leader that is heard for 100 ms.
+/// The most unicast datagrams in one second: responses of every kind, a candidate's vote requests to its heirs, and a report to each leader
+/// that is heard for 100 ms.
 const MAX_UNICAST_PER_SECOND: usize = 20 + 800 + 140 + 10 + 9 * 150 + 10;
-/// Datagrams to the group in one second, frames apart.
+/// The most multicast datagrams in one second, not counting frames.
 const MAX_MULTICAST_PER_SECOND: usize = 300;
 
-/// Everything is held by everybody.
+/// The frame store that both nodes share, so that each holds every frame.
 #[derive(Default)]
 pub(crate) struct Shelf(BTreeMap<TrackId, u64>);
 
@@ -67,7 +67,7 @@ impl Replica for Shelf {
     fn store(&mut self, _: TrackId, _: u64, _: &[u8]) {}
 }
 
-/// Whom the forger attacks.
+/// The role of the node under test, which receives the forged messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
     Leader,
@@ -85,18 +85,18 @@ pub(crate) struct World {
     beat: Option<Heartbeat>,
     /// The number of the subject's newest probe.
     probed: Option<u64>,
-    /// What the subject sent lately: when, and whether to one node.
+    /// The subject's recent control messages: when each was sent, and whether by unicast.
     sent: VecDeque<(Instant, bool)>,
     /// The station that the subject plays, and the last frame that it decided.
     played: Option<(StationId, FrameIndex)>,
-    /// It was not always the leader.
+    /// Whether the subject has ever followed another leader.
     has_followed: bool,
-    /// Since when it is on air without a pause and has sent no frame.
+    /// The time since which the subject has been on air without a pause, but has sent no frame.
     quiet_since: Instant,
 }
 
-/// A computer that has started: one that listens, if it does not send.
-fn computer(node: u64, sends: bool, now: Instant) -> Engine {
+/// Starts a node: a sender if `sends`, and otherwise a listener.
+fn start_node(node: u64, sends: bool, now: Instant) -> Engine {
     let config = engine::Config {
         node: config(node, sends),
         player: (!sends).then(player::Config::default),
@@ -126,7 +126,7 @@ fn addr(host: u8) -> SocketAddr {
     SocketAddr::from(([192, 0, 2, host], 40_000))
 }
 
-/// What a host has sent arrives.
+/// Delivers a datagram from a host to an engine.
 fn read(to: &mut Engine, shelf: &mut Shelf, sent: (Channel, u8, &[u8]), now: Instant) {
     let (channel, host, bytes) = sent;
     let datagram = Datagram {
@@ -138,7 +138,7 @@ fn read(to: &mut Engine, shelf: &mut Shelf, sent: (Channel, u8, &[u8]), now: Ins
     to.handle_datagram(&datagram, shelf, now);
 }
 
-/// Numbers out of an input; nothing is left at its end.
+/// A reader of numbers from the fuzz input. Its methods return `None` at the end of the input.
 pub(crate) struct Bytes<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Bytes<'a> {
@@ -159,7 +159,7 @@ impl<'a> Bytes<'a> {
         Some(some)
     }
 
-    /// A number near `truth`, or one of those at the ends.
+    /// A number near `truth`, or a boundary value.
     fn near(&mut self, truth: u64) -> Option<u64> {
         Some(match self.byte()? {
             255 => u64::MAX,
@@ -176,8 +176,8 @@ impl World {
         let start = Instant::from_micros(77_000_123);
         let leads = part == Part::Leader;
         let mut world = World {
-            subject: computer(2, leads, start),
-            partner: computer(1, !leads, start),
+            subject: start_node(2, leads, start),
+            partner: start_node(1, !leads, start),
             shelf: Shelf(BTreeMap::from([(TRACK, FRAMES)])),
             now: start,
             partner_lives: true,
@@ -211,14 +211,14 @@ impl World {
         if part == Part::Waiting {
             return world;
         }
-        // On air after 250 ms, and joined soon after.
+        // The leader is on air after 250 ms, and the other node joins soon after.
         for _ in 0..35 {
             world.advance(20);
         }
         world
     }
 
-    /// One step of an input; `false` at its end.
+    /// Runs one step of the input. Returns `false` at the end of the input.
     pub(crate) fn step(&mut self, bytes: &mut Bytes<'_>) -> bool {
         self.try_step(bytes).is_some()
     }
@@ -237,7 +237,7 @@ impl World {
             }
             6 => self.forge_beat(bytes)?,
             7 => self.forge_media(bytes)?,
-            8 => self.forge_word(bytes)?,
+            8 => self.forge_control(bytes)?,
             9 => {
                 let (crowd, host) = (u64::from(bytes.byte()?), bytes.byte()?);
                 for n in 0..crowd * 8 {
@@ -264,7 +264,7 @@ impl World {
         Some(())
     }
 
-    /// The subject hears this from a host.
+    /// Delivers a control message from `host` to the subject.
     pub(crate) fn hear(&mut self, host: u8, message: &Message) {
         self.subject_reads(Channel::Control, host, &message.to_bytes());
         self.take_outputs();
@@ -361,9 +361,10 @@ impl World {
         Some(())
     }
 
-    fn forge_word(&mut self, bytes: &mut Bytes<'_>) -> Option<()> {
+    fn forge_control(&mut self, bytes: &mut Bytes<'_>) -> Option<()> {
         let (what, host) = (bytes.byte()?, bytes.byte()?);
-        let (term, station) = (self.forged_term(bytes)?, STATION);
+        let term = self.forged_term(bytes)?;
+        let station = STATION;
         let node = NodeId(u64::from(host) << 32);
         let round = match bytes.byte()? % 2 {
             0 => Round::PreVote,
@@ -470,14 +471,14 @@ impl World {
         Some(())
     }
 
-    /// Neither node has a turn for so long.
+    /// Stalls both nodes for `ms` milliseconds.
     pub(crate) fn stand_still(&mut self, ms: u64) {
         self.now += Duration::from_millis(ms);
         self.quiet_since = self.now + Duration::from_millis(100);
         self.advance(1);
     }
 
-    /// So much time passes, in steps of 5 ms (more if it is long).
+    /// Advances time by `ms` milliseconds, in steps of 5 ms, or in 20 longer steps for a long interval.
     pub(crate) fn advance(&mut self, ms: u64) {
         let steps = ms.div_ceil(5).clamp(1, 20);
         for _ in 0..steps {
@@ -488,7 +489,7 @@ impl World {
             }
             let before = (self.subject.node().state(), self.subject.node().term());
             self.subject.handle_timeout(self.now, &self.shelf);
-            self.check_speech(before);
+            self.check_leader_sends(before);
             self.take_outputs();
         }
     }
@@ -517,16 +518,16 @@ impl World {
         }
     }
 
-    /// A leader that is on air, and does not stand still, sends. (One that followed somebody goes on by that one's clock, and the forger
-    /// may have been that one: it is not looked at any more.)
-    fn check_speech(&mut self, before: (Option<State>, Option<Term>)) {
+    /// Asserts that a leader that is on air and not stalled keeps sending. A node that has followed another leader is exempt: it continues
+    /// by that leader's clock, and that leader may have been the forger.
+    fn check_leader_sends(&mut self, before: (Option<State>, Option<Term>)) {
         self.has_followed |= self.subject.node().state().is_none() && self.beat.is_some();
         if self.has_followed {
             return;
         }
         let playing = Some(State::Playing);
-        let goes_on = before.0 == playing && self.subject.node().state() == playing;
-        if !goes_on || before.1 != self.subject.node().term() {
+        let still_playing = before.0 == playing && self.subject.node().state() == playing;
+        if !still_playing || before.1 != self.subject.node().term() {
             self.quiet_since = self.quiet_since.max(self.now);
         }
         let quiet = self.now.since(self.quiet_since);
@@ -536,7 +537,7 @@ impl World {
         );
     }
 
-    /// What the subject wants done, within its limits.
+    /// Carries out the subject's outputs, and asserts that they stay within the limits.
     pub(crate) fn take_outputs(&mut self) {
         let mut count = 0;
         while let Some(output) = self.subject.poll_output() {
@@ -583,7 +584,11 @@ impl World {
                 _ => {}
             }
         }
-        while (self.sent.front()).is_some_and(|(at, _)| self.now.since(*at).as_millis() >= 1_000) {
+        while self
+            .sent
+            .front()
+            .is_some_and(|(at, _)| self.now.since(*at).as_millis() >= 1_000)
+        {
             self.sent.pop_front();
         }
         let unicast = self.sent.iter().filter(|(_, to_one)| *to_one).count();
@@ -594,7 +599,7 @@ impl World {
         assert!(self.subject.node().roster().heirs().len() <= 8);
     }
 
-    /// No frame of a station is decided twice, or before an earlier one.
+    /// Asserts that the player decides no frame of a station twice or out of order.
     fn check_order(&mut self, decision: &player::Output) {
         let (player::Output::Play { index } | player::Output::Conceal { index, .. }) = *decision
         else {
@@ -613,13 +618,14 @@ impl World {
         assert!(in_order, "{index} after {before:?}");
     }
 
-    /// The subject hears that `plan` is the plan, from its leader, and fetches it.
+    /// Announces `plan` to the subject in a heartbeat from its leader, and then delivers it. Returns whether it was accepted.
     pub(crate) fn plan(&mut self, plan: &[u8]) -> bool {
         let Some(name) = true_name(plan) else {
             return false;
         };
         if let Some(mut beat) = self.beat.clone() {
-            (beat.plan, beat.number) = (name, beat.number + 1);
+            beat.plan = name;
+            beat.number += 1;
             self.hear(1, &Message::Heartbeat(Box::new(beat)));
         }
         self.subject.handle_plan(name, plan, self.now).is_ok()
@@ -630,12 +636,12 @@ impl World {
     }
 }
 
-/// By which port a message comes.
+/// The channel on which a message to `to` arrives.
 fn channel(to: Option<SocketAddr>) -> Channel {
     to.map_or(Channel::Control, |_| Channel::Unicast)
 }
 
-/// The name under which a response would be accepted, if it is a plan at all.
+/// The digest under which a response would be accepted, or `None` if it is not a valid plan.
 pub(crate) fn true_name(plan: &[u8]) -> Option<PlanDigest> {
     let name = match Response::from_bytes(plan, PlanDigest(0)) {
         Err(PlanError::Digest { got, .. }) => PlanDigest(got),
@@ -663,7 +669,7 @@ fn hello(id: u64, station: Option<StationId>, standing: u8) -> Message {
     })
 }
 
-/// A report that is as good or as bad as `number`.
+/// A report whose statistics are all derived from `number`.
 fn report(number: u64) -> Report {
     let (low, high) = (number as u32, (number >> 32) as u32);
     let totals = Totals {

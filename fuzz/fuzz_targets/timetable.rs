@@ -1,4 +1,4 @@
-//! Fuzz target for what people give the timetable: a rule's days and times, a spreadsheet, and a calendar.
+//! Fuzz target for user input to the timetable: a rule's days and times, a spreadsheet, and a calendar.
 //!
 //! Any bytes are refused with a message, or give values that can be written and read again. One target serves all three, to keep the
 //! build short.

@@ -45,7 +45,9 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         "DTSTART:20270230",
     ];
     let seed = |kind: u8, text: &str| [&[kind], text.as_bytes()].concat();
-    (whens.iter().map(|text| seed(0, text)))
+    whens
+        .iter()
+        .map(|text| seed(0, text))
         .chain(sheets.iter().map(|text| seed(1, text)))
         .chain(calendars.iter().map(|lines| seed(2, &event(lines))))
         .collect()

@@ -8,5 +8,5 @@ mod uploaded_file;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| {
-    let _may_be_rejected = uploaded_file::play(bytes);
+    let _ = uploaded_file::play(bytes);
 });

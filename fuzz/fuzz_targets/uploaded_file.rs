@@ -22,7 +22,7 @@ thread_local! {
     static OWN_PANIC: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// The tags of a file with these bytes, and the number of values that were decoded.
+/// Plays a file with these bytes. Returns its tags and the number of samples that were decoded.
 pub(crate) fn play(bytes: &[u8]) -> Result<(AllTags, usize), SourceError> {
     record_own_panics();
     let file = TemporaryFile::with(bytes);
@@ -64,7 +64,7 @@ fn record_own_panics() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
         // The first use of `Source` installs the hook that silences caught panics, and ours has to run before that one.
-        let _not_audio = Source::from_reader(Box::new(&b"not audio"[..]), "");
+        let _ = Source::from_reader(Box::new(&b"not audio"[..]), "");
         let next = panic::take_hook();
         panic::set_hook(Box::new(move |panic| {
             let file = Path::new(panic.location().map_or("", |location| location.file()));
@@ -79,7 +79,7 @@ fn record_own_panics() {
     });
 }
 
-/// Like a spooled upload, it has no extension. Some readers run only on a file, not on a pipe.
+/// A temporary file without an extension, like a spooled upload. Some readers run only on a file, not on a pipe.
 struct TemporaryFile(PathBuf);
 
 impl TemporaryFile {
@@ -94,6 +94,6 @@ impl TemporaryFile {
 
 impl Drop for TemporaryFile {
     fn drop(&mut self) {
-        let _nothing_to_do = fs::remove_file(&self.0);
+        let _ = fs::remove_file(&self.0);
     }
 }

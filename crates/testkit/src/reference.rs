@@ -66,14 +66,14 @@ pub fn decode_payloads<'a>(payloads: impl Iterator<Item = &'a Vec<u8>>) -> Vec<B
     blocks
 }
 
-/// The contract of `file:`: × 32768, rounded to even, clamped.
+/// Converts a sample as the `file:` output must: times 32768, rounded to even, clamped.
 fn to_integer(sample: f32) -> i16 {
     (sample * 32_768.0)
         .round_ties_even()
         .clamp(-32_768.0, 32_767.0) as i16
 }
 
-/// How far each frame is behind the first one, by sequence number; wraps are followed, order need not be kept.
+/// Each frame's offset from the first, by sequence number. The numbers may wrap, and the frames may be out of order.
 pub fn offsets(frames: &[Frame]) -> Vec<i64> {
     let mut newest = 0_i64;
     let mut offsets = Vec::with_capacity(frames.len());
@@ -88,7 +88,7 @@ pub fn offsets(frames: &[Frame]) -> Vec<i64> {
     offsets
 }
 
-/// How far each arrival is off the 20 ms grid, in ms, by index; the grid's phase is the median.
+/// Each frame's deviation in ms from its time on the 20 ms grid. The grid's phase is the median over all arrivals.
 pub fn deviations_ms(frames: &[Frame]) -> Vec<f64> {
     let offsets = offsets(frames);
     let first = frames[0].at_ns;
@@ -105,7 +105,7 @@ pub fn assert_one_run(frames: &[Frame]) {
     assert_eq!(terms(frames).len(), 1, "one term: {:?}", terms(frames));
 }
 
-/// The terms of these frames in the order in which they came, each with its first frame.
+/// The terms of these frames in order of arrival, each with the position of its first frame.
 pub fn terms(frames: &[Frame]) -> Vec<(usize, (u32, u32))> {
     let mut terms: Vec<(usize, (u32, u32))> = Vec::new();
     for (index, frame) in frames.iter().enumerate() {
@@ -117,8 +117,8 @@ pub fn terms(frames: &[Frame]) -> Vec<(usize, (u32, u32))> {
     terms
 }
 
-/// Panics unless `frames` are one station's frames, one after the other, with nothing missing and nothing twice, on
-/// one timeline of one run: the marker on the first only, the timestamp 960 further each time, one source.
+/// Panics unless `frames` are consecutive frames of one run, with none missing or duplicated. Only the first may have the marker, the
+/// timestamp must advance by 960, and all must have the same source.
 pub fn assert_one_timeline(frames: &[Frame]) {
     let first = frames.first().expect("some frames");
     assert!(first.marker, "the first frame of a run carries the marker");
@@ -157,7 +157,7 @@ pub fn assert_high_bits(frames: &[Frame], first: u64) {
     }
 }
 
-/// Panics, naming the places, unless the two are the same sound.
+/// Panics unless `heard` equals `expected`. The message lists the blocks that differ.
 pub fn assert_same(heard: &[Block], expected: &[Block], whose: &str) {
     let wrong = different(heard, expected);
     assert!(
@@ -170,7 +170,7 @@ pub fn assert_same(heard: &[Block], expected: &[Block], whose: &str) {
     );
 }
 
-/// The blocks that are not the same in both, as far as both reach.
+/// The indices of the blocks that differ, up to the end of the shorter sound.
 pub fn different(heard: &[Block], expected: &[Block]) -> Vec<usize> {
     let pairs = heard.iter().zip(expected).enumerate();
     pairs
@@ -179,8 +179,8 @@ pub fn different(heard: &[Block], expected: &[Block]) -> Vec<usize> {
         .collect()
 }
 
-/// Panics unless `heard` is `expected` everywhere but in the holes and the three frames after each of them. Returns how
-/// many of the missing blocks sound different, as they must.
+/// Panics unless `heard` equals `expected` outside the holes and the three frames after each. Returns how many blocks in the holes differ,
+/// which all of them should.
 pub fn assert_same_around_holes(
     heard: &[Block],
     expected: &[Block],

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-/// Frames that a source of `samples` samples (48 kHz) becomes: the encoder's look-ahead of 312 samples is flushed.
+/// The number of frames that encode `samples` samples at 48 kHz, including the flushed look-ahead of 312 samples.
 pub fn frames_of(samples: usize) -> usize {
     if samples < 960 {
         1
@@ -12,7 +12,7 @@ pub fn frames_of(samples: usize) -> usize {
     }
 }
 
-/// A stereo tone at half scale, interleaved, 48 kHz; the right side an octave higher, so that sides cannot be swapped.
+/// An interleaved stereo tone at half scale and 48 kHz. The right channel is an octave higher, so that swapped channels are detected.
 pub fn tone(ms: usize, hz: f64) -> Vec<i16> {
     (0..ms * 48)
         .flat_map(|i| {
@@ -59,8 +59,8 @@ pub fn wav(rate: u32, samples: &[i16], tags: &[(&[u8; 4], &[u8])]) -> Vec<u8> {
     file
 }
 
-/// The samples of a recording of ours, whose header must be true: 48 kHz, 16 bit, stereo, whole blocks, sizes no larger than
-/// the file (data are written first, then sizes).
+/// Reads the samples of a recording by lanradio. Panics unless it is 48 kHz 16-bit stereo in whole blocks, and the sizes in the header fit
+/// in the file. They may be smaller, because the data are written before the sizes.
 #[track_caller]
 pub fn read_wav(path: &Path) -> Vec<i16> {
     let bytes = fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
@@ -85,7 +85,8 @@ pub fn parse_wav(bytes: &[u8]) -> Result<Vec<i16>, String> {
     if riff > bytes.len() {
         return Err(format!("RIFF size {riff} in {} bytes", bytes.len()));
     }
-    let (mut at, mut format_seen) = (12, false);
+    let mut at = 12;
+    let mut format_seen = false;
     loop {
         let (id, size) = (&bytes[at..at + 4], u32_at(at + 4)?);
         at += 8;
@@ -101,7 +102,7 @@ pub fn parse_wav(bytes: &[u8]) -> Result<Vec<i16>, String> {
                 if !format_seen || size % 3840 != 0 || at + size > bytes.len() {
                     return Err(format!("data of {size} bytes at {at} in {}", bytes.len()));
                 }
-                // Between the two writes of sizes the outer one may lag behind by the block just written.
+                // The two sizes are written separately, so the RIFF size may lag behind by the block just written.
                 let samples = bytes[at..at + size].chunks_exact(2);
                 return Ok(samples.map(|s| i16::from_le_bytes([s[0], s[1]])).collect());
             }
@@ -119,14 +120,14 @@ pub fn raw_samples(bytes: &[u8]) -> Vec<i16> {
         .collect()
 }
 
-/// 960-sample stereo blocks in interleaved samples.
+/// Counts the 960-sample stereo blocks in interleaved samples. Panics on a partial block.
 #[track_caller]
 pub fn blocks(samples: &[i16]) -> usize {
     assert_eq!(samples.len() % 1920, 0, "not whole blocks");
     samples.len() / 1920
 }
 
-/// How strong `hz` is on the left side of `samples`, as an amplitude (Goertzel).
+/// The amplitude at `hz` in the left channel of `samples` (Goertzel).
 pub fn strength(samples: &[i16], hz: f64) -> f64 {
     let step = hz / 48_000.0 * std::f64::consts::TAU;
     let (mut re, mut im) = (0.0, 0.0);

@@ -16,7 +16,7 @@ use crate::{TIMEOUT, require, run, wait_until};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-/// Frames of a recording a second, and values of a frame.
+/// The sample rate of the sinks, and by default of recordings, in Hz.
 pub const RATE: usize = 48_000;
 
 /// A sound server that can be killed, stopped and started again.
@@ -27,12 +27,12 @@ pub struct Server {
 }
 
 impl Server {
-    /// A folder for a server that does not run yet, and will have one null sink `lr`.
+    /// Creates the folder for a server with one null sink `lr`, without starting it.
     pub fn prepare() -> Server {
         Server::prepare_with(&["lr"])
     }
 
-    /// The same with null sinks of these names, of which the first is the default one.
+    /// Like `prepare`, with null sinks of these names. The first is the default sink.
     pub fn prepare_with(sinks: &[&str]) -> Server {
         Server::prepare_loading(
             sinks
@@ -42,7 +42,7 @@ impl Server {
         )
     }
 
-    /// The same with modules of one's own, in the order in which they are to be loaded.
+    /// Like `prepare`, with these modules, which are loaded in order.
     pub fn prepare_loading(modules: Vec<String>) -> Server {
         let number = std::process::id() ^ crate::seed::fresh() as u32;
         let dir = std::env::temp_dir().join(format!("lr-{number:08x}"));
@@ -59,7 +59,7 @@ impl Server {
                 socket.display()
             )
         };
-        // Without a driver for real cards, none of them can stand in for the server while it is down.
+        // Disable the driver for real cards, so that ALSA cannot fall back to one while the server is down.
         let config = device("pcm") + &device("ctl") + "pcm_type.hw.lib \"/nonexistent\"\n";
         fs::write(dir.join("asound.conf"), config).unwrap();
         Server {
@@ -69,12 +69,12 @@ impl Server {
         }
     }
 
-    /// A server that runs, with one null sink `lr`.
+    /// Starts a server with one null sink `lr`.
     pub fn start() -> Server {
         Server::start_with(&["lr"])
     }
 
-    /// A server that runs, with null sinks of these names.
+    /// Starts a server with null sinks of these names.
     pub fn start_with(sinks: &[&str]) -> Server {
         let mut server = Server::prepare_with(sinks);
         server.run();
@@ -83,13 +83,13 @@ impl Server {
 
     /// Starts the server (again) and waits until it answers.
     pub fn run(&mut self) {
-        ["pulseaudio", "pactl", "parec"]
-            .into_iter()
-            .for_each(require);
+        for program in ["pulseaudio", "pactl", "parec"] {
+            require(program);
+        }
         self.try_run().unwrap();
     }
 
-    /// The same, where there may be no sound server to start.
+    /// Like `run`, but returns an error if PulseAudio is missing or does not start.
     pub fn try_run(&mut self) -> Result<(), String> {
         assert!(self.child.is_none(), "it runs already");
         let _ = fs::remove_file(self.socket());
@@ -140,8 +140,8 @@ impl Server {
         Ok(())
     }
 
-    /// Gives the server priority, as a desktop does: it stands for a sound card, whose clock no busy core delays. PulseAudio resets
-    /// the priority that it is started with, so this has to be done afterwards. Without root it has no effect.
+    /// Raises the server's priority, as a desktop does. The server stands in for a sound card, whose clock a busy core cannot delay.
+    /// PulseAudio resets its priority at startup, so this has to be done afterwards. Without root it has no effect.
     fn raise_priority(&self) {
         let renice = |ids: Vec<OsString>| {
             let _ = Command::new("renice")
@@ -157,7 +157,7 @@ impl Server {
         renice(others.filter(|id| *id != *pid.to_string()).collect());
     }
 
-    /// Kills it, as a crash would.
+    /// Kills the server to simulate a crash.
     pub fn kill(&mut self) {
         if let Some(mut child) = self.child.take() {
             child.kill().unwrap();
@@ -165,13 +165,13 @@ impl Server {
         }
     }
 
-    /// SIGSTOP or SIGCONT.
+    /// Sends the server a signal, such as SIGSTOP or SIGCONT.
     pub fn signal(&self, signal: Signal) {
         let pid = self.child.as_ref().unwrap().id();
         kill(Pid::from_raw(pid.cast_signed()), signal).unwrap();
     }
 
-    /// Makes programs play on this server, and nowhere else.
+    /// Sets the environment of `command` so that it can play only on this server.
     pub fn environment(&self, command: &mut Command) {
         command
             .env("HOME", self.dir.join("home"))
@@ -188,7 +188,7 @@ impl Server {
             .env_remove("DBUS_SESSION_BUS_ADDRESS");
     }
 
-    /// A program that plays on this server, and nowhere else.
+    /// A command for `program` that can play only on this server.
     pub fn client(&self, program: &str) -> Command {
         let mut command = Command::new(program);
         self.environment(&mut command);
@@ -196,7 +196,7 @@ impl Server {
         command
     }
 
-    /// Runs `pactl` with these words; what it prints.
+    /// Runs `pactl` with these space-separated arguments, and returns its output.
     pub fn control(&self, words: &str) -> String {
         let output = run(self
             .client("pactl")
@@ -205,7 +205,7 @@ impl Server {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// How many programs play on it.
+    /// The number of streams that are playing on the server.
     pub fn streams(&self) -> usize {
         self.control("list short sink-inputs").lines().count()
     }
@@ -215,7 +215,7 @@ impl Server {
         self.record_at(sink, RATE)
     }
 
-    /// The same, with so many frames a second.
+    /// Like `record`, at a sample rate of `hz`.
     pub fn record_at(&self, sink: &str, hz: usize) -> Recorder {
         let path = self
             .dir
@@ -237,12 +237,12 @@ impl Server {
         recorder
     }
 
-    /// Where its devices are described for libasound.
+    /// The path of the ALSA configuration that defines the server's devices.
     pub fn config(&self) -> PathBuf {
         self.dir.join("asound.conf")
     }
 
-    /// How libasound and the pulse library name it.
+    /// The server's address, as libasound and libpulse expect it.
     pub fn address(&self) -> String {
         format!("unix:{}", self.socket().display())
     }
@@ -252,7 +252,7 @@ impl Server {
     }
 }
 
-/// The module that is a sink without a device. Without `norewinds` every start stalls for more than a second.
+/// The module line for a sink without a device. Without `norewinds` every start stalls for more than a second.
 pub fn null_sink(name: &str, channels: &str) -> String {
     format!("module-null-sink sink_name={name} norewinds=1 rate={RATE} format=float32le {channels}")
 }
@@ -268,7 +268,7 @@ impl Drop for Server {
     }
 }
 
-/// A recording that goes on.
+/// A recording in progress.
 pub struct Recorder {
     child: Child,
     path: PathBuf,
@@ -280,7 +280,7 @@ impl Recorder {
         fs::metadata(&self.path).map_or(0, |meta| meta.len() as usize / 8)
     }
 
-    /// Left and right of these frames, which have to be recorded already.
+    /// The left and right channels of these frames, which must have been recorded already.
     pub fn part(&self, frames: Range<usize>) -> [Vec<f32>; 2] {
         let mut bytes = vec![0; 8 * frames.len()];
         let file = File::open(&self.path).unwrap();
@@ -295,7 +295,7 @@ impl Recorder {
         })
     }
 
-    /// Ends the recording. Returns left and right.
+    /// Ends the recording, and returns its left and right channels.
     pub fn stop(mut self) -> [Vec<f32>; 2] {
         self.end();
         self.part(0..self.frames())

@@ -14,8 +14,8 @@ fn le32(bytes: &[u8], at: usize) -> usize {
     u32::from_le_bytes(bytes[at..at + 4].try_into().unwrap()) as usize
 }
 
-/// The blocks of a WAV file that `listen --output file:` wrote. Panics unless the header is what the contract says
-/// (48 kHz, 16 bit, stereo), the sizes agree with the file, and the sound is a whole number of blocks.
+/// Reads the blocks of a WAV file that `listen --output file:` wrote. Panics unless it is 48 kHz 16-bit stereo, the sizes in the header
+/// agree with the file, and the sound is a whole number of blocks.
 pub fn read_blocks(path: &Path) -> Vec<Block> {
     let bytes = fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     assert!(
@@ -61,7 +61,7 @@ fn block(bytes: &[u8]) -> Block {
     block
 }
 
-/// One channel (0 left, 1 right) of blocks, as numbers around ±1.
+/// One channel (0 left, 1 right) of `blocks`, scaled to ±1.
 pub fn channel(blocks: &[Block], side: usize) -> Vec<f32> {
     let samples = blocks
         .iter()
@@ -71,7 +71,7 @@ pub fn channel(blocks: &[Block], side: usize) -> Vec<f32> {
         .collect()
 }
 
-/// A 16-bit WAV file of the given channels (each a list of samples around ±1), with a channel mask where there are six.
+/// A 16-bit WAV file of these channels, whose samples are scaled to ±1. A file with six channels gets a channel mask.
 pub fn bytes(rate_hz: u32, channels: &[Vec<f32>]) -> Vec<u8> {
     let count = u16::try_from(channels.len()).unwrap();
     let frames = channels[0].len();

@@ -47,7 +47,8 @@ impl AccessPoint {
         let tap = |name: String| enter(&lan.switch, move || open_tap(&name));
         let switch = tap("sw".into());
         // A frame that is written to a port does not pass the switch's filter.
-        let clients: Vec<_> = (clients.iter())
+        let clients: Vec<_> = clients
+            .iter()
             .map(|host| (host.ip.octets(), tap(host.port.clone())))
             .collect();
         let (stop, stopped) = channel();

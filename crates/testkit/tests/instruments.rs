@@ -44,7 +44,7 @@ fn encoded(music: &music::Music) -> Vec<Packet> {
 }
 
 #[test]
-fn straight_decode_of_our_own_encoding_is_the_music_again_312_samples_later() {
+fn reference_decoding_matches_the_music_delayed_by_312_samples() {
     let music = music::piece(48_000, 2, 6.0);
     let frames: Vec<_> = encoded(&music).iter().map(Frame::read).collect();
     reference::assert_one_run(&frames);
@@ -64,7 +64,7 @@ fn straight_decode_of_our_own_encoding_is_the_music_again_312_samples_later() {
 }
 
 #[test]
-fn wrapped_sequence_numbers_are_counted_on() {
+fn offsets_continue_across_a_sequence_number_wrap() {
     let frames: Vec<_> = encoded(&music::piece(48_000, 2, 0.5))
         .iter()
         .map(Frame::read)
@@ -76,7 +76,7 @@ fn wrapped_sequence_numbers_are_counted_on() {
 }
 
 #[test]
-fn decoder_recovers_within_the_frames_that_a_hole_excuses() {
+fn decoder_recovers_within_three_frames_of_a_hole() {
     let frames: Vec<_> = encoded(&music::piece(48_000, 2, 4.0))
         .iter()
         .map(Frame::read)
@@ -106,7 +106,7 @@ fn decoder_recovers_within_the_frames_that_a_hole_excuses() {
 }
 
 #[test]
-fn likeness_finds_a_fraction_of_a_sample_and_a_known_noise() {
+fn likeness_measures_a_fractional_delay_and_a_known_noise_level() {
     let tone = |shift: f64| -> Vec<f32> {
         let sample = |index: f64| {
             (0.3 * (index * 0.05).sin()
@@ -143,7 +143,7 @@ fn pitch_error_is_measured_to_a_tenth_of_a_ppm() {
 }
 
 #[test]
-fn wav_files_of_ours_are_read_by_ffmpeg_as_they_are_meant() {
+fn ffmpeg_reads_our_wav_files_correctly() {
     let studio = Studio::new();
     for channels in [1, 2, 6] {
         let music = music::piece(48_000, channels, 0.5);

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn every_way_to_be_wrong_has_its_own_reason() {
+    fn each_kind_of_invalid_input_has_its_own_error() {
         let good = bytes_of(&block(&[&[1, 2], &[3]]));
         let with = |at: usize, value: u8| {
             let mut bytes = good.clone();
@@ -184,7 +184,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read_back(
+        fn writing_and_parsing_round_trip(
             packets in prop::collection::vec(prop::collection::vec(any::<u8>(), 1..300), 1..=50), after in any::<[u8; 3]>(),
         ) {
             let packets: Vec<&[u8]> = packets.iter().map(Vec::as_slice).collect();

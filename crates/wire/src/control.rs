@@ -425,7 +425,7 @@ mod tests {
         }
     }
 
-    /// The bytes of a message that breaks the rules: `to_bytes` would not build it.
+    /// Serialises a message without validating it, since `to_bytes` would not build an invalid one.
     fn unchecked(message: &Message) -> Vec<u8> {
         postcard::to_extend(message, vec![VERSION]).unwrap()
     }
@@ -488,7 +488,7 @@ mod tests {
     }
 
     #[test]
-    fn every_way_to_be_wrong_has_its_own_reason() {
+    fn each_kind_of_invalid_input_has_its_own_error() {
         let good = unchecked(&Message::Heartbeat(Box::new(heartbeat())));
         assert!(Message::parse(&good).is_ok());
         let hello = Message::Hello(Hello {
@@ -711,7 +711,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read_back(message in any_message()) {
+        fn writing_and_parsing_round_trip(message in any_message()) {
             prop_assert_eq!(Message::parse(&message.to_bytes()), Ok(message));
         }
 

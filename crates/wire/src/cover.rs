@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cover_is_named_by_its_picture_and_has_as_many_packets_as_that_needs() {
+    fn artwork_is_identified_by_its_bytes_and_its_packet_count_follows_its_size() {
         let packets = |bytes: usize| Cover::of(&vec![7; bytes]).map(|cover| cover.packets.get());
         assert_eq!(
             [0, 1, 1_275, 1_276].map(packets),

@@ -253,7 +253,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_number_may_have_risen_by_a_step_and_by_what_the_time_since_allows() {
+    fn heartbeat_number_may_rise_by_the_slack_plus_the_maximum_rate() {
         let ms = Duration::from_millis;
         let table = [
             (7, 39, ms(0), false),
@@ -265,8 +265,8 @@ mod tests {
             (0, u64::MAX, Duration::from_secs(1 << 40), true),
         ];
         for (last, number, waited, leap) in table {
-            let said = is_number_leap(last, number, waited);
-            assert_eq!(said, leap, "{number} after {last} in {waited:?}");
+            let found = is_number_leap(last, number, waited);
+            assert_eq!(found, leap, "{number} after {last} in {waited:?}");
         }
     }
 }

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hole_in_pieces_sounds_like_a_hole_in_frames() {
+    fn concealment_gain_does_not_depend_on_the_block_size() {
         let heard = |piece: u64| {
             let mut sound = Vec::new();
             for before in (0..8 * 960).step_by(piece as usize) {

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// As ffmpeg sends it: version 2, marker, payload type 97.
+    /// A packet as ffmpeg sends it: version 2, marker set, payload type 97.
     const FFMPEG: [u8; 15] = [
         0x80, 0xe1, 0x11, 0x22, 0x55, 0x66, 0x77, 0x88, 1, 2, 3, 4, 0xfc, 7, 7,
     ];
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn every_way_to_be_wrong_has_its_own_reason() {
+    fn each_kind_of_invalid_input_has_its_own_error() {
         let with = |at: usize, value: u8| {
             let mut bytes = FFMPEG.to_vec();
             bytes[at] = value;
@@ -160,7 +160,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn garbage_never_panics_and_what_is_read_lies_in_the_datagram(bytes in prop::collection::vec(any::<u8>(), 0..80)) {
+        fn garbage_never_panics_and_a_parsed_payload_lies_in_the_datagram(bytes in prop::collection::vec(any::<u8>(), 0..80)) {
             if let Ok(packet) = ForeignPacket::parse(&bytes) {
                 prop_assert!((120..=opus::MAX_SAMPLES).contains(&packet.samples));
                 prop_assert!(bytes.windows(packet.payload.len()).any(|window| window == packet.payload));

@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_are_those_of_the_protocol_page() {
+    fn layout_matches_the_protocol_documentation() {
         #[rustfmt::skip]
         let expected = [
             0x90, 0xe0, 0x11, 0x22, 0x55, 0x66, 0x77, 0x88, 1, 2, 3, 4,
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn every_way_to_be_wrong_has_its_own_reason() {
+    fn each_kind_of_invalid_input_has_its_own_error() {
         let good = bytes_of(&packet(&[1, 2, 3]));
         let with = |at: usize, value: u8| {
             let mut bytes = good.clone();
@@ -404,7 +404,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_read_behind_padding_with_a_length_or_the_reserved_element() {
+    fn extension_parsing_stops_at_padding_with_a_length_or_the_reserved_element() {
         let ours = bytes_of(&packet(&[1, 2, 3]));
         for stop in [0x03, 0x01, 0xf0] {
             let mut before = ours[..14].to_vec();
@@ -424,7 +424,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read_back(
+        fn writing_and_parsing_round_trip(
             numbers in any::<(u32, u16, u32, bool, u32, u32, u8)>(),
             plan in 0u32..1 << 24,
             index_high in 0u32..1 << 24,

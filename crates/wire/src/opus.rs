@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn every_way_to_be_malformed_has_its_own_reason() {
+    fn each_kind_of_malformed_packet_has_its_own_error() {
         let cut = FramingError::CutShort;
         let table: &[(&str, Vec<u8>, FramingError)] = &[
             ("nothing", vec![], FramingError::Empty),
@@ -263,7 +263,7 @@ mod tests {
     }
 
     proptest! {
-        /// libopus is the judge: it accepts the same packets, and they have as many frames.
+        /// libopus is the reference: it must accept the same packets, and find the same number of samples.
         #[test]
         fn libopus_agrees(toc: u8, count: u8, body in prop::collection::vec(any::<u8>(), 0..300)) {
             for packet in [with(toc, &body), with(toc | 3, &[&[count][..], &body].concat())] {

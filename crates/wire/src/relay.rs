@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_same_key_and_origin_read_a_target() {
+    fn target_decrypts_only_with_the_same_key_and_origin() {
         let (key, other) = (Key::new([1; 32]), Key::new([2; 32]));
         let hidden = cipher(b"source:hackme", NodeId(7), Some(&key));
         let read = [

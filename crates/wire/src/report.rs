@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn every_number_has_its_range() {
+    fn out_of_range_numbers_are_rejected_and_can_be_clamped() {
         let good = largest().bounded();
         assert_eq!(good.check(), Ok(()));
         let with = |change: fn(&mut Report)| {
@@ -422,14 +422,14 @@ mod tests {
         ];
         for (report, what) in table {
             let bytes = postcard::to_extend(&message(report), vec![VERSION]).unwrap();
-            let said = Message::parse(&bytes);
-            assert_eq!(said, Err(ControlError::Range(what)), "{report:?}");
+            let parsed = Message::parse(&bytes);
+            assert_eq!(parsed, Err(ControlError::Range(what)), "{report:?}");
             assert_eq!(report.bounded().check(), Ok(()), "{what}");
         }
     }
 
     #[test]
-    fn of_loss_bursts_only_what_there_is_travels() {
+    fn only_non_empty_burst_classes_are_encoded() {
         let table: [([u64; BURST_CLASSES], &[u8]); 4] = [
             ([0; BURST_CLASSES], &[0]),
             ([5, 0, 0, 0, 0, 0, 0], &[1, 5]),
@@ -440,14 +440,14 @@ mod tests {
             assert_eq!(postcard::to_allocvec(&Bursts(counts)).unwrap(), bytes);
             assert_eq!(postcard::from_bytes(bytes), Ok(Bursts(counts)));
         }
-        // A class that there is not, one that is told and empty, one whose count is missing.
+        // An unknown class, a class that is flagged but has a count of zero, a class whose count is missing, and no bytes at all.
         for bad in [&[0x80, 1][..], &[1, 0], &[3, 5], &[]] {
             assert!(postcard::from_bytes::<Bursts>(bad).is_err(), "{bad:?}");
         }
     }
 
     #[test]
-    fn a_report_of_a_tenth_lost_in_an_hour_is_small() {
+    fn report_after_an_hour_of_ten_percent_loss_is_small() {
         let report = Report {
             listens: true,
             totals: Totals {
@@ -484,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_in_step_with_nothing_pays_a_byte_for_it() {
+    fn absent_timing_takes_one_byte() {
         let silent = Report::default();
         let playing = Report {
             timing: Some(Timing::default()),
@@ -496,7 +496,7 @@ mod tests {
     }
 
     #[test]
-    fn each_total_is_checked_and_cut() {
+    fn each_total_is_checked_against_the_limit() {
         for at in 0..11 {
             let mut report = Report::default();
             *report.totals.counters_mut()[at] = COUNT_LIMIT;
@@ -507,14 +507,14 @@ mod tests {
     }
 
     #[test]
-    fn loss_is_what_did_not_come_by_the_stream_whether_it_was_repaired_or_not() {
+    fn loss_counts_missed_frames_whether_or_not_they_were_repaired() {
         let table = [
             ((0, 0, 0), None, None),
             ((500, 0, 0), Some(0.0), Some(0.0)),
             ((500, 24, 0), Some(4.8), Some(0.0)),
             ((500, 60, 1), Some(12.0), Some(0.2)),
             ((500, 500, 500), Some(100.0), Some(100.0)),
-            // They came and do not decode.
+            // Frames that arrived but could not be decoded count as lost too.
             ((500, 1, 25), Some(5.0), Some(5.0)),
         ];
         for ((frames, missed, concealed), loss, heard) in table {
@@ -524,14 +524,14 @@ mod tests {
                 concealed,
                 ..Lately::default()
             };
-            let said = (lately.loss_percent(), lately.concealed_percent());
-            assert_eq!(said, (loss, heard), "{lately:?}");
+            let percents = (lately.loss_percent(), lately.concealed_percent());
+            assert_eq!(percents, (loss, heard), "{lately:?}");
         }
     }
 
     proptest! {
         #[test]
-        fn what_is_cut_is_in_its_range_and_what_is_in_its_range_is_not_cut(
+        fn clamping_makes_any_report_valid_and_leaves_a_valid_one_unchanged(
             listens: bool, counts: [u64; 11], lately: [u32; 5], times: Option<(u32, u32)>, more: (u32, u32, u32, u8),
             timing: Option<(i32, i32)>,
             bursts in prop::array::uniform7(prop_oneof![Just(0), any::<u64>()]),

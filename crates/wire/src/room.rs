@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn rooms_that_are_turned_together_keep_their_proportions() {
+    fn group_volume_change_keeps_the_proportions_between_rooms() {
         use VolumeChange::{By, Mute, To};
         let table: [(&[u16], VolumeChange, &[VolumeChange]); 6] = [
             (&[80, 40], To(40), &[To(40), To(20)]),

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sender_report_says_what_it_was_told() {
+    fn a_sender_report_carries_the_given_values() {
         let bytes = sender_report(
             STATION,
             3_500_000,
@@ -197,12 +197,12 @@ mod tests {
         assert_eq!(report.n_reports(), 0);
         assert_eq!(cname_of(sdes), Some((STATION.0, "0123456789abcdef".into())));
         assert_eq!(goodbyes(&bytes), Ok(vec![]));
-        let told = Sent {
+        let expected = Sent {
             source: STATION,
             packets: 7,
             octets: 2_100,
         };
-        assert_eq!(sent(&bytes), Some(told));
+        assert_eq!(sent(&bytes), Some(expected));
         assert_eq!(sent(&bytes[..20]), None);
         assert_eq!(sent(&bye(STATION, "name")), None);
     }
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn goodbyes_of_others_are_found_and_every_way_to_be_wrong_has_its_reason() {
+    fn foreign_goodbyes_are_parsed_and_each_kind_of_invalid_packet_has_its_own_error() {
         let report = sender_report(STATION, 0, RtpTimestamp(0), 0, 0, "name");
         let lone: [u8; 12] = [0x82, 203, 0, 2, 0, 0, 0, 7, 0, 0, 0, 9];
         let both = Ok(vec![StationId(7), StationId(9)]);

@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ipv4_description_is_these_lines() {
+    fn an_ipv4_description_has_the_expected_lines() {
         let expected = "v=0\r\n\
             o=- 42 1 IN IP4 192.0.2.7\r\n\
             s=Café 3\r\n\
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_version_tells_editions_apart() {
+    fn editions_differ_only_in_the_session_version() {
         let description = Description {
             origin: 42,
             address: "192.0.2.7".parse().unwrap(),

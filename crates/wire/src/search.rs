@@ -159,7 +159,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn whatever_parses_is_written_back_the_same(kind in 0..4_u8, rest in prop::collection::vec(0..3_u8, 0..200)) {
+        fn anything_that_parses_round_trips(kind in 0..4_u8, rest in prop::collection::vec(0..3_u8, 0..200)) {
             if let Ok(message) = SearchMessage::parse(&[MAGIC, &[kind], &rest].concat()) {
                 prop_assert_eq!(SearchMessage::parse(&message.to_bytes()), Ok(message));
             }

@@ -171,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_is_taken_once_as_it_is_by_its_server_within_half_a_minute() {
+    fn request_is_accepted_only_once_unaltered_by_its_server_within_30_seconds() {
         let at = |second: u64| Instant::from_micros(second * 1_000_000);
         let [here, there] = [1, 2].map(|host| SocketAddr::from(([10, 0, 0, host], 5_010)));
         let [keys, others] = [1, 2].map(|byte| Keyring::from(Key::new([byte; 32])));

@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn beacon_of_16134ff4_is_one_without_a_version() {
+    fn beacon_of_16134ff4_parses_with_an_empty_version() {
         let beacon = |version: &str| {
             packet(Body::Beacon(Beacon {
                 route: Route::Group,
@@ -258,7 +258,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn whatever_parses_is_written_back_the_same(kind in 0..10_u8, rest in prop::collection::vec(0..3_u8, 0..200)) {
+        fn anything_that_parses_round_trips(kind in 0..10_u8, rest in prop::collection::vec(0..3_u8, 0..200)) {
             if let Ok(packet) = Packet::parse(&[MAGIC, &[0; 7], &[kind], &rest].concat()) {
                 prop_assert_eq!(Packet::parse(&packet.to_bytes()), Ok(packet));
             }

@@ -147,7 +147,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn a_clock_that_goes_faster_is_due_earlier() {
+    fn a_faster_clock_reaches_a_time_earlier() {
         let at = Instant(5_000_000);
         let map = ClockMap::new(at, 1_000_000.4, 100.0);
         assert_eq!(map.shown_us(at), 1_000_000);
@@ -160,7 +160,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_shown_is_shown_from_the_first_microsecond_on(
+        fn local_is_the_first_microsecond_at_which_a_time_is_shown(
             at in 1u64 << 40..1 << 50,
             shown_us in 0u64..1 << 50,
             skew_ppm in -500.0..500.0f64,
@@ -175,7 +175,7 @@ mod tests {
         }
 
         #[test]
-        fn where_numbers_end_it_is_wrong_but_says_something(
+        fn extreme_values_never_panic(
             at in any::<u64>(),
             shown_us in -1e19..1e19f64,
             skew_ppm in prop_oneof![-1e7..1e7f64, Just(-1e6)],

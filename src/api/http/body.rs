@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_plain_form_can_send_is_known_by_its_type() {
+    fn html_form_is_recognised_by_its_content_type() {
         let of = |kind: &str| {
             let mut headers = HeaderMap::new();
             headers.insert(header::CONTENT_TYPE, kind.parse().unwrap());

@@ -8,7 +8,7 @@ use crate::recording::follow::interpolated;
 /// 50 ms.
 const WINDOW: usize = RATE / 20;
 
-/// Lists the windows that match `decoded` to less than `least_db`, a missing end, and a pace that no device has.
+/// Lists the faults: windows that match `decoded` to less than `least_db`, a missing end, and a pace that no real device has.
 pub fn faults(recording: &[Vec<f32>; 2], decoded: &[i16], least_db: f64) -> Vec<String> {
     let mut faults = Vec::new();
     for (side, heard) in recording.iter().enumerate() {
@@ -41,7 +41,7 @@ pub fn faults(recording: &[Vec<f32>; 2], decoded: &[i16], least_db: f64) -> Vec<
     faults
 }
 
-/// One window of a recording against what was sent.
+/// The result of comparing one window of a recording with what was sent.
 #[derive(Clone, Copy, Debug)]
 struct Followed {
     /// Energy of what was sent over the energy of the difference, in dB.
@@ -50,8 +50,8 @@ struct Followed {
     delay: f64,
 }
 
-/// Follows `reference` through `recording` from the first sound in both, window by window: a device may play it a little faster or
-/// slower, but nothing else.
+/// Follows `reference` through `recording` window by window, from the first sound in each. The only difference allowed for is that a device
+/// plays slightly faster or slower.
 fn follow(reference: &[f32], recording: &[f32]) -> Vec<Followed> {
     let onset = |sound: &[f32]| sound.iter().position(|x| x.abs() > 0.05).expect("sound");
     let (from, to) = (onset(recording), onset(reference));
@@ -64,9 +64,9 @@ fn follow(reference: &[f32], recording: &[f32]) -> Vec<Followed> {
         }
         let window = &recording[start..start + WINDOW];
         for _ in 0..4 {
-            let (moved, bent) = correction(reference, window, start, delay, rate);
-            delay += moved.clamp(-8.0, 8.0);
-            rate += bent.clamp(-1e-4, 1e-4);
+            let (delay_step, rate_step) = correction(reference, window, start, delay, rate);
+            delay += delay_step.clamp(-8.0, 8.0);
+            rate += rate_step.clamp(-1e-4, 1e-4);
         }
         let (mut noise, mut signal) = (1e-12, 0.0);
         for (k, x) in window.iter().enumerate() {
@@ -81,13 +81,13 @@ fn follow(reference: &[f32], recording: &[f32]) -> Vec<Followed> {
     windows
 }
 
-/// What sample `k` of the window at `start` should be, with the delay in the window's middle and its change per sample.
+/// The expected value of sample `k` of the window at `start`. `delay` applies to the window's middle, and changes by `rate` per sample.
 fn expected(reference: &[f32], start: usize, k: usize, delay: f64, rate: f64) -> f64 {
     let from_middle = k as f64 - WINDOW as f64 / 2.0;
     interpolated(reference, (start + k) as f64 - delay + rate * from_middle)
 }
 
-/// Newton's step: the change of delay and of rate that explains the difference best.
+/// One step of Newton's method: returns the changes of delay and rate that best explain the error.
 fn correction(
     reference: &[f32],
     window: &[f32],

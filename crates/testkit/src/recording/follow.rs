@@ -1,39 +1,39 @@
 //! Delay and fidelity of a recording against the decoded stream, window by window.
 //!
-//! The delay comes from the noise: the peak of its correlation with what a listener with `--output file:` wrote, interpolated by a
-//! parabola. Two nodes are as far apart as their delays. The fidelity comes from the sine: each 50 ms piece has to match the decoded stream
-//! to a thousandth, at some delay and a slightly different pace. A missing or doubled sample is far above that. (After the encoder a sine is
-//! only pure to 45 dB, which is why the reference is the decoded stream.)
+//! The delay is measured on the noise channel. It is the peak, interpolated by a parabola, of the correlation with what a listener with
+//! `--output file:` wrote. The offset between two nodes is the difference of their delays. The fidelity is measured on the sine channel:
+//! each 50 ms piece has to match the decoded stream to a thousandth, at some delay and a slightly different pace. A missing or doubled
+//! sample causes a far larger error. (After the encoder a sine is only pure to 45 dB, which is why the reference is the decoded stream.)
 
 use std::f64::consts::PI;
 use std::sync::LazyLock;
 
 use crate::recording::RATE;
 
-/// What is measured at a time: 250 ms.
+/// The samples over which one delay is measured: 250 ms.
 pub const WINDOW: usize = RATE / 4;
-/// What is judged at a time: 50 ms, in which no servo bends a delay.
+/// The samples over which one fidelity is measured: 50 ms, short enough for the servo to change the delay only linearly.
 pub const PIECE: usize = RATE / 20;
 
-/// Around the delay of the window before, in samples: 1 ms.
-const NEAR: i64 = 48;
-/// Where it may be at all: 400 ms.
-const FAR: i64 = 19_200;
-/// Every so many samples count in the wide search; the noise has nothing to say in between.
-const THIN: usize = 4;
-/// Below this the two are not the same sound.
-const ALIKE: f64 = 0.7;
-/// Below this (mean square) there is no sound.
-const SILENT: f64 = 1e-7;
+/// The reach of the narrow search around the previous window's delay, in samples: 1 ms.
+const NARROW_REACH: i64 = 48;
+/// The reach of the wide search, in samples: 400 ms.
+const WIDE_REACH: i64 = 19_200;
+/// The wide search uses only every fourth sample. The noise is low-passed, so the others add no information.
+const COARSE_STEP: usize = 4;
+/// Two signals with a lower correlation are not the same sound.
+const MIN_CORRELATION: f64 = 0.7;
+/// A signal with a lower mean square is silent.
+const SILENT_POWER: f64 = 1e-7;
 
 /// One window of a recording.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Heard {
-    /// The programme, so many samples behind.
+    /// The programme, delayed by this many samples.
     At(f64),
-    /// No sound in at least a part of it of 10 ms.
+    /// At least one 10 ms part of the window is silent.
     Silence,
-    /// Sound, but nothing of the programme that is near enough.
+    /// Sound that matches no part of the programme within reach of the search.
     Unknown,
 }
 
@@ -46,7 +46,7 @@ pub fn follow(reference: &[f32], recording: &[f32], expected: f64) -> Vec<Heard>
         let heard = if is_silent(window) {
             Heard::Silence
         } else {
-            let near = last.and_then(|delay| peak(reference, window, from, delay, NEAR, 1));
+            let near = last.and_then(|delay| peak(reference, window, from, delay, NARROW_REACH, 1));
             near.or_else(|| search(reference, window, from, last.unwrap_or(expected)))
                 .map_or(Heard::Unknown, Heard::At)
         };
@@ -60,20 +60,22 @@ pub fn follow(reference: &[f32], recording: &[f32], expected: f64) -> Vec<Heard>
 
 fn is_silent(window: &[f32]) -> bool {
     let power = |part: &[f32]| energy(part.iter().copied()) / part.len() as f64;
-    window.chunks(RATE / 100).any(|part| power(part) < SILENT)
+    window
+        .chunks(RATE / 100)
+        .any(|part| power(part) < SILENT_POWER)
 }
 
 fn energy(values: impl Iterator<Item = f32>) -> f64 {
     values.map(|value| f64::from(value).powi(2)).sum()
 }
 
-/// The delay, wherever it is.
+/// Finds the delay by a wide, coarse search, and then refines it.
 fn search(reference: &[f32], window: &[f32], from: i64, around: f64) -> Option<f64> {
-    let coarse = peak(reference, window, from, around, FAR, THIN)?;
-    peak(reference, window, from, coarse, NEAR, 1)
+    let coarse = peak(reference, window, from, around, WIDE_REACH, COARSE_STEP)?;
+    peak(reference, window, from, coarse, NARROW_REACH, 1)
 }
 
-/// The delay within `reach` samples of `around` with the highest correlation; none if that is low, or at the edge.
+/// The delay within `reach` samples of `around` with the highest correlation. `None` if the peak is low or at the edge of the range.
 fn peak(
     reference: &[f32],
     window: &[f32],
@@ -103,7 +105,7 @@ fn peak(
     let values: Vec<f64> = delays.iter().map(|delay| likeness(*delay)).collect();
     let best = (0..values.len()).max_by(|a, b| values[*a].total_cmp(&values[*b]))?;
     let inside = best > 0 && best + 1 < values.len();
-    if values[best] < ALIKE || !inside {
+    if values[best] < MIN_CORRELATION || !inside {
         return None;
     }
     let (left, right) = (values[best - 1], values[best + 1]);
@@ -116,7 +118,7 @@ fn peak(
     Some(delays[best] as f64 + fraction * step as f64)
 }
 
-/// Energy of what was decoded over the energy of the difference, in dB, for each piece of a window that is `delay` behind.
+/// The signal-to-noise ratio in dB of each piece of window `index`, which is `delay` samples behind the decoded stream.
 pub fn fidelity(reference: &[f32], recording: &[f32], index: usize, delay: f64) -> Vec<f64> {
     let from = index * WINDOW;
     let window = &recording[from..from + WINDOW];
@@ -127,7 +129,7 @@ pub fn fidelity(reference: &[f32], recording: &[f32], index: usize, delay: f64) 
     pieces.map(judge).collect()
 }
 
-/// A piece that is fitted: what it is compared with, and where it starts.
+/// A piece of a recording to be fitted to the reference. It starts at sample `from` of the recording.
 struct Fit<'a> {
     reference: &'a [f32],
     piece: &'a [f32],
@@ -146,9 +148,9 @@ impl<'a> Fit<'a> {
     fn judge(&self, delay: f64) -> f64 {
         let (mut delay, mut rate) = (delay, 0.0);
         for _ in 0..3 {
-            let (moved, bent) = self.correction(delay, rate);
-            delay += moved.clamp(-2.0, 2.0);
-            rate = (rate + bent).clamp(-1e-3, 1e-3);
+            let (delay_step, rate_step) = self.correction(delay, rate);
+            delay += delay_step.clamp(-2.0, 2.0);
+            rate = (rate + rate_step).clamp(-1e-3, 1e-3);
         }
         let (mut noise, mut signal) = (1e-12, 1e-12);
         for (k, value) in self.piece.iter().enumerate() {
@@ -159,7 +161,7 @@ impl<'a> Fit<'a> {
         10.0 * (signal / noise).log10()
     }
 
-    /// What sample `k` should be, with the delay in the middle and its change per sample.
+    /// The expected value of sample `k`. `delay` applies to the piece's middle, and changes by `rate` per sample.
     fn expected(&self, k: usize, delay: f64, rate: f64) -> f64 {
         let from_middle = k as f64 - self.piece.len() as f64 / 2.0;
         interpolated(
@@ -168,7 +170,7 @@ impl<'a> Fit<'a> {
         )
     }
 
-    /// Newton's step: the change of delay and of rate that explains the difference best.
+    /// One step of Newton's method: returns the changes of delay and rate that best explain the error.
     fn correction(&self, delay: f64, rate: f64) -> (f64, f64) {
         let (mut dd, mut dr, mut rr, mut xd, mut xr) = (1e-12, 0.0, 1e-12, 0.0, 0.0);
         for k in (0..self.piece.len()).step_by(5) {
@@ -194,12 +196,12 @@ impl<'a> Fit<'a> {
     }
 }
 
-const HALF: i64 = 12;
+const HALF_TAPS: i64 = 12;
 const PHASES: usize = 1_024;
 
-/// `sound` between its samples: a windowed sinc of 24 taps, from a table.
+/// Interpolates `sound` at a fractional position, with a windowed sinc of 24 taps from a table.
 pub(super) fn interpolated(sound: &[f32], at: f64) -> f64 {
-    static TABLE: LazyLock<Vec<[f64; 2 * HALF as usize]>> = LazyLock::new(|| {
+    static TABLE: LazyLock<Vec<[f64; 2 * HALF_TAPS as usize]>> = LazyLock::new(|| {
         (0..=PHASES)
             .map(|phase| taps(phase as f64 / PHASES as f64))
             .collect()
@@ -207,10 +209,10 @@ pub(super) fn interpolated(sound: &[f32], at: f64) -> f64 {
     let base = at.floor();
     let phase = (at - base) * PHASES as f64;
     let (whole, rest) = (phase as usize, phase.fract());
-    let start = base as i64 + 1 - HALF;
+    let start = base as i64 + 1 - HALF_TAPS;
     let Some(part) = usize::try_from(start)
         .ok()
-        .and_then(|start| sound.get(start..start + 2 * HALF as usize))
+        .and_then(|start| sound.get(start..start + 2 * HALF_TAPS as usize))
     else {
         return 0.0;
     };
@@ -223,11 +225,11 @@ pub(super) fn interpolated(sound: &[f32], at: f64) -> f64 {
     sum(&TABLE[whole]) * (1.0 - rest) + sum(&TABLE[(whole + 1).min(PHASES)]) * rest
 }
 
-fn taps(fraction: f64) -> [f64; 2 * HALF as usize] {
+fn taps(fraction: f64) -> [f64; 2 * HALF_TAPS as usize] {
     let tap = |index: usize| {
-        let x = PI * (index as f64 + (1 - HALF) as f64 - fraction);
+        let x = PI * (index as f64 + (1 - HALF_TAPS) as f64 - fraction);
         let sinc = if x.abs() < 1e-9 { 1.0 } else { x.sin() / x };
-        sinc * (x / (2.0 * HALF as f64)).cos().powi(2)
+        sinc * (x / (2.0 * HALF_TAPS as f64)).cos().powi(2)
     };
     std::array::from_fn(tap)
 }

@@ -15,7 +15,7 @@ pub const SINE: usize = 1;
 
 const SINE_HZ: f64 = 997.0;
 
-/// A programme of so many seconds: always the same.
+/// Generates a programme of this length. The samples are the same in every run.
 pub fn of(seconds: usize) -> Music {
     let frames = seconds * RATE;
     let sine = |k: usize| (0.25 * (TAU * SINE_HZ * k as f64 / RATE as f64).sin()) as f32;

@@ -1,4 +1,4 @@
-//! Test song for sound devices, and a judge that a busy machine cannot upset.
+//! Test song for sound devices, and a check of its recording that tolerates a busy machine.
 //!
 //! The left channel is a rising tone, so its pitch gives the position in the song. The right channel is a steady tone, which shows
 //! pitch, level and noise. A device that underruns spoils a few windows of a recording. Silence, other music, a wrong order, pitch or
@@ -18,11 +18,11 @@ const STEADY_HZ: f64 = 997.0;
 const AMPLITUDE: f64 = 16_000.0 / 32_768.0;
 
 const WINDOW_S: f64 = 0.05;
-/// Opus itself leaves about 40 dB of a tone.
-const LEAST_SNR_DB: f64 = 30.0;
+/// Opus alone limits a tone's signal-to-noise ratio to about 40 dB.
+const MIN_SNR_DB: f64 = 30.0;
 /// The servo changes the pitch by up to 300 ppm, and the null sink's own pace is off by up to 350.
-const MOST_OFF_PPM: f64 = 1_000.0;
-/// A device that is still finding its place is up to 30 ms off, and 300 ppm of pitch look like another 20 ms.
+const MAX_PITCH_ERROR_PPM: f64 = 1_000.0;
+/// A device that is still synchronising is up to 30 ms off, and a pitch error of 300 ppm reads as another 20 ms.
 const IN_PLACE_S: f64 = 0.1;
 /// No underrun explains sound that is further from its place than this.
 const OUT_OF_ORDER_S: f64 = 0.6;
@@ -78,8 +78,8 @@ impl Playback {
             let steady = cycles_per_sample(right)?;
             let is_clean = has_level(left)
                 && has_level(right)
-                && (steady * rate as f64 / STEADY_HZ - 1.0).abs() * 1e6 < MOST_OFF_PPM
-                && snr_db(right, steady) > LEAST_SNR_DB;
+                && (steady * rate as f64 / STEADY_HZ - 1.0).abs() * 1e6 < MAX_PITCH_ERROR_PPM
+                && snr_db(right, steady) > MIN_SNR_DB;
             is_clean.then_some(Clean {
                 recorded_s: (index as f64 + 0.5) * WINDOW_S,
                 position_s: (cycles_per_sample(left)? * rate as f64 - FROM_HZ) / RISES_HZ_PER_S,
@@ -90,7 +90,7 @@ impl Playback {
         }
     }
 
-    /// Seconds of clean sound, wherever they are.
+    /// The total duration of clean sound, wherever it is in the recording.
     pub fn seconds(&self) -> f64 {
         self.clean.len() as f64 * WINDOW_S
     }
@@ -168,7 +168,8 @@ fn cycles_per_sample(window: &[f32]) -> Option<f64> {
     }
 }
 
-/// Energy of the best sine of this frequency over the energy of the rest. Least squares, because a window is not a whole number of periods.
+/// The energy of the best-fitting sine of this frequency over that of the residual, in dB. The fit is by least squares, because a window is
+/// not a whole number of periods.
 fn snr_db(window: &[f32], cycles_per_sample: f64) -> f64 {
     let (mut ss, mut sc, mut cc, mut xs, mut xc, mut xx) = (0.0, 0.0, 0.0, 0.0, 0.0, 0.0);
     for (k, x) in window.iter().map(|x| f64::from(*x)).enumerate() {

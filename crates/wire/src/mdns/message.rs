@@ -296,7 +296,9 @@ mod tests {
         let mut packet = Packet::new_query(77);
         for (name, kind) in questions {
             let name = Name::new_unchecked(name);
-            (packet.questions).push(Question::new(name, (*kind).into(), CLASS::IN.into(), false));
+            packet
+                .questions
+                .push(Question::new(name, (*kind).into(), CLASS::IN.into(), false));
         }
         packet.answers.extend(known.iter().cloned());
         packet.build_bytes_vec_compressed().unwrap()
@@ -376,9 +378,9 @@ mod tests {
             ("_http._tcp.local", TYPE::PTR),
         ];
         assert_eq!(query(&ask(&questions, &known)).request(&page(1)), None);
-        known
-            .iter_mut()
-            .for_each(|record| record.ttl = TTL_S / 2 - 1);
+        for record in &mut known {
+            record.ttl = TTL_S / 2 - 1;
+        }
         let request = query(&ask(&questions, &known)).request(&page(1)).unwrap();
         assert!(request.is_shared && !request.is_probe && request.denied.len() == 1);
     }
@@ -426,7 +428,10 @@ mod tests {
         let names = probe.questions.iter().map(|asked| asked.qname.to_string());
         assert_eq!(Vec::from_iter(names), [HOST, PAGE]);
         assert!(
-            (probe.questions.iter()).all(|one| one.qtype == QTYPE::ANY && !one.unicast_response)
+            probe
+                .questions
+                .iter()
+                .all(|one| one.qtype == QTYPE::ANY && !one.unicast_response)
         );
         let proposed = Vec::from_iter(probe.proposed.iter().map(kind));
         assert_eq!(proposed, [TYPE::A, TYPE::SRV, TYPE::TXT]);

@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_asked_for_and_not_known_is_answered() {
+    fn query_is_answered_unless_it_lists_the_answer_as_known() {
         let hear = |name, known| page(1, 0).hear(&query(name, TYPE::PTR, known), false);
         assert_eq!(
             hear("_HTTP._tcp.local", page(2, 1)),
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_with_one_name_one_gives_way() {
+    fn exactly_one_node_gives_way_in_a_name_conflict() {
         let hear = |ours: Records, theirs: Records| ours.hear(&theirs.announcement(), false);
         assert_eq!(hear(page(1, 255), page(2, 255)), Some(Reaction::Announce));
         assert_eq!(hear(page(2, 0), page(1, 0)), Some(Reaction::GiveWay));

@@ -5,15 +5,20 @@ use std::f64::consts::TAU;
 use crate::recording::RATE;
 use crate::recording::follow::{Heard, PIECE, WINDOW, fidelity, follow};
 
-/// Noise that is known between its samples, too: many sines.
+/// Noise made of many sines, so that it can be evaluated between samples too.
 fn noise_at(time: impl Fn(usize) -> f64, count: usize, seed: u32) -> Vec<f32> {
     let mut state = seed;
-    let mut dice = || {
+    let mut random = || {
         state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
         f64::from(state >> 8) / f64::from(1 << 24)
     };
     let sines: Vec<(f64, f64)> = (0..150)
-        .map(|_| (TAU * (150.0 + 3_500.0 * dice()) / RATE as f64, TAU * dice()))
+        .map(|_| {
+            (
+                TAU * (150.0 + 3_500.0 * random()) / RATE as f64,
+                TAU * random(),
+            )
+        })
         .collect();
     let value = |k: usize| -> f32 {
         let at = time(k);
@@ -39,7 +44,7 @@ fn delay(heard: Heard) -> f64 {
 }
 
 #[test]
-fn delay_that_drifts_is_known_to_two_microseconds() {
+fn drifting_delay_is_measured_to_two_microseconds() {
     let (count, ppm) = (6 * WINDOW, 120e-6);
     let reference = noise_at(|k| k as f64, count, 1);
     // 1,234.3 samples late, and the device 120 ppm fast.
@@ -54,9 +59,9 @@ fn delay_that_drifts_is_known_to_two_microseconds() {
 }
 
 #[test]
-fn delay_of_the_programme_itself_is_known_to_two_microseconds() {
+fn delay_of_the_programme_is_measured_to_two_microseconds() {
     let noise = crate::recording::programme::noise(3 * WINDOW);
-    // Half a sample between two: the mean of neighbours is a symmetric filter around it.
+    // The mean of two neighbours is a symmetric filter, so it shifts the signal by exactly half a sample.
     let between: Vec<f32> = noise
         .windows(2)
         .map(|pair| (pair[0] + pair[1]) / 2.0)
@@ -67,7 +72,7 @@ fn delay_of_the_programme_itself_is_known_to_two_microseconds() {
 }
 
 #[test]
-fn jump_is_found_wherever_it_goes_and_other_sound_is_not_the_programme() {
+fn jumps_in_both_directions_are_followed_and_other_sound_is_unknown() {
     let reference = noise_at(|k| k as f64, 9 * WINDOW, 1);
     let mut recording = reference.clone();
     // From window 3 on it is 100 ms late, from 6 on 13 ms early.
@@ -89,7 +94,7 @@ fn jump_is_found_wherever_it_goes_and_other_sound_is_not_the_programme() {
 }
 
 #[test]
-fn ten_milliseconds_of_nothing_are_silence_and_a_quiet_programme_is_none() {
+fn short_dropout_is_silence_but_a_quiet_programme_is_not() {
     let reference = noise_at(|k| k as f64, 4 * WINDOW, 1);
     let mut recording: Vec<f32> = reference.iter().map(|x| x * 0.05).collect();
     recording[WINDOW + 2_000..][..2 * RATE / 100].fill(0.0);
@@ -99,7 +104,7 @@ fn ten_milliseconds_of_nothing_are_silence_and_a_quiet_programme_is_none() {
 }
 
 #[test]
-fn sine_at_another_pace_is_the_same_sound_and_one_with_a_missing_sample_is_not() {
+fn fidelity_tolerates_drift_but_not_a_missing_sample() {
     let count = 4 * WINDOW;
     let reference = sine_at(|k| k as f64, count);
     let late = |k: usize| k as f64 * (1.0 + 200e-6) - 30.6;
@@ -110,7 +115,7 @@ fn sine_at_another_pace_is_the_same_sound_and_one_with_a_missing_sample_is_not()
     recording.remove(WINDOW + PIECE + PIECE / 2);
     let cut = fidelity(&reference, &recording, 1, 30.0);
     assert_eq!(cut.iter().filter(|db| **db < 60.0).count(), 1, "{cut:?}");
-    // A step of a thousandth of full scale is heard, too.
+    // A small error in a single sample is detected too.
     recording[WINDOW + 100] += 0.02;
     assert!(fidelity(&reference, &recording, 1, 30.0)[0] < 60.0);
 }
