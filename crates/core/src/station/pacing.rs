@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn after_a_stall_at_most_a_buffer_goes_out_and_always_the_frame_now_due() {
-        // how late the wake is, and which frames go out, counted from the run's first
+        // How late the wake-up is, and the frames that go out, counted from the first frame of the run.
         for (late_ms, due) in [
             (0, 0..1),
             (19, 0..1),
@@ -153,7 +153,7 @@ mod tests {
             random ^= random << 13;
             random ^= random >> 7;
             random ^= random << 17;
-            // mostly up to 2 ms late, once in 256 up to 170 ms
+            // Wake-ups are up to 2 ms late, and one in 256 is up to 170 ms late.
             let late_us = random % if random >> 56 == 0 { 170_000 } else { 2_000 };
             let now = pacer.poll_timeout() + Duration::from_micros(late_us);
             let due = pacer.due(now);

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_seed_gives_the_same_waits_and_all_of_the_range() {
+    fn waits_repeat_with_the_seed_and_cover_the_range() {
         let waits = |seed| {
             let mut random = Random::new(seed);
             (0..200)

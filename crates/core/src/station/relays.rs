@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_goes_on_with_what_was_stopped_or_has_no_station() {
+    fn relay_is_not_taken_over_after_a_stop_or_without_a_station() {
         for (ends, rank) in [(true, Some(0)), (false, None)] {
             let mut relays = Relays::default();
             relays.handle_relaying(by(1), at(0));

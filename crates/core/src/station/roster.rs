@@ -536,7 +536,7 @@ mod tests {
     }
 
     #[test]
-    fn heirs_are_those_that_can_best_first() {
+    fn heirs_are_standbys_ordered_best_first() {
         let mut roster = Roster::default();
         for (node, standing) in [
             (10, standing(false, true, 9, 9)),
@@ -599,7 +599,7 @@ mod tests {
     }
 
     #[test]
-    fn a_million_nodes_take_the_place_of_a_thousand() {
+    fn full_roster_rejects_new_nodes_until_old_ones_expire() {
         let mut roster = Roster::default();
         let at = |node: u64| SocketAddr::from(([192, 0, (node / 50) as u8, 1], 40_000));
         for node in 0..2_000 {
@@ -619,7 +619,7 @@ mod tests {
     }
 
     #[test]
-    fn one_address_has_so_many_nodes_and_slows_the_others_down_no_further() {
+    fn nodes_per_address_are_limited_and_so_is_their_effect_on_the_hello_interval() {
         let mut roster = Roster::default();
         for node in 0..1_024 {
             roster.handle_hello(&hello(node, TakeoverReadiness::default()), addr(), at_ms(0));
@@ -633,7 +633,7 @@ mod tests {
     }
 
     #[test]
-    fn who_promised_to_be_heard_seldom_is_not_gone_when_the_crowd_is() {
+    fn node_keeps_its_long_timeout_when_the_crowd_expires() {
         let mut roster = Roster::default();
         let at = |node: u64| SocketAddr::from(([192, 0, (node / 50) as u8, 1], 40_000));
         for node in 1..1_000 {
@@ -643,7 +643,7 @@ mod tests {
                 at_ms(0),
             );
         }
-        // The crowd was never there; node 1000 was, and says hello every 50 s as long as all are counted.
+        // The crowd is fake. Node 1000 is real, and sends a hello only every 50 s while the crowd is counted.
         roster.handle_hello(
             &hello(1_000, TakeoverReadiness::default()),
             at(1_000),
@@ -661,7 +661,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_gets_its_trial_although_a_crowd_asks_for_it() {
+    fn newcomer_is_tried_as_heir_despite_a_crowd_of_better_claims() {
         let mut roster = Roster::default();
         let best = standing(true, true, i16::MAX, u32::MAX);
         for node in 1_000..2_000 {

@@ -15,7 +15,7 @@ const AUTHOR: u64 = 1;
 /// The frames of each song.
 const LENGTH: u64 = 300;
 
-/// Holds every song. If it has joints, it has those that part 1 from 2, and that lead from 3 into 1.
+/// A store that holds every song. With `has_joints`, it also holds the joints that separate song 1 from 2 and lead from 3 into 1.
 struct Held {
     has_joints: bool,
 }
@@ -49,7 +49,7 @@ fn id(n: u8) -> EntryId {
     EntryId([n; 16])
 }
 
-/// Song 2 was encoded as the continuation of 1, and 3 runs on into 1.
+/// Adds song `n`. Song 2 was encoded as the continuation of song 1, and song 3 runs on into song 1.
 fn add(plan: &mut Plan, n: u8, turn: Turn) {
     let packets = Packets {
         encoder: NodeId(1),
@@ -83,12 +83,16 @@ fn schedule_next(plan: &mut Plan, held: &Held) {
 /// A plan of these songs, of which up to `count` are scheduled.
 fn scheduled(songs: &[u8], turn: Turn, held: &Held, count: usize) -> Plan {
     let mut plan = Plan::new(FrameIndex(0));
-    songs.iter().for_each(|n| add(&mut plan, *n, turn));
-    (0..count).for_each(|_| schedule_next(&mut plan, held));
+    for n in songs {
+        add(&mut plan, *n, turn);
+    }
+    for _ in 0..count {
+        schedule_next(&mut plan, held);
+    }
     plan
 }
 
-/// The song that the packets belong to, the joint or else the first frame, and the length.
+/// A span of the timeline: the song that its packets belong to, its first frame (`Ok`) or its joint (`Err`), and its length.
 type Part = (u8, Result<u64, Joint>, u64);
 
 fn parts(plan: &Plan) -> Vec<Part> {
@@ -114,7 +118,8 @@ fn ending(n: u8) -> Part {
 #[test]
 fn joints_go_between_songs_that_were_not_encoded_as_neighbours() {
     let parts = |songs: &[u8], held| parts(&scheduled(songs, Turn::Once, held, 9));
-    let (beginning, rest) = ((2, Err(Joint::Beginning), 8), (2, Ok(8), LENGTH - 8));
+    let beginning = (2, Err(Joint::Beginning), 8);
+    let rest = (2, Ok(8), LENGTH - 8);
     assert_eq!(parts(&[1, 2, 4], &ALL), [1, 2, 4].map(whole));
     assert_eq!(
         parts(&[1, 4, 2], &ALL),
@@ -166,7 +171,7 @@ fn a_song_that_was_cut_off_does_not_jump_to_its_ending() {
 
 #[test]
 fn users_see_the_song_that_was_skipped_to_last() {
-    // Of song 2, only a part of its beginning is left, or some more.
+    // Song 2 is cut off either within its beginning joint or just after it.
     for cut in [110, 120] {
         let mut plan = scheduled(&[1, 4, 2, 5], Turn::Once, &ALL, 1);
         for (cut, next) in [(100, 4), (105, 2), (cut, 5)] {
@@ -187,10 +192,8 @@ fn users_see_the_song_that_was_skipped_to_last() {
 #[test]
 fn a_loop_leads_from_its_last_song_into_its_first() {
     let plan = scheduled(&[1, 3], Turn::Looped, &ALL, 5);
-    let (lap, rest) = (
-        (3, Err(Joint::Lap), LAP_FRAMES + 1),
-        (1, Ok(LAP_FRAMES), LENGTH - LAP_FRAMES),
-    );
+    let lap = (3, Err(Joint::Lap), LAP_FRAMES + 1);
+    let rest = (1, Ok(LAP_FRAMES), LENGTH - LAP_FRAMES);
     assert_eq!(
         parts(&plan)[..5],
         [whole(1), ending(1), whole(3), lap, rest]

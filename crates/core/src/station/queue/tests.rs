@@ -50,7 +50,7 @@ impl Queue {
         queue
     }
 
-    /// Six songs, of which two have had their turn.
+    /// A queue of six songs, two of which have been played.
     fn playing(turn: Turn) -> Queue {
         let mut queue = Queue::of(turn, 6);
         assert_eq!(queue.play(2), [0, 1]);
@@ -402,7 +402,9 @@ fn entries_tombstones_and_owners_are_bounded() {
     queue.run(Op::Remove(id(u32::MAX)));
     assert_eq!(queue.tombstones().count(), MAX_ENTRIES);
     assert!(!queue.knows(id(0)) && queue.knows(id(1)));
-    (0..100).for_each(|n| queue.run(Op::Owner(NodeId(n), Presence::Adding)));
+    for n in 0..100 {
+        queue.run(Op::Owner(NodeId(n), Presence::Adding));
+    }
     assert_eq!(queue.state().adding.len(), MAX_OWNERS);
 }
 
@@ -410,7 +412,9 @@ fn entries_tombstones_and_owners_are_bounded() {
 fn the_latest_commands_and_each_nodes_latest_proposal_have_receipts() {
     let mut queue = Queue::default();
     let last = MAX_RECEIPTS as u64;
-    (0..=last).for_each(|number| queue.run(Op::Receipt(RequestId::Command(number), Ok(()))));
+    for number in 0..=last {
+        queue.run(Op::Receipt(RequestId::Command(number), Ok(())));
+    }
     let has = |queue: &Queue, request| queue.receipt(request).is_some();
     assert_eq!(
         [0, 1, last].map(|number| has(&queue, RequestId::Command(number))),
@@ -425,16 +429,19 @@ fn the_latest_commands_and_each_nodes_latest_proposal_have_receipts() {
 }
 
 #[test]
-fn the_log_leads_only_from_recent_states_of_its_own_history() {
+fn log_has_operations_only_since_recent_stamps_of_its_own_history() {
     let mut queue = Queue::playing(Turn::Once);
-    let (fork, mut other) = (queue.stamp(), queue.clone());
+    let fork = queue.stamp();
+    let mut other = queue.clone();
     queue.run(Op::Pause(true));
     other.apply(AUTHOR + 1, Op::Pause(true));
     let count = |queue: &Queue, stamp| queue.ops_since(stamp).map(Iterator::count);
     assert_eq!(count(&queue, fork), Some(1));
     assert_eq!(count(&queue, queue.stamp()), Some(0));
     assert_eq!(count(&queue, other.stamp()), None);
-    (0..5_000).for_each(|_| queue.run(Op::Pause(false)));
+    for _ in 0..5_000 {
+        queue.run(Op::Pause(false));
+    }
     assert_eq!(count(&queue, fork), None);
 }
 

@@ -70,7 +70,8 @@ fn songs() -> [Entry; 4] {
         song(3, Turn::Once),
         song(4, Turn::Fallback),
     ];
-    (songs[0].label.album, songs[0].label.cover) = ("album".into(), Cover::of(b"picture"));
+    songs[0].label.album = "album".into();
+    songs[0].label.cover = Cover::of(b"picture");
     songs[3].label.expected_frames = 9_000;
     songs
 }
@@ -241,7 +242,8 @@ fn hints_that_are_missing_or_malformed_are_left_out_and_later_ones_are_ignored()
 fn impossible_hints_are_dropped_or_cut_to_size() {
     let mut plan = ReleasedPlan::from_bytes(&bytes(golden::LOOP), LOOP).unwrap();
     let hints = &mut plan.known.tracks[0].hints;
-    (hints.album, hints.expected_frames) = ("ä".repeat(100).into(), u64::MAX);
+    hints.album = "ä".repeat(100).into();
+    hints.expected_frames = u64::MAX;
     hints.cover = postcard::from_bytes(&[&[1; 17][..], &[0xff, 0x7f]].concat()).unwrap();
     plan.known.tracks[2].hints.lap = Some((TrackId([0xab; 16]), NonZeroU16::MIN));
     let mut bytes = plan.to_bytes();
@@ -309,15 +311,12 @@ fn a_song_that_was_encoded_again_keeps_its_entry_id_through_a_released_plan() {
 
 #[test]
 fn any_queue_is_exported_within_the_limits_of_the_released_readers() {
-    let (text, nth) = ("x".repeat(128), |n: usize| {
-        EntryId((n as u128).to_le_bytes())
-    });
+    let text = "x".repeat(128);
+    let nth = |n: usize| EntryId((n as u128).to_le_bytes());
     let [_, mut pattern, ..] = songs();
-    (pattern.owner, pattern.source, pattern.list) = (
-        NodeId(u64::MAX),
-        Some(SourceId(u64::MAX)),
-        Some(ListId(u64::MAX)),
-    );
+    pattern.owner = NodeId(u64::MAX);
+    pattern.source = Some(SourceId(u64::MAX));
+    pattern.list = Some(ListId(u64::MAX));
     pattern.label = Label {
         album: text.clone().into(),
         cover: Cover::of(b"picture"),
@@ -376,10 +375,8 @@ fn any_queue_is_exported_within_the_limits_of_the_released_readers() {
 
 #[test]
 fn a_submission_with_hints_is_read_and_written_unchanged() {
-    let (queue, add) = (
-        Queue::default(),
-        Op::Add(songs().map(Into::into).into(), Place::End),
-    );
+    let queue = Queue::default();
+    let add = Op::Add(songs().map(Into::into).into(), Place::End);
     let read = proposal_of(&bytes(golden::SUBMISSION), &queue, |_| true).unwrap();
     assert_eq!(read, proposal(vec![add]));
     assert_eq!(submission_of(&read, &queue), bytes(golden::SUBMISSION));
@@ -421,7 +418,8 @@ fn a_repeated_submission_changes_nothing_and_does_not_undo_a_removal() {
 
 #[test]
 fn a_withdrawn_song_is_submitted_as_empty() {
-    let (queue, remove) = (queue_of(songs()), proposal(vec![Op::Remove(id(3))]));
+    let queue = queue_of(songs());
+    let remove = proposal(vec![Op::Remove(id(3))]);
     assert_eq!(
         proposal_of(&submission_of(&remove, &queue), &queue, |_| true),
         Ok(remove)
@@ -434,10 +432,9 @@ fn a_song_that_follows_another_gives_it_an_ending_only_if_both_have_one_owner() 
         let [mut first, second, ..] = songs();
         first.packets.as_mut().unwrap().has_ending = false;
         let mut queue = queue_of([Entry { owner, ..first }]);
-        submit(&[second], &queue)
-            .unwrap()
-            .into_iter()
-            .for_each(|op| queue.apply(1, op));
+        for op in submit(&[second], &queue).unwrap() {
+            queue.apply(1, op);
+        }
         assert_eq!(
             queue
                 .get(id(1))
@@ -453,7 +450,8 @@ fn a_song_that_follows_another_gives_it_an_ending_only_if_both_have_one_owner() 
 
 #[test]
 fn a_dropped_encoding_takes_the_joints_of_its_neighbours_with_it() {
-    let (mut queue, [first, ..]) = (queue_of(songs()), songs());
+    let mut queue = queue_of(songs());
+    let [first, ..] = songs();
     let ops = submit(
         &[Entry {
             packets: None,
@@ -462,7 +460,9 @@ fn a_dropped_encoding_takes_the_joints_of_its_neighbours_with_it() {
         &queue,
     )
     .unwrap();
-    ops.into_iter().for_each(|op| queue.apply(1, op));
+    for op in ops {
+        queue.apply(1, op);
+    }
     let second = queue.get(id(2)).unwrap().packets.as_ref().unwrap();
     assert_eq!(
         (

@@ -431,7 +431,7 @@ mod tests {
         SocketAddr::from(([10, 0, 0, number], 40_000))
     }
 
-    /// Frame `index` is due at `20 * index` ms, and played 500 ms after that.
+    /// Frame `index`, which is due at `20 * index` ms and is played 500 ms later.
     fn missing(index: u64) -> Missing {
         Missing {
             index: FrameIndex(index),
@@ -445,20 +445,21 @@ mod tests {
         indices.iter().copied().map(FrameIndex).collect()
     }
 
-    /// A network on which something is heard all the time, with an asker that misses frames.
+    /// A scheduler with missing frames, on a network that is never silent.
     #[derive(Default)]
     struct Bench {
-        asker: NackScheduler,
+        scheduler: NackScheduler,
         missing: Vec<Missing>,
-        /// What was asked, when, and whom.
+        /// The NACKs sent: time, frames and holder.
         asked: Vec<(Instant, Vec<FrameIndex>, SocketAddr)>,
-        /// What is on its way: when it arrives.
+        /// The repairs in flight: arrival time, frame and holder.
         answers: Vec<(Instant, FrameIndex, SocketAddr)>,
-        came: u64,
+        repairs_received: u64,
     }
 
     impl Bench {
-        /// Asks `holders` until `until`; each question to one of those that answer is answered after `takes`.
+        /// Runs from `from` to `until`, sending NACKs to `holders`. `answers` gives the delay of a holder's repair, or `None` if it sends
+        /// none.
         fn run(
             &mut self,
             (from, until): (Instant, Instant),
@@ -467,21 +468,21 @@ mod tests {
         ) {
             let mut now = from;
             while now < until {
-                self.asker.handle_heard(now);
+                self.scheduler.handle_heard(now);
                 let (here, later): (Vec<_>, Vec<_>) =
                     self.answers.iter().partition(|(at, ..)| *at <= now);
                 self.answers = later;
                 for (_, index, holder) in here {
-                    self.came += 1;
-                    self.asker.handle_repair(index, holder, false, now);
+                    self.repairs_received += 1;
+                    self.scheduler.handle_repair(index, holder, false, now);
                     self.missing.retain(|missing| missing.index != index);
                 }
                 self.missing.retain(|missing| missing.play_at > now);
-                self.asker.handle_missing(&self.missing, now);
-                let due = self.asker.due(now);
-                let holder = self.asker.choose(holders, None, now);
+                self.scheduler.handle_missing(&self.missing, now);
+                let due = self.scheduler.due(now);
+                let holder = self.scheduler.choose(holders, None, now);
                 if let (Some(holder), false) = (holder, due.is_empty()) {
-                    self.asker.handle_asked(&due, Some(holder), now);
+                    self.scheduler.handle_asked(&due, Some(holder), now);
                     if let Some(takes) = answers(now, holder) {
                         let answers = due.iter().map(|index| (now + takes, *index, holder));
                         self.answers.extend(answers);
@@ -500,7 +501,7 @@ mod tests {
     #[test]
     fn a_frame_is_asked_for_after_the_reorder_wait_and_not_a_microsecond_before() {
         let table = [
-            // Missed on time; before it is late; when it is long overdue.
+            // A frame that is missed on time, one that is missed before it is late, and one that is long overdue.
             (missing(0), at_ms(20), REORDER_WAIT),
             (missing(2), at_ms(20), 20 * MS),
             (
@@ -513,44 +514,46 @@ mod tests {
             ),
         ];
         for (missing, now, wait) in table {
-            let mut asker = NackScheduler::default();
-            asker.handle_missing(&[missing], now);
-            assert_eq!(asker.poll_timeout(), Some(now + wait));
-            assert!(wait.is_zero() || asker.due(now + wait - MICRO).is_empty());
-            assert_eq!(asker.due(now + wait), [missing.index]);
+            let mut scheduler = NackScheduler::default();
+            scheduler.handle_missing(&[missing], now);
+            assert_eq!(scheduler.poll_timeout(), Some(now + wait));
+            assert!(wait.is_zero() || scheduler.due(now + wait - MICRO).is_empty());
+            assert_eq!(scheduler.due(now + wait), [missing.index]);
         }
     }
 
     #[test]
-    fn what_comes_meanwhile_is_not_asked_for_and_what_turns_out_to_be_lost_is_at_once() {
-        let mut asker = NackScheduler::default();
-        asker.handle_missing(&[missing(0), missing(1)], at_ms(20));
-        asker.handle_missing(&[missing(1)], at_ms(24));
-        assert_eq!(asker.due(at_ms(28)), frames(&[1]));
+    fn reordered_frame_is_not_requested_and_lost_frame_is_requested_at_once() {
+        let mut scheduler = NackScheduler::default();
+        scheduler.handle_missing(&[missing(0), missing(1)], at_ms(20));
+        scheduler.handle_missing(&[missing(1)], at_ms(24));
+        assert_eq!(scheduler.due(at_ms(28)), frames(&[1]));
         let lost = Missing {
             at_once: true,
             ..missing(2)
         };
-        asker.handle_missing(&[missing(1), missing(2)], at_ms(40));
-        asker.handle_asked(&frames(&[1]), Some(holder(1)), at_ms(40));
-        asker.handle_missing(&[missing(1), lost], at_ms(46));
-        assert_eq!(asker.due(at_ms(46)), frames(&[2]));
-        // Once it was asked for, it is overdue in vain.
-        asker.handle_asked(&frames(&[2]), Some(holder(1)), at_ms(46));
-        asker.handle_missing(&[missing(1), lost], at_ms(47));
-        assert!(asker.due(at_ms(52)).is_empty());
+        scheduler.handle_missing(&[missing(1), missing(2)], at_ms(40));
+        scheduler.handle_asked(&frames(&[1]), Some(holder(1)), at_ms(40));
+        scheduler.handle_missing(&[missing(1), lost], at_ms(46));
+        assert_eq!(scheduler.due(at_ms(46)), frames(&[2]));
+        // Once a frame has been requested, `at_once` no longer speeds up the next NACK.
+        scheduler.handle_asked(&frames(&[2]), Some(holder(1)), at_ms(46));
+        scheduler.handle_missing(&[missing(1), lost], at_ms(47));
+        assert!(scheduler.due(at_ms(52)).is_empty());
     }
 
     #[test]
-    fn questions_are_far_apart_far_from_the_play_time_and_never_closer_than_answers_can_come() {
+    fn nack_interval_shrinks_towards_the_play_time_but_not_below_the_round_trip() {
         let mut bench = Bench {
             missing: vec![missing(0)],
             ..Bench::default()
         };
-        // One answer tells that answers take 5 ms; then all are lost.
-        bench.asker.round_trip.handle_sample(5 * MS);
+        // One repair shows that the round trip is 5 ms. All later ones are lost.
+        bench.scheduler.round_trip.handle_sample(5 * MS);
         bench.run((at_ms(20), at_ms(500)), &[holder(1)], &nobody);
-        let asked: Vec<u64> = (bench.asked.iter())
+        let asked: Vec<u64> = bench
+            .asked
+            .iter()
             .map(|(at, ..)| at.since(at_ms(0)).as_millis() as u64)
             .collect();
         let pauses: Vec<u64> = asked.windows(2).map(|pair| pair[1] - pair[0]).collect();
@@ -561,7 +564,7 @@ mod tests {
     }
 
     #[test]
-    fn with_two_of_five_questions_unanswered_a_frame_has_many_chances_within_a_small_buffer() {
+    fn frame_is_requested_many_times_within_a_small_buffer() {
         let mut bench = Bench {
             missing: vec![Missing {
                 play_at: at_ms(200),
@@ -569,7 +572,7 @@ mod tests {
             }],
             ..Bench::default()
         };
-        bench.asker.round_trip.handle_sample(5 * MS);
+        bench.scheduler.round_trip.handle_sample(5 * MS);
         bench.run((at_ms(20), at_ms(200)), &[holder(1)], &nobody);
         assert!(bench.asked.len() >= 7, "{:?}", bench.asked);
     }
@@ -586,7 +589,7 @@ mod tests {
             };
             bench.missing.push(lost);
             bench.run((from, from + 100 * MS), &both, &|now, who| {
-                // The first one is away from 2 s to 5 s.
+                // The first holder is unreachable from 2 s to 5 s.
                 let is_away = (at_ms(2_000)..at_ms(5_000)).contains(&now);
                 (who == holder(2) || !is_away).then_some(4 * MS)
             });
@@ -596,11 +599,11 @@ mod tests {
             let asked = asked.filter(|(at, _, asked)| *asked == who && (from..until).contains(at));
             asked.count()
         };
-        assert_eq!(bench.came, 100, "no frame is lost by that");
+        assert_eq!(bench.repairs_received, 100, "no frame is lost by that");
         let before = (at_ms(0), at_ms(2_000));
         assert_eq!(asked(holder(1), before.0, before.1), 20);
         assert_eq!(asked(holder(2), before.0, before.1), 0);
-        // Two questions in vain, and another one each second.
+        // Two unanswered NACKs, and then another each second.
         let away = (at_ms(2_000), at_ms(5_000));
         assert!((2..=8).contains(&asked(holder(1), away.0, away.1)));
         let after = (at_ms(6_100), at_ms(10_000));
@@ -608,7 +611,7 @@ mod tests {
     }
 
     #[test]
-    fn where_nobody_answers_it_is_asked_in_turn() {
+    fn holders_are_asked_in_turn_if_none_answers() {
         let mut bench = Bench {
             missing: (0..3).map(missing).collect(),
             ..Bench::default()
@@ -624,32 +627,32 @@ mod tests {
     #[test]
     fn a_leader_that_answers_others_is_not_passed_over_for_five_seconds() {
         let both = [holder(1), holder(2)];
-        let mut asker = NackScheduler::default();
+        let mut scheduler = NackScheduler::default();
         let mut asked = Vec::new();
         for n in 0..800 {
             let now = at_ms(n * 20);
-            asker.handle_heard(now);
-            // A frame that others asked for.
-            asker.handle_repair(FrameIndex(n), holder(1), true, now);
+            scheduler.handle_heard(now);
+            // The leader multicasts a repair that other nodes requested.
+            scheduler.handle_repair(FrameIndex(n), holder(1), true, now);
             let lost = Missing {
                 play_at: now + 200 * MS,
                 at_once: true,
                 ..missing(n)
             };
-            asker.handle_missing(&[lost], now);
-            let who = asker.choose(&both, Some(holder(1)), now);
-            asker.handle_asked(&frames(&[n]), who, now);
+            scheduler.handle_missing(&[lost], now);
+            let who = scheduler.choose(&both, Some(holder(1)), now);
+            scheduler.handle_asked(&frames(&[n]), who, now);
             asked.push(who);
         }
         let first = |who| asked.iter().position(|asked| *asked == Some(who));
         assert_eq!(first(holder(1)), Some(0));
         let passed_over = first(holder(2)).unwrap();
-        // After 5 s, as soon as it is clear that it has not answered the last question.
+        // The leader is passed over after 5 s, as soon as the last NACK has clearly gone unanswered.
         assert!((250..262).contains(&passed_over), "{passed_over}");
     }
 
     #[test]
-    fn how_long_answers_take_is_learned_also_if_that_is_longer_than_was_thought() {
+    fn round_trip_is_learned_even_if_longer_than_the_estimate() {
         for takes_ms in [2, 20, 60, 120] {
             let mut bench = Bench::default();
             let mut repeated = Vec::new();
@@ -666,97 +669,97 @@ mod tests {
                 bench.run((from, until), &[holder(1)], &|_, _| Some(takes));
                 repeated.push(bench.asked.len() - 1);
             }
-            // What is on its way is not asked for again.
+            // A frame whose repair is in flight is not requested again.
             let late: usize = repeated[30..].iter().sum();
             assert_eq!(late, 0, "{takes_ms} ms: {repeated:?}");
         }
     }
 
     #[test]
-    fn an_answer_tells_how_long_it_took_and_what_was_not_asked_for_is_none() {
-        let mut asker = NackScheduler::default();
-        asker.handle_missing(&[missing(0), missing(1)], at_ms(20));
+    fn repair_returns_its_latency_only_if_it_was_requested() {
+        let mut scheduler = NackScheduler::default();
+        scheduler.handle_missing(&[missing(0), missing(1)], at_ms(20));
         assert_eq!(
-            asker.handle_repair(FrameIndex(0), holder(1), false, at_ms(25)),
+            scheduler.handle_repair(FrameIndex(0), holder(1), false, at_ms(25)),
             None
         );
         assert_eq!(
-            asker.handle_repair(FrameIndex(9), holder(1), false, at_ms(25)),
+            scheduler.handle_repair(FrameIndex(9), holder(1), false, at_ms(25)),
             None
         );
-        asker.handle_asked(&frames(&[0, 1]), Some(holder(1)), at_ms(28));
-        asker.handle_asked(&frames(&[1]), Some(holder(2)), at_ms(60));
-        let mut came = |index, at| asker.handle_repair(FrameIndex(index), holder(1), false, at);
+        scheduler.handle_asked(&frames(&[0, 1]), Some(holder(1)), at_ms(28));
+        scheduler.handle_asked(&frames(&[1]), Some(holder(2)), at_ms(60));
+        let mut came = |index, at| scheduler.handle_repair(FrameIndex(index), holder(1), false, at);
         assert_eq!(came(0, at_ms(33)), Some(5 * MS));
-        // The same again, and one that was asked for twice.
+        // A duplicate repair, and the repair of a frame that was requested twice.
         assert_eq!(came(0, at_ms(34)), Some(6 * MS));
         assert_eq!(came(1, at_ms(64)), Some(36 * MS));
-        // Late, it still was asked for; much later it is forgotten.
+        // A late repair still counts as requested, until the request is forgotten a second after the play time.
         let after = |ms| at_ms(500) + SECOND + Duration::from_millis(ms);
         assert!(came(0, after(0) - MICRO).is_some());
-        asker.handle_missing(&[], after(0));
+        scheduler.handle_missing(&[], after(0));
         assert_eq!(
-            asker.handle_repair(FrameIndex(0), holder(1), false, after(0)),
+            scheduler.handle_repair(FrameIndex(0), holder(1), false, after(0)),
             None
         );
     }
 
     #[test]
-    fn what_came_and_was_of_no_use_is_asked_for_again() {
-        let mut asker = NackScheduler::default();
-        asker.handle_missing(&[missing(0)], at_ms(20));
-        asker.handle_asked(&frames(&[0]), Some(holder(1)), at_ms(28));
-        asker.handle_repair(FrameIndex(0), holder(1), false, at_ms(33));
-        assert_eq!(asker.poll_timeout(), None);
-        asker.handle_missing(&[missing(0)], at_ms(33));
-        let again = asker.poll_timeout().unwrap();
+    fn frame_still_missing_after_its_repair_is_requested_again() {
+        let mut scheduler = NackScheduler::default();
+        scheduler.handle_missing(&[missing(0)], at_ms(20));
+        scheduler.handle_asked(&frames(&[0]), Some(holder(1)), at_ms(28));
+        scheduler.handle_repair(FrameIndex(0), holder(1), false, at_ms(33));
+        assert_eq!(scheduler.poll_timeout(), None);
+        scheduler.handle_missing(&[missing(0)], at_ms(33));
+        let again = scheduler.poll_timeout().unwrap();
         assert!((at_ms(43)..at_ms(80)).contains(&again), "{again}");
     }
 
     #[test]
-    fn in_silence_one_frame_is_asked_for_that_can_still_come_in_time_and_then_everything() {
+    fn silence_limits_nacks_to_one_frame_that_can_still_arrive_in_time() {
         let silent = |from: u64| {
-            let mut asker = NackScheduler::default();
-            asker.handle_heard(at_ms(0));
+            let mut scheduler = NackScheduler::default();
+            scheduler.handle_heard(at_ms(0));
             let all: Vec<_> = (from..from + 30).map(missing).collect();
-            asker.handle_missing(&all, at_ms(480));
-            asker
+            scheduler.handle_missing(&all, at_ms(480));
+            scheduler
         };
-        // An answer takes up to 30 ms, as far as is known: frame 0 would come too late.
+        // The initial estimate is that a repair takes up to 30 ms, so frame 0 would arrive too late.
         assert_eq!(silent(0).due(at_ms(488)), frames(&[1]));
-        let mut asker = silent(10);
-        let due = asker.due(at_ms(488));
+        let mut scheduler = silent(10);
+        let due = scheduler.due(at_ms(488));
         assert_eq!(due, frames(&[10]));
-        asker.handle_asked(&due, Some(holder(1)), at_ms(488));
-        assert_eq!(asker.due(at_ms(528) - MICRO), []);
-        assert_eq!(asker.due(at_ms(528)), due);
-        asker.handle_asked(&due, Some(holder(1)), at_ms(528));
-        // Something comes. What was just asked for may be on its way.
-        asker.handle_heard(at_ms(540));
-        let all = asker.due(at_ms(540));
+        scheduler.handle_asked(&due, Some(holder(1)), at_ms(488));
+        assert_eq!(scheduler.due(at_ms(528) - MICRO), []);
+        assert_eq!(scheduler.due(at_ms(528)), due);
+        scheduler.handle_asked(&due, Some(holder(1)), at_ms(528));
+        // A packet ends the silence. All frames are due except the one just requested, whose repair may be in flight.
+        scheduler.handle_heard(at_ms(540));
+        let all = scheduler.due(at_ms(540));
         assert_eq!(all.len(), 29, "{all:?}");
         assert!(!all.contains(&due[0]));
-        // Nobody is to blame.
-        let best = asker.choose(&[holder(1), holder(2)], None, at_ms(540));
+        // NACKs that went unanswered during the silence do not count against the holder.
+        let best = scheduler.choose(&[holder(1), holder(2)], None, at_ms(540));
         assert_eq!(best, Some(holder(1)));
     }
 
     #[test]
-    fn where_nobody_answers_questions_get_rare() {
+    fn nacks_become_rare_if_no_holder_answers() {
         for is_heard in [false, true] {
-            let mut asker = NackScheduler::default();
-            asker.handle_heard(at_ms(0));
+            let mut scheduler = NackScheduler::default();
+            scheduler.handle_heard(at_ms(0));
             let mut asked: Vec<Instant> = Vec::new();
             for ms in 0..10_000 {
                 let now = at_ms(ms);
                 if is_heard && ms % 20 == 0 {
-                    asker.handle_heard(now);
+                    scheduler.handle_heard(now);
                 }
                 let all: Vec<_> = (ms / 20..ms / 20 + 25).map(missing).collect();
-                asker.handle_missing(&all, now);
-                let due = asker.due(now);
+                scheduler.handle_missing(&all, now);
+                let due = scheduler.due(now);
                 if !due.is_empty() {
-                    asker.handle_asked(&due, Some(holder(1)), now);
+                    scheduler.handle_asked(&due, Some(holder(1)), now);
                     asked.push(now);
                 }
             }
@@ -764,7 +767,7 @@ mod tests {
                 let within = |at: &&Instant| (at_ms(from)..at_ms(until)).contains(*at);
                 asked.iter().filter(within).count()
             };
-            // What is new is asked for once.
+            // Each new frame is still requested once.
             let most = if is_heard { 55 } else { 2 };
             assert!(count(0, 1_000) <= 100, "{}", count(0, 1_000));
             assert!(count(9_000, 10_000) <= most, "{}", count(9_000, 10_000));
@@ -772,15 +775,15 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_missing_and_whoever_is_asked_little_is_remembered() {
-        let mut asker = NackScheduler::default();
+    fn missing_frames_and_holders_are_bounded() {
+        let mut scheduler = NackScheduler::default();
         let all: Vec<_> = (0..100_000).map(missing).collect();
-        asker.handle_missing(&all, at_ms(0));
-        assert!(asker.wanted.len() <= MAX_WANTED);
+        scheduler.handle_missing(&all, at_ms(0));
+        assert!(scheduler.wanted.len() <= MAX_WANTED);
         for n in 0..1_000u32 {
             let who = SocketAddr::from(([10, 1, (n / 256) as u8, n as u8], 1));
-            asker.handle_asked(&frames(&[0]), Some(who), at_ms(u64::from(n)));
+            scheduler.handle_asked(&frames(&[0]), Some(who), at_ms(u64::from(n)));
         }
-        assert!(asker.holders.len() <= MAX_HOLDERS);
+        assert!(scheduler.holders.len() <= MAX_HOLDERS);
     }
 }

@@ -395,7 +395,7 @@ mod tests {
 
     const MS: Duration = Duration::from_millis(1);
     const MICRO: Duration = Duration::from_micros(1);
-    /// What is on air and held.
+    /// The frames that have been on air and are still held.
     const HELD: Range<FrameIndex> = FrameIndex(1_000)..FrameIndex(1_500);
 
     fn at_ms(ms: u64) -> Instant {
@@ -410,7 +410,7 @@ mod tests {
         }
     }
 
-    /// Somebody who is no node of this station.
+    /// A requester that is not a node of this station.
     fn stranger(number: u16) -> Requester {
         Requester {
             addr: SocketAddr::from(([10, 9, (number % 3) as u8, 9], 1_024 + number)),
@@ -443,129 +443,148 @@ mod tests {
             self.answers(|_| true, now)
         }
 
-        /// So many frames have been on air since.
+        /// Earns the credit for `frames` more frames on air.
         fn earns(&mut self, frames: u64, now: Instant) {
             let top = self.top.unwrap_or(FrameIndex(0));
-            (1..=frames).for_each(|n| self.handle_on_air(top.plus(n), 0, false, now));
+            for n in 1..=frames {
+                self.handle_on_air(top.plus(n), 0, false, now);
+            }
         }
     }
 
-    /// A holder that has been asked for so much that nothing is left.
+    /// A retransmitter with no credit left.
     fn spent(now: Instant) -> Retransmitter {
-        let mut answerer = Retransmitter::default();
-        answerer.handle_on_air(FrameIndex(0), 0, false, now);
-        answerer.credit = 0;
-        answerer
+        let mut retransmitter = Retransmitter::default();
+        retransmitter.handle_on_air(FrameIndex(0), 0, false, now);
+        retransmitter.credit = 0;
+        retransmitter
     }
 
     #[test]
-    fn a_question_is_answered_when_others_had_time_to_ask_and_not_a_microsecond_before() {
-        let mut answerer = Retransmitter::default();
-        answerer.asks(1, [1_100, 1_102], at_ms(0));
-        assert_eq!(answerer.poll_timeout(), Some(at_ms(0) + GATHER));
-        assert_eq!(answerer.answers_all(at_ms(0) + GATHER - MICRO), []);
-        let answers = answerer.answers_all(at_ms(0) + GATHER);
+    fn nack_is_answered_exactly_when_the_gathering_time_ends() {
+        let mut retransmitter = Retransmitter::default();
+        retransmitter.asks(1, [1_100, 1_102], at_ms(0));
+        assert_eq!(retransmitter.poll_timeout(), Some(at_ms(0) + GATHER));
+        assert_eq!(retransmitter.answers_all(at_ms(0) + GATHER - MICRO), []);
+        let answers = retransmitter.answers_all(at_ms(0) + GATHER);
         assert_eq!(answers, [unicast(1_100, 1), unicast(1_102, 1)]);
-        assert_eq!(answerer.poll_timeout(), None);
-        assert_eq!(answerer.answers_all(at_ms(9)), []);
+        assert_eq!(retransmitter.poll_timeout(), None);
+        assert_eq!(retransmitter.answers_all(at_ms(9)), []);
     }
 
     #[test]
-    fn what_is_outside_the_window_costs_nothing() {
-        let mut answerer = Retransmitter::default();
-        let before = answerer.credit;
-        answerer.asks(1, [0, 999, 1_500, 1_501, u64::MAX], at_ms(0));
+    fn frames_outside_the_window_cost_no_credit() {
+        let mut retransmitter = Retransmitter::default();
+        let before = retransmitter.credit;
+        retransmitter.asks(1, [0, 999, 1_500, 1_501, u64::MAX], at_ms(0));
         assert_eq!(
-            (answerer.poll_timeout(), answerer.answers_all(at_ms(3))),
+            (
+                retransmitter.poll_timeout(),
+                retransmitter.answers_all(at_ms(3))
+            ),
             (None, Vec::new())
         );
-        assert_eq!((answerer.credit, answerer.take_refused()), (before, 0));
-        answerer.asks(1, [1_000, 1_499], at_ms(5));
-        assert_eq!(answerer.answers_all(at_ms(8)).len(), 2);
-        assert_eq!(answerer.credit, before - 2 * COST);
+        assert_eq!(
+            (retransmitter.credit, retransmitter.take_refused()),
+            (before, 0)
+        );
+        retransmitter.asks(1, [1_000, 1_499], at_ms(5));
+        assert_eq!(retransmitter.answers_all(at_ms(8)).len(), 2);
+        assert_eq!(retransmitter.credit, before - 2 * COST);
     }
 
     #[test]
-    fn several_are_answered_once_and_what_most_miss_comes_first() {
-        let mut answerer = Retransmitter::default();
-        answerer.asks(1, [1_100, 1_101, 1_102], at_ms(0));
-        answerer.asks(2, [1_101, 1_102], at_ms(1));
-        answerer.asks(3, [1_102], at_ms(2));
-        answerer.asks(3, [1_102], at_ms(2));
-        let before = answerer.credit;
-        let answers = answerer.answers_all(at_ms(3));
+    fn shared_requests_are_answered_once_and_most_requested_first() {
+        let mut retransmitter = Retransmitter::default();
+        retransmitter.asks(1, [1_100, 1_101, 1_102], at_ms(0));
+        retransmitter.asks(2, [1_101, 1_102], at_ms(1));
+        retransmitter.asks(3, [1_102], at_ms(2));
+        retransmitter.asks(3, [1_102], at_ms(2));
+        let before = retransmitter.credit;
+        let answers = retransmitter.answers_all(at_ms(3));
         assert_eq!(answers, [group(1_102), group(1_101), unicast(1_100, 1)]);
-        assert_eq!(answerer.credit, before - 3 * COST);
+        assert_eq!(retransmitter.credit, before - 3 * COST);
     }
 
     #[test]
-    fn whom_the_group_repair_did_not_reach_is_answered_by_itself_unless_they_are_many() {
+    fn repeated_requests_after_a_multicast_get_unicast_unless_there_are_many() {
         let answered = |again: u32, at: Instant| {
-            let mut answerer = Retransmitter::default();
-            (1..=5).for_each(|number| answerer.asks(number, [1_100], at_ms(0)));
-            assert_eq!(answerer.answers_all(at_ms(3)), [group(1_100)]);
-            (1..=again).for_each(|number| answerer.asks(number, [1_100], at));
-            answerer.answers_all(at + GATHER)
+            let mut retransmitter = Retransmitter::default();
+            for number in 1..=5 {
+                retransmitter.asks(number, [1_100], at_ms(0));
+            }
+            assert_eq!(retransmitter.answers_all(at_ms(3)), [group(1_100)]);
+            for number in 1..=again {
+                retransmitter.asks(number, [1_100], at);
+            }
+            retransmitter.answers_all(at + GATHER)
         };
         let soon = at_ms(20);
         assert_eq!(answered(1, soon), [unicast(1_100, 1)]);
         let three = [1, 2, 3].map(|number| unicast(1_100, number));
         assert_eq!(answered(3, soon), three);
         assert_eq!(answered(4, soon), [group(1_100)]);
-        // After a second it is as if it had not been.
+        // After a second, the multicast repair is forgotten.
         assert_eq!(answered(2, at_ms(3) + MULTICAST_MEMORY), [group(1_100)]);
     }
 
     #[test]
-    fn whoever_still_asks_when_the_group_got_it_twice_is_answered_by_itself_however_many_they_are()
-    {
-        let mut answerer = Retransmitter::default();
+    fn requests_after_two_multicasts_always_get_unicast() {
+        let mut retransmitter = Retransmitter::default();
         for ms in [0, 20] {
-            (1..=6).for_each(|number| answerer.asks(number, [1_100], at_ms(ms)));
-            assert_eq!(answerer.answers_all(at_ms(ms + 3)), [group(1_100)]);
+            for number in 1..=6 {
+                retransmitter.asks(number, [1_100], at_ms(ms));
+            }
+            assert_eq!(retransmitter.answers_all(at_ms(ms + 3)), [group(1_100)]);
         }
-        (1..=6).for_each(|number| answerer.asks(number, [1_100], at_ms(40)));
+        for number in 1..=6 {
+            retransmitter.asks(number, [1_100], at_ms(40));
+        }
         let each = [1, 2, 3, 4, 5, 6].map(|number| unicast(1_100, number));
-        assert_eq!(answerer.answers_all(at_ms(43)), each);
+        assert_eq!(retransmitter.answers_all(at_ms(43)), each);
     }
 
     #[test]
-    fn what_is_not_here_costs_nothing_and_is_not_said_to_be_sent() {
-        let mut answerer = Retransmitter::default();
-        let before = answerer.credit;
+    fn frame_that_is_not_held_costs_no_credit_and_does_not_count_as_sent() {
+        let mut retransmitter = Retransmitter::default();
+        let before = retransmitter.credit;
         for number in 1..=3 {
-            answerer.asks(number, [1_100, 1_101], at_ms(0));
+            retransmitter.asks(number, [1_100, 1_101], at_ms(0));
         }
         let here = |index| index != FrameIndex(1_100);
-        assert_eq!(answerer.answers(here, at_ms(3)), [group(1_101)]);
-        assert_eq!(answerer.credit, before - COST);
-        // It comes meanwhile.
-        (1..=3).for_each(|number| answerer.asks(number, [1_100], at_ms(20)));
-        assert_eq!(answerer.answers_all(at_ms(23)), [group(1_100)]);
+        assert_eq!(retransmitter.answers(here, at_ms(3)), [group(1_101)]);
+        assert_eq!(retransmitter.credit, before - COST);
+        // The frame has arrived in the meantime.
+        for number in 1..=3 {
+            retransmitter.asks(number, [1_100], at_ms(20));
+        }
+        assert_eq!(retransmitter.answers_all(at_ms(23)), [group(1_100)]);
     }
 
-    /// How much of what so many listeners ask for they get, in percent, if each of them loses one of so many frames, and strangers with
-    /// so many ports ask for all old frames, or for all of the newest.
+    /// Returns the percentage of the listeners' requests that are served while strangers flood the retransmitter.
+    ///
+    /// Each listener loses one frame in `loses`. The strangers use `ports` ports, and request the oldest frames, or the newest if `newest`
+    /// is set.
     fn got_beside_strangers(listeners: u32, loses: u64, ports: u64, newest: bool) -> usize {
-        let mut answerer = Retransmitter::default();
+        let mut retransmitter = Retransmitter::default();
         let (mut asked, mut got) = (0, 0);
         for n in 0..1_500u64 {
             let now = at_ms(n * 20);
-            answerer.earns(1, now);
+            retransmitter.earns(1, now);
             let top = 1_100 + n % 300;
             let first = if newest { top } else { 1_000 };
             for port in 0..10 {
                 let from = stranger(((n * 10 + port) % ports) as u16);
                 let frames = (first..first + 65).map(FrameIndex);
-                answerer.handle_nack(from, frames, &HELD, now);
+                retransmitter.handle_nack(from, frames, &HELD, now);
             }
             for number in (0..listeners).filter(|k| (n + u64::from(k * 7)).is_multiple_of(loses)) {
-                // No two of them have lost the same one.
-                answerer.asks(number, [top + u64::from(number)], now);
+                // No two listeners lose the same frame.
+                retransmitter.asks(number, [top + u64::from(number)], now);
                 asked += 1;
             }
             let belongs = |to: SocketAddr| (0..listeners).any(|k| asker(k).addr == to);
-            let answers = answerer.answers_all(now + GATHER);
+            let answers = retransmitter.answers_all(now + GATHER);
             let served = answers
                 .iter()
                 .filter(|answer| answer.to.is_none_or(belongs));
@@ -575,8 +594,8 @@ mod tests {
     }
 
     #[test]
-    fn strangers_keep_nothing_from_those_that_belong_whatever_ports_they_ask_from() {
-        // Listeners, of how many frames each of them loses one, and how much it gets at least.
+    fn strangers_cannot_starve_listeners_from_any_number_of_ports() {
+        // The number of listeners, the n for which each loses one frame in n, and the lowest percentage served.
         for (listeners, loses, least) in [(1, 5, 100), (3, 10, 100), (8, 20, 90), (20, 50, 90)] {
             for (ports, newest) in [(1, false), (12, false), (1_000, false), (12, true)] {
                 let percent = got_beside_strangers(listeners, loses, ports, newest);
@@ -587,34 +606,38 @@ mod tests {
     }
 
     #[test]
-    fn what_another_holder_sends_to_the_group_is_not_sent_again_and_counts() {
-        let mut answerer = Retransmitter::default();
-        let before = answerer.credit;
-        (1..=2).for_each(|number| answerer.asks(number, [1_100, 1_101], at_ms(0)));
-        answerer.handle_group_repair(FrameIndex(1_100), at_ms(2));
-        assert_eq!(answerer.answers_all(at_ms(3)), [group(1_101)]);
-        assert_eq!(answerer.credit, before - 2 * COST);
-        // It reached all but one.
-        answerer.asks(2, [1_100], at_ms(20));
-        assert_eq!(answerer.answers_all(at_ms(23)), [unicast(1_100, 2)]);
-        // More than there is cannot be owed.
-        (0..1_000).for_each(|n| answerer.handle_group_repair(FrameIndex(n), at_ms(30)));
-        assert_eq!(answerer.credit, 0);
+    fn multicast_repair_by_another_holder_is_not_repeated_and_costs_credit() {
+        let mut retransmitter = Retransmitter::default();
+        let before = retransmitter.credit;
+        for number in 1..=2 {
+            retransmitter.asks(number, [1_100, 1_101], at_ms(0));
+        }
+        retransmitter.handle_group_repair(FrameIndex(1_100), at_ms(2));
+        assert_eq!(retransmitter.answers_all(at_ms(3)), [group(1_101)]);
+        assert_eq!(retransmitter.credit, before - 2 * COST);
+        // The other holder's repair reached all requesters but one.
+        retransmitter.asks(2, [1_100], at_ms(20));
+        assert_eq!(retransmitter.answers_all(at_ms(23)), [unicast(1_100, 2)]);
+        // The credit does not fall below zero.
+        for n in 0..1_000 {
+            retransmitter.handle_group_repair(FrameIndex(n), at_ms(30));
+        }
+        assert_eq!(retransmitter.credit, 0);
     }
 
     #[test]
     fn frames_on_air_earn_repairs_up_to_a_limit() {
         let earned = |frames: u64, needed: u64, stands_by: bool| {
-            let mut answerer = spent(at_ms(0));
+            let mut retransmitter = spent(at_ms(0));
             for n in 1..=frames {
-                answerer.handle_on_air(FrameIndex(n), needed, stands_by, at_ms(n * 20));
+                retransmitter.handle_on_air(FrameIndex(n), needed, stands_by, at_ms(n * 20));
             }
-            answerer.credit as f64 / COST as f64
+            retransmitter.credit as f64 / COST as f64
         };
         let table = [
             (100, 33, false, 45.0),
             (300, 33, false, 135.0),
-            // What can be saved: 150 repairs, or what two need that tune in.
+            // The credit is capped at 150 repairs, or at what two listeners need to tune in if that is more.
             (1_000, 33, false, 150.0),
             (1_000, 258, false, 450.0),
             (2_000, 258, false, 516.0),
@@ -627,16 +650,16 @@ mod tests {
                 "{frames} frames"
             );
         }
-        // Frames that were not heard do not earn as much as they may, and old ones nothing.
-        let mut answerer = spent(at_ms(0));
-        answerer.handle_on_air(FrameIndex(10_000), 33, false, at_ms(20));
-        assert_eq!(answerer.credit, MAX_CREDITED_FRAMES * CREDIT_PER_FRAME);
-        answerer.handle_on_air(FrameIndex(9_000), 33, false, at_ms(20));
-        assert_eq!(answerer.credit, MAX_CREDITED_FRAMES * CREDIT_PER_FRAME);
+        // A jump in the index earns only limited credit, and an old frame earns none.
+        let mut retransmitter = spent(at_ms(0));
+        retransmitter.handle_on_air(FrameIndex(10_000), 33, false, at_ms(20));
+        assert_eq!(retransmitter.credit, MAX_CREDITED_FRAMES * CREDIT_PER_FRAME);
+        retransmitter.handle_on_air(FrameIndex(9_000), 33, false, at_ms(20));
+        assert_eq!(retransmitter.credit, MAX_CREDITED_FRAMES * CREDIT_PER_FRAME);
     }
 
     #[test]
-    fn each_of_few_earns_what_it_needs_and_many_together_half_of_the_stream() {
+    fn credit_grows_per_requester_for_a_few_and_at_a_fixed_rate_for_many() {
         let table = [
             (0, 45),
             (1, 45),
@@ -647,40 +670,42 @@ mod tests {
             (256, 45),
         ];
         for (askers, of_a_hundred) in table {
-            let mut answerer = spent(at_ms(0));
-            (0..askers).for_each(|number| answerer.asks(number, [1_100], at_ms(1)));
-            answerer.earns(100, at_ms(2));
-            assert_eq!(answerer.credit, of_a_hundred * COST, "{askers}");
+            let mut retransmitter = spent(at_ms(0));
+            for number in 0..askers {
+                retransmitter.asks(number, [1_100], at_ms(1));
+            }
+            retransmitter.earns(100, at_ms(2));
+            assert_eq!(retransmitter.credit, of_a_hundred * COST, "{askers}");
         }
     }
 
     #[test]
-    fn without_credit_nothing_is_sent_and_what_was_refused_is_counted() {
-        let mut answerer = spent(at_ms(0));
-        answerer.asks(1, [1_100, 1_101], at_ms(0));
-        assert_eq!(answerer.answers_all(at_ms(3)), []);
+    fn requests_without_credit_are_refused_and_counted() {
+        let mut retransmitter = spent(at_ms(0));
+        retransmitter.asks(1, [1_100, 1_101], at_ms(0));
+        assert_eq!(retransmitter.answers_all(at_ms(3)), []);
         assert_eq!(
-            (answerer.take_refused(), answerer.poll_timeout()),
+            (retransmitter.take_refused(), retransmitter.poll_timeout()),
             (2, None)
         );
-        answerer.earns(3, at_ms(60));
-        answerer.asks(1, [1_100, 1_101], at_ms(60));
-        assert_eq!(answerer.answers_all(at_ms(63)), [unicast(1_100, 1)]);
+        retransmitter.earns(3, at_ms(60));
+        retransmitter.asks(1, [1_100, 1_101], at_ms(60));
+        assert_eq!(retransmitter.answers_all(at_ms(63)), [unicast(1_100, 1)]);
     }
 
     #[test]
-    fn when_it_runs_short_who_asks_for_little_gets_all_of_that() {
-        let mut answerer = Retransmitter::default();
+    fn modest_requester_is_fully_served_when_credit_is_short() {
+        let mut retransmitter = Retransmitter::default();
         let (mut little, mut much) = (0, 0);
-        // A minute: one listener misses every tenth frame, the other one asks for everything ten times.
+        // For a minute, one listener misses every tenth frame while the other requests ten frames for each one on air.
         for n in 0..3_000 {
             let now = at_ms(n * 20);
-            answerer.earns(1, now);
-            answerer.asks(1, (0..10).map(|k| 1_000 + (n + k * 40) % 400), now);
+            retransmitter.earns(1, now);
+            retransmitter.asks(1, (0..10).map(|k| 1_000 + (n + k * 40) % 400), now);
             if n % 10 == 0 {
-                answerer.asks(2, [1_400 + n % 100], now);
+                retransmitter.asks(2, [1_400 + n % 100], now);
             }
-            for answer in answerer.answers_all(now + GATHER) {
+            for answer in retransmitter.answers_all(now + GATHER) {
                 match answer.to {
                     Some(to) if to == asker(2).addr => little += 1,
                     _ => much += 1,
@@ -688,78 +713,90 @@ mod tests {
             }
         }
         assert_eq!(little, 300);
-        // Two earn three fifths of the stream, and what is there at first.
+        // Two requesters earn three fifths of the stream, in addition to the initial credit.
         assert!((1_400..=1_600).contains(&much), "{much}");
     }
 
     #[test]
-    fn of_what_many_ask_for_that_is_kept_which_serves_most() {
-        // How much has to be there, as a part of what can be saved, for a repair that serves so many.
+    fn last_credit_is_reserved_for_repairs_that_serve_most_requesters() {
+        // The number of requesters that a repair serves, and the credit (in repairs) that must remain after it.
         let table = [(1, 75), (2, 37), (3, 18), (4, 9), (5, 4), (6, 0), (8, 0)];
         for (serves, left) in table {
             for (credit, is_sent) in [(left + 2, true), (left, false)] {
-                let mut answerer = spent(at_ms(0));
-                (1..=8).for_each(|number| answerer.asks(number, [1_000], at_ms(0)));
-                answerer.requests.clear();
-                answerer.credit = credit * COST;
-                (1..=serves).for_each(|number| answerer.asks(number, [1_100], at_ms(0)));
-                let sent = !answerer.answers_all(at_ms(3)).is_empty();
+                let mut retransmitter = spent(at_ms(0));
+                for number in 1..=8 {
+                    retransmitter.asks(number, [1_000], at_ms(0));
+                }
+                retransmitter.requests.clear();
+                retransmitter.credit = credit * COST;
+                for number in 1..=serves {
+                    retransmitter.asks(number, [1_100], at_ms(0));
+                }
+                let sent = !retransmitter.answers_all(at_ms(3)).is_empty();
                 assert_eq!(sent, is_sent, "{credit} repairs are left for {serves}");
             }
         }
     }
 
     #[test]
-    fn who_tunes_in_gets_half_a_second_at_once() {
+    fn new_listener_gets_half_a_second_at_once() {
         for others in [0, 20] {
-            let mut answerer = Retransmitter::default();
-            answerer.handle_on_air(FrameIndex(1_499), 33, false, at_ms(0));
-            answerer.earns(200, at_ms(0));
-            (0..others).for_each(|number| answerer.asks(10 + number, [1_000], at_ms(0)));
-            answerer.answers_all(at_ms(3));
-            answerer.asks(1, 1_467..1_500, at_ms(5));
-            assert_eq!(answerer.answers_all(at_ms(8)).len(), 33, "{others} others");
+            let mut retransmitter = Retransmitter::default();
+            retransmitter.handle_on_air(FrameIndex(1_499), 33, false, at_ms(0));
+            retransmitter.earns(200, at_ms(0));
+            for number in 0..others {
+                retransmitter.asks(10 + number, [1_000], at_ms(0));
+            }
+            retransmitter.answers_all(at_ms(3));
+            retransmitter.asks(1, 1_467..1_500, at_ms(5));
+            assert_eq!(
+                retransmitter.answers_all(at_ms(8)).len(),
+                33,
+                "{others} others"
+            );
         }
     }
 
     #[test]
-    fn a_flood_of_questions_is_not_remembered() {
-        let mut answerer = Retransmitter::default();
+    fn flood_of_nacks_takes_bounded_memory() {
+        let mut retransmitter = Retransmitter::default();
         let mut answers = 0;
         for n in 0..100_000u32 {
             let now = at_ms(u64::from(n) / 100);
-            answerer.asks(n, [1_000 + u64::from(n) % 500], now);
+            retransmitter.asks(n, [1_000 + u64::from(n) % 500], now);
             if n % 100 == 0 {
-                answers += answerer.answers_all(now).len();
+                answers += retransmitter.answers_all(now).len();
             }
-            assert!(answerer.shares.len() <= MAX_ACCOUNTS);
+            assert!(retransmitter.shares.len() <= MAX_ACCOUNTS);
         }
         assert!(answers as u64 <= INITIAL_CREDIT / COST, "{answers}");
-        assert!(answerer.to_group.len() <= MAX_REQUESTED);
+        assert!(retransmitter.to_group.len() <= MAX_REQUESTED);
         let held = FrameIndex(0)..FrameIndex(1_000_000);
         let frames = (0..100_000).map(FrameIndex);
-        answerer.handle_nack(asker(1), frames, &held, at_ms(2_000));
+        retransmitter.handle_nack(asker(1), frames, &held, at_ms(2_000));
         (2..5_000).for_each(|number| {
-            answerer.handle_nack(
+            retransmitter.handle_nack(
                 asker(number),
                 [FrameIndex(0)].into_iter(),
                 &held,
                 at_ms(2_001),
             );
         });
-        assert_eq!(answerer.requests.len(), MAX_REQUESTED);
-        let named = answerer
+        assert_eq!(retransmitter.requests.len(), MAX_REQUESTED);
+        let named = retransmitter
             .requests
             .values()
             .map(|request| request.requesters.len());
         assert_eq!(named.max(), Some(MAX_REQUESTERS));
-        (0..10_000).for_each(|n| answerer.handle_group_repair(FrameIndex(n), at_ms(2_002)));
-        assert!(answerer.to_group.len() <= MAX_REQUESTED);
-        // A second later, everybody is heard again.
-        answerer.earns(1_000, at_ms(4_000));
-        answerer.asks(7, [1_200], at_ms(4_000));
+        for n in 0..10_000 {
+            retransmitter.handle_group_repair(FrameIndex(n), at_ms(2_002));
+        }
+        assert!(retransmitter.to_group.len() <= MAX_REQUESTED);
+        // A second later, requests are served again.
+        retransmitter.earns(1_000, at_ms(4_000));
+        retransmitter.asks(7, [1_200], at_ms(4_000));
         assert_eq!(
-            answerer.answers_all(at_ms(4_000) + 5 * MS),
+            retransmitter.answers_all(at_ms(4_000) + 5 * MS),
             [unicast(1_200, 7)]
         );
     }

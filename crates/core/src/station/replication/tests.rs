@@ -118,7 +118,7 @@ fn a_follower_gets_only_the_operations_that_it_lacks() {
     let mut leader = Replica::leader(2_500);
     let mut follower = Replica::default();
     assert_eq!(follower.catch_up(&mut leader), 3);
-    // The first is within the window of the digest, and the second is not.
+    // The first song is within the window of the digest, and the second is not.
     for n in [0, 2_000] {
         leader.edit(Op::Remove(id(n)));
         let bytes = follower.fetch(&mut leader).unwrap();
@@ -137,10 +137,14 @@ fn a_follower_gets_only_the_operations_that_it_lacks() {
 fn many_operations_come_in_pages_and_too_many_as_a_snapshot() {
     let mut leader = Replica::leader(10);
     let mut follower = Replica::following(&mut leader);
-    (1..=5).for_each(|n| leader.edit(add(n * 500..(n + 1) * 500)));
+    for n in 1..=5 {
+        leader.edit(add(n * 500..(n + 1) * 500));
+    }
     assert_eq!(follower.catch_up(&mut leader), 3);
     assert!(follower.sync.poll_displaced(&follower.plan).is_none());
-    (0..3_000).for_each(|_| leader.plan.apply(1, Op::Pause(false)));
+    for _ in 0..3_000 {
+        leader.plan.apply(1, Op::Pause(false));
+    }
     assert_eq!(follower.catch_up(&mut leader), 3);
     assert!(follower.sync.poll_displaced(&follower.plan).is_some());
 }
@@ -176,9 +180,9 @@ fn edits_and_duplicates_do_not_restart_a_snapshot() {
     let mut pages = Vec::new();
     for n in 0..3 {
         pages.extend(follower.fetch(&mut leader));
-        pages
-            .iter()
-            .for_each(|page| follower.receive(&leader, page));
+        for page in &pages {
+            follower.receive(&leader, page);
+        }
         leader.edit(Op::Remove(id(1_000 * n + 500)));
     }
     assert_eq!(
@@ -204,7 +208,9 @@ fn a_snapshot_is_completed_from_the_next_leader() {
         let mut old = Replica::leader(3_500);
         let mut new = Replica::following(&mut old);
         let mut follower = Replica::default();
-        (0..2).for_each(|_| _ = follower.fetch(&mut old));
+        for _ in 0..2 {
+            follower.fetch(&mut old);
+        }
         let request = follower.request(&old, NOW).unwrap();
         let late = old.respond(request);
         new.take_over(2);
@@ -258,7 +264,9 @@ fn a_follower_that_is_ahead_of_its_new_leader_keeps_its_edits_for_a_merge() {
     follower.catch_up(&mut new);
     let displaced = follower.sync.poll_displaced(&follower.plan).unwrap();
     assert_eq!(
-        (displaced.queue.removed())
+        displaced
+            .queue
+            .removed()
             .filter(|id| !follower.plan.queue().has_dropped(*id))
             .collect::<Vec<_>>(),
         [id(2_000)]
@@ -267,7 +275,8 @@ fn a_follower_that_is_ahead_of_its_new_leader_keeps_its_edits_for_a_merge() {
 
 #[test]
 fn an_unanswered_request_is_repeated_ever_more_rarely() {
-    let (leader, mut follower) = (Replica::leader(1), Replica::default());
+    let leader = Replica::leader(1);
+    let mut follower = Replica::default();
     let sent = (0..6_000).filter(|ms| {
         follower
             .request(&leader, NOW + Duration::from_millis(*ms))
@@ -281,13 +290,11 @@ fn an_unanswered_request_is_repeated_ever_more_rarely() {
 
 #[test]
 fn a_request_is_read_back_from_its_target() {
-    let (digest, stamp) = (
-        PlanDigest(0xabc),
-        Stamp {
-            author: u64::MAX,
-            number: 5,
-        },
-    );
+    let digest = PlanDigest(0xabc);
+    let stamp = Stamp {
+        author: u64::MAX,
+        number: 5,
+    };
     for want in [
         Want::Released,
         Want::State,
@@ -312,10 +319,8 @@ fn a_request_is_read_back_from_its_target() {
 #[test]
 fn a_response_that_is_cut_off_too_long_or_about_another_plan_is_rejected() {
     let mut leader = Replica::leader(3);
-    let (bytes, digest) = (
-        Replica::default().fetch(&mut leader).unwrap(),
-        leader.plan.digest(),
-    );
+    let bytes = Replica::default().fetch(&mut leader).unwrap();
+    let digest = leader.plan.digest();
     let error = |bytes: &[u8], digest| Response::from_bytes(bytes, digest).unwrap_err();
     for length in 0..bytes.len() {
         assert_eq!(
@@ -343,7 +348,7 @@ fn the_bytes_of_an_edit_do_not_grow_with_the_queue() {
         }))
     });
     for ((edit, short), (_, long)) in short.into_iter().zip(long) {
-        // The numbers of operations are varints.
+        // Operation numbers are varints, so a longer queue may cost a few more bytes.
         assert!(
             long <= short + 16 && long < 2_000,
             "{edit:?}: {short} and {long} bytes"

@@ -90,7 +90,7 @@ fn runs_map_indices_to_slots_and_back() {
 }
 
 #[test]
-fn what_ended_long_ago_is_forgotten_except_the_last_span_and_run() {
+fn old_spans_and_runs_are_pruned_except_the_last() {
     let mut timeline = Timeline::new(FrameIndex(0));
     for n in 0..10 {
         timeline.append(song(n as u8, 0), Some(100), "", "");

@@ -1,4 +1,4 @@
-//! A node in virtual time: what it puts out is logged with the time at which it did so.
+//! Tests of one node in virtual time. The harness logs each output with the time at which the node produced it.
 
 mod bridging;
 mod clock_sync;
@@ -29,9 +29,9 @@ use lanradio_wire::{FrameIndex, Term, TrackId};
 
 const NODE: NodeId = NodeId(0x5555_5555_0000_0001);
 const STATION: StationId = StationId(0x1234_5678);
-/// When the node starts: local clocks do not begin at 0.
+/// The node's start time. It is not 0, because local clocks do not begin there.
 const START: Instant = Instant::from_micros(77_000_123);
-/// When it is on air, if its source is ready.
+/// The time at which the node goes on air if its source is ready.
 const ON_AIR: Instant = Instant::from_micros(77_250_123);
 
 fn config() -> Config {
@@ -70,7 +70,7 @@ fn finished(frames: u64) -> Finished {
     }
 }
 
-/// Song `n` of another node, which is being encoded until its length is known.
+/// Song `n` of another node. If `frames` is `None`, the song is still being encoded.
 fn encoded_entry(owner: NodeId, n: u8, frames: Option<u64>) -> Entry {
     let packets = Packets {
         finished: frames.map(finished),
@@ -87,7 +87,7 @@ fn encoded_entry(owner: NodeId, n: u8, frames: Option<u64>) -> Entry {
     }
 }
 
-/// A node that founds nothing says hello.
+/// The hello of a node that is not founding a station.
 fn hello_of(node: NodeId, station: Option<StationId>, standing: TakeoverReadiness) -> Hello {
     Hello {
         node,
@@ -103,7 +103,7 @@ fn addr(host: u8) -> SocketAddr {
     SocketAddr::from(([192, 0, 2, host], 40_000))
 }
 
-/// Frames whose payload says what they are: the track, then `k`.
+/// A frame store in which each payload identifies its frame: the track number, then `k`.
 #[derive(Default)]
 struct Shelf(BTreeMap<TrackId, Vec<[u8; 5]>>);
 
@@ -144,7 +144,7 @@ struct Bench {
     shelf: Shelf,
     now: Instant,
     log: Vec<(Instant, Output)>,
-    /// How often the songs that are added from here on play.
+    /// The turn given to songs that are added from now on.
     turn: Turn,
     /// The latest encoding of each song that this node has begun.
     encodings: BTreeMap<u8, TrackId>,
@@ -238,7 +238,7 @@ impl Bench {
         self.node.handle_encoder(self.encoding(n), event);
     }
 
-    /// Gets the plan that `leader` holds.
+    /// Fetches the plan that `leader` holds.
     fn fetch_plan(&mut self, leader: &mut Bench, now: Instant) {
         let (session, digest) = (&self.node.session, leader.node.plan().digest());
         let request = session.sync.request(&session.plan, digest);
@@ -246,7 +246,7 @@ impl Bench {
         self.node.handle_plan(digest, &plan, now).unwrap();
     }
 
-    /// This leader hears from another node that these are its songs. The node will add more while one of them is growing.
+    /// Hands this leader another node's proposal of `entries`. The proposal announces more songs if any entry is still growing.
     fn is_offered(
         &mut self,
         format: ProposalFormat,
@@ -294,7 +294,7 @@ impl Bench {
         warnings.collect()
     }
 
-    /// One wake at `now`, in time or not.
+    /// Wakes the node once at `now`, whether or not a timeout is due.
     fn wake(&mut self, now: Instant) {
         self.now = now;
         self.node.handle_timeout(now, &self.shelf);

@@ -8,7 +8,7 @@ use lanradio_wire::election::{TakeoverReadiness, is_number_leap};
 const LEADER: NodeId = NodeId(1 << 32);
 const FRAMES: u64 = 5_000;
 
-/// What of the leader's reaches the other one. What that one says always reaches the leader.
+/// The kinds of packet that get from the leader to the follower. The follower's packets always reach the leader.
 #[derive(Clone, Copy)]
 struct Air {
     media: bool,
@@ -63,14 +63,14 @@ struct Pair {
     node: Node,
     copy: Copy,
     air: Air,
-    /// The node asks four times a second, as a polling one does.
+    /// Whether the follower polls the leader four times a second.
     asks: bool,
     sent: Vec<(Instant, Output)>,
     heard: usize,
 }
 
 impl Pair {
-    /// All is well for a second; a standby holds everything by then.
+    /// Runs for a second without loss. By then a standby holds everything.
     fn new(standby: bool) -> Pair {
         let leads = Config {
             node: LEADER,
@@ -101,10 +101,10 @@ impl Pair {
         for _ in 0..ms {
             let now = self.leader.now + Duration::from_millis(1);
             self.leader.wake(now);
-            let said = self.leader.log[self.heard..].iter();
-            let said: Vec<Output> = said.map(|(_, output)| output.clone()).collect();
+            let outputs = self.leader.log[self.heard..].iter();
+            let outputs: Vec<Output> = outputs.map(|(_, output)| output.clone()).collect();
             for output in said {
-                self.hears(output, now);
+                self.deliver_to_follower(output, now);
             }
             self.heard = self.leader.log.len();
             if self.asks && (now.as_micros() / 1_000).is_multiple_of(250) {
@@ -112,14 +112,14 @@ impl Pair {
             }
             self.node.handle_timeout(now, &self.copy);
             while let Some(output) = self.node.poll_output() {
-                self.does(&output, now);
+                self.deliver_to_leader(&output, now);
                 self.sent.push((now, output));
             }
             self.leader.drain();
         }
     }
 
-    fn hears(&mut self, output: Output, now: Instant) {
+    fn deliver_to_follower(&mut self, output: Output, now: Instant) {
         match output {
             Output::Control { to, message } => {
                 let reaches = match to {
@@ -141,10 +141,10 @@ impl Pair {
         }
     }
 
-    fn does(&mut self, output: &Output, now: Instant) {
+    fn deliver_to_leader(&mut self, output: &Output, now: Instant) {
         match output {
             Output::Control { message, .. } => {
-                (self.leader.node).handle_control(addr(2), message, now, now);
+                self.leader.node.handle_control(addr(2), message, now, now);
             }
             Output::Fetch(Fetch::Plan { request, .. }) => {
                 let plan = self.leader.node.plan_bytes(*request, now);
@@ -153,7 +153,7 @@ impl Pair {
                 }
             }
             Output::Fetch(Fetch::Frames { first, .. }) if self.air.unicast => {
-                // As much as fits into one answer.
+                // As many frames as fit into one response.
                 self.copy.0.extend(*first..FRAMES.min(first + 800));
                 self.node.handle_frames(true, now);
             }
@@ -161,7 +161,7 @@ impl Pair {
         }
     }
 
-    /// Frames that the node sent from `since` on.
+    /// The number of frames that the follower has sent from position `since` of its log on.
     fn media(&self, since: usize) -> usize {
         let sent = self.sent[since..].iter();
         sent.filter(|(_, output)| matches!(output, Output::Media(_)))
@@ -177,7 +177,7 @@ impl Pair {
         .collect()
     }
 
-    fn questions(&self, since: usize) -> usize {
+    fn vote_requests(&self, since: usize) -> usize {
         let messages = self.messages(since).into_iter();
         messages
             .filter(|(_, message)| matches!(message, Message::Ask(_)))
@@ -209,9 +209,9 @@ fn polling_heir_covers_nothing_and_stands_for_no_election() {
         pair.asks = true;
         let since = pair.sent.len();
         pair.run_ms(5_000);
-        assert_eq!((pair.media(since), pair.questions(since)), (0, 0));
+        assert_eq!((pair.media(since), pair.vote_requests(since)), (0, 0));
         assert!(pair.node.term().is_none());
-        // Heartbeats to it alone keep it up with what is on air.
+        // Unicast heartbeats keep the follower's position close to the leader's.
         let (here, there) = (pair.node.play_position(), pair.leader.node.next());
         assert!(there.since(here) <= 13, "{here} and {there}");
         assert_eq!(pair.node.followed_term(), pair.leader.node.term());
@@ -223,7 +223,7 @@ fn covering_ends_when_polling_begins() {
     let mut pair = Pair::new(true);
     pair.air = NOTHING;
     pair.run_ms(100);
-    let told = |pair: &Pair, wanted: fn(&Event) -> bool| {
+    let count_events = |pair: &Pair, wanted: fn(&Event) -> bool| {
         let events = pair.sent.iter().filter_map(|(_, output)| match output {
             Output::Event(event) => Some(event),
             _ => None,
@@ -231,19 +231,19 @@ fn covering_ends_when_polling_begins() {
         events.filter(|event| wanted(event)).count()
     };
     assert_eq!(
-        told(&pair, |event| matches!(event, Event::Covering { .. })),
+        count_events(&pair, |event| matches!(event, Event::Covering { .. })),
         1
     );
     pair.node.set_polling(true);
     pair.run_ms(1);
     assert_eq!(
-        told(&pair, |event| matches!(event, Event::CoverEnd { .. })),
+        count_events(&pair, |event| matches!(event, Event::CoverEnd { .. })),
         1
     );
 }
 
 #[test]
-fn polling_node_says_that_it_is_no_heir_and_is_one_again() {
+fn polling_node_is_ineligible_until_it_stops_polling() {
     let mut pair = Pair::new(true);
     pair.run_ms(2_000);
     let standing = |pair: &Pair| {
@@ -256,7 +256,7 @@ fn polling_node_says_that_it_is_no_heir_and_is_one_again() {
     pair.asks = true;
     pair.run_ms(150);
     assert!(!standing(&pair).eligible, "said at once");
-    // Nothing is handed over to it.
+    // The leader does not hand over to a polling node.
     let now = pair.leader.now;
     pair.leader.node.handle_leave(now);
     let since = pair.sent.len();
@@ -280,17 +280,17 @@ fn polling_node_takes_over_once_its_leader_stops_answering() {
     pair.node.set_polling(true);
     pair.asks = true;
     pair.run_ms(3_000);
-    // The leader is gone. Its owner finds out after a second without an answer.
+    // The leader is gone. The code that drives the node notices after a second without a response.
     pair.air = NOTHING;
     let since = pair.sent.len();
     pair.run_ms(1_000);
-    assert_eq!((pair.media(since), pair.questions(since)), (0, 0));
+    assert_eq!((pair.media(since), pair.vote_requests(since)), (0, 0));
     pair.node.set_polling(false);
     pair.asks = false;
-    // All that it says is lost, too.
+    // The follower gets no response to anything else that it sends, either.
     let since = pair.sent.len();
     pair.run_ms(1_000);
-    assert!(pair.questions(since) > 0);
+    assert!(pair.vote_requests(since) > 0);
     assert!(
         (40..=80).contains(&pair.media(since)),
         "{}",
@@ -299,10 +299,14 @@ fn polling_node_takes_over_once_its_leader_stops_answering() {
 }
 
 #[test]
-fn frames_that_are_not_believed_do_not_count_as_followed() {
+fn implausible_frames_do_not_count_as_followed() {
     let mut pair = Pair::new(false);
     let now = pair.leader.now;
-    let (_, frame) = (pair.leader.log.iter().rev())
+    let (_, frame) = pair
+        .leader
+        .log
+        .iter()
+        .rev()
         .find_map(|(at, output)| match output {
             Output::Media(frame) => Some((at, frame.clone())),
             _ => None,
@@ -353,13 +357,13 @@ fn polling_node_keeps_the_addresses_of_the_heirs() {
 }
 
 #[test]
-fn a_known_node_is_answered_as_often_as_it_asks_and_strangers_are_not() {
+fn known_nodes_and_strangers_have_separate_answer_limits() {
     let mut pair = Pair::new(false);
     let now = pair.leader.now;
     let question = |node| Message::Hello(hello_of(node, None, TakeoverReadiness::default()));
     let cases = [
         (NODE, addr(2), MAX_ANSWERS_TO_KNOWN_PER_SECOND),
-        // Not in its name from elsewhere.
+        // A known node's id from another address counts as a stranger.
         (NODE, addr(3), MAX_ANSWERS_PER_SECOND),
         (NodeId(5), addr(5), 0),
     ];
@@ -379,16 +383,18 @@ fn a_known_node_is_answered_as_often_as_it_asks_and_strangers_are_not() {
     }
 }
 
-/// Sixty listeners behind an access point that keeps multicast to itself ask four times a second.
+/// Sixty listeners, behind an access point that blocks multicast, poll four times a second.
 #[test]
-fn answers_to_many_raise_the_number_no_faster_than_is_believed() {
+fn answering_many_polls_does_not_make_the_heartbeat_number_leap() {
     let mut pair = Pair::new(false);
     let question = Message::Hello(hello_of(NODE, None, TakeoverReadiness::default()));
     let mut last = None;
     for _ in 0..20 {
         let (now, before) = (pair.leader.now, pair.leader.log.len());
         for _ in 0..60 {
-            (pair.leader.node).handle_control(addr(2), &question, now, now);
+            pair.leader
+                .node
+                .handle_control(addr(2), &question, now, now);
         }
         pair.leader.drain();
         let answers = pair.leader.log[before..].iter();
@@ -413,7 +419,7 @@ fn answers_to_many_raise_the_number_no_faster_than_is_believed() {
 }
 
 #[test]
-fn who_is_no_standby_copies_while_it_polls_what_it_plays_soon_and_forgets_it_afterwards() {
+fn polling_non_standby_copies_upcoming_frames_and_forgets_the_plan_afterwards() {
     let mut pair = Pair::new(false);
     pair.node.set_report(Report {
         buffer_ms: 1_000,
@@ -428,7 +434,7 @@ fn who_is_no_standby_copies_while_it_polls_what_it_plays_soon_and_forgets_it_aft
     pair.node.set_fetching(true);
     let since = pair.sent.len();
     pair.run_ms(300);
-    // From the first frame that its player may still want: its own buffer of 50 frames, and 8 for the decoder.
+    // Copying starts at the first frame that the player may still need: 50 frames back for its buffer, and 8 for the decoder.
     let first = pair.fetches(since)[0];
     let next = pair.leader.node.next().0;
     assert!(
@@ -457,7 +463,7 @@ fn who_is_no_standby_copies_while_it_polls_what_it_plays_soon_and_forgets_it_aft
 }
 
 #[test]
-fn who_is_no_standby_has_the_plan_and_no_frames_while_somebody_looks_at_the_queue() {
+fn non_standby_fetches_the_plan_but_no_frames_while_the_queue_is_watched() {
     let mut pair = Pair::new(false);
     pair.run_ms(1_000);
     assert!(has_no_plan(&pair.node));
@@ -472,7 +478,7 @@ fn who_is_no_standby_has_the_plan_and_no_frames_while_somebody_looks_at_the_queu
 }
 
 #[test]
-fn what_is_expected_depends_on_who_is_on_air() {
+fn expected_traffic_depends_on_role_and_station_state() {
     use crate::station::multicast_health::Expected;
     let mut pair = Pair::new(true);
     let followed = Expected {
@@ -510,7 +516,7 @@ fn what_is_expected_depends_on_who_is_on_air() {
 }
 
 #[test]
-fn another_port_of_the_api_is_said_at_once() {
+fn changed_http_port_is_announced_at_once() {
     let mut pair = Pair::new(true);
     pair.run_ms(500);
     pair.node.set_http_port(4_711);
@@ -520,7 +526,7 @@ fn another_port_of_the_api_is_said_at_once() {
 }
 
 #[test]
-fn a_node_that_waits_for_a_station_asks_all_for_it_and_no_other_does() {
+fn only_a_node_without_a_station_multicasts_a_seeking_hello() {
     let config = Config {
         sends: false,
         ..config()

@@ -7,14 +7,14 @@ use lanradio_wire::election::Succession;
 
 const FORMATS: [ProposalFormat; 2] = [ProposalFormat::Current, ProposalFormat::Released];
 
-/// The heartbeat that `leader` sent last, as from a node whose API can be reached.
+/// The last heartbeat of `leader`, changed to announce an HTTP port.
 fn last_beat(leader: &Bench) -> Heartbeat {
     let (_, mut beat) = leader.beats().pop().unwrap();
     beat.succession.http_port = 8_080;
     beat
 }
 
-/// `joiner` hears `leader` and gets its plan.
+/// Delivers the last heartbeat and the plan of `leader` to `joiner`.
 fn joins(joiner: &mut Bench, leader: &mut Bench) {
     let beat = last_beat(leader);
     joiner.hear(&beat);
@@ -30,7 +30,7 @@ fn proposals(bench: &Bench) -> Vec<Vec<u8>> {
     proposed.collect()
 }
 
-/// `leader` hears that `joiner` is there.
+/// Delivers a hello from `joiner` to `leader`.
 fn meets(leader: &mut Bench, joiner: &Bench) {
     let config = joiner.node.config();
     let hello = Message::Hello(hello_of(
@@ -69,7 +69,7 @@ fn a_sender_that_joins_stays_until_its_tracks_were_planned_and_played() {
         .handle_proposal(ProposalFormat::Current, &bytes, now);
     assert_eq!(refused, Err(ProposalError::Stranger), "no hello yet");
     meets(&mut leader, &joiner);
-    // It can come twice.
+    // A proposal can arrive twice.
     for _ in 0..2 {
         leader
             .node
@@ -93,7 +93,7 @@ fn a_sender_that_joins_stays_until_its_tracks_were_planned_and_played() {
 
 #[test]
 fn a_leader_that_is_deposed_does_not_propose_what_it_has_played() {
-    // The last ones that were played are remembered.
+    // The queue remembers only the last `MAX_PLAYED` played songs.
     let mut tracks = vec![1; MAX_PLAYED + 1];
     tracks.extend([700, 100, 2_000]);
     let mut bench = Bench::with_tracks(config(), &tracks);
@@ -117,7 +117,7 @@ fn a_leader_that_is_deposed_does_not_propose_what_it_has_played() {
     assert!(!bench.node.has_followed_to_own_end());
 }
 
-/// A node from which others can copy.
+/// The configuration of a node from which others can copy.
 fn reachable() -> Config {
     Config {
         http_port: 8_080,
@@ -125,7 +125,7 @@ fn reachable() -> Config {
     }
 }
 
-/// 700 ms pass, in which `joiner` hears `leader`.
+/// Runs both nodes for 700 ms, with `joiner` receiving the heartbeats and plans of `leader`.
 fn run(leader: &mut Bench, joiner: &mut Bench) {
     for _ in 0..7 {
         leader.run_until(leader.now + Duration::from_millis(100));
@@ -135,7 +135,7 @@ fn run(leader: &mut Bench, joiner: &mut Bench) {
 }
 
 #[test]
-fn a_sender_that_joins_and_is_asked_to_leave_does_so_when_its_tracks_are_safe() {
+fn joining_sender_leaves_once_its_tracks_are_safe() {
     let mut leader = leader();
     let mut joiner = Bench::new(reachable(), at_ms(100));
     joiner.add(5);
@@ -181,13 +181,13 @@ fn a_sender_that_joins_and_is_asked_to_leave_twice_leaves_at_once() {
     assert!(joiner.is_done());
 }
 
-/// "I am here", of a node that follows the station of these tests.
+/// The hello of a node that follows the station of these tests.
 fn hello(node: NodeId) -> Message {
     Message::Hello(hello_of(node, Some(StationId(7)), Default::default()))
 }
 
 #[test]
-fn nobody_ends_the_track_of_another() {
+fn node_cannot_end_the_track_of_another() {
     for format in FORMATS {
         let (me, other, third) = (NodeId(1 << 32), NodeId(5 << 32), NodeId(6 << 32));
         let config = Config {
@@ -258,7 +258,7 @@ fn a_track_is_copied_from_its_owner_on_the_interface_that_leads_there() {
 }
 
 #[test]
-fn a_cover_is_copied_when_its_song_could_begin_and_if_nobody_has_it_the_music_goes_on() {
+fn artwork_is_copied_once_its_song_could_begin_and_skipped_if_nobody_has_it() {
     for format in FORMATS {
         let owner = NodeId(5 << 32);
         let standing = TakeoverReadiness {
@@ -306,7 +306,7 @@ fn a_track_is_not_shorter_than_what_was_sent_of_it() {
         let owner = NodeId(5 << 32);
         let mut leader = leader();
         let now = leader.now;
-        // Its owner is here as long as it says so.
+        // The owner counts as present only while it sends hellos.
         leader.node.handle_control(addr(5), &hello(owner), now, now);
         leader
             .is_offered(format, &[encoded_entry(owner, 5, None)], false)
@@ -361,7 +361,7 @@ fn joints_that_nobody_has_are_given_up_when_a_sender_waits_to_leave() {
 }
 
 #[test]
-fn a_track_that_turns_out_empty_takes_nothing_with_it() {
+fn empty_track_does_not_affect_other_tracks() {
     for format in FORMATS {
         let owner = NodeId(5 << 32);
         let mut leader = leader();
@@ -380,8 +380,8 @@ fn a_track_that_turns_out_empty_takes_nothing_with_it() {
     }
 }
 
-/// A sender with a file of 60 frames that hears a station whose API it cannot reach, until `leader` is over.
-fn unheeded(leader: &mut Bench) -> Bench {
+/// Returns a sender with a 60-frame file that has followed `leader` to the end of its programme, unable to reach its API.
+fn sender_without_api_access(leader: &mut Bench) -> Bench {
     let mut joiner = Bench::new(reachable(), at_ms(100));
     joiner.add(5);
     joiner.finish(5, 60);
@@ -397,7 +397,7 @@ fn unheeded(leader: &mut Bench) -> Bench {
 }
 
 #[test]
-fn a_sender_that_was_not_heeded_says_so_and_founds_a_station_when_that_one_is_over() {
+fn sender_that_cannot_reach_the_leader_warns_and_founds_the_next_station() {
     let config = Config {
         node: NodeId(1 << 32),
         station: StationId(7),
@@ -405,7 +405,7 @@ fn a_sender_that_was_not_heeded_says_so_and_founds_a_station_when_that_one_is_ov
     };
     let mut leader = Bench::with_tracks(config, &[200]);
     leader.run_until(at_ms(100));
-    let mut joiner = unheeded(&mut leader);
+    let mut joiner = sender_without_api_access(&mut leader);
     joiner.hear(&leader.beats().pop().unwrap().1);
     assert!(joiner.node.is_founding());
     joiner.run_until(joiner.now + Duration::from_secs(10));
@@ -425,9 +425,9 @@ fn a_sender_that_was_not_heeded_says_so_and_founds_a_station_when_that_one_is_ov
 }
 
 #[test]
-fn a_sender_that_was_not_heeded_founds_nothing_when_the_programme_was_stopped() {
+fn sender_that_cannot_reach_the_leader_founds_nothing_after_a_stop() {
     let mut leader = leader();
-    let mut joiner = unheeded(&mut leader);
+    let mut joiner = sender_without_api_access(&mut leader);
     let (_, mut beat) = leader.beats().pop().unwrap();
     beat.state = State::Over(EndReason::Stopped);
     joiner.hear(&beat);

@@ -20,11 +20,12 @@ fn nack(first: u64, bitmap: u64) -> Message {
 
 impl Bench {
     fn is_asked(&mut self, from: u8, message: &Message) {
-        (self.node).handle_control(addr(from), message, self.now, self.now);
+        self.node
+            .handle_control(addr(from), message, self.now, self.now);
         self.run_until(self.now + 10 * MS);
     }
 
-    /// The repairs so far, with whom each was for.
+    /// The repairs sent so far, each with its destination.
     fn repairs(&self) -> Vec<(Option<SocketAddr>, Vec<u8>)> {
         let repairs = self.controls().into_iter();
         let repairs = repairs.filter_map(|(_, to, message)| match message {
@@ -34,7 +35,7 @@ impl Bench {
         repairs.collect()
     }
 
-    /// The frames asked for so far, with whom, and when.
+    /// The NACKs sent so far: time, destination and requested frames.
     fn nacks(&self) -> Vec<(Instant, Option<SocketAddr>, Vec<u64>)> {
         let nacks = self.controls().into_iter();
         let nacks = nacks.filter_map(|(at, to, message)| match message {
@@ -62,10 +63,10 @@ fn leader() -> Bench {
 }
 
 #[test]
-fn what_was_on_air_is_answered_with_the_very_packet() {
+fn repair_is_identical_to_the_original_packet() {
     let mut bench = leader();
     let sent = bench.packets();
-    // The last frame of a track, the first of the next, the first one of all, and none of the future.
+    // The last frame of a track, the first of the next track and the very first frame are repaired. Future frames are not.
     bench.is_asked(4, &nack(59, 1));
     bench.is_asked(4, &nack(0, 0));
     bench.is_asked(4, &nack(99, 6));
@@ -92,7 +93,7 @@ fn frames_that_are_not_on_air_and_other_stations_are_not_answered() {
 }
 
 #[test]
-fn what_two_nodes_ask_for_goes_to_the_group_once_and_what_two_strangers_ask_for_does_not() {
+fn frame_requested_by_two_nodes_is_multicast_unless_they_are_strangers() {
     for known in [true, false] {
         let mut bench = leader();
         let now = bench.now;
@@ -137,7 +138,7 @@ fn the_last_frames_of_a_programme_that_is_over_are_answered() {
 }
 
 #[test]
-fn who_followed_a_programme_that_is_over_answers_for_its_last_frames_too() {
+fn follower_repairs_the_last_frames_after_the_programme_ends() {
     let (mut leader, mut bench) = follower(true);
     bench.fetch_plan(&mut leader, at_ms(1_000));
     bench.stock(0, 1_000);
@@ -171,7 +172,7 @@ fn who_followed_a_programme_that_is_over_answers_for_its_last_frames_too() {
     );
 }
 
-/// A node that could lead says so.
+/// The hello of an eligible standby.
 fn hello(node: NodeId) -> Message {
     let standing = TakeoverReadiness {
         standby: true,
@@ -181,7 +182,7 @@ fn hello(node: NodeId) -> Message {
     Message::Hello(hello_of(node, Some(STATION), standing))
 }
 
-/// A listener that holds nothing and follows a leader at host 1; an heir is at host 2.
+/// Returns a leader at host 1 and a listener that follows it and holds nothing. An heir is at host 2.
 fn follower(standby: bool) -> (Bench, Bench) {
     let studio = Config {
         node: NodeId(1 << 32),
@@ -212,8 +213,8 @@ fn hear(bench: &mut Bench, from: u8, message: &Message, at: Instant) {
     bench.wake(at);
 }
 
-/// Frames `from..to` are missing, to be played 500 ms after they were due; and nothing is heard of the leader for as long. Something
-/// else is, every 20 ms.
+/// Reports frames `from..to` as missing until `until`. Each is to be played 500 ms after it was due. The leader is silent meanwhile, but an
+/// unrelated packet arrives every 20 ms.
 fn misses(bench: &mut Bench, from: u64, to: u64, until: Instant) {
     let something = Message::Nack(Nack {
         station: StationId(1),
@@ -263,7 +264,7 @@ fn the_leader_is_asked_after_the_reorder_wait_and_again_until_the_play_time() {
 }
 
 #[test]
-fn while_nothing_is_heard_one_frame_is_asked_for_now_and_then_and_all_when_something_comes() {
+fn silence_limits_nacks_to_one_frame_until_a_packet_arrives() {
     let (_, mut bench) = follower(false);
     let missing = [48, 49, 50].map(|index| Missing {
         index: FrameIndex(index),
@@ -281,7 +282,7 @@ fn while_nothing_is_heard_one_frame_is_asked_for_now_and_then_and_all_when_somet
         .map(|(_, _, asked)| asked)
         .collect();
     assert_eq!(asked[0], [48, 49, 50]);
-    // After 50 ms, every 40 ms.
+    // Once the silence has lasted 50 ms, there is one NACK every 40 ms.
     assert!((4..=6).contains(&asked[1..].len()), "{asked:?}");
     assert!(asked[2..].iter().all(|frames| *frames == [48]), "{asked:?}");
     let before = bench.nacks().len();
@@ -294,13 +295,13 @@ fn while_nothing_is_heard_one_frame_is_asked_for_now_and_then_and_all_when_somet
 }
 
 #[test]
-fn while_nobody_leads_and_where_the_leader_does_not_answer_the_heir_is_asked() {
+fn heir_gets_the_nack_when_the_leader_is_silent_or_does_not_answer() {
     let (_, mut bench) = follower(false);
     misses(&mut bench, 48, 51, at_ms(1_400));
     let asked: Vec<_> = bench.nacks().iter().map(|(_, to, _)| *to).collect();
     assert_eq!(asked[..2], [Some(addr(1)); 2], "two in vain");
     assert_eq!(asked[2], Some(addr(2)));
-    // Once it has been silent for 100 ms, the leader comes last.
+    // A leader that has been silent for 100 ms is asked last.
     let (_, mut bench) = follower(false);
     bench.run_until(at_ms(1_150));
     misses(&mut bench, 50, 52, at_ms(1_170));
@@ -308,7 +309,7 @@ fn while_nobody_leads_and_where_the_leader_does_not_answer_the_heir_is_asked() {
 }
 
 #[test]
-fn who_has_the_frame_itself_asks_nobody() {
+fn node_that_holds_the_frame_sends_no_nack() {
     let (mut leader, mut bench) = follower(true);
     bench.fetch_plan(&mut leader, at_ms(1_000));
     bench.stock(0, 1_000);
@@ -345,7 +346,7 @@ fn a_frame_beyond_the_cover_horizon_is_not_taken_from_the_own_copy() {
 }
 
 #[test]
-fn a_listener_that_starts_asks_who_is_on_air_for_a_moment() {
+fn new_listener_sends_four_hellos_to_find_a_station() {
     let config = Config {
         sends: false,
         ..config()
@@ -365,7 +366,7 @@ fn a_listener_that_starts_asks_who_is_on_air_for_a_moment() {
 }
 
 #[test]
-fn repairs_are_believed_of_nodes_that_are_known_and_for_this_node_alone_if_it_asked() {
+fn repairs_are_accepted_from_known_nodes_and_by_unicast_only_if_requested() {
     let (leader, mut bench) = follower(false);
     misses(&mut bench, 48, 51, at_ms(1_020));
     let packets = leader.packets();
@@ -374,7 +375,7 @@ fn repairs_are_believed_of_nodes_that_are_known_and_for_this_node_alone_if_it_as
         after: now.since(at_ms(1_008)),
     };
     use Repaired::{Overheard, Refused};
-    // From the leader, an heir, and a stranger that answers for them; frame 48 was asked for, frame 10 was not.
+    // Host 1 is the leader, 2 an heir, and 9 a stranger that answers in their place. Frame 48 was requested and frame 10 was not.
     let table = [
         (9, 48, false, Refused),
         (9, 48, true, Refused),
@@ -385,18 +386,18 @@ fn repairs_are_believed_of_nodes_that_are_known_and_for_this_node_alone_if_it_as
     ];
     for (host, index, group, expected) in table {
         let packet = MediaPacket::parse(&packets[index]).unwrap();
-        let repaired = (bench.node).handle_repair(addr(host), &packet, group, now);
+        let repaired = bench.node.handle_repair(addr(host), &packet, group, now);
         assert_eq!(repaired, expected, "frame {index} from {host}");
     }
 }
 
 #[test]
-fn what_is_refused_for_want_of_credit_is_counted() {
+fn repairs_refused_for_lack_of_credit_are_counted() {
     let mut bench = leader();
     for _ in 0..6 {
-        (0..100)
-            .step_by(20)
-            .for_each(|first| bench.is_asked(4, &nack(first, (1 << 19) - 1)));
+        for first in (0..100).step_by(20) {
+            bench.is_asked(4, &nack(first, (1 << 19) - 1));
+        }
     }
     let refused = bench.node.rejected()["repair_budget"];
     assert_eq!(bench.repairs().len() as u64 + refused, 600);

@@ -6,7 +6,7 @@ use lanradio_wire::report::{NodeReport, Totals};
 const MS: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);
 
-/// A leader of an idle station: ten heartbeats a second.
+/// The leader of an idle station, which sends ten heartbeats a second.
 #[derive(Clone, Copy)]
 struct Leader {
     term: Term,
@@ -62,7 +62,7 @@ fn hears(bench: &mut Bench, host: u8, message: &Message) {
     bench.drain();
 }
 
-/// `bench` follows `leader` for so long.
+/// Makes `bench` follow `leader` for `time`.
 fn follows(bench: &mut Bench, leader: &mut Leader, time: Duration) {
     let end = bench.now + time;
     while bench.now < end {
@@ -77,8 +77,8 @@ fn hello(node: u64) -> Message {
     Message::Hello(hello_of(NodeId(node), Some(STATION), Default::default()))
 }
 
-/// So many others say hello, each from a place of its own.
-fn a_crowd(bench: &mut Bench, nodes: u64) {
+/// Delivers hellos from `nodes` other nodes, each with its own address.
+fn add_crowd(bench: &mut Bench, nodes: u64) {
     for n in 0..nodes {
         let from = SocketAddr::from(([10, 1, (n / 200) as u8, (n % 200) as u8], 40_000));
         let now = bench.now;
@@ -87,12 +87,12 @@ fn a_crowd(bench: &mut Bench, nodes: u64) {
     bench.drain();
 }
 
-/// When reports were sent, and to whom; each is this node's own, for its station.
+/// The time and destination of each report sent. Asserts that each names this node and its station.
 fn reports(bench: &Bench) -> Vec<(Instant, SocketAddr)> {
     let controls = bench.controls().into_iter();
     let reports = controls.filter_map(|(at, to, message)| match message {
-        Message::Report(told) => {
-            assert_eq!((told.node, told.station), (NODE, STATION));
+        Message::Report(report) => {
+            assert_eq!((report.node, report.station), (NODE, STATION));
             Some((at, to.expect("reports are for one node")))
         }
         _ => None,
@@ -100,7 +100,7 @@ fn reports(bench: &Bench) -> Vec<(Instant, SocketAddr)> {
     reports.collect()
 }
 
-/// The times between them, the first one counted from `since`, in milliseconds.
+/// The intervals between reports in milliseconds. The first is counted from `since`.
 fn gaps_ms(bench: &Bench, since: Instant) -> Vec<u64> {
     let times: Vec<_> = reports(bench).iter().map(|(at, _)| *at).collect();
     let before = std::iter::once(since).chain(times.iter().copied());
@@ -111,7 +111,7 @@ fn gaps_ms(bench: &Bench, since: Instant) -> Vec<u64> {
 }
 
 #[test]
-fn nothing_is_told_before_there_is_something_to_tell_and_then_at_once() {
+fn first_report_is_sent_as_soon_as_there_is_one() {
     let listens = Report {
         listens: true,
         buffer_ms: 250,
@@ -145,7 +145,7 @@ fn nothing_is_told_before_there_is_something_to_tell_and_then_at_once() {
 }
 
 #[test]
-fn a_leader_is_told_twice_soon_and_then_every_5_s_give_or_take_a_fifth() {
+fn reports_go_out_twice_early_and_then_every_5_s_with_jitter() {
     let mut all = Vec::new();
     for seed in 0..60 {
         let mut bench = follower(seed);
@@ -189,14 +189,14 @@ fn five_hundred_nodes_send_20_reports_a_second_at_most() {
         let mut leader = Leader::new(1, 9);
         let beat = leader.beat(START);
         hears(&mut bench, 9, &beat);
-        // They are kept for three hellos, of which each says one in 25 s.
-        a_crowd(&mut bench, nodes - 2);
+        // The roster keeps a node for three hello intervals, which are 25 s each in this crowd.
+        add_crowd(&mut bench, nodes - 2);
         assert_eq!(bench.node.roster().len() as u64 + 1, nodes);
         follows(&mut bench, &mut leader, SECOND * 60);
-        a_crowd(&mut bench, nodes - 2);
+        add_crowd(&mut bench, nodes - 2);
         follows(&mut bench, &mut leader, SECOND * 60);
         for (at, _) in reports(&bench) {
-            // The last second is not a whole one.
+            // The last second is incomplete, and is not counted.
             if let Some(count) = per_second.get_mut(at.since(START).as_secs() as usize) {
                 *count += 1;
             }
@@ -210,7 +210,7 @@ fn five_hundred_nodes_send_20_reports_a_second_at_most() {
     let mean = f64::from(per_second.iter().sum::<u32>()) / per_second.len() as f64;
     println!("reports in each second: {per_second:?}, mean {mean:.1}");
     assert!((19.0..=20.5).contains(&mean), "{mean}");
-    // So many of 500 fall in one second by chance: 20 and five times the root of it.
+    // The count in one second varies by chance. The bound is the mean of 20 plus five times its square root.
     assert!(
         per_second.iter().all(|count| *count <= 42),
         "{per_second:?}"
@@ -224,15 +224,15 @@ fn up_to_a_hundred_nodes_report_as_often_as_a_few() {
         let mut leader = Leader::new(1, 9);
         let beat = leader.beat(START);
         hears(&mut bench, 9, &beat);
-        a_crowd(&mut bench, others);
+        add_crowd(&mut bench, others);
         let every = bench.node.roster().turn(REPORT_EVERY).as_secs_f64();
         assert!((every - seconds).abs() < 0.06, "{others}: {every} s");
     }
 }
 
 #[test]
-fn who_learns_of_a_crowd_after_it_has_joined_takes_its_turn_among_it() {
-    // Nobody is known when the first report is planned, a moment after the first heartbeat.
+fn first_report_is_postponed_when_the_node_learns_of_a_crowd() {
+    // The node knows no peers when it schedules its first report, just after the first heartbeat.
     for seed in 0..20 {
         let mut alone = follower(seed);
         follows(&mut alone, &mut Leader::new(1, 9), SECOND * 2);
@@ -242,7 +242,7 @@ fn who_learns_of_a_crowd_after_it_has_joined_takes_its_turn_among_it() {
         let beat = leader.beat(START);
         hears(&mut bench, 9, &beat);
         bench.wake(bench.now);
-        a_crowd(&mut bench, 498);
+        add_crowd(&mut bench, 498);
         follows(&mut bench, &mut leader, SECOND * 30);
         let due_ms = first_ms * 25;
         let gap_ms = gaps_ms(&bench, START)[0];
@@ -251,13 +251,13 @@ fn who_learns_of_a_crowd_after_it_has_joined_takes_its_turn_among_it() {
 }
 
 #[test]
-fn a_new_leader_is_told_soon_and_twice() {
+fn new_leader_gets_two_early_reports() {
     for seed in 0..40 {
         let mut bench = follower(seed);
         follows(&mut bench, &mut Leader::new(1, 9), SECOND * 21);
         let changed_at = bench.now;
         let before = reports(&bench).len();
-        // The old one is gone: the new one's term is adopted with its first heartbeat after 50 ms of silence.
+        // The old leader is gone. After 50 ms of silence, the node adopts the new leader's term with its first heartbeat.
         bench.run_until(bench.now + MS * 150);
         let mut leader = Leader::new(2, 7);
         follows(&mut bench, &mut leader, SECOND * 12);
@@ -300,7 +300,7 @@ fn a_sender_that_follows_reports_that_it_does_not_listen() {
 }
 
 #[test]
-fn who_follows_nobody_reports_to_nobody() {
+fn node_without_a_leader_sends_no_reports() {
     let mut leads = Bench::with_tracks(config(), &[1_000]);
     leads.run_until(at_ms(15_000));
     assert_eq!(reports(&leads), []);
@@ -309,7 +309,7 @@ fn who_follows_nobody_reports_to_nobody() {
     assert_eq!(reports(&waits), []);
 }
 
-fn told(node: u64, station: StationId, received: u64) -> Message {
+fn report_from(node: u64, station: StationId, received: u64) -> Message {
     let totals = Totals {
         received,
         ..Totals::default()
@@ -339,13 +339,13 @@ fn strangers(bench: &Bench) -> u64 {
 fn a_leader_keeps_the_newest_report_of_each_node_that_it_knows() {
     let mut bench = Bench::with_tracks(config(), &[1_000]);
     bench.run_until(at_ms(500));
-    hears(&mut bench, 5, &told(50, STATION, 1));
+    hears(&mut bench, 5, &report_from(50, STATION, 1));
     assert_eq!((received(&bench, 50), strangers(&bench)), (None, 1));
     hears(&mut bench, 5, &hello(50));
     assert_eq!(received(&bench, 50), None);
     for count in [2, 3] {
         bench.run_until(bench.now + SECOND);
-        hears(&mut bench, 5, &told(50, STATION, count));
+        hears(&mut bench, 5, &report_from(50, STATION, count));
         assert_eq!(received(&bench, 50), Some(count));
         let at = bench
             .node
@@ -357,17 +357,17 @@ fn a_leader_keeps_the_newest_report_of_each_node_that_it_knows() {
             .1;
         assert_eq!(at, bench.now);
     }
-    // In its name from elsewhere, of another station, in this node's own name.
-    hears(&mut bench, 6, &told(50, STATION, 4));
-    hears(&mut bench, 5, &told(50, StationId(1), 5));
-    hears(&mut bench, 5, &told(NODE.0, STATION, 6));
+    // These are ignored: a report from another address, one for another station, and one with the leader's own id.
+    hears(&mut bench, 6, &report_from(50, STATION, 4));
+    hears(&mut bench, 5, &report_from(50, StationId(1), 5));
+    hears(&mut bench, 5, &report_from(NODE.0, STATION, 6));
     assert_eq!((received(&bench, 50), strangers(&bench)), (Some(3), 2));
-    // A hello says nothing of that, and a report is a sign of life.
+    // A hello leaves the stored report alone, and reports keep the node in the roster.
     hears(&mut bench, 5, &hello(50));
     assert_eq!(received(&bench, 50), Some(3));
     for _ in 0..10 {
         bench.run_until(bench.now + SECOND * 2);
-        hears(&mut bench, 5, &told(50, STATION, 7));
+        hears(&mut bench, 5, &report_from(50, STATION, 7));
     }
     assert_eq!(received(&bench, 50), Some(7));
 }
@@ -378,7 +378,7 @@ fn a_follower_keeps_no_reports_and_counts_none_as_refused() {
     let mut leader = Leader::new(1, 9);
     follows(&mut bench, &mut leader, SECOND);
     hears(&mut bench, 5, &hello(50));
-    hears(&mut bench, 5, &told(50, STATION, 1));
-    hears(&mut bench, 6, &told(60, STATION, 1));
+    hears(&mut bench, 5, &report_from(50, STATION, 1));
+    hears(&mut bench, 6, &report_from(60, STATION, 1));
     assert_eq!((received(&bench, 50), strangers(&bench)), (None, 0));
 }

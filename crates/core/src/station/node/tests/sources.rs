@@ -22,7 +22,7 @@ fn the_newest_frame_is_held_back_until_it_is_known_not_to_be_the_last() {
 }
 
 #[test]
-fn a_starving_source_ends_the_run_a_horizon_ahead_and_a_new_one_goes_on_with_the_next_index() {
+fn starved_source_ends_the_run_a_horizon_ahead_and_the_next_run_continues_the_indices() {
     let mut bench = Bench::new(config(), START);
     bench.add(0);
     bench.grow(0, 61);
@@ -98,7 +98,7 @@ fn a_source_that_ends_while_idle_ends_the_programme() {
 }
 
 #[test]
-fn a_source_that_slept_as_well_plays_on_from_where_it_was() {
+fn source_suspended_with_the_node_resumes_where_it_was() {
     let mut bench = Bench::new(config(), START);
     bench.add(0);
     bench.grow(0, 200);
@@ -117,8 +117,7 @@ fn a_source_that_slept_as_well_plays_on_from_where_it_was() {
 }
 
 #[test]
-fn what_a_leader_with_heirs_slept_through_before_a_track_that_is_missing_comes_no_faster_than_it_plays()
- {
+fn leader_with_heirs_sends_no_burst_after_sleeping_up_to_a_missing_track() {
     let mut bench = Bench::with_tracks(config(), &[2_000]);
     bench.run_until(at_ms(1_000));
     let hello = hello_of(
@@ -130,8 +129,10 @@ fn what_a_leader_with_heirs_slept_through_before_a_track_that_is_missing_comes_n
         },
     );
     let now = bench.now;
-    (bench.node).handle_control(addr(4), &Message::Hello(hello), now, now);
-    // The next track is in the list, and nothing of it is here.
+    bench
+        .node
+        .handle_control(addr(4), &Message::Hello(hello), now, now);
+    // The next track is in the queue, but none of its frames exist yet.
     bench.add(1);
     bench.run_until(at_ms(1_100));
     let before = bench.media().len();
@@ -186,7 +187,7 @@ fn a_loop_has_no_seam_and_bounded_memory() {
 }
 
 #[test]
-fn a_loop_goes_on_on_its_timeline_after_ten_hours_of_sleep() {
+fn loop_keeps_its_timeline_after_ten_hours_of_sleep() {
     let mut bench = Bench::with_loop(config(), &[3]);
     bench.run_until(at_ms(980));
     bench.wake(at_ms(36_000_000));

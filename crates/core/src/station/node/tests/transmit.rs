@@ -56,7 +56,7 @@ fn at_the_end_a_station_stays_until_the_last_frame_has_played() {
     let mut bench = Bench::with_tracks(config(), &[100]);
     bench.run_until(at_ms(1_980));
     assert_eq!(bench.node.state(), Some(State::Over(EndReason::Ended)));
-    // the last frame is due at 1,980 ms, and lasts 20 ms; the buffer is 500 ms, the margin 200 ms
+    // The last frame is due at 1,980 ms and lasts 20 ms. The buffer is 500 ms and the margin 200 ms.
     bench.run_until(at_ms(2_699));
     assert!(!bench.is_done());
     bench.run_until(at_ms(2_700));
@@ -131,7 +131,7 @@ fn without_a_source_heartbeats_come_by_their_own_timer() {
 }
 
 #[test]
-fn a_run_that_starts_late_starts_on_the_next_slot_of_a_clock_that_has_run_since_the_founding() {
+fn late_run_starts_on_the_next_slot_of_the_station_clock() {
     let mut bench = Bench::new(config(), START);
     bench.add(0);
     bench.run_until(at_ms(1_005));
@@ -167,7 +167,7 @@ fn a_short_programme_needs_no_cushion() {
 
 #[test]
 fn after_a_stall_the_missed_frames_go_out_at_once_but_at_most_a_buffer() {
-    // how long the stall, how many frames go out at its end, how many are skipped
+    // The length of the stall, the frames sent at its end, and the frames skipped.
     for (stall_ms, burst, skipped) in [
         (0, 1, 0),
         (20, 2, 0),
@@ -233,7 +233,7 @@ fn a_node_that_slept_through_the_rest_of_its_programme_ends() {
 }
 
 #[test]
-fn the_plan_has_a_new_name_whenever_it_changes_and_only_then() {
+fn plan_digest_changes_exactly_when_the_plan_does() {
     let mut bench = Bench::new(config(), START);
     bench.add(0);
     bench.grow(0, 200);
@@ -275,7 +275,7 @@ fn the_plan_has_a_new_name_whenever_it_changes_and_only_then() {
 }
 
 #[test]
-fn who_leaves_says_so_three_times_and_is_gone() {
+fn leaving_leader_sends_three_final_heartbeats_and_exits() {
     let mut bench = Bench::with_tracks(config(), &[1_000]);
     bench.run_until(at_ms(1_005));
     bench.leave();
@@ -316,7 +316,7 @@ fn who_leaves_says_so_three_times_and_is_gone() {
 }
 
 #[test]
-fn who_leaves_while_the_end_plays_out_goes_at_once() {
+fn leader_leaves_at_once_while_the_end_plays_out() {
     let mut bench = Bench::with_tracks(config(), &[50]);
     bench.run_until(at_ms(1_000));
     bench.leave();
@@ -329,7 +329,7 @@ fn who_leaves_while_the_end_plays_out_goes_at_once() {
 
 #[test]
 fn sequence_number_and_timestamp_wrap_unnoticed() {
-    // 65,536 frames move the timestamp by 15 · 2²² ticks: only few stations have both wraps close together.
+    // 65,536 frames advance the timestamp by 15 · 2²² ticks, so only a few station ids make both wraps fall close together.
     let find = |ssrc| {
         let numbering = Numbering::of(StationId(ssrc));
         let seq_wraps =
@@ -468,7 +468,7 @@ fn texts_are_cut_to_what_a_heartbeat_holds() {
 }
 
 #[test]
-fn the_getters_tell_where_we_are() {
+fn getters_report_track_position_and_term() {
     let mut bench = Bench::with_tracks(config(), &[50, 150]);
     assert_eq!((bench.node.playing(), bench.node.term()), (None, None));
     bench.run_until(at_ms(1_190));
@@ -485,10 +485,10 @@ fn the_getters_tell_where_we_are() {
 }
 
 #[test]
-fn who_led_and_leaves_after_the_end_is_gone() {
+fn listener_that_led_exits_when_asked_to_leave_after_a_stop() {
     let mut bench = Bench::with_tracks(config(), &[500]);
     bench.run_until(at_ms(1_000));
-    bench.node.config.sends = false; // as a listener that took over
+    bench.node.config.sends = false; // like a listener that has taken over
     let now = bench.now;
     assert!(bench.node.handle_stop(EndReason::Stopped, now));
     bench.run_until(at_ms(1_050));

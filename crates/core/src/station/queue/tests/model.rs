@@ -197,7 +197,9 @@ proptest! {
 
     #[test]
     fn the_order_is_that_of_a_plain_list(seed: u64) {
-        let (mut random, mut model, mut queue) = (Random::new(seed), Model::default(), Queue::default());
+        let mut random = Random::new(seed);
+        let mut model = Model::default();
+        let mut queue = Queue::default();
         for _ in 0..300 {
             let [a, b] = [(); 2].map(|()| random.within(0..=model.added.into()) as u32);
             let op = match random.within(0..=9) {
@@ -218,7 +220,8 @@ proptest! {
     #[test]
     fn a_replica_stays_equal_through_any_operations(seed: u64) {
         let mut random = Random::new(seed);
-        let (mut queue, ids) = (Queue::of(Turn::Once, pick(&mut random, [0, 5, 150])), pick(&mut random, [8, 40, 160]));
+        let mut queue = Queue::of(Turn::Once, pick(&mut random, [0, 5, 150]));
+        let ids = pick(&mut random, [8, 40, 160]);
         let mut replica = Queue::restore(queue.snapshot());
         for _ in 0..20 {
             for _ in 0..10 {
@@ -249,7 +252,8 @@ fn thousands_of_entries_fit_in_one_place() {
         |last| Place::Before(id(last)),
     ];
     for place in places {
-        let (mut model, mut queue) = (Model::default(), Queue::default());
+        let mut model = Model::default();
+        let mut queue = Queue::default();
         queue.run(model.add(3, Place::End));
         queue.run(model.add(1, Place::After(id(1))));
         for last in 3..3_000 {

@@ -21,7 +21,7 @@ const LENGTH: u64 = 12_000;
 /// The frames that each node encodes ahead: half an hour.
 const AHEAD: u64 = 90_000;
 
-/// What a user of the standby does to the queue.
+/// An edit that a user makes at the standby.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Edit {
     Remove,
@@ -94,7 +94,7 @@ impl Pair {
         pair
     }
 
-    /// Starts a new standby, and runs until it has loaded the queue. Returns the old one.
+    /// Starts a new standby, and runs until it has loaded the queue. Returns the old standby.
     pub(crate) fn restart_standby(&mut self) -> Node {
         let old = std::mem::replace(&mut self.nodes[1], node(1, self.now));
         self.nodes[1].follow(Some(STATION));
@@ -105,7 +105,9 @@ impl Pair {
     /// Makes an edit, and runs until both nodes have it. Returns the number of bytes that have passed between them.
     pub(crate) fn edit(&mut self, edit: Edit) -> usize {
         let queue = self.nodes[0].plan().queue();
-        let (bytes, stamp, is_looped) = (self.bytes, queue.stamp(), queue.is_looped());
+        let bytes = self.bytes;
+        let stamp = queue.stamp();
+        let is_looped = queue.is_looped();
         let mut song = || TrackId::from(self.untouched.pop().unwrap());
         let change = match edit {
             Edit::AddLast => Err(Place::End),
@@ -216,7 +218,7 @@ impl Pair {
         }
     }
 
-    /// Wakes the node whose turn is next, and delivers what follows from that.
+    /// Wakes the node with the earliest timeout, and delivers all resulting outputs.
     fn step(&mut self) {
         let due = [0, 1]
             .into_iter()
@@ -233,10 +235,8 @@ impl Pair {
     }
 
     fn deliver(&mut self, from: usize, output: Output) {
-        let ([sender, receiver], now) = (
-            self.nodes.get_disjoint_mut([from, 1 - from]).unwrap(),
-            self.now,
-        );
+        let now = self.now;
+        let [sender, receiver] = self.nodes.get_disjoint_mut([from, 1 - from]).unwrap();
         match output {
             Output::Media(frame) => _ = receiver.handle_media(&frame.packet(), now, now),
             Output::Control { message, .. } => {
