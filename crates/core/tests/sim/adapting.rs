@@ -11,7 +11,7 @@ use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 
-/// A sender with a buffer of 60 ms and three listeners without a copy: the first one has that buffer, those of the others adapt.
+/// Adds a sender with a 60 ms buffer and three listeners without a copy. The first listener uses that buffer, and the other two adapt.
 fn adapting(world: &mut World, loss_permille: u64, delay_us: (u64, u64)) {
     world.buffer = Duration::from_millis(60);
     world.starts_released = true; // a subscription would make most repairs unnecessary
@@ -32,15 +32,15 @@ fn adapting(world: &mut World, loss_permille: u64, delay_us: (u64, u64)) {
     }
 }
 
-/// Frames concealed so far, and the buffer in milliseconds.
+/// The number of frames concealed so far, and the buffer in milliseconds.
 fn heard(world: &World, number: usize) -> (u64, u128) {
     let selector = world.hosts[number].engine.selector();
     let player = selector.player().expect("it is tuned in");
     (selector.statistics().concealed, player.buffer().as_millis())
 }
 
-/// So many frames in a thousand are lost, the others take so long: how long is the buffer after five minutes, of which the
-/// first seconds are for finding out?
+/// Plays for five minutes, plus some seconds to adapt, with `LOSS` packets in 1,000 lost and the rest delayed by `delay_us`. Checks that
+/// the adaptive buffers end between `MIN_MS` and `MAX_MS`, and conceal about a twentieth as much as the fixed one at most.
 fn five_minutes<const LOSS: u64, const MIN_MS: u128, const MAX_MS: u128>(
     world: &mut World,
     delay_us: (u64, u64),
@@ -69,12 +69,12 @@ fn slow<const LOSS: u64, const MIN_MS: u128, const MAX_MS: u128>(world: &mut Wor
 }
 
 #[test]
-fn it_stays_short_where_nothing_is_lost() {
+fn buffer_stays_short_without_loss() {
     runs(fast::<0, 60, 60>, seeds(1, 2));
 }
 
 #[test]
-fn it_becomes_as_long_as_repairs_need_and_a_twentieth_of_the_holes_is_left() {
+fn buffer_grows_as_repairs_need_and_leaves_a_twentieth_of_the_gaps() {
     runs(fast::<50, 60, 90>, seeds(1, 3));
     runs(fast::<100, 70, 130>, seeds(1, 3));
     runs(slow::<100, 130, 260>, seeds(1, 3));

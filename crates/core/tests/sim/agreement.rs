@@ -1,4 +1,4 @@
-//! Named runs of stations with a quorum: at most one side speaks.
+//! Named runs of stations with a quorum, in which at most one side of a partition sends.
 
 use crate::scale::size;
 use crate::scenarios::{all_hear, finish, nobody_hears};
@@ -8,17 +8,19 @@ use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 
-/// A sender of a song of 12 s and so many standbys, on air for 3 s; so many have to agree.
+/// A station that has been on air for 3 s, with the sender of a 12 s song, `standbys` standbys and the given quorum.
 fn station(seed: u64, standbys: usize, quorum: u16) -> World {
     let mut world = World::new(seed);
     world.quorum = quorum;
     world.add_sender(&Feed::of(&[600]));
-    (0..standbys).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..standbys {
+        world.add_listener(true);
+    }
     world.run_for(3 * SECOND);
     world
 }
 
-/// When a part of the network was last sent a frame, by the leader itself or by somebody who covers, in true time.
+/// The true time at which `frame` was first sent, by the leader or as a cover.
 fn frames_from(world: &World, frame: u64) -> Option<u64> {
     let firsts = world.checks.first.iter();
     let found = firsts.filter(|((_, index), _)| index.0 == frame);
@@ -26,7 +28,7 @@ fn frames_from(world: &World, frame: u64) -> Option<u64> {
 }
 
 #[test]
-fn a_station_is_founded_when_enough_are_here() {
+fn station_is_founded_once_it_has_a_quorum() {
     let mut world = World::new(31);
     world.quorum = 3;
     world.add_sender(&Feed::of(&[600]));
@@ -43,15 +45,19 @@ fn a_station_is_founded_when_enough_are_here() {
 fn two_founders_with_a_quorum_make_one_station() {
     let mut world = World::new(32);
     world.quorum = 3;
-    (0..2).for_each(|_| _ = world.add_sender(&Feed::of(&[150])));
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_sender(&Feed::of(&[150]));
+    }
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let mut world = finish(world, 14 * SECOND);
     nobody_hears(&mut world);
     all_hear(&world, 300);
 }
 
 #[test]
-fn with_a_quorum_a_killed_sender_is_not_missed() {
+fn sender_crash_is_inaudible_with_a_quorum() {
     let mut world = station(33, 4, 3);
     world.strike(&Fault::Crash(0));
     let mut world = finish(world, 14 * SECOND);
@@ -60,7 +66,7 @@ fn with_a_quorum_a_killed_sender_is_not_missed() {
 }
 
 #[test]
-fn with_a_quorum_a_leader_leaves_without_being_missed() {
+fn handover_is_inaudible_with_a_quorum() {
     let mut world = station(34, 4, 3);
     world.strike(&Fault::Leave(0));
     let mut world = finish(world, 14 * SECOND);
@@ -70,7 +76,7 @@ fn with_a_quorum_a_leader_leaves_without_being_missed() {
     assert_eq!(world.counts.get("hand-overs"), Some(&1));
 }
 
-/// The leader is in the smaller part: that one falls silent, and the other goes on.
+/// The leader is on the smaller side. That side falls silent, and the other continues.
 #[test]
 fn trace_13_one_side_of_a_partition_speaks() {
     let mut world = station(35, 4, 3);
@@ -84,7 +90,7 @@ fn trace_13_one_side_of_a_partition_speaks() {
     for number in 2..5 {
         assert_eq!(world.concealed(number), 0, "host {number}");
     }
-    // Who was cut off hears nothing for the rest of the time, and then goes on with everybody else.
+    // The listener that was cut off is silent until the partition heals, and then continues with the others.
     let heard = &world.hosts[1].heard;
     let decided = heard.iter().filter(|heard| **heard != Heard::OffAir);
     let is_played = |index: u64| {
@@ -99,14 +105,16 @@ fn trace_13_one_side_of_a_partition_speaks() {
     );
 }
 
-/// Heartbeats come often enough that a fifth of all packets may be lost.
+/// Heartbeats are frequent enough for the lease to survive 20 % packet loss.
 #[test]
 fn trace_14_loss_does_not_cost_the_lease() {
     let mut world = World::new(36);
     world.quorum = 3;
     world.network.loss_permille = 200;
     world.add_sender(&Feed::of(&[3_000]));
-    (0..4).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..4 {
+        world.add_listener(true);
+    }
     let world = finish(world, 62 * SECOND);
     assert_eq!(world.counts.get("leases lost"), None);
     assert_eq!(world.counts.get("claims"), None);
@@ -133,7 +141,7 @@ fn a_quorum_is_lost_and_regained() {
     }
 }
 
-/// Two of three processes that have to agree are started again.
+/// Both voters of a three-node station with a quorum of two are restarted.
 #[test]
 fn voters_that_are_started_again_vote_again() {
     let mut world = station(38, 2, 2);
@@ -148,9 +156,9 @@ fn voters_that_are_started_again_vote_again() {
     }
 }
 
-/// All three that are left have to agree, and the first heir is so late that the second one claims with it.
+/// The quorum needs all three survivors, and the first heir is so late that the second stands for election at the same time.
 #[test]
-fn two_who_claim_at_once_do_not_split_the_vote() {
+fn simultaneous_candidates_do_not_split_the_vote() {
     for late_ms in (0..120).step_by(size(6, 3)) {
         let mut world = station(late_ms, 3, 3);
         let first = world

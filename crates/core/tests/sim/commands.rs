@@ -16,7 +16,7 @@ use crate::simulator::world::{Feed, World};
 const SECOND: u64 = 1_000_000;
 
 impl World {
-    /// Somebody at a host wants something; answers by which number that is known.
+    /// Gives a command at `host`, and returns the command's number.
     pub(crate) fn command(&mut self, host: usize, change: Change) -> u64 {
         let number = self.random.bits();
         let now = self.hosts[host].clock.local(self.now_us);
@@ -28,7 +28,7 @@ impl World {
         number
     }
 
-    /// The same, and waits for the answer.
+    /// Gives a command at `host`, and runs until its outcome is known.
     pub(crate) fn ask(&mut self, host: usize, change: Change) -> Outcome {
         let number = self.command(host, change);
         let until = self.now_us + 6 * SECOND;
@@ -41,7 +41,7 @@ impl World {
         panic!("no answer: {}", self.told());
     }
 
-    /// The songs that come, as the leader knows them, by the numbers that they had in the feed.
+    /// The songs in the leader's queue, each as its number in the feed.
     fn order(&self) -> Vec<u8> {
         let leader = self.leaders()[0];
         let queue = self.hosts[leader].engine.node().plan().queue();
@@ -56,14 +56,14 @@ impl World {
     }
 }
 
-/// In words that do not depend on random ids.
+/// Describes a change without its random ids.
 fn words(change: Change) -> String {
     let text = format!("{change:?}");
     let end = text.find("TrackId").unwrap_or(text.len());
     text[..end].to_owned()
 }
 
-/// What a host has played, without what was concealed.
+/// The frames that a host has played, excluding concealed ones.
 pub(crate) fn sounds(world: &World, host: usize) -> Vec<Sound> {
     let heard = world.hosts[host].heard.iter();
     let played = heard.filter_map(|heard| match heard {
@@ -76,7 +76,9 @@ pub(crate) fn sounds(world: &World, host: usize) -> Vec<Sound> {
 pub(crate) fn station(tracks: &[u64], seed: u64) -> World {
     let mut world = World::new(seed);
     world.add_sender(&Feed::of(tracks));
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     world.add_listener(false);
     world.run_for(4 * SECOND);
     world
@@ -95,7 +97,7 @@ pub(crate) fn is_sound(world: &mut World) {
 }
 
 #[test]
-fn the_next_song_is_heard_soon_whoever_is_asked() {
+fn next_takes_effect_soon_from_any_host() {
     for host in 0..5 {
         let mut world = station(&[3_000, 3_000, 3_000], host as u64);
         let next = name(world.track(1));
@@ -115,7 +117,7 @@ fn the_next_song_is_heard_soon_whoever_is_asked() {
 }
 
 #[test]
-fn a_room_is_turned_down_from_another_one_once() {
+fn volume_command_from_another_room_is_applied_once() {
     for seed in seeds(4, 20) {
         let mut world = station(&[3_000], seed);
         world.network.loss_permille = 300;
@@ -129,10 +131,8 @@ fn a_room_is_turned_down_from_another_one_once() {
             (4, VolumeChange::Mute(true), volume(20, true)),
             (2, VolumeChange::Mute(false), volume(20, false)),
         ] {
-            let (number, now) = (
-                world.random.bits(),
-                world.hosts[asks].clock.local(world.now_us),
-            );
+            let number = world.random.bits();
+            let now = world.hosts[asks].clock.local(world.now_us);
             let asked = &mut world.hosts[asks].engine;
             asked.handle_volume(number, node, change, now);
             world.wake_if_awake(asks);
@@ -151,7 +151,7 @@ fn a_room_is_turned_down_from_another_one_once() {
 }
 
 #[test]
-fn two_who_skip_the_same_song_skip_one() {
+fn two_skips_of_the_same_song_skip_only_that_song() {
     let mut world = station(&[3_000; 4], 1);
     let song = world.track(0);
     world.command(1, Change::Next(Some(song)));
@@ -185,7 +185,7 @@ fn a_pause_outlasts_its_leader_and_nothing_is_missing_after_it() {
 }
 
 #[test]
-fn a_song_is_heard_from_where_somebody_wants_it() {
+fn seek_play_and_previous_start_at_the_requested_position() {
     let mut world = station(&[3_000, 1_000, 3_000], 3);
     let heard = |world: &mut World, change| {
         assert_eq!(world.ask(4, change), Ok(()));
@@ -213,7 +213,7 @@ fn a_song_is_heard_from_where_somebody_wants_it() {
 }
 
 #[test]
-fn a_command_soon_after_another_is_about_what_that_one_chose() {
+fn command_builds_on_the_result_of_the_previous_one() {
     let mut world = station(&[3_000; 3], 5);
     let (_, before) = *sounds(&world, 1).last().expect("it plays");
     assert_eq!(world.ask(4, Change::SeekBy(500)), Ok(()));
@@ -222,7 +222,7 @@ fn a_command_soon_after_another_is_about_what_that_one_chose() {
     let (_, after) = *sounds(&world, 1).last().expect("it plays");
     assert!((950..1_150).contains(&(after - before)), "{before} {after}");
     let next = name(world.track(1));
-    // However far the change has come by then.
+    // Pause and resume must keep the new song, however far the skip has progressed.
     for wait in (0..1_500_000).step_by(size(120_000, 40_000)) {
         let mut world = station(&[3_000; 3], 5);
         assert_eq!(world.ask(4, Change::Next(None)), Ok(()));
@@ -238,7 +238,7 @@ fn a_command_soon_after_another_is_about_what_that_one_chose() {
 }
 
 #[test]
-fn a_song_that_is_repeated_no_more_ends_once() {
+fn song_plays_only_once_if_repeat_is_turned_off_again() {
     let mut world = station(&[1_000, 1_000], 6);
     for repeat in [Repeat::One, Repeat::Off] {
         assert_eq!(world.ask(1, Change::Repeat(repeat)), Ok(()));
@@ -251,7 +251,7 @@ fn a_song_that_is_repeated_no_more_ends_once() {
 }
 
 #[test]
-fn the_order_is_everybodys() {
+fn queue_can_be_edited_from_every_host() {
     let mut world = station(&[2_000; 6], 4);
     let [one, two, four, five] = [1, 2, 4, 5].map(|song| world.track(song));
     assert_eq!(world.ask(1, Change::Remove(two)), Ok(()));
@@ -259,7 +259,7 @@ fn the_order_is_everybodys() {
     let before = Some(one);
     assert_eq!(world.ask(4, Change::Move { song: five, before }), Ok(()));
     assert_eq!(world.order(), [0, 5, 1, 3, 4]);
-    // What plays is taken out, and its sender does not send it again.
+    // The current song is removed, and its sender does not add it again.
     let playing = world.track(0);
     assert_eq!(world.ask(3, Change::Remove(playing)), Ok(()));
     world.run_for(2 * SECOND);
@@ -282,11 +282,13 @@ fn the_order_is_everybodys() {
     is_sound(&mut world);
 }
 
-/// Pause and resume at random hosts, while leaders die: each is done once, or the last one would not be right.
+/// Toggles the pause at random hosts while leaders crash. The state is right only if each toggle is applied exactly once.
 fn toggles(world: &mut World) {
     world.network.loss_permille = world.pick(&[0, 50, 200]);
     world.add_sender(&Feed::of(&[9_000]));
-    (0..5).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..5 {
+        world.add_listener(true);
+    }
     world.run_for(4 * SECOND);
     let mut paused = false;
     for round in 0..12 {
@@ -296,15 +298,15 @@ fn toggles(world: &mut World) {
         if round % 4 == 1 {
             let after = world.random(400_000);
             world.run_for(after);
-            // Not the one who was asked: it has to tell.
+            // Spare the host that got the command, because it must report the outcome.
             let leader = world
                 .leaders()
                 .first()
                 .copied()
                 .filter(|leader| *leader != host);
-            leader
-                .into_iter()
-                .for_each(|leader| world.strike(&Fault::Crash(leader)));
+            if let Some(leader) = leader {
+                world.strike(&Fault::Crash(leader));
+            }
         }
         let pause = 2 * SECOND + world.random(2 * SECOND);
         world.run_for(pause);
@@ -328,7 +330,7 @@ fn no_command_is_lost_or_done_twice() {
     runs(toggles, seeds(6, 30));
 }
 
-/// The plans that standbys and their leader hold.
+/// The digests of the plans that the leader and its standbys hold.
 fn plans(world: &World) -> BTreeSet<u32> {
     let hosts = world.hosts.iter().take(4).filter(|host| host.up);
     let nodes = hosts.map(|host| host.engine.node());
@@ -336,7 +338,7 @@ fn plans(world: &World) -> BTreeSet<u32> {
     nodes.map(|node| node.plan().digest().0).collect()
 }
 
-/// Whatever is asked for while computers come and go: the invariants hold, and in the end all have the same queue.
+/// Gives random commands while nodes come and go. The invariants must hold, and all nodes must end with the same queue.
 fn edits(world: &mut World) {
     let tracks = [400, 900, 150, 1_200, 60, 700, 2_000, 300];
     let mut feed = Feed::of(&tracks);
@@ -345,7 +347,9 @@ fn edits(world: &mut World) {
     feed.ready = world.pick(&[None, Some(800)]);
     world.network.loss_permille = world.pick(&[0, 0, 50]);
     world.add_sender(&feed);
-    (0..4).for_each(|number| _ = world.add_listener(number < 3));
+    for number in 0..4 {
+        world.add_listener(number < 3);
+    }
     world.run_for(2 * SECOND);
     for _ in 0..25 {
         let listed: Vec<TrackId> = match world.leaders().first() {
@@ -403,7 +407,7 @@ fn edits(world: &mut World) {
         world.command(last, Change::Resume);
     }
     world.run_for(8 * SECOND);
-    // A plan that has just changed is copied within a moment.
+    // A plan that has just changed takes a moment to be copied.
     let differ = |world: &mut World| {
         world.run_for(13_000);
         plans(world).len() > 1
@@ -415,7 +419,7 @@ fn edits(world: &mut World) {
 }
 
 #[test]
-fn the_rules_hold_whatever_people_ask_for() {
+fn invariants_hold_under_random_commands() {
     runs(edits, seeds(30, 60));
 }
 
@@ -423,8 +427,10 @@ fn the_rules_hold_whatever_people_ask_for() {
 fn choosing_a_song_that_dies_with_its_sender_does_not_end_the_music() {
     for (after_us, outcome) in [(0, Ok(())), (SECOND, Err(Refusal::NotHeld))] {
         let mut world = World::new(5);
-        (0..2).for_each(|_| _ = world.add_listener(true));
-        // The first one leads; another sender is not missed before its hellos are.
+        for _ in 0..2 {
+            world.add_listener(true);
+        }
+        // In the first case another sender leads, and it notices the crash only when hellos stop arriving.
         let first = (after_us == 0).then(|| world.add_sender(&Feed::of(&[3_000])));
         world.run_for(SECOND);
         let ready = Some(800);

@@ -1,4 +1,4 @@
-//! Runs that aim at one invariant, with what only such a run can ask: that nothing at all was missing.
+//! Runs that each target one invariant. Unlike random runs, they can require that no frame is missing.
 
 use std::time::Duration;
 
@@ -7,19 +7,23 @@ use crate::simulator::faults::Fault;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
-/// The smallest buffer with which a crash is not heard.
+/// The smallest buffer with which a crash is inaudible.
 const BUFFER_US: u64 = 100_000;
-/// And the most that may be lost on the way.
+/// The highest packet loss at which a crash is inaudible.
 const MAX_LOSS_PERMILLE: u64 = 50;
 
-/// L1: one crash, an eligible heir, loss up to 5 %; listeners with and without a replica.
+/// L1: the leader crashes once, with an eligible heir and up to 5 % loss. Some listeners have a replica and some do not.
 pub(crate) fn a_crash(world: &mut World) {
     world.network.loss_permille = world.pick(&[0, 0, 10, 50]);
     world.network.delay_us.1 = world.pick(&[400, 5_000]);
     world.buffer = Duration::from_millis(world.pick(&[100, 200, 500]));
     world.add_sender(&Feed::of(&[600]));
-    (0..2 + world.random(3)).for_each(|_| _ = world.add_listener(true));
-    (0..2).for_each(|_| _ = world.add_listener(false));
+    for _ in 0..2 + world.random(3) {
+        world.add_listener(true);
+    }
+    for _ in 0..2 {
+        world.add_listener(false);
+    }
     let at = 2 * SECOND + world.random(6 * SECOND);
     world.run_for(at);
     world.strike(&Fault::Crash(0));
@@ -27,12 +31,14 @@ pub(crate) fn a_crash(world: &mut World) {
     no_hole(world, "L1", 599);
 }
 
-/// L2: each new leader is killed with its first frame, to the last but one.
+/// L2: each new leader is killed when it sends its first frame, until one node is left.
 pub(crate) fn crash_after_crash(world: &mut World) {
     world.network.delay_us.1 = world.pick(&[400, 5_000]);
     world.add_sender(&Feed::of(&[600]));
     let listeners = 2 + world.random(4);
-    (0..listeners).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..listeners {
+        world.add_listener(true);
+    }
     let at = 2 * SECOND + world.random(4 * SECOND);
     world.run_for(at);
     world.kill_new_leaders = listeners - 1;
@@ -42,7 +48,8 @@ pub(crate) fn crash_after_crash(world: &mut World) {
     no_hole(world, "L2", 599);
 }
 
-/// Every frame was on air no later than a buffer after the one before it, less what the network takes.
+/// Checks that each frame went on air within one buffer, less the network delay, of the frame before it. Unless loss is heavy, also checks
+/// that no listener concealed a frame.
 pub(crate) fn no_hole(world: &mut World, invariant: &'static str, last: u64) {
     let longest = world.longest_hole(0, last);
     if longest > BUFFER_US - world.network.delay_us.1 {
@@ -58,11 +65,15 @@ pub(crate) fn no_hole(world: &mut World, invariant: &'static str, last: u64) {
     }
 }
 
-/// L7: a hundred takeovers, with clocks that agree, so that all that moves the timeline is the takeovers.
+/// L7: a hundred takeovers. The clocks do not drift, so only the takeovers can move the timeline.
 pub(crate) fn takeovers(world: &mut World) {
     world.add_sender(&Feed::of(&[12_000]));
-    (0..3).for_each(|_| _ = world.add_listener(true));
-    world.hosts.iter_mut().for_each(|host| host.clock.ppm = 0);
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
+    for host in &mut world.hosts {
+        host.clock.ppm = 0;
+    }
     world.run_for(3 * SECOND);
     for _ in 0..100 {
         let Some(leader) = world.leaders().first().copied() else {
@@ -81,7 +92,7 @@ pub(crate) fn takeovers(world: &mut World) {
             .find(|((_, index), _)| index.0 == n)
             .map(|(_, first)| *first)
     };
-    // The first frame in the midst of both ends that the leader itself sent in time: covers come later by rule.
+    // Near each end of the run, take the most punctual frame. The leader sent that one itself, since covers are sent later by design.
     let (early, late) = (50..60, 10_000..10_050);
     let phase =
         |range: std::ops::Range<u64>| range.filter_map(|n| Some(sent(n)? - n * 20_000)).min();
@@ -95,14 +106,16 @@ pub(crate) fn takeovers(world: &mut World) {
     }
 }
 
-/// A sender whose songs are copied only in part dies: what is held by anybody plays without a hole, and then it is over.
+/// A sender dies when its songs are only partly copied. Whatever any node holds must play without a gap, and then the station ends.
 fn copied_in_part(world: &mut World) {
     let tracks = world.pick(&[&[1_500][..], &[900, 700], &[100, 1_200, 400]]);
     let mut feed = Feed::of(tracks);
     feed.second_us = world.pick(&[2_000, 10_000, 200_000]);
     world.add_sender(&feed);
     let listeners = 1 + world.random(4);
-    (0..listeners).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..listeners {
+        world.add_listener(true);
+    }
     let at = 360_000 + world.random(400_000);
     world.run_for(at);
     world.strike(&Fault::Stingy(0));
@@ -124,7 +137,7 @@ fn copied_in_part(world: &mut World) {
         } else {
             "ended"
         };
-        // What came before its plan it plays, too, and does not keep.
+        // A listener may play more than was held: it plays frames that arrived before its plan, but does not store them.
         if played < held || off_air.as_deref() != Some(reason) {
             let text = format!("{number} plays {played} of {held} held frames, then {off_air:?}");
             world.violate("a part", text);
@@ -145,7 +158,7 @@ pub(crate) fn runs(make: fn(&mut World), seeds: std::ops::Range<u64>) {
     }
 }
 
-/// A sender and its only listener do not hear each other for a moment, and both go on.
+/// A sender and its only listener lose contact for a moment, and both keep playing.
 fn a_moment_without_a_network(world: &mut World) {
     world.add_sender(&Feed::of(&[3_000]));
     world.add_listener(true);
@@ -173,7 +186,7 @@ fn one_crash_is_not_heard() {
 }
 
 #[test]
-fn what_was_copied_of_a_song_is_played() {
+fn copied_part_of_a_song_is_played() {
     runs(copied_in_part, seeds(16, 100));
 }
 
@@ -187,11 +200,13 @@ fn a_hundred_takeovers_keep_the_grid() {
     runs(takeovers, 0..1);
 }
 
-/// One packet in ten is lost everywhere, for ten minutes: heirs cover, and nobody claims.
+/// The whole network loses one packet in ten for ten minutes. Heirs cover, but none may stand for election.
 fn ten_minutes_of_loss(world: &mut World) {
     world.network.loss_permille = 100;
     world.add_sender(&Feed::of(&[30_000]));
-    (0..4).for_each(|n| _ = world.add_listener(n < 3));
+    for n in 0..4 {
+        world.add_listener(n < 3);
+    }
     world.run_for(600 * SECOND);
     for what in ["claims", "solos", "merges"] {
         if let Some(count) = world.counts.get(what) {
@@ -201,11 +216,11 @@ fn ten_minutes_of_loss(world: &mut World) {
 }
 
 #[test]
-fn a_tenth_of_all_packets_lost_for_ten_minutes_is_no_reason_to_claim() {
+fn ten_minutes_of_ten_per_cent_loss_cause_no_election() {
     runs(ten_minutes_of_loss, seeds(1, 20));
 }
 
-/// Terms and the numbers of heartbeats begin anew with each station.
+/// Terms and heartbeat numbers start afresh with each station.
 #[test]
 fn the_heir_of_one_station_is_followed_in_the_same_term_of_the_next() {
     let mut world = World::new(1);

@@ -17,7 +17,7 @@ const SECOND: u64 = 1_000_000;
 /// Seeds that are searched when the pinned one misses its flaw.
 const TRIES: u64 = 600;
 
-/// How a run is made.
+/// A function that sets up a run.
 type Make = fn(&mut World);
 
 /// Asserts that `flaw` breaks `invariant` in a run in which correct nodes break nothing.
@@ -37,7 +37,10 @@ fn catches(flaw: Flaw, invariant: &str, make: Make, pinned: u64) {
     };
     let shows_flaw = |seed: &u64| {
         let broken = run(*seed, Some(flaw));
-        (broken.violations.iter()).any(|violation| violation.invariant == invariant)
+        broken
+            .violations
+            .iter()
+            .any(|violation| violation.invariant == invariant)
     };
     let Some(seed) = std::iter::once(pinned).chain(0..TRIES).find(shows_flaw) else {
         let told = run(pinned, Some(flaw)).told();
@@ -46,12 +49,12 @@ fn catches(flaw: Flaw, invariant: &str, make: Make, pinned: u64) {
     if seed != pinned {
         println!("{flaw:?}: pin seed {seed} instead of {pinned}");
     }
-    let whole = run(seed, None);
+    let correct = run(seed, None);
     assert!(
-        whole.violations.is_empty(),
+        correct.violations.is_empty(),
         "{flaw:?}, seed {seed}: {:?}\n{}",
-        whole.violations,
-        whole.told()
+        correct.violations,
+        correct.told()
     );
 }
 
@@ -76,7 +79,7 @@ fn without_a_pre_vote_two_deaf_nodes_depose_a_leader() {
 }
 
 #[test]
-fn who_votes_twice_is_seen() {
+fn voting_twice_is_caught() {
     catches(Flaw::VoteTwice, "S1", a_crowded_election, 13);
 }
 
@@ -86,12 +89,12 @@ fn without_a_veto_two_deaf_nodes_depose_a_leader() {
 }
 
 #[test]
-fn who_stood_still_and_speaks_at_once_is_seen() {
+fn sending_at_once_after_a_stall_is_caught() {
     catches(Flaw::ResumeAtOnce, "S5", seeds::prepare, 0);
 }
 
 #[test]
-fn when_covers_are_life_nobody_claims_before_they_end() {
+fn counting_covers_as_signs_of_life_delays_the_election() {
     catches(Flaw::CoverIsLife, "L1", directed::a_crash, 0);
 }
 
@@ -111,12 +114,12 @@ fn a_change_of_plan_without_notice_contradicts_covers() {
 }
 
 #[test]
-fn when_any_other_term_deposes_a_nodes_term_falls() {
+fn letting_any_term_depose_makes_a_nodes_term_fall() {
     catches(Flaw::LowerTermDeposes, "S2", seeds::prepare, 26);
 }
 
 #[test]
-fn when_the_higher_term_is_right_a_lone_node_deposes() {
+fn letting_the_higher_term_win_lets_a_lone_node_depose_the_leader() {
     catches(Flaw::HigherTermWins, "L5", a_lone_leader_returns, 0);
 }
 
@@ -141,12 +144,12 @@ fn a_voter_that_was_started_again_and_votes_at_once_breaks_its_promise() {
 }
 
 #[test]
-fn who_repairs_what_nobody_has_sent_is_seen() {
+fn repairing_unsent_frames_is_caught() {
     catches(Flaw::RepairsTheFuture, "R1", nobody_goes_on, 0);
 }
 
 #[test]
-fn who_repairs_with_a_plan_that_may_be_over_contradicts_the_stream() {
+fn repairing_past_the_horizon_contradicts_the_stream() {
     catches(
         Flaw::RepairsPastTheHorizon,
         "S3",
@@ -193,19 +196,23 @@ fn a_retried_command_that_is_carried_out_twice_is_seen() {
 /// Trace 4: a listener is cut off, leads itself in a higher term, and comes back.
 fn a_lone_leader_returns(world: &mut World) {
     world.add_sender(&Feed::of(&[900]));
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     world.run_for(3 * SECOND);
     world.strike(&Fault::Partition(vec![0, 0, 1]));
     world.run_for(SECOND);
-    world.command(2, Change::Pause); // a command makes it lead
+    world.command(2, Change::Pause); // a command makes the solo node lead
     world.fault_in(3 * SECOND, Fault::Heal);
 }
 
-/// Those that are left are too few to lead: they cover as far as they may, and then nobody sends.
+/// The survivors are too few for a quorum. They cover up to the horizon, and then no node sends.
 fn nobody_goes_on(world: &mut World) {
     world.quorum = 3;
     world.add_sender(&Feed::of(&[900]));
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     let at = 3 * SECOND + world.random(SECOND);
     world.fault_in(at, Fault::Crash(0));
     world.fault_in(at, Fault::Crash(1));
@@ -214,26 +221,33 @@ fn nobody_goes_on(world: &mut World) {
 fn a_bad_network(world: &mut World) {
     world.network.loss_permille = 50;
     world.add_sender(&Feed::of(&[900]));
-    (0..2).for_each(|_| _ = world.add_listener(false));
+    for _ in 0..2 {
+        world.add_listener(false);
+    }
 }
 
-/// Trace 13: a leader stands still while others elect another one, which it does not hear, and then reads what confirms it.
+/// Trace 13: a leader stalls while the others elect a successor that it cannot hear. It then reads the confirmations that were waiting.
 fn a_leader_that_stood_still(world: &mut World) {
     world.quorum = 2;
     world.network.delay_us = (50, 15_000);
     world.add_sender(&Feed::of(&[900]));
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let at = 4 * SECOND + world.random(SECOND);
     let for_us = 450_000 + world.random(300_000);
     world.fault_in(at, Fault::Pause(0, for_us));
     world.fault_in(at + 30_000, Fault::Partition(vec![0, 1, 1]));
 }
 
-/// One of three nodes is deaf and wants to lead; the one that confirms the leader is started again, and does not hear it then.
+/// One of three nodes cannot hear the leader and stands for election. The node that confirms the leader is then restarted, and cannot hear
+/// it either.
 fn a_restarted_voter(world: &mut World) {
     world.quorum = 2;
     world.add_sender(&Feed::of(&[900]));
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let at = 4 * SECOND + world.random(100_000);
     world.fault_in(at - 400_000, Fault::Cut(0, 1));
     world.fault_in(at - 400_000, Fault::Cut(1, 0));
@@ -242,21 +256,23 @@ fn a_restarted_voter(world: &mut World) {
     world.fault_in(at + 10_000, Fault::Restart(2));
 }
 
-/// Trace 1: the leader announces a plan and dies; who missed it makes another one with the same number; who has the first one
-/// covers the second leader.
+/// Trace 1: the leader announces a plan and dies. An heir that missed the plan creates another with the same version. A standby that has
+/// the first plan then covers for the second leader.
 fn two_plans_of_one_version(world: &mut World) {
     world.add_sender(&Feed::of(&[600]));
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     let offset = world.random(400_000);
-    // How many changes each plan sees differs a little: some of these meet.
+    // Vary the number of changes to each plan a little, so that the versions are equal for some seeds.
     let first = Feed::of([&[200][..], &[100, 100], &[70, 70, 60]][world.random(3) as usize]);
     let second = Feed::of([&[200][..], &[100, 100]][world.random(2) as usize]);
-    // 3 is with the leader when 4 comes, 1 and 2 are not.
+    // Host 4 joins the side of the leader and host 3. Hosts 1 and 2 are cut off.
     world.fault_in(2 * SECOND, Fault::Partition(vec![0, 1, 1, 0]));
     world.fault_in(2 * SECOND + 20_000, Fault::Join(first));
     world.fault_in(3 * SECOND, Fault::Crash(0));
     world.fault_in(3 * SECOND, Fault::Crash(4));
-    // 5 comes to 1 and 2, which do not hear 3.
+    // Host 5 joins hosts 1 and 2, which cannot hear host 3.
     world.fault_in(3 * SECOND, Fault::Partition(vec![2, 0, 0, 1, 2]));
     world.fault_in(3 * SECOND + 50_000, Fault::Join(second));
     world.fault_in(6 * SECOND + offset, Fault::Heal);
@@ -267,15 +283,17 @@ fn two_plans_of_one_version(world: &mut World) {
     world.plan_answer = Some(None);
 }
 
-/// The source stops for a moment; what comes then is too late for the run that was on air, and an heir that has not heard of
-/// its end holds it.
+/// The source stalls for a moment, so its next frames are too late for the current run. An heir holds those frames, but has not learned
+/// that the run has ended.
 fn a_late_source(world: &mut World, (stall_us, then_us): (u64, u64), deaf_us: u64) {
     world.muffles_copies = true;
     world.add_sender(&Feed {
         stall: Some((300, stall_us, then_us)),
         ..Feed::of(&[900])
     });
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     for (from, to) in [(0, 1), (1, 0), (2, 1)] {
         world.fault_in(deaf_us, Fault::Muffle(from, to));
     }
@@ -293,28 +311,34 @@ fn a_source_that_just_fails_to_keep_up(world: &mut World) {
     a_late_source(world, (stall_us, 100_000), 6_150_000);
 }
 
-/// Two of four listeners do not hear the leader; everybody hears everybody else.
+/// Two of four listeners cannot hear the leader. All other links work.
 fn two_deaf_nodes(world: &mut World) {
     world.add_sender(&Feed::of(&[900]));
-    (0..4).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..4 {
+        world.add_listener(true);
+    }
     world.fault_in(4 * SECOND, Fault::Cut(0, 1));
     world.fault_in(4 * SECOND, Fault::Cut(0, 2));
 }
 
-/// Everybody stands for election at the same time, as nobody knows its rank yet, and the network is bad.
+/// On a bad network, all heirs stand for election at once, because none knows its rank yet.
 fn a_crowded_election(world: &mut World) {
     world.network.delay_us = (50, 12_000);
     world.network.loss_permille = 100;
     world.add_sender(&Feed::of(&[900]));
-    (0..6).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..6 {
+        world.add_listener(true);
+    }
     world.kill_new_leaders = 3;
     let at = 700_000 + world.random(SECOND);
     world.fault_in(at, Fault::Crash(0));
 }
 
-/// The leader's clock loses 30 ms: its packets are later than the covers of its heirs.
+/// The leader's clock loses 30 ms, so its packets are later than its heirs' covers.
 fn a_late_leader(world: &mut World) {
     world.add_sender(&Feed::of(&[900]));
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     world.fault_in(4 * SECOND, Fault::Freeze(0, 30_000));
 }

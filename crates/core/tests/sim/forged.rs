@@ -1,4 +1,4 @@
-//! Somebody sends in the station's name, from the addresses of its hosts: the song goes on, and so does the succession.
+//! Tests that forged packets, sent in the station's name from the addresses of its hosts, disturb neither the music nor a takeover.
 
 use lanradio_wire::control::{Heartbeat, Message, State};
 use lanradio_wire::election::{MAX_LEAP, Round, Stale, Succession, VoteRequest};
@@ -13,11 +13,13 @@ use crate::simulator::world::{Channel, Feed, World};
 const MS: u64 = 1_000;
 const SECOND: u64 = 1_000 * MS;
 
-/// What cannot be true, in the name of whoever leads: one of each kind now and then, from all addresses.
+/// Now and then sends an implausible packet of a random kind in the current leader's name, from the address of a random host.
 fn a_forger(world: &mut World) {
     world.network.delay_us.1 = world.pick(&[400, 5_000]);
     world.add_sender(&Feed::of(&[600]));
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     world.run_for(3 * SECOND);
     let crash_at = 5 * SECOND + world.random(3 * SECOND);
     let mut has_crashed = false;
@@ -31,7 +33,7 @@ fn a_forger(world: &mut World) {
                 }
             }
         }
-        // Two packets that agree within 100 ms would be believed.
+        // Two consistent packets within 100 ms would be accepted, so wait longer.
         let pause = 120 * MS + world.random(200 * MS);
         world.run_for(pause);
         if !has_crashed && world.now_us >= crash_at {
@@ -126,6 +128,6 @@ fn forgery(world: &mut World, leader: usize) -> Vec<(Channel, Vec<u8>)> {
 }
 
 #[test]
-fn what_cannot_be_true_is_not_heard() {
+fn implausible_forgeries_are_inaudible() {
     crate::directed::runs(a_forger, crate::scale::seeds(12, 64));
 }

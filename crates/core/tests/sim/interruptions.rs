@@ -1,4 +1,4 @@
-//! Announcement before live sound before the queue before the fallback, whoever dies meanwhile.
+//! Tests that the order of precedence (announcement, live sound, queue, fallback) holds whichever node dies.
 
 use lanradio_core::station::mix::FADE;
 use lanradio_core::station::plan::OnAir;
@@ -30,15 +30,15 @@ impl World {
 
     fn record(&mut self, host: usize, frames: u64) -> TrackId {
         let track = TrackId(u128::from(self.random.bits()).to_le_bytes());
-        (0..frames).for_each(|k| self.hosts[host].shelf.insert(track, k, &payload(track, k)));
+        for k in 0..frames {
+            self.hosts[host].shelf.insert(track, k, &payload(track, k));
+        }
         track
     }
 
     fn speak(&mut self, host: usize, frames: u64) -> u32 {
-        let (voice, owner) = (
-            self.record(host, frames),
-            self.hosts[host].engine.node().config().node,
-        );
+        let voice = self.record(host, frames);
+        let owner = self.hosts[host].engine.node().config().node;
         self.command(
             host,
             Change::Announce {
@@ -55,7 +55,7 @@ impl World {
         self.run_for(us);
     }
 
-    /// What the room has heard in one piece: track, first frame, last frame.
+    /// The contiguous pieces that the room has played: track, first frame and last frame.
     fn pieces(&self) -> Vec<(u32, u64, u64)> {
         sounds(self, ROOM)
             .chunk_by(|one, next| (one.0, one.1 + 1) == *next)
@@ -84,12 +84,14 @@ impl World {
 }
 
 #[test]
-fn after_live_sound_the_song_goes_on_where_it_was_without_a_gap() {
+fn song_resumes_without_a_gap_after_live_sound() {
     for seed in seeds(15, 60) {
         let mut world = World::new(seed);
         world.quorum = world.pick(&[1, 1, 3]);
         world.add_sender(&Feed::of(&[3_000]));
-        (1..=ROOM).for_each(|host| _ = world.add_listener(host < ROOM));
+        for host in 1..=ROOM {
+            world.add_listener(host < ROOM);
+        }
         world.run_about(3 * SECOND);
         let host = world.pick(&[0, 1, 2, 3]);
         world.set_live(host, true);
@@ -120,17 +122,20 @@ fn voices_are_heard_whole_and_in_turn_though_speaker_and_leader_die() {
     }
 }
 
-/// Nothing is left stuck: in the end the queue plays, or the fallback.
+/// No state gets stuck: in the end, the queue or the fallback plays.
 #[test]
-fn whatever_comes_in_whatever_order_the_music_is_back_in_the_end() {
+fn music_resumes_after_any_sequence_of_interruptions() {
     for seed in seeds(12, 1_000) {
         let mut world = station(&[400, 300], seed);
         let song = NewSong {
             turn: Turn::Fallback,
             ..world.new_song(0, 2, 500)
         };
-        let (spare, host) = (TrackId::from(song.id), &mut world.hosts[0]);
-        (0..500).for_each(|k| host.shelf.insert(spare, k, &payload(spare, k)));
+        let spare = TrackId::from(song.id);
+        let host = &mut world.hosts[0];
+        for k in 0..500 {
+            host.shelf.insert(spare, k, &payload(spare, k));
+        }
         host.engine.add_song(&song);
         assert_eq!(host.engine.begin_encoding(song.id), Some(spare));
         host.engine.handle_encoder(spare, finished(500));
@@ -138,7 +143,8 @@ fn whatever_comes_in_whatever_order_the_music_is_back_in_the_end() {
         world.network.loss_permille = world.pick(&[0, 0, 50]);
         for _ in 0..12 {
             let up: Vec<_> = (0..ROOM).filter(|host| world.hosts[*host].up).collect();
-            let (host, length) = (world.pick(&up), 1 + world.random(150));
+            let host = world.pick(&up);
+            let length = 1 + world.random(150);
             match world.random(10) {
                 0 | 1 => world.set_live(host, true),
                 2 => up.iter().for_each(|host| world.set_live(*host, false)),
@@ -153,13 +159,15 @@ fn whatever_comes_in_whatever_order_the_music_is_back_in_the_end() {
             let pause = world.pick(&[0, 0, 2 * SECOND]);
             world.run_about(pause);
         }
-        (0..ROOM).for_each(|host| world.set_live(host, false));
+        for host in 0..ROOM {
+            world.set_live(host, false);
+        }
         world.run_for(3 * SECOND);
         world.command(ROOM, Change::Resume);
         world.run_for(25 * SECOND);
         let before = sounds(&world, ROOM).len();
         world.run_for(SECOND);
-        // Covers of live sound that was only late differ from it, by design.
+        // By design, covers for live sound that was merely late differ from that sound.
         world
             .violations
             .retain(|violation| violation.invariant != "S3");

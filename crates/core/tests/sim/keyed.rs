@@ -1,4 +1,4 @@
-//! Stations with a passphrase, and an adversary who records, replays, alters, delays and invents.
+//! Tests of stations with a passphrase, against an adversary that records, replays, alters, delays and invents packets.
 
 use lanradio_wire::keys::Key;
 
@@ -12,21 +12,23 @@ use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 
-fn besiege(world: &mut World) {
+fn add_key_and_adversary(world: &mut World) {
     world.key = Some(Key::new([1; 32]));
     world.adversary = Some(Adversary::new(world.seed));
 }
 
-fn besieged(seed: u64) -> World {
+fn world_with_adversary(seed: u64) -> World {
     let mut world = World::new(seed);
-    besiege(&mut world);
+    add_key_and_adversary(&mut world);
     world
 }
 
-/// A sender and three listeners, for twelve seconds of music.
+/// Adds the sender of a 12 s song and three listeners.
 fn station(mut world: World) -> World {
     world.add_sender(&Feed::of(&[600]));
-    (0..3).for_each(|n| _ = world.add_listener(n < 2));
+    for n in 0..3 {
+        world.add_listener(n < 2);
+    }
     world
 }
 
@@ -38,9 +40,9 @@ fn played(world: &World, host: usize) -> usize {
         .count()
 }
 
-/// Plays all that was sent on another evening, with its times and addresses.
+/// Records an earlier run, and replays all of its packets with their original times and addresses.
 fn replay_yesterday(world: &mut World) {
-    let mut yesterday = station(besieged(world.seed + 1_000));
+    let mut yesterday = station(world_with_adversary(world.seed + 1_000));
     yesterday.run_for(14 * SECOND);
     for (to, packet) in yesterday.adversary.take().unwrap().tape {
         let at_us = packet.arrived_us;
@@ -51,7 +53,7 @@ fn replay_yesterday(world: &mut World) {
 #[test]
 fn no_invariant_breaks_in_any_random_run_with_an_adversary() {
     let run = |seed: u64| {
-        let mut world = besieged(seed);
+        let mut world = world_with_adversary(seed);
         if seed % 4 == 3 {
             prepare_with_quorum(&mut world)
         } else {
@@ -78,14 +80,14 @@ fn no_invariant_breaks_in_any_random_run_with_an_adversary() {
 fn crashes_are_not_heard_with_an_adversary_either() {
     runs(
         |world| {
-            besiege(world);
+            add_key_and_adversary(world);
             a_crash(world)
         },
         seeds(6, 80),
     );
     runs(
         |world| {
-            besiege(world);
+            add_key_and_adversary(world);
             crash_after_crash(world)
         },
         seeds(4, 30),
@@ -93,8 +95,8 @@ fn crashes_are_not_heard_with_an_adversary_either() {
 }
 
 #[test]
-fn the_recording_of_an_old_evening_is_nobodys_station() {
-    let mut world = station(besieged(1));
+fn replayed_station_is_never_played() {
+    let mut world = station(world_with_adversary(1));
     world.strike(&Fault::Crash(0));
     replay_yesterday(&mut world);
     for _ in 0..140 {
@@ -110,9 +112,10 @@ fn the_recording_of_an_old_evening_is_nobodys_station() {
 }
 
 #[test]
-fn an_adversary_costs_no_frame_no_time_and_no_message_but_some_greetings() {
+fn adversary_causes_no_gap_or_delay_and_only_extra_greetings() {
     for seed in seeds(2, 10) {
-        let (mut alone, mut beset) = (station(besieged(seed)), station(besieged(seed)));
+        let mut alone = station(world_with_adversary(seed));
+        let mut beset = station(world_with_adversary(seed));
         alone.adversary = None;
         replay_yesterday(&mut beset);
         for world in [&mut alone, &mut beset] {
@@ -135,7 +138,7 @@ fn an_adversary_costs_no_frame_no_time_and_no_message_but_some_greetings() {
             beset.sent,
             alone.sent
         );
-        // Each of four nodes greets three recorded ones: 16 times, then four times a second.
+        // Each of the four nodes greets three recorded ones: 16 times at first, then four times a second.
         assert!(beset.counts["greetings"] <= 2 * alone.counts["greetings"] + 4 * 3 * (16 + 4 * 14));
         assert!(beset.counts["injected"] > 5_000);
     }
@@ -143,7 +146,7 @@ fn an_adversary_costs_no_frame_no_time_and_no_message_but_some_greetings() {
 
 #[test]
 fn with_the_key_the_same_adversary_gets_in() {
-    let mut world = station(besieged(1));
+    let mut world = station(world_with_adversary(1));
     world.adversary.as_mut().unwrap().key = world.key.clone().unwrap();
     world.run_to_the_end(5 * SECOND);
     assert!(
@@ -156,9 +159,9 @@ fn with_the_key_the_same_adversary_gets_in() {
 
 /// A late heartbeat lets a lone listener join a leader that is gone, with neither a frame nor a plan.
 #[test]
-fn whoever_has_heard_one_heartbeat_and_no_more_does_not_wait_for_ever() {
+fn listener_does_not_wait_for_ever_after_a_single_heartbeat() {
     let run = |world: &mut World| {
-        besiege(world);
+        add_key_and_adversary(world);
         prepare(world);
         world.run_to_the_end(25 * SECOND);
     };

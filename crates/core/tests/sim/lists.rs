@@ -17,13 +17,15 @@ fn is_done(world: &World, number: usize) -> bool {
     world.hosts[number].engine.node().followed_term().is_none()
 }
 
-/// A founder dies before its songs were copied. Who came after it is asked to leave.
+/// A founder dies before its songs have been copied. A sender that joined later is then asked to leave.
 fn after_a_lost_founder(world: &mut World) {
     let mut feed = Feed::of(world.pick(&[&[6_000][..], &[5_000, 900], &[400, 5_000, 900]]));
     feed.second_us = world.pick(&[2_000, 10_000, 200_000]);
     world.add_sender(&feed);
     let listeners = 1 + world.random(3);
-    (0..listeners).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..listeners {
+        world.add_listener(true);
+    }
     let at = 400_000 + world.random(SECOND);
     world.run_for(at);
     world.strike(&Fault::Stingy(0));
@@ -50,14 +52,16 @@ fn after_a_lost_founder(world: &mut World) {
 }
 
 #[test]
-fn who_came_after_a_lost_founder_leaves_when_its_own_songs_are_safe() {
+fn sender_that_joined_a_lost_founder_leaves_when_its_own_songs_are_safe() {
     runs(after_a_lost_founder, seeds(3, 10));
 }
 
-/// Ctrl-Z and `fg`: a process stands still, and hears all at once what the others did meanwhile.
+/// Ctrl-Z and `fg`: a process is suspended, and then receives everything that the others sent meanwhile in one burst.
 fn a_process_that_was_stopped(world: &mut World) {
     world.add_sender(&Feed::of(&[3_000]));
-    (0..2 + world.random(3)).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 + world.random(3) {
+        world.add_listener(true);
+    }
     for _ in 0..4 {
         let at = 2 * SECOND + world.random(4 * SECOND);
         world.run_for(at);
@@ -74,7 +78,7 @@ fn a_process_that_was_stopped(world: &mut World) {
 }
 
 #[test]
-fn nobody_is_accused_because_a_process_was_stopped() {
+fn suspended_process_causes_no_forgery_warning() {
     runs(a_process_that_was_stopped, seeds(4, 20));
 }
 
@@ -88,7 +92,7 @@ fn upcoming(world: &World) -> impl Iterator<Item = &Entry> {
     entries.map(|entry| &**entry)
 }
 
-/// Their files, each with its owner's host.
+/// The source file and the owner's host of each upcoming entry, sorted.
 fn listed(world: &World) -> Vec<(Option<SourceId>, Option<usize>)> {
     let songs = upcoming(world).map(|entry| (entry.source, world.host_of(entry.owner)));
     let mut songs: Vec<_> = songs.collect();
@@ -111,14 +115,16 @@ fn loop_of(tracks: &[u64], first_file: u64) -> Feed {
     }
 }
 
-/// Somebody whose `send` is over, one way or another, and is started again after a while.
+/// Makes a sender crash or leave, and waits for a random time so that the caller can restart it.
 fn end(world: &mut World, sender: usize) {
-    let fault = world.pick(&[true, false]);
-    world.strike(&match fault {
-        true => Fault::Crash(sender),
-        false => Fault::Leave(sender),
-    });
-    // Nobody is started again before it is gone.
+    let crashes = world.pick(&[true, false]);
+    let fault = if crashes {
+        Fault::Crash(sender)
+    } else {
+        Fault::Leave(sender)
+    };
+    world.strike(&fault);
+    // The old process must be gone before it is restarted.
     let deadline = world.now_us + 30 * SECOND;
     while world.hosts[sender].up && !is_done(world, sender) {
         assert!(world.now_us < deadline, "{}", world.told());
@@ -128,7 +134,7 @@ fn end(world: &mut World, sender: usize) {
     world.run_for(pause);
 }
 
-fn nobody_noticed(world: &mut World) {
+fn check_nothing_concealed(world: &mut World) {
     for number in 0..world.hosts.len() {
         let concealed = world.concealed(number);
         if world.hosts[number].up && concealed > 0 {
@@ -138,7 +144,9 @@ fn nobody_noticed(world: &mut World) {
 }
 
 fn a_loop_that_is_started_again_and_again(world: &mut World) {
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let feed = loop_of(&[300, 400, 250], 10);
     let mut sender = world.add_sender(&feed);
     world.run_for(4 * SECOND);
@@ -155,7 +163,7 @@ fn a_loop_that_is_started_again_and_again(world: &mut World) {
             world.violate("returns", format!("{sender} does not stay with its loop"));
         }
     }
-    nobody_noticed(world);
+    check_nothing_concealed(world);
 }
 
 #[test]
@@ -169,7 +177,9 @@ fn last_frame(world: &World) -> Option<u64> {
 }
 
 fn a_list_that_is_started_again(world: &mut World) {
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let mut feed = loop_of(&[3_600, 400], 10);
     feed.looped = false;
     let first = world.add_sender(&feed);
@@ -181,7 +191,7 @@ fn a_list_that_is_started_again(world: &mut World) {
         let text = format!("the last frame is {:?}, not 3999", last_frame(world));
         world.violate("returns", text);
     }
-    nobody_noticed(world);
+    check_nothing_concealed(world);
 }
 
 #[test]
@@ -194,7 +204,7 @@ fn the_same_song_again(world: &mut World) {
     let mut feed = loop_of(&[400], 10);
     feed.looped = false;
     let first = world.add_sender(&feed);
-    // While the first sender is still there, and after it was played.
+    // The song is sent again while the first sender is still present, and once more after it has been played.
     let at = SECOND + world.random(6 * SECOND);
     world.run_for(at);
     let second = world.add_sender(&feed);
@@ -215,12 +225,14 @@ fn the_same_song_again(world: &mut World) {
 }
 
 #[test]
-fn who_sends_a_song_again_hears_it_again() {
+fn song_that_is_sent_again_is_played_again() {
     runs(the_same_song_again, seeds(3, 12));
 }
 
 fn another_list_in_its_place(world: &mut World) {
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let first = world.add_sender(&loop_of(&[300, 4_000, 250], 10));
     let other = world.add_sender(&loop_of(&[350], 50));
     let at = 4 * SECOND + world.random(9 * SECOND);
@@ -228,9 +240,9 @@ fn another_list_in_its_place(world: &mut World) {
     end(world, first);
     let new = world.add_sender(&loop_of(&[500, 200], 30));
     world.hosts[new].engine.replace_lists();
-    // As soon as the old sender counts as gone.
+    // The replacement happens as soon as the old sender counts as gone.
     world.run_for(8 * SECOND);
-    // What is sent by those that are here stays.
+    // The songs of senders that are still present stay in the loop.
     if origins(world) != [Some(30), Some(31), Some(50)] || is_done(world, other) {
         let text = format!("the loop is {:?}", listed(world));
         world.violate("replaces", text);
@@ -241,7 +253,7 @@ fn another_list_in_its_place(world: &mut World) {
     };
     world.strike(&fault);
     world.run_for(20 * SECOND);
-    nobody_noticed(world);
+    check_nothing_concealed(world);
 }
 
 #[test]
@@ -249,7 +261,7 @@ fn a_list_takes_the_place_of_one_without_a_sender() {
     runs(another_list_in_its_place, seeds(5, 25));
 }
 
-/// Tracks that come again and are shorter than they were made.
+/// The number of upcoming entries that are shorter than their original tracks.
 fn parts(world: &World) -> usize {
     let is_part =
         |entry: &&Entry| entry.frames() != world.tracks.get(&name(entry.encoding)).copied();
@@ -257,12 +269,14 @@ fn parts(world: &World) -> usize {
 }
 
 fn a_loop_that_was_left_before_it_was_copied(world: &mut World) {
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let feed = loop_of(&[900, 400, 250], 10);
     let first = world.add_sender(&feed);
     let at = world.pick(&[0, 350_000]);
     world.run_for(at);
-    // From now on others have only what they hear.
+    // From now on, the other nodes hold only the frames that they receive on air.
     world.strike(&Fault::Stingy(first));
     let at = 2 * SECOND + world.random(20 * SECOND);
     world.run_for(at);
@@ -285,9 +299,11 @@ fn a_sender_that_returns_brings_what_was_lost_of_its_loop() {
     runs(a_loop_that_was_left_before_it_was_copied, seeds(4, 20));
 }
 
-/// Somebody corrects the titles of some songs, and starts the sender again.
+/// A user corrects the titles of some songs and restarts the sender.
 fn a_loop_whose_files_were_changed(world: &mut World) {
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let unchanged = world.add_sender(&loop_of(&[300], 30));
     world.run_for(SECOND);
     let first = world.add_sender(&loop_of(&[350, 400], 10));
@@ -300,19 +316,20 @@ fn a_loop_whose_files_were_changed(world: &mut World) {
     if origins(world) != expected || is_done(world, unchanged) {
         world.violate("returns", format!("the loop is {:?}", listed(world)));
     }
-    nobody_noticed(world);
+    check_nothing_concealed(world);
 }
 
 #[test]
-fn a_file_that_was_changed_takes_the_place_of_its_old_self() {
+fn changed_file_replaces_its_old_entry() {
     runs(a_loop_whose_files_were_changed, seeds(3, 12));
 }
 
-/// The only other node goes while it is not known yet whether the song of the one that came back goes on.
+/// The only other node leaves or crashes before the restarted sender knows whether its song will continue.
 fn a_sender_that_leads_as_soon_as_it_returns(world: &mut World) {
     world.add_listener(true);
     let mut feed = loop_of(&[1_500], 10);
-    (feed.looped, feed.second_us) = (false, 200_000);
+    feed.looped = false;
+    feed.second_us = 200_000;
     let first = world.add_sender(&feed);
     let at = 3 * SECOND + world.random(SECOND);
     world.run_for(at);
@@ -340,14 +357,16 @@ fn a_sender_that_leads_as_soon_as_it_returns_plays_its_song() {
     runs(a_sender_that_leads_as_soon_as_it_returns, seeds(3, 12));
 }
 
-/// A sender whose list is longer than what it encodes ahead dies.
+/// A sender dies with only the beginning of its list encoded.
 fn a_long_list_without_its_sender(world: &mut World) {
     let mut feed = Feed::of(&[400, 250, 600, 300, 90, 500, 350, 200, 450, 700]);
     feed.looped = world.random(2) == 0;
     feed.ready = Some(world.pick(&[500, 900]));
     world.add_sender(&feed);
     let listeners = 1 + world.random(3) as usize;
-    (0..listeners).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..listeners {
+        world.add_listener(true);
+    }
     let at = 2 * SECOND + world.random(60 * SECOND);
     world.run_for(at);
     world.strike(&Fault::Crash(0));
@@ -357,7 +376,7 @@ fn a_long_list_without_its_sender(world: &mut World) {
             .filter(|heard| matches!(heard, Heard::Played(..)))
             .count()
     };
-    // What is held of it has been played by then.
+    // After a minute, the copied part of the list has been played.
     world.run_for(60 * SECOND);
     let before: Vec<usize> = (1..=listeners).map(|host| heard(world, host)).collect();
     world.run_for(10 * SECOND);
@@ -431,15 +450,17 @@ fn a_lone_survivor_marks_the_songs_of_its_dead_sender() {
         "{}",
         world.told()
     );
-    nobody_noticed(&mut world);
+    check_nothing_concealed(&mut world);
     assert!(world.violations.is_empty(), "{}", world.told());
 }
 
-/// The survivor first waits for an heir that it cannot reach, and says hello while it is solo.
+/// The survivor first waits for an heir that it cannot reach, and sends hellos while it is solo.
 fn a_restart_beside_a_lone_survivor(world: &mut World) {
     let feed = loop_of(&[3_000], 10);
     let first = world.add_sender(&feed);
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     world.run_for(3 * SECOND);
     world.strike(&Fault::Partition(vec![0, 0, 1, 1]));
     let at = SECOND + world.random(3 * SECOND);
@@ -488,7 +509,8 @@ fn a_restart_under_heavy_load(world: &mut World) {
     feed.listed_at_once = world.pick(&[1, 5]);
     let again = world.add_sender(&feed);
     for _ in 0..4 {
-        let (host, stall_us) = (world.pick(&[listener, again]), world.random(SECOND));
+        let host = world.pick(&[listener, again]);
+        let stall_us = world.random(SECOND);
         let gap_us = world.random(600_000);
         world.run_for(gap_us);
         world.strike(&Fault::Pause(host, stall_us));
@@ -522,12 +544,12 @@ fn an_addition_that_the_losing_side_has_skipped_stays_in_the_queue_as_played() {
     world.run_for(4 * SECOND);
     world.strike(&Fault::Partition(vec![0, 0, 1]));
     world.run_for(2 * SECOND);
-    let wish = NewSong {
+    let addition = NewSong {
         place: Place::Next,
         ..world.new_song(stray, 7, 3_000)
     };
     world.start_encoder(stray, &feed);
-    world.hosts[stray].engine.add_song(&wish);
+    world.hosts[stray].engine.add_song(&addition);
     for _ in 0..2 {
         world.run_for(2 * SECOND);
         assert_eq!(world.ask(stray, Change::Next(None)), Ok(()));
@@ -536,7 +558,7 @@ fn an_addition_that_the_losing_side_has_skipped_stays_in_the_queue_as_played() {
     world.strike(&Fault::Heal);
     world.run_for(4 * SECOND);
     assert_eq!(order(&world), [7, 0, 1], "{}", world.told());
-    assert!(upcoming(&world).all(|entry| entry.id != wish.id));
+    assert!(upcoming(&world).all(|entry| entry.id != addition.id));
     assert!(world.violations.is_empty(), "{}", world.told());
 }
 

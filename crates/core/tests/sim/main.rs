@@ -5,16 +5,16 @@
 //! * `simulator`: the hosts, their network, and the invariants
 //! * `directed`: runs that aim at one invariant: crash after crash, a hundred takeovers
 //! * `delays`: takeovers on computers whose scheduler is slow to run a node
-//! * `adapting`: how long a buffer that adapts becomes
-//! * `forged`: somebody sends in an open station's name; `keyed`: somebody does his worst to one with a passphrase
+//! * `adapting`: the length of an adaptive buffer
+//! * `forged`: forged packets in an open station; `keyed`: an adversary against a station with a passphrase
 //! * `scenarios`: named runs; `agreement`: those with a quorum
-//! * `repair`: what the network drops, and what of it is heard: a table
+//! * `repair`: a table of packet loss and the gaps that remain after repair
 //! * `networks`: multicast that is missing, lossy, bursty or one-way
-//! * `commands`: what people ask of the queue; `interruptions`: live sound, announcements, the fallback
+//! * `commands`: user commands on the queue; `interruptions`: live sound, announcements, the fallback
 //! * `model`: random edits and faults, compared with a reference queue
 //! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
 //! * `seeds`: random runs; `scale`: how many seeds run, and how to repeat one
-//! * `reporting`: does the leader know who suffers? `traffic`: what all that costs on the network
+//! * `reporting`: health reports to the leader; `traffic`: the network traffic that the protocol causes
 //! * `site`: the site, with a simulator of its own that has disks
 //! * `flaws`: deliberately broken nodes, each caught by an invariant
 

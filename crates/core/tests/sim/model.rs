@@ -32,7 +32,7 @@ struct Model<'a> {
     reference: Reference,
     /// The founder's list.
     feed: Feed,
-    /// The host that sends it, or sent it last.
+    /// The host that is sending the list, or that sent it last.
     sender: usize,
     /// The songs of edits that no survivor was known to hold. Either outcome is right for them.
     uncertain: BTreeSet<EntryId>,
@@ -54,7 +54,9 @@ pub(crate) fn run_in(world: &mut World) {
     let songs = world.hosts[sender].source.unlisted.iter();
     let reference = Reference::new(songs.map(|song| song.id).collect(), feed.looped);
     add_fallback(world, sender);
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     let mut model = Model {
         world,
         reference,
@@ -85,9 +87,9 @@ fn run(seed: u64) -> World {
     world
 }
 
-/// Seeds beyond the sample that have found a fault.
+/// Seeds beyond the usual sample that once found a bug.
 #[test]
-fn what_the_model_found_once_stays_fixed() {
+fn regression_seeds_break_no_invariant() {
     for seed in [
         234, 571, 1_281, 1_670, 3_664, 5_836, 7_290, 7_358, 10_950, 13_436, 17_120, 23_588, 39_956,
         55_649, 75_457, 89_047,

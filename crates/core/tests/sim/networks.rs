@@ -21,13 +21,15 @@ const SECOND: u64 = 1_000_000;
 const DTIM_1: Multicast = Bursty(102_400);
 const DTIM_3: Multicast = Bursty(307_200);
 
-/// A sender with the first kind of multicast, and a room for each of the others. They have played for three seconds.
+/// A station that has played for three seconds. The sender has the first kind of multicast, and there is a room for each other kind.
 fn station(mut world: World, multicast: &[Multicast], standby: bool) -> World {
     world
         .multicast
         .extend(multicast.iter().copied().enumerate());
     world.add_sender(&Feed::of(&[4_000]));
-    (1..multicast.len()).for_each(|_| _ = world.add_listener(standby));
+    for _ in 1..multicast.len() {
+        world.add_listener(standby);
+    }
     let phase = world.random(SECOND);
     world.run_for(3 * SECOND + phase);
     world
@@ -183,10 +185,14 @@ fn switch_to_unicast_and_back_is_inaudible() {
     for (seed, standby) in seeds().flat_map(|seed| [(seed, true), (seed, false)]) {
         let mut world = station(World::new(seed), &[Good; 4], standby);
         assert_eq!(count(&world, "unicast frames"), 0);
-        (1..4).for_each(|room| world.strike(&Fault::Multicast(room, Missing)));
+        for room in 1..4 {
+            world.strike(&Fault::Multicast(room, Missing));
+        }
         assert_gapless(&mut world, 5);
         assert_eq!(world.hosts[0].engine.subscriber_count(), 3);
-        (1..4).for_each(|room| world.strike(&Fault::Multicast(room, Good)));
+        for room in 1..4 {
+            world.strike(&Fault::Multicast(room, Good));
+        }
         assert_gapless(&mut world, 12);
         assert_eq!(world.hosts[0].engine.subscriber_count(), 0);
         for room in &world.hosts[1..] {
@@ -261,7 +267,9 @@ fn unicast_only_station_multicasts_no_frame_even_after_a_takeover_in_a_pause() {
     world.run_for(SECOND);
     world.command(0, Change::Pause);
     world.run_for(SECOND);
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     world.run_for(3 * SECOND);
     world.strike(&Fault::Crash(0));
     world.command(1, Change::Resume);
@@ -303,7 +311,7 @@ fn forged_subscription_aims_no_stream_and_a_real_one_expires() {
 }
 
 #[test]
-fn room_beyond_the_limit_is_told_and_polls_until_there_is_room() {
+fn room_beyond_the_subscriber_limit_is_refused_and_polls_until_a_place_is_free() {
     let mut world = station(World::new(1), &[Missing; MAX_SUBSCRIBERS + 1], false);
     world.multicast.insert(MAX_SUBSCRIBERS + 1, Lossy(1_000));
     let late = world.add_listener(false);

@@ -85,7 +85,7 @@ fn frames_skipped_in_one_station_are_heard_in_the_next() {
     is_sound(&mut world);
 }
 
-/// A sender with a live input leads the station of another for a while, and later founds its own.
+/// A sender with a live input leads another sender's station for a while, and later founds its own.
 #[test]
 fn the_founder_of_the_next_station_uses_its_own_buffer_and_quorum() {
     let mut world = World::new(3);
@@ -93,7 +93,8 @@ fn the_founder_of_the_next_station_uses_its_own_buffer_and_quorum() {
     world.add_sender(&Feed::of(&[600]));
     let room = world.add_listener(true);
     world.run_for(2 * SECOND);
-    (world.quorum, world.buffer) = (1, Duration::from_millis(200));
+    world.quorum = 1;
+    world.buffer = Duration::from_millis(200);
     let founder = world.add_sender(&Feed::of(&[]));
     world.hosts[founder].engine.set_staying(true);
     for speaker in [founder, room] {

@@ -1,10 +1,11 @@
 //! Tests that lost packets are repaired in time, for a table of loss patterns and buffer lengths.
 //!
-//! `cargo test -p lanradio-core --test sim repaired_in_time -- --nocapture` shows it; `LANRADIO_SOAK=1` plays a million frames for each line.
+//! `cargo test -p lanradio-core --test sim repaired_in_time -- --nocapture` prints the table. `LANRADIO_SOAK=1` plays a million frames for
+//! each row.
 //!
 //! * `channel`: what the network drops
 //! * `pair`: a sender and a listener on such a network
-//! * `table`: how it is written down
+//! * `table`: the table's format and bounds
 
 mod channel;
 mod pair;
@@ -26,11 +27,11 @@ const LOSSES: [Loss; 6] = [
     Loss::Bursts(200),
 ];
 const BUFFERS_MS: [u64; 4] = [100, 200, 500, 1_000];
-/// A wired network, and one with a bad access point.
+/// The longest packet delay on a wired network, and on one with a bad access point.
 const DELAY_US: u64 = 400;
 const LONG_DELAY_US: u64 = 30_000;
 
-/// The residual loss in per cent of the scheme that is to be beaten (NACK): for each of [`LOSSES`] at 200, 500 and 1000 ms.
+/// The residual loss in per cent of the reference NACK scheme, for each of [`LOSSES`] at 200, 500 and 1000 ms.
 const TO_BEAT: [[f64; 3]; 6] = [
     [0.0, 0.0, 0.0],
     [0.0, 0.0, 0.0],
@@ -40,13 +41,13 @@ const TO_BEAT: [[f64; 3]; 6] = [
     [2.0, 0.48, 0.07],
 ];
 
-/// Repairs are not more than what is lost times this.
+/// The highest number of repairs allowed per lost frame.
 const MOST_REPAIRS: f64 = 1.5;
 
-/// Of the frames that are lost, at most this share is concealed although a repair could have got through.
+/// The highest share of the lost frames that may be concealed although a repair could have got through.
 const MOST_UNREPAIRED: f64 = 0.2;
 
-/// A part of the table: cells that have something in common.
+/// A section of the table, whose cells share a delay and the directions of loss.
 struct Part {
     what: &'static str,
     losses: &'static [Loss],
@@ -79,7 +80,7 @@ const PARTS: [Part; 3] = [
     },
 ];
 
-/// Each cell twice, without and with a replica.
+/// Two setups for each cell of `part`: one without a replica and one with.
 fn setups(part: &Part) -> Vec<Setup> {
     let frames = |loss, replica: bool| match loss {
         _ if replica => size(2_000, 500_000),
@@ -106,7 +107,7 @@ fn setups(part: &Part) -> Vec<Setup> {
     setups
 }
 
-/// Runs cells on all cores; what came of them, in order.
+/// Runs the setups on all cores, and returns their results in order.
 fn run_all(setups: &[Setup]) -> Vec<Tally> {
     let next = AtomicUsize::new(0);
     let threads = std::thread::available_parallelism().map_or(2, std::num::NonZero::get);
@@ -131,14 +132,13 @@ fn run_all(setups: &[Setup]) -> Vec<Tally> {
     results.into_iter().map(|(_, tally)| tally).collect()
 }
 
-/// What has to be at most heard of a loss, in per cent.
+/// The highest residual loss allowed for `setup` in per cent, if there is a reference figure.
 fn to_beat(setup: &Setup) -> Option<f64> {
     let row = LOSSES.iter().position(|loss| *loss == setup.loss)?;
     let at = BUFFERS_MS.iter().position(|ms| *ms == setup.buffer_ms)?;
     let is_known = setup.delay_us == DELAY_US && !setup.both_ways;
-    (is_known.then_some(TO_BEAT[row])?)
-        .get(at.checked_sub(1)?)
-        .copied()
+    let bounds = is_known.then_some(TO_BEAT[row])?;
+    bounds.get(at.checked_sub(1)?).copied()
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 
-/// What the leader knows of a host: its report, and how old that is.
+/// The leader's latest report from a host, and the report's age.
 fn known(world: &World, number: usize) -> Option<(Report, Duration)> {
     let [leader] = world.leaders()[..] else {
         panic!("leaders: {:?}", world.leaders());
@@ -22,7 +22,7 @@ fn known(world: &World, number: usize) -> Option<(Report, Duration)> {
     Some((report, leader.clock.local(world.now_us).since(at)))
 }
 
-/// So many seconds, in each of which a host does not hear the sender for 100 ms.
+/// Runs for `seconds`. In each second, host `to` receives nothing from host `from` for 100 ms.
 fn with_holes(world: &mut World, seconds: u64, from: usize, to: usize) {
     for _ in 0..seconds {
         let until = world.now_us + SECOND / 10;
@@ -32,7 +32,7 @@ fn with_holes(world: &mut World, seconds: u64, from: usize, to: usize) {
 }
 
 #[test]
-fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
+fn leader_and_its_successor_learn_within_7_s_which_listener_is_degraded() {
     for seed in seeds(3, 10) {
         let mut world = World::new(seed);
         world.add_sender(&Feed::of(&[3_000]));
@@ -43,7 +43,7 @@ fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
         for number in 1..4 {
             let (report, age) = known(&world, number).expect("it has reported");
             assert!(age <= Duration::from_millis(6_100), "{age:?}");
-            // What was on air before they came was fetched, and not lost.
+            // Frames that were on air before the listeners joined were fetched, and do not count as lost.
             assert_eq!(report.lately.loss_percent(), Some(0.0), "{number}");
             assert!(report.listens && report.totals.received > 200);
             assert_eq!(report.longest_burst, 0, "{number}");
@@ -53,8 +53,8 @@ fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
             let (report, _) = known(world, number).expect("it has reported");
             report.lately.loss_percent().expect("it plays")
         };
-        // A hole a second is 1 % of the last ten seconds. A report is up to a second old when it is sent, and counts a hole
-        // only once that has been played, 0.6 s after it began.
+        // Each gap adds 1 % to the loss of the last ten seconds. A report is up to a second old when it is sent, and counts a gap only once
+        // that has been played, 0.6 s after it began.
         let (_, age) = known(&world, deaf).expect("it has reported");
         let least = 0.9 * (5.4 - age.as_secs_f64()).max(1.0);
         let said = loss(&world, deaf);
@@ -62,11 +62,11 @@ fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
         assert_eq!((loss(&world, 1), loss(&world, 2)), (0.0, 0.0));
         let suffers = known(&world, deaf).unwrap().0;
         assert!((4..=6).contains(&suffers.longest_burst), "{suffers:?}");
-        // Those holes of four to six frames that there were before its last report, and no others.
+        // The report counts the gaps of four to six frames that came before it, and no others.
         let [_, _, few, more, ..] = suffers.bursts.0;
         assert!((1..=7).contains(&(few + more)), "{suffers:?}");
         assert_eq!(suffers.bursts.0.iter().sum::<u64>(), few + more);
-        // All of it was repaired, as soon as the sender was heard again, by somebody who has a copy: four frames or more of each hole.
+        // A node with a copy repaired every gap as soon as the sender was heard again, with at least four frames per gap.
         let repaired = suffers.totals.repaired() as f64 >= 4.0 * least;
         assert_eq!(
             (suffers.totals.concealed, repaired),
@@ -75,7 +75,7 @@ fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
         );
         let times = suffers.repair.expect("it was asked for");
         assert!(times.p50_us < 20_000 && times.p99_us < 150_000, "{times:?}");
-        // Another one leads: within 3 s it knows the same.
+        // A new leader learns the same within 3 s.
         world.strike(&Fault::Crash(0));
         world.run_for(SECOND);
         let [leader] = world.leaders()[..] else {
@@ -94,10 +94,10 @@ fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
 }
 
 #[test]
-fn whatever_a_listener_tells_it_listens_and_has_a_buffer() {
+fn every_report_of_a_listener_says_that_it_listens_and_has_a_buffer() {
     for seed in seeds(3, 10) {
         let mut world = World::new(seed);
-        // One that waits for a station, and one that joins it.
+        // One listener waits for the station, and another joins it later.
         world.add_listener(true);
         world.run_for(5 * SECOND + seed * 90_000);
         let sender = world.add_sender(&Feed::of(&[3_000]));

@@ -6,10 +6,8 @@ use std::ops::Range;
 
 /// The size for this run.
 pub(crate) fn size<T>(quick: T, soak: T) -> T {
-    match std::env::var_os("LANRADIO_SOAK").is_some_and(|value| value == "1") {
-        true => soak,
-        false => quick,
-    }
+    let is_soak = std::env::var_os("LANRADIO_SOAK").is_some_and(|value| value == "1");
+    if is_soak { soak } else { quick }
 }
 
 /// The seeds for this run.

@@ -1,4 +1,4 @@
-//! Named runs: the traces that comments in `src/` name by number, and what users do. `--nocapture` shows what happens in them.
+//! Named runs: the traces that comments in `src/` cite by number, and common uses. `--nocapture` prints their transcripts.
 
 use crate::simulator::faults::Fault;
 use crate::simulator::host::Host;
@@ -7,16 +7,18 @@ use crate::simulator::world::{Feed, World};
 const SECOND: u64 = 1_000_000;
 const MS: u64 = 1_000;
 
-/// A sender of a song of 12 s and so many standbys, on air for 3 s.
+/// A station that has been on air for 3 s, with the sender of a 12 s song and `standbys` standbys.
 fn station(seed: u64, standbys: usize) -> World {
     let mut world = World::new(seed);
     world.add_sender(&Feed::of(&[600]));
-    (0..standbys).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..standbys {
+        world.add_listener(true);
+    }
     world.run_for(3 * SECOND);
     world
 }
 
-/// Lets a run come to its end, in which no rule may have been broken.
+/// Runs the world to its end, and asserts that no invariant was broken.
 pub(crate) fn finish(mut world: World, us: u64) -> World {
     world.run_to_the_end(us);
     println!("{}", world.told());
@@ -24,7 +26,7 @@ pub(crate) fn finish(mut world: World, us: u64) -> World {
     world
 }
 
-/// Nobody conceals a frame.
+/// Asserts that some listener has played, and that no running listener has concealed a frame.
 pub(crate) fn nobody_hears(world: &mut World) {
     let has_heard = |host: &Host| host.up && !host.heard.is_empty();
     assert!(world.hosts.iter().any(has_heard), "{}", world.told());
@@ -39,7 +41,7 @@ pub(crate) fn nobody_hears(world: &mut World) {
     }
 }
 
-/// Every listener that is still there has heard so many frames.
+/// Asserts that every running listener has heard exactly `frames` frames.
 pub(crate) fn all_hear(world: &World, frames: usize) {
     for (number, host) in world
         .hosts
@@ -74,7 +76,7 @@ fn the_sender_dies() {
 }
 
 #[test]
-fn a_lone_listener_goes_on() {
+fn lone_listener_keeps_playing() {
     let mut world = station(3, 1);
     world.strike(&Fault::Crash(0));
     let mut world = finish(world, 14 * SECOND);
@@ -144,8 +146,12 @@ fn partition_into_three() {
 #[test]
 fn five_nodes_start_at_once() {
     let mut world = World::new(9);
-    (0..2).for_each(|_| _ = world.add_sender(&Feed::of(&[150])));
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_sender(&Feed::of(&[150]));
+    }
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     let mut world = finish(world, 14 * SECOND);
     nobody_hears(&mut world);
     all_hear(&world, 300);
@@ -158,7 +164,9 @@ fn the_leader_dies_while_a_standby_copies() {
         second_us: 400 * MS,
         ..Feed::of(&[600])
     });
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     world.run_for(2_500 * MS);
     world.strike(&Fault::Crash(0));
     let mut world = finish(world, 14 * SECOND);
@@ -167,12 +175,14 @@ fn the_leader_dies_while_a_standby_copies() {
     assert!(told.contains("off air: SourceLost"), "{told}");
 }
 
-/// A sender of 30 s and of 2 s after that; nothing can be copied from it any more when some standby has 10 s. It dies 3 s later.
-/// Answers how much is held.
+/// A sender has a song of 30 s and one of 2 s. Copying from it fails once a standby holds 10 s, and it dies 3 s later. Returns the world
+/// and the number of frames held.
 fn copied_in_part(seed: u64, standbys: usize) -> (World, usize) {
     let mut world = World::new(seed);
     world.add_sender(&Feed::of(&[1_500, 100]));
-    (0..standbys).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..standbys {
+        world.add_listener(true);
+    }
     while world.most_held() < 500 {
         world.run_for(MS);
     }
@@ -182,7 +192,7 @@ fn copied_in_part(seed: u64, standbys: usize) -> (World, usize) {
     (world, held)
 }
 
-/// The whole song is encoded and its length known, but only a part of it was copied: that part plays, and then what comes next.
+/// The song is fully encoded and its length is known, but only part of it was copied. That part plays, and then the next song.
 #[test]
 fn a_finished_song_that_was_copied_in_part() {
     let (mut world, held) = copied_in_part(25, 3);
@@ -194,8 +204,8 @@ fn a_finished_song_that_was_copied_in_part() {
     assert!(told.contains("off air: SourceLost"), "{told}");
 }
 
-/// A sender that joins is heard, but nothing can be copied from it: the station does not wait for it for ever, and it plays
-/// its song itself when that station is over.
+/// A sender joins, but nothing can be copied from it. The station does not wait for it for ever, and the sender plays its song itself once
+/// that station has ended.
 #[test]
 fn a_sender_from_which_nothing_can_be_copied() {
     let mut world = station(28, 2);
@@ -235,8 +245,8 @@ fn an_append_and_then_a_crash() {
     let mut world = station(11, 3);
     world.strike(&Fault::Join(Feed::of(&[150])));
     world.run_for(3 * SECOND);
-    world.strike(&Fault::Crash(4)); // who appended
-    world.strike(&Fault::Crash(0)); // who leads
+    world.strike(&Fault::Crash(4)); // the sender that appended
+    world.strike(&Fault::Crash(0)); // the leader
     let mut world = finish(world, 16 * SECOND);
     nobody_hears(&mut world);
     all_hear(&world, 750);
@@ -268,12 +278,14 @@ fn a_listener_that_led_takes_part_in_the_next_programme() {
     assert_eq!(world.counts.get("solos"), Some(&2));
 }
 
-/// The leader announces a plan and dies; an heir that missed it leads with the old one, and makes another plan.
+/// The leader announces a plan and dies. An heir that missed it leads with the old plan, and creates another with the same version.
 #[test]
 fn trace_1_two_plans_with_one_number() {
     let mut world = World::new(13);
     world.add_sender(&Feed::of(&[600]));
-    (0..3).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..3 {
+        world.add_listener(true);
+    }
     world.fault_in(2 * SECOND, Fault::Partition(vec![0, 1, 1, 0]));
     world.fault_in(2_020 * MS, Fault::Join(Feed::of(&[100, 100])));
     world.fault_in(3 * SECOND, Fault::Crash(0));
@@ -286,7 +298,7 @@ fn trace_1_two_plans_with_one_number() {
     finish(world, 20 * SECOND);
 }
 
-/// Two nodes claim at once: the header says whose term a packet is of.
+/// Two nodes claim the same counter. Each packet's header names the leader as well, which tells the terms apart.
 #[test]
 fn trace_2_two_leaders_in_one_counter() {
     let mut world = station(14, 4);
@@ -296,7 +308,7 @@ fn trace_2_two_leaders_in_one_counter() {
     nobody_hears(&mut world);
 }
 
-/// A leader that is a little behind its coverers goes on sending, and they notice.
+/// A leader that is slightly behind the heirs that cover for it keeps sending, and they notice that it is alive.
 #[test]
 fn trace_3_a_leader_behind_its_coverers() {
     let mut world = station(15, 3);
@@ -306,7 +318,7 @@ fn trace_3_a_leader_behind_its_coverers() {
     assert_eq!(world.counts.get("claims"), None);
 }
 
-/// A node whose cable was out goes on alone, and gives way when it returns.
+/// A node whose cable was unplugged continues alone, and gives way when it returns.
 #[test]
 fn trace_4_a_lone_node_returns() {
     let mut world = station(16, 3);
@@ -317,17 +329,19 @@ fn trace_4_a_lone_node_returns() {
     assert_eq!(world.counts.get("claims"), None);
 }
 
-/// A node that hears nobody but is heard does not take the station again and again.
+/// A node that can send but not receive does not take the station over again and again.
 #[test]
 fn trace_5_a_deaf_node() {
     let mut world = station(17, 3);
-    (0..3).for_each(|other| world.strike(&Fault::Cut(other, 3)));
+    for other in 0..3 {
+        world.strike(&Fault::Cut(other, 3));
+    }
     world.fault_in(4 * SECOND, Fault::Heal);
     let world = finish(world, 14 * SECOND);
     assert_eq!(world.counts.get("claims"), None);
 }
 
-/// Heartbeats come late and twice: plans do not go back.
+/// Late and duplicated heartbeats do not bring back an old plan.
 #[test]
 fn trace_6_late_heartbeats() {
     let mut world = World::new(18);
@@ -337,23 +351,27 @@ fn trace_6_late_heartbeats() {
         second_us: 900 * MS,
         ..Feed::of(&[100, 100, 100])
     });
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     world.run_for(2 * SECOND);
     world.strike(&Fault::Join(Feed::of(&[100])));
     finish(world, 14 * SECOND);
 }
 
-/// A candidate without the newest plan is refused, and fetches it; it leads with that, and covers with the leader's.
+/// A candidate without the newest plan is refused, and fetches it. It leads with the fetched plan, but until then covers with the leader's.
 #[test]
 fn trace_7_a_candidate_plan() {
     let mut world = station(19, 3);
-    (1..3).for_each(|heir| world.strike(&Fault::Muffle(0, heir)));
+    for heir in 1..3 {
+        world.strike(&Fault::Muffle(0, heir));
+    }
     world.strike(&Fault::Join(Feed::of(&[100])));
     world.fault_in(300 * MS, Fault::Crash(0));
     finish(world, 16 * SECOND);
 }
 
-/// Candidates that do not hear each other's votes in time wait for a random time.
+/// Candidates that do not receive each other's votes in time retry after a random delay.
 #[test]
 fn trace_8_two_candidates() {
     let mut world = station(20, 4);
@@ -363,7 +381,7 @@ fn trace_8_two_candidates() {
     finish(world, 14 * SECOND);
 }
 
-/// The leader of a higher term dies in one part; its coverers do not depose the leader of the other part.
+/// The leader with the higher term dies on one side of a partition. The covers for it do not depose the other side's leader.
 #[test]
 fn trace_9_covers_of_a_higher_term() {
     let mut world = station(21, 4);
@@ -404,7 +422,7 @@ fn trace_11_a_hand_over_with_loss() {
     assert_eq!(world.counts.get("hand-overs"), Some(&1));
 }
 
-/// The source stops for a moment: what heirs may have covered of a run does not come again in the next one.
+/// The source stalls for a moment. Frames that heirs may have covered in one run are not sent again in the next.
 #[test]
 fn trace_12_a_change_of_plan_takes_effect_a_horizon_later() {
     let mut world = World::new(24);
@@ -412,19 +430,23 @@ fn trace_12_a_change_of_plan_takes_effect_a_horizon_later() {
         stall: Some((300, 6_200 * MS, 100 * MS)),
         ..Feed::of(&[600])
     });
-    (0..2).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..2 {
+        world.add_listener(true);
+    }
     for (from, to) in [(0, 1), (1, 0), (2, 1)] {
         world.fault_in(6_150 * MS, Fault::Muffle(from, to));
     }
     finish(world, 18 * SECOND);
 }
 
-/// L6.
+/// Invariant L6.
 #[test]
 fn stations_merge_only_while_they_are_young() {
     for (apart_us, leaders) in [(SECOND, 1), (4 * SECOND, 2)] {
         let mut world = World::new(30);
-        (0..2).for_each(|_| _ = world.add_sender(&Feed::of(&[600])));
+        for _ in 0..2 {
+            world.add_sender(&Feed::of(&[600]));
+        }
         world.strike(&Fault::Partition(vec![0, 1]));
         world.run_for(apart_us);
         assert_eq!(world.leaders().len(), 2, "{}", world.told());

@@ -19,7 +19,7 @@ const SECOND: u64 = 1_000_000;
 /// Runs of one test in `make soak`.
 const SOAK_SEEDS: u64 = 2_000;
 
-/// What has to have happened in so many runs, each at least once.
+/// Events that must each occur at least once across the runs of a test.
 const COVERAGE: [&str; 12] = [
     "multicast outages",
     "covers",
@@ -35,7 +35,7 @@ const COVERAGE: [&str; 12] = [
     "repairs",
 ];
 
-/// One random run: 3 to 5 hosts, a network of some quality, a programme of some kind, a few faults.
+/// One random run, with 3 to 5 hosts, a random network and programme, and a few faults.
 pub(crate) fn run(seed: u64) -> World {
     let mut world = World::new(seed);
     prepare(&mut world);
@@ -43,7 +43,7 @@ pub(crate) fn run(seed: u64) -> World {
     world
 }
 
-/// One random run in which each host has multicast of some quality, which changes now and then.
+/// One random run in which each host has a random kind of multicast, which changes now and then.
 fn run_with_bad_multicast(seed: u64) -> World {
     let mut world = World::new(seed);
     world.quorum = world.pick(&[1, 1, 1, 3]);
@@ -79,14 +79,13 @@ fn run_with_quorum(seed: u64) -> World {
     world
 }
 
-/// The same as [`prepare`], but a leader needs more than half of the hosts. No clock is set or stands still: promises are kept by
-/// clocks.
+/// Like [`prepare`], but a leader needs more than half of the hosts. No clock is stepped or frozen, because leases rely on clocks.
 pub(crate) fn prepare_with_quorum(world: &mut World) {
     world.quorum = 3;
     prepare(world);
 }
 
-/// A random run before it has begun.
+/// Sets up a random run without starting it.
 pub(crate) fn prepare(world: &mut World) {
     let seed = world.seed;
     let hosts = 3 + world.random(3) as usize;
@@ -112,12 +111,14 @@ pub(crate) fn prepare(world: &mut World) {
         feed.first_frame = wraps(station, 5_000)[which].0 - 50 - world.random(250);
     }
     world.add_sender(&feed);
-    (1..hosts).for_each(|number| _ = world.add_listener(number < 3 || number % 2 == 0));
+    for number in 1..hosts {
+        world.add_listener(number < 3 || number % 2 == 0);
+    }
     for n in 0..world.random(4) {
         let mut at = world.now_us + SECOND + world.random(8 * SECOND);
         let mut fault = random_fault(world, hosts);
         if n == 0 && wraps_soon && world.random(2) == 0 {
-            // The leader goes when the numbers begin again.
+            // The leader crashes or leaves just as the sequence number wraps.
             let to_wrap =
                 wraps(config(0, 0, seed).station, feed.first_frame)[0].0 - feed.first_frame;
             at = world.now_us + 300_000 + to_wrap.min(300) * 20_000;
@@ -168,14 +169,15 @@ fn random_fault(world: &mut World, hosts: usize) -> Fault {
     }
 }
 
-/// Runs seeds on all cores until one fails or there are no more; what was counted, and the failures.
+/// Runs the seeds `from..to` on all cores, stopping at the first failure if `until_failed`. Returns the summed counts and the failures.
 fn run_all(
     from: u64,
     to: u64,
     until_failed: bool,
     run: fn(u64) -> World,
 ) -> (BTreeMap<&'static str, u64>, Vec<(u64, String)>) {
-    let (next, stop) = (AtomicU64::new(from), AtomicBool::new(false));
+    let next = AtomicU64::new(from);
+    let stop = AtomicBool::new(false);
     let threads = std::thread::available_parallelism().map_or(2, std::num::NonZero::get);
     let work = || {
         let (mut counts, mut failures) = (BTreeMap::<&str, u64>::new(), Vec::new());
@@ -189,10 +191,9 @@ fn run_all(
                 failures.push((seed, format!("{}: {}", first.invariant, first.text)));
                 stop.fetch_or(until_failed, Ordering::Relaxed);
             }
-            world
-                .counts
-                .iter()
-                .for_each(|(what, count)| *counts.entry(*what).or_default() += count);
+            for (what, count) in &world.counts {
+                *counts.entry(*what).or_default() += count;
+            }
         }
         (counts, failures)
     };
@@ -206,9 +207,9 @@ fn run_all(
     });
     let (mut counts, mut failures) = (BTreeMap::<&str, u64>::new(), Vec::new());
     for (counted, failed) in results {
-        counted
-            .into_iter()
-            .for_each(|(what, count)| *counts.entry(what).or_default() += count);
+        for (what, count) in counted {
+            *counts.entry(what).or_default() += count;
+        }
         failures.extend(failed);
     }
     failures.sort();
@@ -239,10 +240,10 @@ fn no_invariant_breaks_in_any_random_run_with_bad_multicast() {
     no_invariant_breaks(size(100, SOAK_SEEDS), run_with_bad_multicast, &coverage);
 }
 
-/// Runs beyond those, in each of which something broke once.
+/// Seeds beyond the usual range that once found a bug.
 #[test]
-fn what_broke_once_does_not_break_again() {
-    // Asked to leave again after it has handed over, and before its successor was heard for long enough.
+fn regression_seeds_break_no_invariant() {
+    // A leader is asked to leave again after handing over, before it has heard its successor for long enough.
     for (seed, world) in [(5_898, run(5_898)), (5_898, run_with_quorum(5_898))] {
         let violations = &world.violations;
         assert!(

@@ -20,7 +20,7 @@ use crate::simulator::host::{Heard, name};
 
 /// The longest wait for anything. A node that has died counts as present for 3 s, and a new node listens for 4 s.
 const TIMEOUT_US: u64 = 10 * SECOND;
-const LOOK_EVERY_US: u64 = 40_000;
+const POLL_INTERVAL_US: u64 = 40_000;
 
 impl Model<'_> {
     pub(super) fn survivors(&self) -> impl Iterator<Item = usize> {
@@ -37,7 +37,7 @@ impl Model<'_> {
         self.node(self.leader()).plan().queue()
     }
 
-    /// Runs until `holds`. It is a violation if that takes too long.
+    /// Runs until `holds` returns true. A timeout is a violation of `invariant`.
     pub(super) fn expect(
         &mut self,
         invariant: &'static str,
@@ -52,7 +52,7 @@ impl Model<'_> {
                 let text = format!("never: {what}; expected {expected}, found {found}");
                 return self.world.violate(invariant, text);
             }
-            self.world.run_for(LOOK_EVERY_US);
+            self.world.run_for(POLL_INTERVAL_US);
         }
     }
 
@@ -61,9 +61,10 @@ impl Model<'_> {
     pub(super) fn settle(&mut self, invariant: &'static str, is_exact: bool) {
         let is_right = |model: &Model<'_>| {
             let (expected, found) = (&model.reference, &model.observed());
-            match is_exact {
-                true => expected == found,
-                false => model.certain(expected) == model.certain(found),
+            if is_exact {
+                expected == found
+            } else {
+                model.certain(expected) == model.certain(found)
             }
         };
         self.expect(invariant, "the queue equals the reference", is_right);
@@ -103,7 +104,7 @@ impl Model<'_> {
             && self.reference.current.is_some()
     }
 
-    /// Q4: makes sure of two followers, and waits until the leader knows that all are eligible.
+    /// Q4: adds listeners until there are two followers, and waits until the leader knows that all are eligible.
     pub(super) fn await_standbys(&mut self) {
         while self.survivors().count() < 3 {
             self.world.add_listener(true);

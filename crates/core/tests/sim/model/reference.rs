@@ -66,7 +66,7 @@ impl Reference {
         }
     }
 
-    /// A song's index, or the length for none.
+    /// The index of `song`, or the queue's length if there is no such song.
     fn index(&self, song: Option<EntryId>) -> usize {
         let index = self.songs.iter().position(|other| Some(*other) == song);
         index.unwrap_or(self.songs.len())

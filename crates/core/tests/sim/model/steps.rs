@@ -39,7 +39,9 @@ impl Model<'_> {
             self.world.host_of(song.owner) == Some(host)
                 || self.world.hosts[host].shelf.held_from(song.encoding, 0) >= FALLBACK_FRAMES
         };
-        let is_supplied = (self.queue().fallback_entries())
+        let is_supplied = self
+            .queue()
+            .fallback_entries()
             .filter(|song| self.queue().unavailable(song).is_none())
             .any(|song| self.survivors().any(|host| can_supply(host, song)));
         if !is_supplied {
@@ -73,7 +75,7 @@ impl Model<'_> {
         self.await_standbys();
         let (leader, host) = (self.leader(), self.any_host());
         let edit = self.any_edit(host);
-        // Clearing removes many songs, and it is not known which if the answer is lost.
+        // A clear removes many songs, and if its answer is lost the model cannot tell which.
         let edit = match edit {
             Edit::Clear if host == leader => Edit::Toggle,
             edit => edit,
@@ -101,7 +103,7 @@ impl Model<'_> {
         for _ in 0..3 {
             let host = self.any_host();
             let edit = match self.any_edit(host) {
-                // What these do to the set of songs depends on the side.
+                // The effect of these edits on the set of songs depends on the side of the partition.
                 Edit::Next | Edit::Play(_) | Edit::Clear => {
                     self.world.excuse(excuses::OMITTED_EDIT);
                     continue;
@@ -131,7 +133,7 @@ impl Model<'_> {
                 .get(*id)
                 .is_some_and(|entry| entry.list.is_some())
         };
-        // A list that is over is meant to be played again.
+        // Restarting a finished list plays it again by design, so there is nothing to check.
         if !self.reference.upcoming().iter().any(list) {
             return;
         }
@@ -315,7 +317,7 @@ impl Model<'_> {
         }
     }
 
-    /// Keeps the station small.
+    /// Kills `host` unless it leads, to keep the station small.
     fn crash_follower(&mut self, host: usize) {
         if host != self.leader() {
             self.crash(host, &[]);

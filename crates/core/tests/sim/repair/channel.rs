@@ -4,23 +4,23 @@ use std::collections::VecDeque;
 
 use lanradio_core::station::random::Random;
 
-/// A bad channel is one or the other for as long as a frame at least.
+/// A bursty channel stays open or closed for at least one slot, which is as long as a frame.
 pub(crate) const SLOT_US: u64 = 20_000;
 const MILLION: u64 = 1_000_000;
-/// Bursts that are remembered: those of many buffers.
+/// The number of past bursts that are kept, enough to span many buffers.
 const REMEMBERED: usize = 64;
 
 /// What the network drops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Loss {
-    /// So many of a hundred packets, each by itself.
+    /// Drops each packet independently, with this probability in per cent.
     Random(u64),
-    /// Everything for a while, and 5 % in all: a Gilbert-Elliott channel that may change every 20 ms; a burst's mean length in ms.
+    /// A Gilbert-Elliott channel that may change state every 20 ms, and drops 5 % of all packets in bursts of this mean length in ms.
     Bursts(u64),
 }
 
 impl Loss {
-    /// What is lost in the long run, in per cent.
+    /// The long-term loss in per cent.
     pub(crate) const fn percent(self) -> u64 {
         match self {
             Loss::Random(percent) => percent,
@@ -29,20 +29,20 @@ impl Loss {
     }
 }
 
-/// A way through the network, over time.
+/// One direction of a lossy link.
 pub(crate) struct Channel {
     loss: Loss,
     random: Random,
-    /// Up to this slot it is known what the channel did.
+    /// The slot up to which the channel has been simulated.
     slot: u64,
-    /// Since when nothing passes.
+    /// The start of the current burst, if there is one.
     bad_since: Option<u64>,
-    /// The last bursts, from and to when.
+    /// The start and end times of the latest bursts.
     bursts: VecDeque<(u64, u64)>,
 }
 
 impl Channel {
-    /// A channel of which nothing was lost before `from_us`.
+    /// A channel that lost nothing before `from_us`.
     pub(crate) fn new(loss: Loss, seed: u64, from_us: u64) -> Channel {
         Channel {
             loss,
@@ -53,7 +53,7 @@ impl Channel {
         }
     }
 
-    /// Whether a packet is lost that is sent now. Time does not go back.
+    /// Whether a packet sent at `now_us` is lost. `now_us` must never decrease.
     pub(crate) fn drops(&mut self, now_us: u64) -> bool {
         match self.loss {
             Loss::Random(percent) => self.chance(percent * MILLION / 100),
@@ -61,19 +61,19 @@ impl Channel {
         }
     }
 
-    /// Whether nothing at all has passed from one time to another one, which is over.
+    /// Whether one burst covered the whole interval, which must lie in the past.
     pub(crate) fn was_closed(&self, from_us: u64, to_us: u64) -> bool {
         let now = self.bad_since.map(|since| (since, u64::MAX));
         let mut bursts = self.bursts.iter().copied().chain(now);
         bursts.any(|(began, ended)| began <= from_us && to_us <= ended)
     }
 
-    /// Since when nothing has passed, if nothing passes now.
+    /// Advances the channel to `now_us`, and returns the start of the current burst if there is one.
     fn bad_since(&mut self, now_us: u64) -> Option<u64> {
         let Loss::Bursts(mean_ms) = self.loss else {
             return None;
         };
-        let ends = SLOT_US * 1_000 / mean_ms; // of a million slots of a burst, so many are its last
+        let ends = SLOT_US * 1_000 / mean_ms; // the chance in a million that a slot is the last of its burst
         let percent = self.loss.percent();
         let begins = ends * percent / (100 - percent);
         while self.slot < now_us / SLOT_US {
@@ -104,7 +104,7 @@ impl Channel {
     }
 }
 
-/// What is lost in the long run, and for how long, is what was asked for.
+/// The long-term loss and the mean burst length match the channel's parameters.
 #[test]
 fn bursts_are_as_long_and_as_many_as_they_should_be() {
     for mean_ms in [60, 100, 200] {
@@ -117,10 +117,8 @@ fn bursts_are_as_long_and_as_many_as_they_should_be() {
             bursts += u64::from(since.is_some() && since != before);
             before = since;
         }
-        let (percent, ms) = (
-            lost as f64 * 100.0 / slots as f64,
-            lost as f64 * 20.0 / bursts as f64,
-        );
+        let percent = lost as f64 * 100.0 / slots as f64;
+        let ms = lost as f64 * 20.0 / bursts as f64;
         assert!((4.8..5.2).contains(&percent), "{mean_ms}: {percent} %");
         let deviation = ms / mean_ms as f64;
         assert!((0.97..1.03).contains(&deviation), "{mean_ms}: {ms} ms");

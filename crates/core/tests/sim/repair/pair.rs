@@ -1,7 +1,6 @@
 //! One sender and one listener on a lossy network, with the gaps and the repair traffic that result.
 //!
-//! The same nodes, players and run loops as in the `world`, and of its checks only those about repairs: so a million frames take
-//! seconds.
+//! It uses the same nodes, players and run loops as `world`, but only the checks that concern repairs, so a million frames take seconds.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -24,52 +23,52 @@ use crate::simulator::world::{Channel, Packet};
 
 const SENDER: usize = 0;
 const LISTENER: usize = 1;
-/// The list that is played again and again: two songs, of 3 and of 2 minutes.
+/// The looped playlist: two songs, of 3 and 2 minutes.
 const TRACKS: [(TrackId, u64); 2] = [(TrackId([0xA; 16]), 9_000), (TrackId([0xB; 16]), 6_000)];
-/// How long nothing is lost: the listener tunes in and copies.
+/// The lossless period at the start, in which the listener tunes in and copies.
 const CALM_US: u64 = 5_000_000;
-/// Frames of which it is remembered how they were sent.
+/// The number of sent frames that are kept for comparison.
 const REMEMBERED: usize = 1_024;
-/// What a packet takes at least.
+/// The shortest packet delay.
 const LEAST_DELAY_US: u64 = 50;
-/// How much later than it wants to a machine wakes at most.
+/// The longest delay of a wake-up.
 const LATE_US: u64 = 300;
 
 /// One cell of a table.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Setup {
     pub(crate) loss: Loss,
-    /// What the listener sends is lost, too.
+    /// Whether packets from the listener are lost too.
     pub(crate) both_ways: bool,
     pub(crate) buffer_ms: u64,
-    /// What a packet takes at most; each takes another time, and so they overtake each other.
+    /// The longest packet delay. Each packet's delay is random, so packets are reordered.
     pub(crate) delay_us: u64,
-    /// The listener stands by, and has copied everything.
+    /// Whether the listener is a standby that has copied everything.
     pub(crate) replica: bool,
     pub(crate) frames: u64,
     pub(crate) seed: u64,
 }
 
-/// What came of it.
+/// The results of one run.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
-    /// Frames whose time to be played came.
+    /// Frames that have reached their play time.
     pub(crate) decided: u64,
     pub(crate) concealed: u64,
-    /// Those of the concealed ones during whose whole buffer nothing at all got through.
+    /// Concealed frames that no repair could have saved, because one burst lasted for their whole buffer.
     pub(crate) hopeless: u64,
     /// Frames of the stream that did not reach the listener.
     pub(crate) lost: u64,
     pub(crate) nacks: u64,
     pub(crate) repairs: u64,
-    /// Repairs of what was there already.
+    /// Repairs of frames that the listener already had.
     pub(crate) needless: u64,
-    /// From the first question to the answer, in microseconds, in order.
+    /// The times from the first NACK to the repair in microseconds, sorted.
     pub(crate) latencies_us: Vec<u32>,
 }
 
 impl Tally {
-    /// The latency that so many per cent of the repairs did not exceed, in milliseconds.
+    /// The given percentile of the repair latency, in milliseconds.
     pub(crate) fn latency_ms(&self, percent: usize) -> Option<f64> {
         let at = (self.latencies_us.len() * percent).div_ceil(100);
         let us = self.latencies_us.get(at.checked_sub(1)?)?;
@@ -77,15 +76,15 @@ impl Tally {
     }
 }
 
-/// What is on its way.
-enum What {
+/// A packet or an HTTP request in flight.
+enum InFlight {
     Packet(usize, Packet),
     Plan(PlanRequest),
     Frames(TrackId, u64),
 }
 
 /// A frame as it was sent.
-struct Said {
+struct SentFrame {
     index: FrameIndex,
     sent_us: u64,
     packet: (u16, u32, Vec<u8>),
@@ -96,12 +95,12 @@ struct Pair {
     now_us: u64,
     hosts: [Host; 2],
     wake_at: [Option<u64>; 2],
-    on_its_way: BTreeMap<(u64, u64), What>,
+    in_flight: BTreeMap<(u64, u64), InFlight>,
     number: u64,
     random: Random,
-    /// To the listener, and from it; none while nothing is lost.
+    /// The channels to the listener and from it. `None` during the lossless period.
     ways: Option<[Way; 2]>,
-    said: VecDeque<Said>,
+    said: VecDeque<SentFrame>,
     before: Option<FrameIndex>,
     /// When the listener first asked for a frame.
     asked_us: BTreeMap<FrameIndex, u64>,
@@ -144,7 +143,9 @@ impl Pair {
         let mut hosts = [host(SENDER), host(LISTENER)];
         let sender = &mut hosts[SENDER];
         for (track, frames) in TRACKS {
-            (0..frames).for_each(|k| sender.shelf.insert(track, k, &payload(track, k)));
+            for k in 0..frames {
+                sender.shelf.insert(track, k, &payload(track, k));
+            }
             let (node, id) = (&mut sender.engine, EntryId(track.0));
             node.add_song(&NewSong {
                 id,
@@ -163,7 +164,7 @@ impl Pair {
             now_us: 0,
             hosts,
             wake_at: [Some(0), Some(0)],
-            on_its_way: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             number: 0,
             random,
             ways: None,
@@ -174,7 +175,7 @@ impl Pair {
         }
     }
 
-    /// The listener plays, and has copied what it copies.
+    /// Whether the listener is playing and, if it has a replica, has copied everything.
     fn is_ready(&self) -> bool {
         let all: u64 = TRACKS.iter().map(|(_, frames)| frames).sum();
         let sender = self.hosts[SENDER].engine.node();
@@ -191,7 +192,7 @@ impl Pair {
 
     fn begin_losing(&mut self) {
         let Setup { loss, seed, .. } = self.setup;
-        // In a burst nothing passes in either direction; else each way loses its own.
+        // A burst blocks both directions at once, whereas random loss is independent in each.
         let seeds = match loss {
             Loss::Random(_) => [seed ^ 0xD0, seed ^ 0x0B],
             Loss::Bursts(_) => [seed ^ 0xD0; 2],
@@ -199,16 +200,16 @@ impl Pair {
         self.ways = Some(seeds.map(|seed| Way::new(loss, seed, self.now_us)));
     }
 
-    /// The next thing that happens.
+    /// Runs the next event: an arrival or a wake-up.
     fn step(&mut self) {
         let woken = (0..2).filter_map(|host| Some((self.wake_at[host]?, host)));
         let woken = woken.min().expect("somebody always waits for something");
-        let coming = self.on_its_way.first_key_value().map(|(at, _)| *at);
+        let coming = self.in_flight.first_key_value().map(|(at, _)| *at);
         match coming.filter(|(at, _)| *at <= woken.0) {
             Some(key) => {
                 self.now_us = key.0;
-                let what = self.on_its_way.remove(&key).expect("the first one");
-                self.happen(what);
+                let what = self.in_flight.remove(&key).expect("the first one");
+                self.deliver(what);
             }
             None => {
                 self.now_us = woken.0;
@@ -217,18 +218,18 @@ impl Pair {
         }
     }
 
-    fn happen(&mut self, what: What) {
+    fn deliver(&mut self, what: InFlight) {
         match what {
-            What::Packet(to, packet) => {
+            InFlight::Packet(to, packet) => {
                 if to == LISTENER
                     && let Some(repair) = repair(&packet)
                 {
-                    self.has_come(&repair);
+                    self.record_repair(&repair);
                 }
                 self.hosts[to].hear(&packet, self.now_us);
                 self.wake(to);
             }
-            What::Plan(request) => {
+            InFlight::Plan(request) => {
                 let now = self.hosts[SENDER].clock.local(self.now_us);
                 if let Some(bytes) = self.hosts[SENDER].engine.plan_bytes(request, now) {
                     let listener = &mut self.hosts[LISTENER];
@@ -238,7 +239,7 @@ impl Pair {
                 }
                 self.wake(LISTENER);
             }
-            What::Frames(track, first) => {
+            InFlight::Frames(track, first) => {
                 let copied = self.hosts[SENDER].shelf.copy_from(track, first, 500);
                 let listener = &mut self.hosts[LISTENER];
                 let came = !copied.is_empty();
@@ -252,8 +253,8 @@ impl Pair {
         }
     }
 
-    /// A repair has come that the listener has asked for.
-    fn has_come(&mut self, repair: &[u8]) {
+    /// Records the latency of a requested repair that has arrived, or counts the repair as needless.
+    fn record_repair(&mut self, repair: &[u8]) {
         let (index, _) = frame(repair);
         let Some(asked_us) = self.asked_us.get(&index) else {
             return;
@@ -303,20 +304,20 @@ impl Pair {
                 self.count(number, channel, &bytes);
                 self.send(number, channel, bytes);
             }
-            Output::Fetch(Fetch::Plan { request, .. }) => self.fetch(What::Plan(request)),
+            Output::Fetch(Fetch::Plan { request, .. }) => self.fetch(InFlight::Plan(request)),
             Output::Fetch(Fetch::Frames { track, first, .. }) => {
-                self.fetch(What::Frames(track, first));
+                self.fetch(InFlight::Frames(track, first));
             }
             Output::Event(_) | Output::Rtcp(_) | Output::Repair(_) => {}
             Output::Propose { .. } => unreachable!("one sender"),
         }
     }
 
-    /// What is asked for by HTTP comes, whatever the network drops.
-    fn fetch(&mut self, what: What) {
+    /// HTTP requests always succeed, whatever the network drops.
+    fn fetch(&mut self, what: InFlight) {
         let at = self.now_us + 2_000 + self.random.bits() % 4_000;
         self.number += 1;
-        self.on_its_way.insert((at, self.number), what);
+        self.in_flight.insert((at, self.number), what);
     }
 
     fn send(&mut self, from: usize, channel: Channel, bytes: Vec<u8>) {
@@ -337,14 +338,14 @@ impl Pair {
             arrived_us,
         };
         self.number += 1;
-        self.on_its_way
-            .insert((arrived_us, self.number), What::Packet(to, packet));
+        self.in_flight
+            .insert((arrived_us, self.number), InFlight::Packet(to, packet));
     }
 
     fn remember(&mut self, bytes: &[u8]) {
         let (index, packet) = frame(bytes);
         let sent_us = self.now_us;
-        self.said.push_back(Said {
+        self.said.push_back(SentFrame {
             index,
             sent_us,
             packet,
@@ -354,12 +355,12 @@ impl Pair {
         }
     }
 
-    fn said(&self, index: FrameIndex) -> Option<&Said> {
+    fn said(&self, index: FrameIndex) -> Option<&SentFrame> {
         let at = self.said.binary_search_by_key(&index, |said| said.index);
         self.said.get(at.ok()?)
     }
 
-    /// A repair is what was on air.
+    /// Counts NACKs and repairs, and asserts that each repair matches the frame that was on air.
     fn count(&mut self, number: usize, channel: Channel, bytes: &[u8]) {
         match Message::parse(bytes).expect("our own message") {
             Message::Nack(nack) => {
@@ -382,7 +383,7 @@ impl Pair {
         }
     }
 
-    /// What the listener's player decided.
+    /// Checks and counts the frames that the listener has played or concealed.
     fn listen(&mut self) {
         let heard = std::mem::take(&mut self.hosts[LISTENER].heard);
         for heard in heard {
@@ -408,7 +409,7 @@ impl Pair {
         }
     }
 
-    /// Whether nothing at all has got through from when a frame was sent until it was to be played.
+    /// Whether the channel was closed from the time a frame was sent until its play time.
     fn is_hopeless(&self, index: FrameIndex) -> bool {
         let sent_us = self.said(index).map(|said| said.sent_us);
         let ways = self.ways.as_ref();
@@ -429,7 +430,7 @@ fn repair(packet: &Packet) -> Option<Vec<u8>> {
     }
 }
 
-/// Which frame a packet brings, and what has to be the same in each packet of it.
+/// A packet's frame index, and the fields that must be equal in every packet of that frame.
 fn frame(bytes: &[u8]) -> (FrameIndex, (u16, u32, Vec<u8>)) {
     let packet = MediaPacket::parse(bytes).expect("our own packet");
     let numbering = Numbering::of(packet.station);

@@ -12,7 +12,7 @@ pub(crate) struct Row<'a> {
     pub(crate) with: &'a Tally,
 }
 
-/// What the columns are.
+/// The table's introduction and the legend of its columns.
 pub(crate) fn head() -> String {
     assert_eq!(TO_BEAT.len(), super::LOSSES.len());
     "\
@@ -56,7 +56,7 @@ pub(crate) fn title(what: &str) -> String {
 }
 
 impl Row<'_> {
-    /// As it stands in the table.
+    /// Formats the row as a line of the table.
     pub(crate) fn line(&self) -> String {
         let Tally { decided, lost, .. } = *self.without;
         let ms = |percent| {
@@ -80,7 +80,7 @@ impl Row<'_> {
         )
     }
 
-    /// What is not as it must be.
+    /// Describes each bound that the row breaks.
     pub(crate) fn faults(&self) -> Vec<String> {
         let Row { setup, without, .. } = self;
         let mut faults = Vec::new();

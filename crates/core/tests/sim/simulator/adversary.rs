@@ -1,4 +1,5 @@
-//! Somebody who hears every datagram, also across a partition, and sends with any address. He has no key, unless a test gives it to him.
+//! A simulated adversary that receives every datagram, even across a partition, and can send from any address. It has the station's key
+//! only if a test provides it.
 
 use lanradio_core::station::random::Random;
 use lanradio_wire::control::{EndReason, Message, State};
@@ -8,13 +9,13 @@ use lanradio_wire::seal::{self, Route};
 use crate::simulator::host::{GROUP, Host};
 use crate::simulator::world::{Channel, Packet, What, World};
 
-/// His own host.
-const HIMSELF: usize = 200;
+/// The adversary's own host number.
+const OWN_HOST: usize = 200;
 
 pub(crate) struct Adversary {
-    /// All that he has heard, and for whom it was.
+    /// Every packet that it has overheard, with the host that it was addressed to.
     pub(crate) tape: Vec<(usize, Packet)>,
-    /// With which he seals what he invents.
+    /// The key with which it seals invented messages.
     pub(crate) key: Key,
     random: Random,
 }
@@ -28,7 +29,8 @@ impl Adversary {
         }
     }
 
-    /// What he makes of a datagram, for whom, and how many microseconds later. Without a delay he is faster than the original.
+    /// Reacts to a datagram. Returns the destination, the packet to inject and its delay in microseconds. A packet without a delay arrives
+    /// before the original.
     fn answer(&mut self, to: usize, mut packet: Packet, hosts: usize) -> (usize, Packet, u64) {
         self.tape.push((to, packet.clone()));
         let mut below = |limit: usize| self.random.bits() as usize % limit;
@@ -40,7 +42,7 @@ impl Adversary {
                 return (to, old, 0);
             }
             3 => return (below(hosts), packet, 10_000),
-            4 => packet.from = [HIMSELF, (packet.from + 1) % hosts][below(2)],
+            4 => packet.from = [OWN_HOST, (packet.from + 1) % hosts][below(2)],
             5 => {
                 let at = below(packet.bytes.len());
                 packet.bytes[at] ^= 1 << below(8);
@@ -51,13 +53,14 @@ impl Adversary {
         (to, packet, 0)
     }
 
-    /// The end of the station in its leader's name, or a better heir than there is.
+    /// Forges a message from an overheard one: a heartbeat that ends the station, or a hello from an heir with the highest priority.
     fn invent(&mut self, to: usize, packet: &Packet, is_sealed: bool) -> Option<Vec<u8>> {
         let mut message = seal::overhear(&packet.bytes)?;
         match &mut message {
             Message::Heartbeat(beat) => beat.state = State::Over(EndReason::Stopped),
             Message::Hello(hello) => {
-                (hello.node.0, hello.standing.priority) = (self.random.bits(), i16::MAX)
+                hello.node.0 = self.random.bits();
+                hello.standing.priority = i16::MAX;
             }
             _ => {}
         }
@@ -78,7 +81,7 @@ impl Adversary {
 }
 
 impl World {
-    /// A host sends this; whether it arrives or not, the adversary sends something, too.
+    /// Shows the adversary a datagram that a host sends. It injects a packet in response, whether or not the original arrives.
     pub(crate) fn overheard(&mut self, from: usize, to: usize, channel: Channel, bytes: &[u8]) {
         if let Some(adversary) = &mut self.adversary {
             let packet = Packet {
@@ -92,9 +95,9 @@ impl World {
         }
     }
 
-    /// The adversary lets this arrive then.
+    /// Schedules a packet of the adversary to arrive at `arrived_us`.
     pub(crate) fn inject(&mut self, to: usize, packet: Packet, arrived_us: u64) {
-        // What bears a node's own address never gets as far as its gate.
+        // A packet from a node's own address never reaches its gate.
         if to != packet.from && to < self.hosts.len() {
             self.count("injected", 1);
             self.at(

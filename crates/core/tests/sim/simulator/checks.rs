@@ -17,54 +17,54 @@ use crate::simulator::excuses::{self, Excuse};
 use crate::simulator::host::{Host, place};
 use crate::simulator::world::{Channel, Packet, World};
 
-/// How long a node that stood still has to listen before it speaks.
+/// How long a node must listen after a stall before it sends.
 const LISTENS_US: u64 = 44_950; // 45 ms on a clock that is 200 ppm fast, and a little
 /// How long a higher term may be ignored.
 const IGNORED_US: u64 = 450_000;
 /// How far a frame may be ahead of the last one seen.
 const PLAUSIBLE_FRAMES: u64 = 200;
-/// How long an heir holds what plays next: 5 s.
+/// The number of upcoming frames that an heir must hold: 5 s.
 const NEXT_FRAMES: u64 = 250;
 
-/// What broke.
+/// A broken invariant.
 #[derive(Clone, Debug)]
 pub(crate) struct Violation {
     pub(crate) invariant: &'static str,
     pub(crate) text: String,
 }
 
-/// What was on air: sequence number, timestamp, payload.
+/// The contents of a media packet: sequence number, timestamp and payload.
 pub(crate) type Said = (u16, u32, Vec<u8>);
 
-/// What was seen so far.
+/// The history that the checks compare each packet with.
 #[derive(Default)]
 pub(crate) struct Checks {
-    /// With a passphrase: what members have sent, without its seal but for that of RTP.
+    /// With a passphrase: the packets that members have sent. Seals are removed, except from RTP packets.
     pub(crate) genuine: HashSet<(usize, Vec<u8>)>,
     pub(crate) said: BTreeMap<(StationId, ShortTerm, FrameIndex), (Said, usize)>,
-    /// The same by plan, of the media port only.
+    /// Like `said`, but keyed by plan digest, and only for the media port.
     pub(crate) planned: BTreeMap<(StationId, u32, FrameIndex), (Said, usize)>,
-    /// The highest frame that was on air, or that a leader has passed over as it did not hold it.
+    /// The highest frame that was on air, or that a leader skipped because it did not hold it.
     pub(crate) tops: BTreeMap<StationId, FrameIndex>,
     votes: BTreeMap<(NodeId, StationId, u32), NodeId>,
     /// When each frame was first on air.
     pub(crate) first: BTreeMap<(StationId, FrameIndex), u64>,
     /// How often each frame was on the media port.
     pub(crate) times_sent: BTreeMap<(StationId, FrameIndex), u32>,
-    /// Frames with which a sequence number or a timestamp begins again, by station.
+    /// The frames at which each station's sequence number or timestamp wraps.
     wraps: BTreeMap<StationId, Vec<FrameIndex>>,
-    /// Since when some part of the network has not one leader: what it has, since when.
+    /// The parts of the network that do not have exactly one leader: how many each has, and since when.
     pub(crate) odd_since: BTreeMap<(StationId, u8), (usize, u64)>,
 }
 
 impl Checks {
-    /// The first frames at or after `first` with which a number begins again.
+    /// Records the first frames at or after `first` at which the station's sequence number and timestamp wrap.
     pub(crate) fn wraps_of(&mut self, station: StationId, first: u64) {
         self.wraps.insert(station, wraps(station, first).to_vec());
     }
 }
 
-/// The first frames at or after `first` with which the sequence number and the timestamp begin again.
+/// The first frames at or after `first` at which the sequence number and the timestamp wrap.
 pub(crate) fn wraps(station: StationId, first: u64) -> [FrameIndex; 2] {
     let seq = u64::from(station.first_seq().0);
     let ticks = u64::from(station.first_timestamp().0);
@@ -114,7 +114,7 @@ impl World {
         self.count(excuse.name, 1);
     }
 
-    /// A host puts a frame on air.
+    /// Checks a media packet that a host sends.
     pub(crate) fn sent_media(&mut self, number: usize, bytes: &[u8]) {
         self.speaks(number, "media");
         let packet = MediaPacket::parse(bytes).expect("our own packet");
@@ -144,7 +144,7 @@ impl World {
         self.has_said(number, &packet);
     }
 
-    /// A host sends a control message.
+    /// Counts and checks a control message that a host sends.
     pub(crate) fn sent_control(&mut self, number: usize, bytes: &[u8]) {
         let me = self.hosts[number].engine.node().config().node;
         let message = Message::parse(bytes).expect("our own message");
@@ -185,7 +185,7 @@ impl World {
         }
     }
 
-    /// S1: one vote per process start and counter of a station's terms.
+    /// S1: each process votes for at most one candidate in each term counter of a station.
     fn voted(&mut self, voter: NodeId, (station, counter): (StationId, u32), candidate: NodeId) {
         let before = *self
             .checks
@@ -198,7 +198,7 @@ impl World {
         }
     }
 
-    /// S5: who stood still reads everything and listens before it speaks.
+    /// S5: after a stall, a node reads its pending packets and listens before it sends.
     pub(crate) fn speaks(&mut self, number: usize, what: &str) {
         let resumed_at = self.hosts[number].watch.resumed_at;
         if resumed_at.is_some_and(|at| self.now_us >= at && self.now_us < at + LISTENS_US) {
@@ -209,7 +209,7 @@ impl World {
         }
     }
 
-    /// A host reads a packet.
+    /// Records a packet that a host receives.
     pub(crate) fn delivered(&mut self, number: usize, packet: &Packet) {
         let now = self.now_us;
         match packet.channel {
@@ -275,7 +275,7 @@ impl World {
         }
     }
 
-    /// S4: a higher term that is heard from its leader itself is followed within grace.
+    /// S4: a node that hears a higher term from that term's own leader follows it within the grace period.
     fn heard_term(&mut self, number: usize, term: ShortTerm) {
         let now = self.now_us;
         let host = &mut self.hosts[number];
@@ -304,9 +304,10 @@ impl World {
         }
     }
 
-    /// S8: two nodes never have leases that are not over, if no quorum can be had twice. (A process that was started again does
-    /// not vote before what it promised before is over: so hosts are what counts.) A leader that hands over has none to lose:
-    /// its own goes to the successor.
+    /// S8: two nodes never hold unexpired leases at once, provided that the quorum is a majority.
+    ///
+    /// The majority is counted in hosts, since a restarted process does not vote until its earlier promise has expired. A leader that is
+    /// handing over is excused, because its lease passes to the successor.
     fn leases(&mut self, number: usize) {
         let hosts = &self.hosts;
         if usize::from(self.quorum) * 2 <= hosts.len() {
@@ -332,7 +333,7 @@ impl World {
         }
     }
 
-    /// S9: a leader's plan, in the released format, has the digest that the leader announces. So has an up-to-date copy.
+    /// S9: a leader's plan, in the released format, has the digest that the leader announces. The same holds for an up-to-date copy.
     fn digest_matches(&mut self, number: usize) {
         let state = |host: &Host| {
             let plan = host.engine.node().plan();
@@ -354,7 +355,7 @@ impl World {
         }
     }
 
-    /// A host has had its turn.
+    /// Checks a host after each turn of its run loop.
     pub(crate) fn woken(&mut self, number: usize) {
         self.digest_matches(number);
         self.leases(number);
@@ -366,7 +367,7 @@ impl World {
         }
         // S2: a node's term never falls.
         let Some(term) = host.engine.node().followed_term().map(|term| term.short()) else {
-            host.watch.terms.clear(); // what it followed is over
+            host.watch.terms.clear(); // the station that it followed has ended
             return;
         };
         let station = host.engine.node().config().station;
@@ -385,7 +386,7 @@ impl World {
         }
     }
 
-    /// Something was told.
+    /// Records and checks an event that a host reports.
     pub(crate) fn noted(&mut self, number: usize, event: &Event) {
         match event {
             Event::Solo { .. } => self.hosts[number].watch.is_solo = true,
@@ -393,8 +394,9 @@ impl World {
             Event::CoverEnd { .. } => self.hosts[number].watch.is_solo = false,
             Event::TookOver { frame, .. } => {
                 let watch = &mut self.hosts[number].watch;
-                (watch.is_solo, watch.has_taken_over, watch.own_media_at) =
-                    (false, true, self.now_us);
+                watch.is_solo = false;
+                watch.has_taken_over = true;
+                watch.own_media_at = self.now_us;
                 let station = self.hosts[number].engine.node().config().station;
                 let wraps = self.checks.wraps.get(&station);
                 let near = wraps
@@ -428,17 +430,15 @@ impl World {
         }
     }
 
-    /// Whoever is said to hold a track holds all of it that is still to be played.
+    /// Checks that a song reported as safe on `nodes` nodes is held by that many, as far as it is still to be played.
     fn is_safe(&mut self, number: usize, song: EntryId, nodes: usize) {
         let entry = self.hosts[number].engine.node().plan().queue().get(song);
         let Some(entry) = entry else {
             return;
         };
         let holds = |host: &Host| {
-            let (plan, now) = (
-                host.engine.node().plan(),
-                host.engine.node().play_position(),
-            );
+            let plan = host.engine.node().plan();
+            let now = host.engine.node().play_position();
             let mut positions = plan
                 .timeline
                 .spans_from(now)
@@ -455,7 +455,7 @@ impl World {
             .enumerate()
             .filter(|(other, _)| *other != number);
         let holders = others.clone().filter(|(_, host)| holds(host)).count();
-        // A process that crashed counts for 3 s, beside the one that was started in its place. That one has nothing yet.
+        // A crashed process still counts as a holder for 3 s, in addition to its replacement, which holds nothing yet.
         let restarted = self.hosts.iter().filter(|host| host.lives > 0).count();
         let emptied = others
             .filter(|(_, host)| host.lives > 0 && !holds(host))
@@ -472,7 +472,7 @@ impl World {
         }
     }
 
-    /// S6: nobody leads without the next 5 s if somebody else has them.
+    /// S6: a node that lacks the next 5 s is not elected if another node holds them.
     fn holds_what_comes(&mut self, number: usize) {
         let lossy = self.network.loss_permille > 50 || self.network.bursts > 0 || !self.is_whole();
         let is_disturbed = lossy || self.now_us < self.disturbed_at + 100_000;
@@ -484,11 +484,9 @@ impl World {
             (from.0..from.0 + NEXT_FRAMES).all(|index| held(FrameIndex(index)))
         };
         let me = &self.hosts[number];
-        let (next, digest, station) = (
-            me.engine.node().play_position(),
-            me.engine.node().plan().digest(),
-            me.engine.node().config().station,
-        );
+        let next = me.engine.node().play_position();
+        let digest = me.engine.node().plan().digest();
+        let station = me.engine.node().config().station;
         if holds(me, next) {
             return;
         }

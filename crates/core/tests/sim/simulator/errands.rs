@@ -9,17 +9,17 @@ use lanradio_wire::TrackId;
 use crate::simulator::host::Host;
 use crate::simulator::world::{What, World};
 
-/// Something that is done for one process: it is of no use to the next one on the same host.
+/// A task or request of one process. Its result is discarded if the host has restarted meanwhile.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Errand {
     pub(crate) host: usize,
     life: u32,
-    /// The other end.
+    /// The host that serves the request.
     pub(crate) holder: usize,
 }
 
 impl World {
-    /// A host's errand to itself.
+    /// A local task of `host`.
     pub(crate) fn own_errand(&self, host: usize) -> Errand {
         self.errand(host, Host::http(host))
     }
@@ -107,7 +107,7 @@ impl World {
         self.at(at, what);
     }
 
-    /// How many frames from the beginning a host other than the first holds of the track of which it holds most.
+    /// The longest prefix of any track that a host other than the first holds, in frames.
     pub(crate) fn most_held(&self) -> u64 {
         let others = self.hosts.iter().skip(1);
         others.map(|host| host.shelf.most()).max().unwrap_or(0)

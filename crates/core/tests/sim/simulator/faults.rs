@@ -7,34 +7,34 @@ use crate::simulator::host::{Host, config};
 use crate::simulator::multicast::Multicast;
 use crate::simulator::world::{Feed, World};
 
-/// What happens to a machine or a wire.
+/// A fault of a host or a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
     Crash(usize),
     Restart(usize),
-    /// A machine stands still for so many microseconds.
+    /// A host stalls for this many microseconds.
     Pause(usize, u64),
-    /// A machine stands still, and its clock does, too: a virtual one that is moved elsewhere.
+    /// A host stalls together with its clock, like a virtual machine that is being migrated.
     Freeze(usize, u64),
-    /// A machine's clock is set forwards or back. The boot clock never is; the kernel's stamps may be by a little.
+    /// A host's clock is stepped forwards or back. A real boot clock never is, but the kernel's timestamps may be by a little.
     Step(usize, i64),
-    /// A machine wakes so much later than it wants to.
+    /// From now on, a host's wake-ups are late by this many microseconds.
     Late(usize, u64),
     /// Packets from one host do not reach another.
     Cut(usize, usize),
-    /// The same, but only what is sent to all: the first thing that a crowded network drops.
+    /// Like `Cut`, but only for multicast, which a congested network drops first.
     Muffle(usize, usize),
-    /// The multicast of a host is like this from now on. Healing does not change it.
+    /// A host has this kind of multicast from now on. `Heal` does not change it.
     Multicast(usize, Multicast),
     /// No frames can be copied from a host any more.
     Stingy(usize),
-    /// Hosts hear only those of their own part.
+    /// Each host can reach only the hosts with the same number in this list.
     Partition(Vec<u8>),
     Heal,
-    /// So many of a thousand packets are lost.
+    /// From now on, this many packets in 1,000 are lost.
     Loss(u64),
     Leave(usize),
-    /// Another sender comes, and wants its tracks to be played.
+    /// Another sender joins with these tracks.
     Join(Feed),
 }
 
@@ -54,7 +54,9 @@ impl World {
                 if self.leaders().contains(host) {
                     // An election begins, even if a merge was not complete.
                     let now = self.now_us;
-                    (self.checks.odd_since.values_mut()).for_each(|odd| *odd = (0, now));
+                    for odd in self.checks.odd_since.values_mut() {
+                        *odd = (0, now);
+                    }
                 }
                 self.hosts[*host].up = false;
                 self.hosts[*host].watch.crashed_at = Some(self.now_us);
@@ -149,7 +151,7 @@ impl World {
         })
     }
 
-    /// Whether a machine that stands still for so long has to notice it: it would have had something to do.
+    /// Whether a host must notice a stall of `us`, because one of its timers would have fired meanwhile.
     fn is_noticed(&self, host: usize, us: u64) -> bool {
         let machine = &self.hosts[host];
         let on_air = matches!(
@@ -165,13 +167,15 @@ impl World {
 
     fn restart(&mut self, number: usize) {
         let old = &self.hosts[number];
-        let (clock, lives, listens) = (old.clock, old.lives + 1, old.engine.plays());
-        let (sends, standby) = (
-            old.engine.node().config().sends,
-            old.engine.node().config().standby,
-        );
+        let clock = old.clock;
+        let lives = old.lives + 1;
+        let listens = old.engine.plays();
+        let sends = old.engine.node().config().sends;
+        let standby = old.engine.node().config().standby;
         let mut config = config(number, lives, self.seed);
-        (config.sends, config.standby, config.quorum) = (sends, standby, self.quorum);
+        config.sends = sends;
+        config.standby = standby;
+        config.quorum = self.quorum;
         config.first_frame = FrameIndex(0);
         config.buffer = old.engine.node().config().buffer;
         let host = Host::start(config, listens, clock, self.now_us, lives);

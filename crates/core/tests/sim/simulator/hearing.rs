@@ -9,8 +9,10 @@ use crate::simulator::host::Heard;
 use crate::simulator::world::World;
 
 impl World {
-    /// How many frames a host concealed. S7: each index is played or concealed exactly once, in order; and what follows a frame
-    /// is the next one, unless the player changed to another leader or somebody wanted to hear something else.
+    /// Returns the number of frames that a host concealed, and checks S7.
+    ///
+    /// S7: each index is played or concealed exactly once, in order. The music is continuous too, except after a change of leader or a
+    /// user's command.
     pub(crate) fn concealed(&mut self, number: usize) -> usize {
         let mut last: Option<FrameIndex> = None;
         let mut before: Option<(FrameIndex, (u32, u64))> = None;
@@ -65,7 +67,7 @@ impl World {
         concealed
     }
 
-    /// Whether one sound is what comes `frames` after the other.
+    /// Whether the second sound is the one that should play `frames` frames after the first.
     fn follows(
         &self,
         (track, k): (u32, u64),
@@ -73,7 +75,7 @@ impl World {
         frames: u64,
     ) -> bool {
         let length = self.tracks.get(&track).copied().expect("a known track");
-        // The plan was changed: of the old track nothing more was to be had, and the new one began since.
+        // The plan changed: no more of the old track was available, and the new one has begun since.
         if next_k < frames {
             return true;
         }
@@ -81,7 +83,7 @@ impl World {
         track == next_track && k + frames == next_k || frames > rest && frames - rest - 1 == next_k
     }
 
-    /// The longest time from one frame's first packet to the next one's, in microseconds, from frame `from` to `to`.
+    /// The longest time in microseconds between the first packets of consecutive frames, from frame `from` to frame `to`.
     pub(crate) fn longest_hole(&self, from: u64, to: u64) -> u64 {
         let mut times: BTreeMap<FrameIndex, u64> = BTreeMap::new();
         for ((_, index), first) in &self.checks.first {
