@@ -16,28 +16,28 @@ use lanradio::output::device::servo::Servo;
 use lanradio::time::Instant;
 use lanradio_core::station::clock::{Answer, ClockFilter, Sample, Sync};
 
-/// From probe to probe.
-const EVERY_US: u64 = 200_000;
-/// The other clock is ahead of ours by this much, in µs, and this much faster.
+/// The interval between probes.
+const PROBE_INTERVAL_US: u64 = 200_000;
+/// The remote clock's offset from ours, and how much faster it runs.
 const AHEAD_US: u64 = 7_000_000;
 const SKEW_PPM: u64 = 40;
-/// Callbacks of a device in a second: it takes 1,024 frames at a time.
+/// Frames per device callback.
 const PERIOD: u64 = 1_024;
 const RATE_HZ: u32 = 48_000;
 
-/// The other clock at `now`.
-fn there_us(now: Instant) -> u64 {
+/// The remote clock's reading at `now`.
+fn remote_us(now: Instant) -> u64 {
     now.as_micros() + AHEAD_US + now.as_micros() * SKEW_PPM / 1_000_000
 }
 
-/// Some µs more or less, the same ones in each run.
+/// Up to 63 µs of jitter, the same in every run.
 fn noise_us(n: u64) -> u64 {
     n.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 58
 }
 
-/// Probe number `n`: when it is sent, when it arrives, when the answer is heard.
-fn way(n: u64) -> (Instant, Instant, Instant) {
-    let sent = Instant::from_micros(n * EVERY_US);
+/// The times at which probe `n` is sent, arrives, and has its answer received.
+fn probe_times(n: u64) -> (Instant, Instant, Instant) {
+    let sent = Instant::from_micros(n * PROBE_INTERVAL_US);
     let arrived = sent + Duration::from_micros(150 + noise_us(n));
     (
         sent,
@@ -53,11 +53,11 @@ fn filter(criterion: &mut Criterion) {
     group.bench_function("filter step", |bencher| {
         bencher.iter(|| {
             n += 1;
-            let (sent, arrived, heard) = way(n);
+            let (sent, arrived, heard) = probe_times(n);
             filter.handle_sample(black_box(&Sample {
                 sent,
-                received_us: there_us(arrived),
-                replied_us: there_us(arrived),
+                received_us: remote_us(arrived),
+                replied_us: remote_us(arrived),
                 heard,
                 rate_sigma_ppm: 0.0,
             }));
@@ -70,11 +70,11 @@ fn filter(criterion: &mut Criterion) {
     group.bench_function("probe, answer and map", |bencher| {
         bencher.iter(|| {
             n += 1;
-            let (sent, arrived, heard) = way(n);
+            let (sent, arrived, heard) = probe_times(n);
             sync.handle_timeout(n, 1, sent);
             let answer = Answer {
-                received_us: there_us(arrived),
-                replied_us: there_us(arrived),
+                received_us: remote_us(arrived),
+                replied_us: remote_us(arrived),
                 rate_sigma_ppm: 0.0,
                 doubted: false,
             };
@@ -96,17 +96,17 @@ fn device(criterion: &mut Criterion) {
             leaves_us: called_us + 40_000.0 + noise_us(n + 7) as f64,
         }
     };
-    let a_second = u64::from(RATE_HZ) / PERIOD + 1;
-    // As long as it looks back, and longer: from then on it costs most.
+    let ticks_per_second = u64::from(RATE_HZ) / PERIOD + 1;
+    // Fill the clock's whole history first, because a tick costs most from then on.
     let mut clock = DeviceClock::new(RATE_HZ, None);
     let mut n = 0;
-    while n < 120 * a_second {
+    while n < 120 * ticks_per_second {
         n += 1;
         clock.handle_tick(&tick(n));
     }
     group.bench_function("a second of callbacks", |bencher| {
         bencher.iter(|| {
-            for _ in 0..a_second {
+            for _ in 0..ticks_per_second {
                 n += 1;
                 clock.handle_tick(black_box(&tick(n)));
             }

@@ -12,7 +12,7 @@ use lanradio::output::device::callback::{DeviceHealth, fill};
 use ringbuf::HeapRb;
 use ringbuf::traits::{Producer, Split};
 
-/// Stereo samples of one callback.
+/// Samples in one stereo callback.
 const VALUES: usize = 2 * 512;
 
 fn callback(criterion: &mut Criterion) {

@@ -5,8 +5,8 @@
 //!
 //!     cargo bench --bench encode_ratio
 //!
-//! Prints the ratio of the medians of 5 alternating runs, for 48 kHz and, with the resampler, for 44.1 kHz; for a file
-//! of your own (any format), name it: `cargo bench --bench encode_ratio -- FILE`. With `--loudness`: what even loudness adds.
+//! Prints the ratio of the medians of 5 alternating runs, for 48 kHz and, with the resampler, for 44.1 kHz. To measure your own
+//! file, in any format, run `cargo bench --bench encode_ratio -- FILE`. `--loudness` measures the cost of loudness levelling.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -24,7 +24,7 @@ const SECONDS: u32 = 60;
 const RUNS: usize = 5;
 
 fn main() {
-    // `cargo test --benches` runs this too, with --test: one short run says that it works.
+    // `cargo test --benches` runs this too, with --test. One short run then checks that it works.
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let testing = !arguments.iter().any(|argument| argument == "--bench");
     let (seconds, runs) = if testing { (1, 1) } else { (SECONDS, RUNS) };
@@ -71,11 +71,13 @@ fn measure(path: &Path, name: &str, runs: usize) {
     );
 }
 
-/// It is all done in the source. So reading is timed with and without it: two whole encodings differ by more than it costs.
+/// Levelling happens entirely in the source, so this times reading with and without it. Timing two whole encodings would not work:
+/// they vary by more than levelling costs.
 fn measure_loudness(path: &Path, name: &str, runs: usize) {
     let read = |levels: bool| {
         cpu_ms(|| {
-            let (mut source, mut samples) = (Source::open(path).expect("a playable file"), vec![]);
+            let mut source = Source::open(path).expect("a playable file");
+            let mut samples = vec![];
             if levels {
                 source.even_out(|| Source::open(path).ok());
             }
@@ -154,7 +156,7 @@ fn median(mut values: Vec<f64>) -> f64 {
     values[values.len() / 2]
 }
 
-/// 16-bit stereo: a chord that moves, and a little noise, so that libopus has work as with music.
+/// Writes a changing chord and a little noise as 16-bit stereo, so that libopus works as hard as it does on music.
 fn write_wav(rate: u32, seconds: u32) -> io::Result<PathBuf> {
     let name = format!("lanradio-encode-ratio-{}-{rate}.wav", std::process::id());
     let path = std::env::temp_dir().join(name);

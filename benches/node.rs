@@ -31,7 +31,9 @@ const FRAMES: u64 = 1_000;
 /// A shelf with the whole track.
 fn shelf() -> Shelf {
     let mut shelf = Shelf::default();
-    (0..FRAMES).for_each(|k| shelf.insert(TRACK, k, &payload(TRACK, k)));
+    for k in 0..FRAMES {
+        shelf.insert(TRACK, k, &payload(TRACK, k));
+    }
     shelf
 }
 
@@ -63,7 +65,7 @@ fn leader() -> Node {
     node
 }
 
-/// How the node that stands by says that it holds everything.
+/// The readiness of a standby that holds a complete copy.
 fn standing() -> TakeoverReadiness {
     TakeoverReadiness {
         standby: true,
@@ -73,15 +75,15 @@ fn standing() -> TakeoverReadiness {
     }
 }
 
-/// What a leader sent, and when; and each of its plans, by name.
+/// The packets that a leader sent, with their times, and its plans by digest.
 #[derive(Default)]
-struct Said {
+struct Transcript {
     packets: Vec<(Instant, bool, Vec<u8>)>,
     plans: HashMap<PlanDigest, Vec<u8>>,
 }
 
-/// Runs a leader with one heir to its end. The heir says hello, and confirms each heartbeat.
-fn lead(mut node: Node, shelf: &Shelf) -> Said {
+/// Runs a leader with one heir until it finishes. The heir sends Hello and confirms each heartbeat.
+fn lead(mut node: Node, shelf: &Shelf) -> Transcript {
     let heir = config(1, 0, 1);
     let hello = Message::Hello(Hello {
         node: heir.node,
@@ -91,12 +93,12 @@ fn lead(mut node: Node, shelf: &Shelf) -> Said {
         standing: standing(),
         held_to: None,
     });
-    let mut said = Said::default();
+    let mut transcript = Transcript::default();
     while let Some(now) = node.poll_timeout() {
         node.handle_timeout(now, shelf);
         while let Some(output) = node.poll_output() {
             match output {
-                Output::Media(frame) => said.packets.push((now, true, frame.to_bytes())),
+                Output::Media(frame) => transcript.packets.push((now, true, frame.to_bytes())),
                 Output::Control { to: None, message } => {
                     let bytes = message.to_bytes();
                     if let Message::Heartbeat(beat) = message {
@@ -116,22 +118,23 @@ fn lead(mut node: Node, shelf: &Shelf) -> Said {
                             digest: beat.plan,
                             want: Want::Since(Stamp::default()),
                         };
-                        said.plans
+                        transcript
+                            .plans
                             .entry(beat.plan)
                             .or_insert_with(|| node.plan_bytes(request, now).unwrap());
                     }
-                    said.packets.push((now, false, bytes));
+                    transcript.packets.push((now, false, bytes));
                 }
                 _ => {}
             }
         }
     }
-    said
+    transcript
 }
 
-/// The heir of this leader hears it to its end.
-fn follow(mut node: Node, said: &Said, shelf: &Shelf) -> Node {
-    for (now, is_media, bytes) in &said.packets {
+/// Replays everything that the leader sent to its heir.
+fn follow(mut node: Node, transcript: &Transcript, shelf: &Shelf) -> Node {
+    for (now, is_media, bytes) in &transcript.packets {
         let now = *now + Duration::from_micros(100);
         if *is_media {
             node.handle_media(&MediaPacket::parse(bytes).unwrap(), now, now);
@@ -142,7 +145,7 @@ fn follow(mut node: Node, said: &Said, shelf: &Shelf) -> Node {
         while let Some(output) = node.poll_output() {
             if let Output::Fetch(Fetch::Plan { request, .. }) = output {
                 let digest = request.digest;
-                let result = node.handle_plan(digest, &said.plans[&digest], now);
+                let result = node.handle_plan(digest, &transcript.plans[&digest], now);
                 result.unwrap();
             }
         }
@@ -150,17 +153,20 @@ fn follow(mut node: Node, said: &Said, shelf: &Shelf) -> Node {
     node
 }
 
-/// Each frame is a wake of its own, every fifth with a heartbeat.
+/// The node wakes once per frame, and every fifth frame comes with a heartbeat.
 fn steps(criterion: &mut Criterion) {
     let shelf = shelf();
-    let said = lead(leader(), &shelf);
+    let transcript = lead(leader(), &shelf);
     let station = config(0, 0, 1).station;
     let new = || {
         let mut node = Node::new(config(1, 0, 1), Instant::from_micros(0));
         node.follow(Some(station));
         node
     };
-    let last = said.packets.iter().filter(|(_, is_media, _)| *is_media);
+    let last = transcript
+        .packets
+        .iter()
+        .filter(|(_, is_media, _)| *is_media);
     assert_eq!(last.count() as u64, FRAMES);
     let mut group = criterion.benchmark_group("node, 1,000 frames");
     group.throughput(Throughput::Elements(FRAMES));
@@ -174,14 +180,14 @@ fn steps(criterion: &mut Criterion) {
     group.bench_function("standing by: packet in, heartbeat in, timeout", |bencher| {
         bencher.iter_batched(
             new,
-            |node| follow(node, &said, &shelf),
+            |node| follow(node, &transcript, &shelf),
             BatchSize::SmallInput,
         );
     });
     group.finish();
 }
 
-/// Five hosts for ten seconds. An element is one second of theirs.
+/// Five hosts for ten seconds. An element is one simulated second.
 fn simulator(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("simulator");
     group.throughput(Throughput::Elements(10)).sample_size(10);
@@ -189,7 +195,9 @@ fn simulator(criterion: &mut Criterion) {
         bencher.iter(|| {
             let mut world = World::new(1);
             world.add_sender(&Feed::of(&[600]));
-            (0..4).for_each(|_| _ = world.add_listener(true));
+            for _ in 0..4 {
+                let _ = world.add_listener(true);
+            }
             world.run_for(10_000_000);
             world.now_us
         });

@@ -47,7 +47,7 @@ fn wire(criterion: &mut Criterion) {
     });
 }
 
-/// A thousand frames on time, as a listener sees them: receive, time out, take the outputs. Per element: one frame.
+/// A listener's work for 1,000 punctual frames: receiving, handling timeouts and polling outputs. An element is one frame.
 fn player(criterion: &mut Criterion) {
     let numbering = Numbering::of(STATION);
     let mut group = criterion.benchmark_group("player, 1,000 frames");
@@ -87,7 +87,7 @@ fn listen(mut player: Player, numbering: &Numbering, loss_percent: u64) -> Playe
     player
 }
 
-/// The whole way of one frame through a listener: datagram, station, buffer, decoder, 16-bit samples.
+/// One frame's whole path through a listener: datagram, station, buffer, decoder, 16-bit samples.
 fn listener(criterion: &mut Criterion) {
     let packets = music();
     let numbering = Numbering::of(STATION);
@@ -126,7 +126,7 @@ fn listener(criterion: &mut Criterion) {
         };
         bencher.iter_batched(datagram, hear, BatchSize::SmallInput);
     });
-    // All but what waits in the buffer of half a second, and what one cannot play when joining.
+    // Every frame is played, except those still in the half-second buffer and those missed while joining.
     assert!(
         played + 25 + 8 >= heard,
         "{played} of {heard} frames were played"

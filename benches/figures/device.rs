@@ -10,7 +10,8 @@ use testkit::{Process, Studio, wait_until};
 const RETURNS: usize = 7;
 
 pub(crate) fn scene() -> Vec<Figure> {
-    let (studio, mut server) = (Studio::new(), Server::start());
+    let studio = Studio::new();
+    let mut server = Server::start();
     studio.tone("tone.wav", 30_000, 440.0);
     let _sender = studio.start("send --loop tone.wav");
     let mut listen = studio.command(["listen"]);
@@ -38,7 +39,8 @@ pub(crate) fn scene() -> Vec<Figure> {
 }
 
 fn ms_to_sound(server: &Server) -> f64 {
-    let (began, recorder) = (Instant::now(), server.record("lr"));
+    let began = Instant::now();
+    let recorder = server.record("lr");
     wait_until("sound on the device", || {
         let [left, _] = recorder.part(0..recorder.frames());
         left.iter().any(|sample| sample.abs() > 0.01)

@@ -14,11 +14,11 @@ use testkit::figure::{Figure, Goal, Topic};
 
 const SIZES: [usize; 3] = [1_000, 10_000, 100_000];
 const ROUNDS: usize = 50;
-/// The entries in all standbys whose memory is measured together, so that a short queue fills many pages too.
-const WEIGHED: usize = 200_000;
+/// Memory is measured over enough standbys to hold this many entries in total, so that a short queue fills many pages too.
+const MEASURED_ENTRIES: usize = 200_000;
 /// How many times as long the longest queue may take as the shortest, because it fits no cache.
 const SLOWER: f64 = 3.0;
-/// How many times as many bytes it may need, because its operations have longer numbers.
+/// How many times as many bytes the longest queue may need, because its operations have longer numbers.
 const LARGER: f64 = 1.03;
 
 /// The values of one figure for each of the [`SIZES`].
@@ -92,7 +92,9 @@ fn single_edits(pairs: &mut [Pair; 3]) -> Vec<Figure> {
             bytes[size].push(sent as f64);
         }
     }
-    let (times, bytes): (Vec<_>, Vec<_>) = (names.into_iter().zip(costs))
+    let (times, bytes): (Vec<_>, Vec<_>) = names
+        .into_iter()
+        .zip(costs)
         .map(|((_, name), (times, bytes))| {
             let which = format!("Of six kinds of edit, the one that grows most: {name}.");
             let until = format!("{which} Both nodes together, until the standby has the edit.");
@@ -116,13 +118,13 @@ fn worst(figures: impl IntoIterator<Item = Figure>, badness: fn(&Figure) -> f64)
     (figures.max_by(|a, b| badness(a).total_cmp(&badness(b)))).unwrap()
 }
 
-/// The growth of this process per entry while further standbys load each queue. Nothing is freed meanwhile that they could use again.
+/// The growth of this process per entry while further standbys load each queue. Nothing is freed meanwhile, so no memory is reused.
 fn memory(pairs: &mut [Pair; 3]) -> Values {
     let mut standbys = Vec::new();
     [0, 1, 2].map(|size| {
         let before = resident_bytes();
-        standbys.extend((0..WEIGHED / SIZES[size]).map(|_| pairs[size].restart_standby()));
-        vec![(resident_bytes() - before) / WEIGHED as f64]
+        standbys.extend((0..MEASURED_ENTRIES / SIZES[size]).map(|_| pairs[size].restart_standby()));
+        vec![(resident_bytes() - before) / MEASURED_ENTRIES as f64]
     })
 }
 

@@ -35,7 +35,7 @@ enum Kind {
 }
 
 impl Kind {
-    /// Out of the way of lanradio's station. Heartbeats use the next port.
+    /// A port that lanradio's station does not use. Heartbeats use the next port.
     fn port(self) -> u16 {
         match self {
             Kind::Bare => 5_204,
@@ -77,7 +77,9 @@ fn listen(kind: Kind, address: Ipv4Addr, plays: bool) {
     if let Some((_, feed)) = &mut device {
         feed.ring.push_slice(&vec![0.0; CUSHION]);
     }
-    let (mut decoder, mut frames, mut packets) = (Decoder::new().unwrap(), 0, Vec::new());
+    let mut decoder = Decoder::new().unwrap();
+    let mut frames = 0;
+    let mut packets = Vec::new();
     let mut receive = |packets: &mut Vec<Vec<u8>>| {
         while let Ok(length) = media.recv(&mut datagram) {
             packets.push(datagram[..length].to_vec());
@@ -113,7 +115,7 @@ fn join(address: Ipv4Addr, port: u16) -> UdpSocket {
     socket
 }
 
-/// Waits for a heartbeat and confirms it. If it `probes`, it also asks for the time and waits for the answer.
+/// Waits for a heartbeat and confirms it. If `probes` is set, also sends a clock probe and waits for the answer.
 fn answer_heartbeat(control: &UdpSocket, own: &UdpSocket, probes: bool) {
     let mut datagram = [0; 256];
     let (_, leader) = control.recv_from(&mut datagram).unwrap();

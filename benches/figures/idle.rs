@@ -14,7 +14,8 @@ const SETTLING: Duration = Duration::from_secs(15);
 const SPAN: Duration = Duration::from_secs(30);
 
 pub(crate) fn scene() -> Vec<Figure> {
-    let (lan, server) = (Lan::new(2), Server::start());
+    let lan = Lan::new(2);
+    let server = Server::start();
     let listener = lan.start_with(0, "listener", &["listen"], |command| {
         server.environment(command)
     });

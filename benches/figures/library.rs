@@ -20,7 +20,7 @@ const SIZES: [(usize, &str); 2] = [(5_000, "5,000"), (50_000, "50,000")];
 const RUNS: usize = 3;
 const TAPS: usize = 7;
 const PAGE: &str = "127.0.0.1:7777";
-/// Short against what is measured, and long enough not to slow it down.
+/// Short compared with the measured times, but long enough not to slow the server down.
 const POLL: Duration = Duration::from_millis(10);
 const WORDS: [&str; 23] = [
     "Blue", "Night", "Café", "River", "Love", "Morning", "Train", "Über", "Golden", "Rain",
@@ -49,7 +49,9 @@ struct Lanradio;
 struct Mpd;
 
 pub(crate) fn scene() -> Vec<Figure> {
-    ["mpd", "ffmpeg"].into_iter().for_each(require);
+    for tool in ["mpd", "ffmpeg"] {
+        require(tool);
+    }
     let lan = Lan::new(2);
     write_songs(&lan, "0", 0);
     let empty = [measure::<Lanradio>(&lan, 0, 0), measure::<Mpd>(&lan, 0, 0)];
@@ -143,7 +145,8 @@ fn compare(size: &str, [scan, search, restart, memory]: [[Vec<f64>; 2]; 4]) -> [
 }
 
 fn measure<S: Server>(lan: &Lan, songs: usize, run: usize) -> Costs {
-    let (music, state) = (songs.to_string(), format!("state-{songs}-{run}"));
+    let music = songs.to_string();
+    let state = format!("state-{songs}-{run}");
     fs::create_dir_all(lan.path(&state)).unwrap();
     let start = |may_be_scanning: bool| {
         let began = Instant::now();
@@ -165,7 +168,9 @@ fn measure<S: Server>(lan: &Lan, songs: usize, run: usize) -> Costs {
     // Time to store the index.
     sleep(Duration::from_secs(1));
     let began = Instant::now();
-    SEARCHES.iter().for_each(|words| S::search(lan, words));
+    for words in SEARCHES {
+        S::search(lan, words);
+    }
     let search_ms = milliseconds(began) / SEARCHES.len() as f64;
     let resident_bytes = anonymous_bytes(&server);
     stop(server);
@@ -242,11 +247,12 @@ impl Server for Mpd {
     }
 }
 
-/// One listener has the files. The other one is asked to play them, and is listened to.
+/// One listener has the files. The other receives the requests to play them, and its output is timed.
 fn request_to_sound(lan: &Lan) -> Figure {
     fs::create_dir(lan.path("long")).unwrap();
     let tones = [440, 1_760].map(|hz| {
-        let (tone, path) = (format!("sine={hz}:d=180"), lan.path(&format!("{hz}.mp3")));
+        let tone = format!("sine={hz}:d=180");
+        let path = lan.path(&format!("{hz}.mp3"));
         let options = [
             "-nostdin", "-v", "error", "-f", "lavfi", "-i", &tone, "-ac", "2", "-b:a", "192k",
             &path,
@@ -269,16 +275,16 @@ fn request_to_sound(lan: &Lan) -> Figure {
         http(lan, 1, "GET /api/v1/library", "").is_some_and(|library| library["songs"] == TAPS)
     });
     let tap = |tap: usize| {
-        let (body, is_high) = (
-            json!({"find": format!("song{tap}"), "when": "now"}),
-            tap % 2 == 1,
-        );
+        let body = json!({"find": format!("song{tap}"), "when": "now"});
+        let is_high = tap % 2 == 1;
         let asked = Instant::now();
         let answer = http(lan, 1, "POST /api/v1/enqueue", &body.to_string()).unwrap();
         assert_eq!(answer["added"], 1, "{answer}");
         wait_for_song(&mut sound, is_high);
         let delay = milliseconds(asked);
-        (0..100).for_each(|_| wait_for_song(&mut sound, is_high));
+        for _ in 0..100 {
+            wait_for_song(&mut sound, is_high);
+        }
         delay
     };
     Figure {

@@ -39,7 +39,8 @@ pub(crate) fn render(run: &str) -> String {
             "\n## {heading}\n\n| figure | measured | bound | method |\n|---|---|---|---|"
         );
         for figure in figures.iter().filter(|figure| figure.topic == topic) {
-            let (what, method) = (&figure.what, &figure.method);
+            let what = &figure.what;
+            let method = &figure.method;
             _ = writeln!(
                 page,
                 "| {what} | {} | {} | {method} |",
@@ -75,9 +76,10 @@ fn bound(figure: &Figure) -> String {
         Some(Goal::AtLeast(bound)) => format!("≥ {}", with_unit(bound, figure)),
         None => return "–".into(),
     };
-    match figure.passes() {
-        true => bound,
-        false => format!("{bound}: **missed**"),
+    if figure.passes() {
+        bound
+    } else {
+        format!("{bound}: **missed**")
     }
 }
 

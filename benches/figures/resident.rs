@@ -23,7 +23,9 @@ struct Costs {
 }
 
 pub(crate) fn scene() -> Vec<Figure> {
-    ["snapserver", "snapclient"].into_iter().for_each(require);
+    for tool in ["snapserver", "snapclient"] {
+        require(tool);
+    }
     let runs: Vec<Costs> = (0..RUNS).map(|_| measure()).collect();
     let figure = |when: &str, pick: fn(&Costs) -> [f64; 2], goal, method: &str| {
         let median = |at: usize| {
@@ -64,7 +66,8 @@ pub(crate) fn scene() -> Vec<Figure> {
 }
 
 fn measure() -> Costs {
-    let (lan, lap) = (Lan::new(6), SONG * SONGS);
+    let lan = Lan::new(6);
+    let lap = SONG * SONGS;
     fs::create_dir(lan.path("music")).unwrap();
     for song in 0..SONGS {
         let path = lan.dir.join(format!("music/{song}.wav"));
@@ -89,7 +92,8 @@ fn measure() -> Costs {
     let snapserver = start_snapserver(&lan, 3, &raw);
     let sender = send("sender");
     let _clients = [4, 5].map(|host| {
-        let (server, id) = (lan.hosts[3].ip.to_string(), format!("client-{host}"));
+        let server = lan.hosts[3].ip.to_string();
+        let id = format!("client-{host}");
         let arguments = [
             "-h",
             &server,
@@ -108,7 +112,7 @@ fn measure() -> Costs {
     let sender = send("restarted");
     let [theirs] = Usage::over(lap, [&snapserver]);
     let after_restart = [percent(sender.cpu_time(), sender.age()), theirs.cpu];
-    // A sender that sends nothing costs nothing.
+    // Check that the music arrived, because an idle sender would look cheap.
     let has_played = |listener: &Process| listener.last_stat("received") > 140 * lap.as_secs();
     assert!(listeners.iter().all(has_played));
     Costs {

@@ -29,7 +29,9 @@ pub(crate) fn scene() -> Vec<Figure> {
     for round in 0..ROUNDS {
         let is_high = round % 2 == 1;
         // Two seconds of the current song, which also keeps the pipe empty.
-        (0..100).for_each(|_| wait_for_song(&mut sound, is_high));
+        for _ in 0..100 {
+            wait_for_song(&mut sound, is_high);
+        }
         sleep(Duration::from_millis(round as u64));
         let asked = Instant::now();
         let mut answer = request(&page, "POST", "/api/v1/next");

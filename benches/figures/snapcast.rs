@@ -18,21 +18,21 @@ const SONG: Duration = Duration::from_secs(40);
 const SETTLING: Duration = Duration::from_secs(10);
 /// The listeners are measured for this long, which ends before the song does.
 const SPAN: Duration = Duration::from_secs(25);
-/// The bounds guard against getting worse. Those of wake-ups and memory are a measurement plus 20 %.
+/// These bounds catch regressions. Those for wake-ups and memory are a measurement plus 20 %.
 const MAX_CPU_RATIO: f64 = 1.0;
 const MAX_WAKE_UPS: f64 = 136.0;
 const MAX_ANONYMOUS_MIB: f64 = 4.6;
 
-/// What a process has used in some time.
+/// A process's resource usage over an interval.
 #[derive(Clone, Copy)]
 pub(crate) struct Usage {
     /// In per cent of one core.
     pub(crate) cpu: f64,
-    /// A second.
+    /// Per second.
     pub(crate) wake_ups: f64,
     /// The peak since its start, including code that other processes share.
     resident_mib: f64,
-    /// At the end of the time.
+    /// At the end of the interval.
     anonymous_mib: f64,
 }
 
@@ -58,7 +58,9 @@ struct Costs {
 }
 
 pub(crate) fn scene() -> Vec<Figure> {
-    ["snapserver", "snapclient"].into_iter().for_each(require);
+    for tool in ["snapserver", "snapclient"] {
+        require(tool);
+    }
     let runs: Vec<Costs> = (0..RUNS).map(|_| measure()).collect();
     let pick = |values: fn(&Costs) -> [f64; 4]| runs.iter().map(values).collect::<Vec<_>>();
     vec![
@@ -213,10 +215,10 @@ fn measure() -> Costs {
     ];
     let usage = Usage::over(SPAN, listeners);
     let [device, null] = [0, 4].map(|first| std::array::from_fn(|at| usage[first + at]));
-    // A listener that plays nothing costs nothing, and proves nothing.
-    sinks
-        .into_iter()
-        .for_each(|sink| assert_plays(&server, sink));
+    // Check that every listener plays, because an idle one would look cheap.
+    for sink in sinks {
+        assert_plays(&server, sink);
+    }
     assert!(our_null.last_stat("received") > SPAN.as_secs() * 50);
     assert!(
         null[1].cpu > 0.05,

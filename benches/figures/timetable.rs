@@ -18,7 +18,8 @@ const SPAN: Duration = Duration::from_secs(60);
 
 pub(crate) fn scene() -> Vec<Figure> {
     // On one network, the two would share their timetable.
-    let (lans, server) = ([Lan::new(2), Lan::new(2)], Server::start());
+    let lans = [Lan::new(2), Lan::new(2)];
+    let server = Server::start();
     let nodes = [0, 1].map(|n| listener(&lans[n], &server));
     let lan = &lans[1];
     std::fs::write(lan.dir.join("rules.csv"), rules()).unwrap();
@@ -91,10 +92,8 @@ fn listener(lan: &Lan, server: &Server) -> Process {
 
 /// A spreadsheet with a rule for every 30 s, from an hour after now.
 fn rules() -> String {
-    let (now, mut file) = (
-        Timestamp::now(),
-        "days,start,end,sound,volume,play,station\n".to_owned(),
-    );
+    let now = Timestamp::now();
+    let mut file = "days,start,end,sound,volume,play,station\n".to_owned();
     let time = |s| (now + SignedDuration::from_secs(3_600 + s)).strftime("%T");
     for n in 0..RULES {
         let (start, end) = (time(30 * n), time(30 * n + 300));

@@ -24,7 +24,7 @@ const SPAN: Duration = Duration::from_secs(20);
 struct Costs {
     leader: f64,
     snapserver: f64,
-    /// The leader's, without encoding.
+    /// The leader's cost without encoding.
     delivery: f64,
 }
 
@@ -75,10 +75,13 @@ fn measure(count: usize) -> Costs {
         )
     };
     let rooms: Vec<Process> = hosts.clone().map(listen).collect();
-    rooms.iter().for_each(Process::wait_joined);
+    for room in &rooms {
+        room.wait_joined();
+    }
     // A snapclient tries to connect once a second.
     let snapclient = |host| {
-        let (name, server) = (format!("snap-{host}"), lan.hosts[1].ip.to_string());
+        let name = format!("snap-{host}");
+        let server = lan.hosts[1].ip.to_string();
         let player = "--player=file:filename=/dev/null";
         lan.start_tool(
             host,
@@ -96,7 +99,7 @@ fn measure(count: usize) -> Costs {
     sleep(SETTLING);
     let before: Vec<_> = clients.iter().map(Process::cpu_time).collect();
     let delivery = leader.cpu_percent(SPAN);
-    // A server whose listeners play nothing proves nothing.
+    // Check that every listener plays, because a server with idle listeners would look cheap.
     for (client, before) in clients.iter().zip(before) {
         let used = percent(client.cpu_time() - before, SPAN);
         assert!(used > 0.05, "a snapclient is idle: {}", client.stderr());
