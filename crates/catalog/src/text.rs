@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn case_accents_and_normal_forms_do_not_count() {
+    fn folding_ignores_case_accents_and_normal_forms() {
         for (text, typed) in [
             ("Édith", "edith"),
             ("E\u{301}dith", "edith"),

@@ -22,9 +22,9 @@ fn record(computer: u64, line: &str) -> Record {
 
 fn volume(id: u64, records: impl IntoIterator<Item = Record>) -> Arc<Volume> {
     let mut builder = VolumeBuilder::new(VolumeId(id));
-    records
-        .into_iter()
-        .for_each(|record| builder.push(&record).unwrap());
+    for record in records {
+        builder.push(&record).unwrap();
+    }
     Arc::new(builder.build())
 }
 

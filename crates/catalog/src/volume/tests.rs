@@ -30,14 +30,14 @@ fn record(number: u64) -> Record {
 
 fn volume(records: impl IntoIterator<Item = Record>) -> Volume {
     let mut builder = VolumeBuilder::new(VolumeId(7));
-    records
-        .into_iter()
-        .for_each(|record| builder.push(&record).unwrap());
+    for record in records {
+        builder.push(&record).unwrap();
+    }
     builder.build()
 }
 
 #[test]
-fn records_survive_the_bytes() {
+fn records_survive_serialisation() {
     let built = volume((1..5).map(record));
     let read = Volume::from_bytes(&built.to_bytes()).unwrap();
     assert_eq!(read, built);

@@ -20,7 +20,7 @@ const C: TrackId = TrackId([1; 16]);
 
 struct Host {
     clips: Clips,
-    /// Maps true time to its own.
+    /// Maps true time to this host's time.
     clock: ClockMap,
     is_up: bool,
     heard: BTreeMap<TrackId, Heard>,
@@ -42,11 +42,11 @@ struct World {
     hosts: Vec<Host>,
     /// True time.
     now: u64,
-    /// By arrival and a random number: sender, receiver and message.
-    flying: BTreeMap<(u64, u64), (usize, usize, Message)>,
+    /// Datagrams in flight as sender, receiver and message, keyed by arrival time and a random tie-breaker.
+    in_flight: BTreeMap<(u64, u64), (usize, usize, Message)>,
     loss_percent: u64,
     random: Random,
-    /// Datagrams with packets that were sent to each host.
+    /// The number of datagrams with audio packets that were sent to each host.
     data_to: Vec<usize>,
 }
 
@@ -90,14 +90,14 @@ impl World {
         World {
             hosts: (0..hosts).map(host).collect(),
             now: 0,
-            flying: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             loss_percent,
             random,
             data_to: vec![0; hosts],
         }
     }
 
-    /// Announces a recording, or the beginning of what a microphone hears.
+    /// Announces a recording or, unless `is_last`, the start of a live microphone clip.
     fn announce(&mut self, from: usize, id: TrackId, rooms: &[usize], frames: u32, is_last: bool) {
         let host = &mut self.hosts[from];
         let peers: Vec<Peer> = rooms.iter().copied().map(peer).collect();
@@ -123,7 +123,7 @@ impl World {
                     Some(n),
                 ))
             });
-            let arrival = self.flying.keys().next().map(|(at, _)| (*at, None));
+            let arrival = self.in_flight.keys().next().map(|(at, _)| (*at, None));
             let Some((at, timer)) = timers.chain(arrival).min().filter(|(at, _)| *at <= until)
             else {
                 self.now = until;
@@ -131,7 +131,7 @@ impl World {
             };
             self.now = self.now.max(at);
             let n = timer.unwrap_or_else(|| {
-                let (_, (from, to, message)) = self.flying.pop_first().unwrap();
+                let (_, (from, to, message)) = self.in_flight.pop_first().unwrap();
                 let host = &mut self.hosts[to];
                 let now = host.time(self.now);
                 if host.is_up {
@@ -193,7 +193,7 @@ impl World {
                 self.random.bits(),
             );
             if self.random.within(0..=99) >= self.loss_percent {
-                self.flying.insert(key, (from, to, message.clone()));
+                self.in_flight.insert(key, (from, to, message.clone()));
             }
         }
     }
@@ -267,7 +267,8 @@ impl World {
 #[test]
 fn addressed_rooms_play_once_and_within_a_millisecond_despite_loss() {
     for seed in 0..12 {
-        let (mut world, rooms) = (World::new(5, 10 * (seed % 3), seed), [0, 1, 2, 3]);
+        let mut world = World::new(5, 10 * (seed % 3), seed);
+        let rooms = [0, 1, 2, 3];
         world.announce(0, A, &rooms, 1_500, true);
         world.run_until_begun(1, A);
         for _ in 0..29 {
@@ -372,9 +373,10 @@ fn a_microphone_plays_while_it_records_and_ends_when_its_computer_dies() {
         assert!(world.position_us(1, A) > 6_500_000 && world.spread_us(&[1, 2], A) < 1_000);
         world.hosts[0].is_up = !dies;
         world.run(5 * SECOND);
-        match dies {
-            true => assert_eq!(world.outcome(1, A), Outcome::Incomplete),
-            false => world.assert_played_once(1, A, 400),
+        if dies {
+            assert_eq!(world.outcome(1, A), Outcome::Incomplete);
+        } else {
+            world.assert_played_once(1, A, 400);
         }
         world.assert_idle();
     }
@@ -445,7 +447,8 @@ fn any_node_cancels_one_clip_or_all_and_later_clips_are_spared() {
 
 #[test]
 fn a_hundred_rooms_play_a_clip_that_is_still_being_sent() {
-    let (mut world, rooms) = (World::new(101, 0, 6), Vec::from_iter(1..=100));
+    let mut world = World::new(101, 0, 6);
+    let rooms = Vec::from_iter(1..=100);
     world.announce(0, A, &rooms, 400, true);
     world.run(SECOND);
     assert!(world.data_to.iter().sum::<usize>() <= 2_600);

@@ -39,11 +39,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_asked_may_stop_the_music_for_a_moment() {
+    fn recent_askers_are_remembered_for_ten_seconds_up_to_a_limit() {
         let addr = |host| IpAddr::from(Ipv4Addr::new(10, 0, 0, host));
         let at = |ms: u64| Instant::from_micros(ms * 1_000);
         let mut askers = Askers::default();
-        (1..=20).for_each(|host| askers.note(addr(host), at(u64::from(host))));
+        for host in 1..=20 {
+            askers.note(addr(host), at(u64::from(host)));
+        }
         assert!(askers.has(addr(20), at(10_019)) && !askers.has(addr(20), at(10_020)));
         assert!(!askers.has(addr(4), at(21)) && askers.has(addr(5), at(21)));
         askers.note(addr(5), at(9_000));

@@ -50,21 +50,21 @@ struct Computer {
     shelf: Shelf,
     played: Vec<FrameIndex>,
     concealed: usize,
-    told: Vec<HealthEvent>,
+    health_events: Vec<HealthEvent>,
     other_releases: usize,
     frames_sent: usize,
-    /// Nothing that is sent to all gets in.
-    is_deaf: bool,
+    /// Whether multicast fails to reach this computer.
+    lacks_multicast: bool,
     is_dead: bool,
 }
 
-/// Computers on a network that takes no time. The first one sends a song.
+/// Computers on a network without latency. The first one sends a song.
 struct Room {
     now: Instant,
     computers: Vec<Computer>,
-    /// Frames that get lost on their way to the others.
+    /// Frames that the network drops.
     lost: Vec<FrameIndex>,
-    /// A frame was sent once more.
+    /// Whether any repair has been sent.
     repaired: bool,
     /// The last heartbeat, and when it was sent.
     beat: Option<(Heartbeat, Instant)>,
@@ -75,14 +75,14 @@ fn addr(number: usize) -> SocketAddr {
 }
 
 impl Room {
-    /// What the listener does that is beside the sender: it keeps a copy, or does not.
+    /// A sender with a song, and a listener that is a standby if `keeps_copy` is set.
     fn new(keeps_copy: bool) -> Room {
         let mut room = Room::idle(keeps_copy);
         room.add_song();
         room
     }
 
-    /// The same, before there is anything to send.
+    /// Like `new`, but the sender has no song yet.
     fn idle(keeps_copy: bool) -> Room {
         let now = Instant::from_micros(77_000_123);
         let computer = |number: usize| {
@@ -112,10 +112,10 @@ impl Room {
                 shelf: Shelf::default(),
                 played: Vec::new(),
                 concealed: 0,
-                told: Vec::new(),
+                health_events: Vec::new(),
                 other_releases: 0,
                 frames_sent: 0,
-                is_deaf: false,
+                lacks_multicast: false,
                 is_dead: false,
             }
         };
@@ -129,11 +129,14 @@ impl Room {
         }
     }
 
-    /// The song comes.
+    /// Gives the sender a fully encoded song.
     fn add_song(&mut self) {
         let sender = &mut self.computers[0];
-        (0..FRAMES).for_each(|k| sender.shelf.store(SONG, k, &[0xfc, k as u8]));
-        let (node, id) = (&mut sender.engine.node, EntryId(SONG.0));
+        for k in 0..FRAMES {
+            sender.shelf.store(SONG, k, &[0xfc, k as u8]);
+        }
+        let node = &mut sender.engine.node;
+        let id = EntryId(SONG.0);
         node.add_song(&NewSong {
             id,
             source: None,
@@ -157,22 +160,22 @@ impl Room {
             for number in 0..self.computers.len() {
                 let computer = &mut self.computers[number];
                 if !computer.is_dead {
-                    (computer.engine).handle_timeout(self.now, &computer.shelf);
-                    self.act(number);
+                    computer.engine.handle_timeout(self.now, &computer.shelf);
+                    self.drain_outputs(number);
                 }
             }
         }
     }
 
-    fn act(&mut self, number: usize) {
+    fn drain_outputs(&mut self, number: usize) {
         while let Some(output) = self.computers[number].engine.poll_output() {
             let computer = &mut self.computers[number];
             match output {
-                Output::Node(output) => self.carry_out(number, output),
+                Output::Node(output) => self.handle_node_output(number, output),
                 Output::Player(player::Output::Play { index }) => computer.played.push(index),
                 Output::Player(player::Output::Conceal { .. }) => computer.concealed += 1,
-                Output::Multicast(multicast_health::Output::Report(told)) => {
-                    computer.told.push(told)
+                Output::Multicast(multicast_health::Output::Report(event)) => {
+                    computer.health_events.push(event)
                 }
                 Output::OtherRelease(_) => computer.other_releases += 1,
                 _ => {}
@@ -180,7 +183,7 @@ impl Room {
         }
     }
 
-    fn carry_out(&mut self, number: usize, output: node::Output) {
+    fn handle_node_output(&mut self, number: usize, output: node::Output) {
         let other = 1 - number;
         match output {
             node::Output::Media(frame) => {
@@ -223,7 +226,7 @@ impl Room {
 
     fn send(&mut self, from: usize, channel: Channel, bytes: &[u8]) {
         let computer = &mut self.computers[1 - from];
-        if computer.is_dead || computer.is_deaf && channel != Channel::Unicast {
+        if computer.is_dead || computer.lacks_multicast && channel != Channel::Unicast {
             return;
         }
         let datagram = Datagram {
@@ -232,10 +235,12 @@ impl Room {
             arrived: self.now,
             bytes,
         };
-        (computer.engine).handle_datagram(&datagram, &mut computer.shelf, self.now);
+        computer
+            .engine
+            .handle_datagram(&datagram, &mut computer.shelf, self.now);
     }
 
-    /// The term of another leader, as far above the sender's.
+    /// A rival leader's term, whose counter exceeds the sender's by `above`.
     fn rival(&self, above: u32) -> Term {
         let term = self.computers[0].engine.node.followed_term().unwrap();
         Term {
@@ -244,8 +249,8 @@ impl Room {
         }
     }
 
-    /// The listener hears frame `index` from somebody who is not the sender.
-    fn hears_frame(&mut self, index: FrameIndex, term: Term, plan: PlanDigest, flags: Flags) {
+    /// Delivers frame `index` to the listener with the given term, plan and flags, as a rival leader would send it.
+    fn deliver_frame(&mut self, index: FrameIndex, term: Term, plan: PlanDigest, flags: Flags) {
         let node = &self.computers[0].engine.node;
         let numbering = Numbering::of(node.config().station);
         let slot = node.plan().timeline.slot(index).unwrap();
@@ -269,7 +274,7 @@ fn a_sender_hears_its_own_station_as_the_others_do() {
 }
 
 #[test]
-fn what_is_lost_on_the_way_comes_from_the_own_copy_or_from_the_sender() {
+fn lost_frames_are_repaired_from_the_replica_or_by_the_sender() {
     for (keeps_copy, via) in [(true, Via::Replica), (false, Via::Unicast)] {
         let mut room = Room::new(keeps_copy);
         room.lost = (100..110).map(FrameIndex).collect();
@@ -286,14 +291,14 @@ fn what_is_lost_on_the_way_comes_from_the_own_copy_or_from_the_sender() {
 fn node_without_multicast_polls_a_released_leader_and_plays_on() {
     let mut room = Room::new(false);
     room.run_for(3_000);
-    room.computers[1].is_deaf = true;
+    room.computers[1].lacks_multicast = true;
     room.run_for(8_000);
     let listener = &room.computers[1];
-    assert_eq!(listener.told, [HealthEvent::Outage]);
+    assert_eq!(listener.health_events, [HealthEvent::Outage]);
     assert!(listener.engine.must_poll());
     let last = listener.played.last().unwrap();
     assert!(last.0 > 450, "{last}");
-    // At first it does not know that multicast has stopped, and asks for each frame: the sender has a budget.
+    // Until the listener detects the outage it requests every frame, and the sender's repair budget does not cover them all.
     assert!(listener.concealed < 50, "{}", listener.concealed);
 }
 
@@ -318,9 +323,9 @@ fn heartbeats_without_progress_do_not_silence_a_lone_survivor() {
     }
 }
 
-/// An idle station says ten times a second that it is there. A heartbeat of another part of the network comes between two of these.
+/// An idle station sends ten heartbeats a second. A stray one from another part of the network arrives between two of them.
 #[test]
-fn one_stray_heartbeat_does_not_make_an_idle_station_unheard() {
+fn one_stray_heartbeat_does_not_silence_an_idle_station() {
     let mut room = Room::idle(false);
     room.run_for(2_000);
     while room.now.since(room.beat.as_ref().unwrap().1) != Duration::from_millis(60) {
@@ -341,16 +346,17 @@ fn one_stray_heartbeat_does_not_make_an_idle_station_unheard() {
 }
 
 #[test]
-fn of_a_leader_that_takes_over_while_another_is_heard_nothing_is_missing() {
+fn no_frame_is_missed_when_a_rival_takes_over_while_the_old_leader_is_heard() {
     let mut room = Room::new(false);
     room.run_for(3_000);
-    let (rival, plan) = (room.rival(1), PlanDigest(77));
+    let rival = room.rival(1);
+    let plan = PlanDigest(77);
     let first = room.computers[0].engine.node.next();
     for n in 0..60 {
         room.run_for(20);
-        // So long both are heard, which is too short to change over; then one is dead.
+        // Both leaders send for five frames, which is too short for the listener to switch. Then the old one dies.
         room.computers[0].is_dead = n >= 5;
-        room.hears_frame(first.plus(n), rival, plan, Flags::default());
+        room.deliver_frame(first.plus(n), rival, plan, Flags::default());
     }
     room.run_for(400);
     let listener = &room.computers[1];
@@ -375,18 +381,19 @@ fn of_a_leader_that_takes_over_while_another_is_heard_nothing_is_missing() {
 }
 
 #[test]
-fn who_is_not_to_be_followed_is_not_played() {
+fn frames_of_a_rejected_leader_are_not_played() {
     let mut room = Room::new(false);
     room.run_for(3_000);
     let next = room.computers[0].engine.node.next();
-    let (plan, plain) = (PlanDigest(77), Flags::default());
-    room.hears_frame(next, room.rival(0), plan, Flags::SOLO);
-    room.hears_frame(next, room.rival(5_000), plan, plain);
+    let plan = PlanDigest(77);
+    let plain = Flags::default();
+    room.deliver_frame(next, room.rival(0), plan, Flags::SOLO);
+    room.deliver_frame(next, room.rival(5_000), plan, plain);
     let old = Term {
         counter: 0,
         ..room.rival(0)
     };
-    room.hears_frame(next, old, plan, plain);
+    room.deliver_frame(next, old, plan, plain);
     room.run_for(1_000);
     let listener = &room.computers[1];
     let rejected = listener.engine.statistics().rejected;
@@ -399,7 +406,7 @@ fn who_is_not_to_be_followed_is_not_played() {
 }
 
 #[test]
-fn who_asks_everybody_is_answered_by_nobody() {
+fn multicast_nack_is_not_answered() {
     let mut room = Room::new(true);
     room.run_for(2_000);
     let station = room.computers[0].engine.node.config().station;
@@ -412,16 +419,16 @@ fn who_asks_everybody_is_answered_by_nobody() {
     room.send(1, Channel::Control, &nack.to_bytes());
     let node = &room.computers[0].engine.node;
     assert_eq!(node.rejected()["nack_to_group"], 1);
-    room.act(0);
+    room.drain_outputs(0);
     assert!(!room.repaired, "nothing is sent again");
 }
 
 #[test]
-fn another_release_is_told_of_once_and_counted_each_time() {
+fn other_release_is_reported_once_and_counted_each_time() {
     let mut room = Room::new(true);
     for version in [99, 99, 98] {
         room.send(0, Channel::Control, &[version, 0, 0]);
-        room.act(1);
+        room.drain_outputs(1);
     }
     let listener = &room.computers[1];
     assert_eq!(listener.other_releases, 1);

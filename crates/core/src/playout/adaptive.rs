@@ -258,7 +258,7 @@ mod tests {
     const MS: i64 = 1_000;
     const START_MS: u64 = 100;
 
-    /// A buffer of 60 ms to 2 s, and the network that it lives on.
+    /// A buffer of 60 ms to 2 s, and the simulated network that feeds it.
     struct Network {
         buffer: AdaptiveBuffer,
         now: Instant,
@@ -273,7 +273,7 @@ mod tests {
             }
         }
 
-        /// A frame comes this late and is played; the buffer after that, in µs.
+        /// Delivers and plays one frame that is `late_ms` late. Returns the new buffer length in µs.
         fn frame(&mut self, late_ms: i64) -> i64 {
             self.now += Duration::from_millis(20);
             self.buffer.handle_frame(late_ms * MS, self.now);
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_that_came_late_would_be_in_time_from_then_on_with_a_frame_to_spare() {
+    fn late_frame_grows_the_buffer_to_its_delay_plus_one_frame() {
         for late_ms in [101, 115, 121, 130] {
             let mut network = Network::new(START_MS);
             let after = network.frame(late_ms);
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_nearly_too_late_makes_it_longer_before_anything_is_too_late() {
+    fn nearly_late_frame_grows_the_buffer_in_advance() {
         let table = [(79, 100), (80, 100), (81, 101), (90, 110), (100, 120)];
         for (late_ms, expected_ms) in table {
             let after = Network::new(START_MS).frame(late_ms);
@@ -306,11 +306,12 @@ mod tests {
     }
 
     #[test]
-    fn while_nothing_is_too_late_it_takes_no_step_that_a_device_must_cut_for() {
+    fn growth_is_inaudible_while_no_frame_is_late() {
         let mut network = Network::new(START_MS);
-        let (mut before, mut step_budget) = (START_MS as i64 * MS, MAX_INAUDIBLE_STEP);
+        let mut before = START_MS as i64 * MS;
+        let mut step_budget = MAX_INAUDIBLE_STEP;
         for n in 0..50_000 {
-            // The latest frame is never later than the buffer allows: always at its very end.
+            // Each frame arrives at the very end of the buffer, but never too late.
             let after = network.frame(before / MS - n % 7);
             step_budget = (step_budget + SLEW).min(MAX_INAUDIBLE_STEP) - (after - before);
             assert!(step_budget >= -SLEW, "frame {n}: {before} to {after}");
@@ -320,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn a_network_that_becomes_slower_for_good_is_followed_with_the_second_late_frame() {
+    fn lasting_rise_in_delay_is_followed_from_the_second_late_frame() {
         let mut network = Network::new(START_MS);
         network.frames(400, 5);
         assert_eq!(network.frame(250), START_MS as i64 * MS);
@@ -328,8 +329,8 @@ mod tests {
     }
 
     #[test]
-    fn one_frame_that_is_far_too_late_changes_nothing_and_two_prove_each_other() {
-        // The gap between them in frames, and what they prove.
+    fn single_outlier_is_ignored_and_a_second_one_confirms_it() {
+        // The gap between the two outliers in frames, and the resulting buffer in ms.
         let table = [
             (0, 520),
             (5, 520),
@@ -341,7 +342,7 @@ mod tests {
         for (gap, expected_ms) in table {
             let mut network = Network::new(START_MS);
             assert_eq!(network.frame(1_500), START_MS as i64 * MS, "{gap}");
-            // At 80 ms the buffer of 100 ms is what it should be.
+            // Frames that are 80 ms late need exactly the initial buffer of 100 ms.
             assert_eq!(network.frames(gap, 80), START_MS as i64 * MS, "{gap}");
             let after = network.frame(1_500);
             assert_eq!(after, expected_ms * MS, "{gap} frames between them");
@@ -349,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn one_frame_of_many_seconds_ago_is_no_more_believed_than_the_longest_buffer() {
+    fn extreme_delay_is_capped_at_the_maximum_buffer() {
         let mut network = Network::new(START_MS);
         for _ in 0..20 {
             network.frame(i64::MAX / MS);
@@ -359,8 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stall_of_three_seconds_costs_half_a_second_of_buffer_and_two_of_them_prove_that_it_is_needed()
-     {
+    fn one_long_stall_adds_half_a_second_and_a_second_stall_reaches_the_maximum() {
         let mut network = Network::new(START_MS);
         let stall = |network: &mut Network| {
             network.now += Duration::from_secs(3);
@@ -376,11 +376,13 @@ mod tests {
     }
 
     #[test]
-    fn a_hole_that_was_not_repaired_makes_it_a_frame_longer_and_many_at_once_no_more() {
+    fn burst_of_unrepaired_holes_grows_the_buffer_by_one_frame() {
         let mut network = Network::new(START_MS);
-        (0..150).for_each(|_| network.buffer.handle_hole());
+        for _ in 0..150 {
+            network.buffer.handle_hole();
+        }
         assert_eq!(network.buffer.current, 120 * MS);
-        // It goes on for ten seconds as fast as nobody hears, and then back.
+        // The buffer keeps growing at an inaudible rate for ten seconds, and then shrinks.
         let grown = network.frames(500, 5);
         assert!((121 * MS..=122 * MS).contains(&grown), "{grown}");
         assert!(network.frames(500, 5) < grown);
@@ -392,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn it_does_not_shrink_for_ten_seconds_and_then_by_150_ppm_at_most() {
+    fn buffer_holds_for_ten_seconds_and_then_shrinks_by_at_most_150_ppm() {
         let mut network = Network::new(500);
         network.frame(480);
         assert_eq!(
@@ -416,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_still_needed_once_in_ten_seconds_is_kept() {
+    fn length_needed_once_in_ten_seconds_is_kept() {
         let mut network = Network::new(500);
         for _ in 0..400 {
             network.frame(200);
@@ -426,7 +428,7 @@ mod tests {
     }
 
     #[test]
-    fn where_nothing_is_heard_it_goes_at_once_where_the_last_minute_needs_it() {
+    fn idle_buffer_jumps_to_the_length_that_the_last_minute_needed() {
         let mut network = Network::new(500);
         network.frames(400, 5);
         network.buffer.handle_rest();
@@ -445,7 +447,7 @@ mod tests {
     }
 
     #[test]
-    fn it_begins_with_the_stations_until_it_knows_better_and_within_its_limits() {
+    fn station_buffer_is_clamped_and_applies_only_before_the_first_frame() {
         let ms = Duration::from_millis;
         for (start, expected) in [(40, 60), (250, 250), (5_000, 2_000)] {
             let mut network = Network::new(START_MS);
@@ -458,12 +460,12 @@ mod tests {
     }
 
     #[test]
-    fn when_the_clock_moves_what_is_played_does_not() {
+    fn clock_shift_does_not_move_playback() {
         let mut network = Network::new(START_MS);
         network.frames(600, 250);
         network.buffer.handle_shift(150 * MS);
         assert_eq!(network.buffer.current, 120 * MS);
-        // What came before counts by the new clock.
+        // Earlier delays are now measured against the new clock.
         assert_eq!(network.frames(400, 100), 120 * MS);
         network.buffer.handle_shift(-50 * MS);
         assert_eq!(network.buffer.current, 170 * MS);
@@ -475,11 +477,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn whatever_comes_it_stays_within_its_limits_and_its_memory(
+        fn length_and_memory_stay_bounded_for_any_input(
             limits in (40u64..5_000, 40u64..5_000),
             steps in prop::collection::vec((0u8..24, any::<i64>(), 0u64..3_000_000_000), 1..400),
         ) {
-            let (min, max) = (limits.0.min(limits.1), limits.0.max(limits.1));
+            let min = limits.0.min(limits.1);
+            let max = limits.0.max(limits.1);
             let range = Duration::from_millis(min)..=Duration::from_millis(max);
             let mut buffer = AdaptiveBuffer::new(*range.start(), *range.end(), Duration::ZERO);
             for (kind, us, at) in steps {

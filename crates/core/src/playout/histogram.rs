@@ -160,7 +160,9 @@ mod tests {
         let mut bursts = LossBursts::default();
         bursts.handle_frame(true);
         for length in lengths {
-            (0..*length).for_each(|_| bursts.handle_frame(false));
+            for _ in 0..*length {
+                bursts.handle_frame(false);
+            }
             bursts.handle_frame(true);
         }
         bursts
@@ -211,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn bursts_of_two_players_add_up_and_an_open_one_is_left_to_its_player() {
+    fn adding_bursts_does_not_take_over_an_open_burst() {
         let mut one = bursts(&[1, 1, 40]);
         one.handle_frame(false);
         let mut sum = bursts(&[2, 7]);
@@ -224,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_on_air_before_a_listener_tuned_in_is_no_burst() {
+    fn frames_before_tuning_in_are_not_a_burst() {
         let mut bursts = LossBursts::default();
         let decides = |bursts: &mut LossBursts, frames: &[bool]| {
             frames.iter().for_each(|came| bursts.handle_frame(*came));
@@ -232,7 +234,7 @@ mod tests {
         };
         assert_eq!(decides(&mut bursts, &[false, false, true]), (0, 0));
         assert_eq!(decides(&mut bursts, &[false, true, false]), (1, 2));
-        // It tunes in anew in the midst of a burst.
+        // The listener tunes in again in the middle of a burst.
         bursts.handle_tuned_in();
         assert_eq!(decides(&mut bursts, &[false, false, true]), (1, 2));
         assert_eq!(decides(&mut bursts, &[false, true]), (2, 3));
@@ -269,13 +271,13 @@ mod tests {
             (f64::NAN, 1),
         ];
         for (q, us) in table {
-            let said = one_to_ten.quantile(q);
-            assert_eq!(said, Some(Duration::from_micros(us)), "{q}");
+            let quantile = one_to_ten.quantile(q);
+            assert_eq!(quantile, Some(Duration::from_micros(us)), "{q}");
         }
     }
 
     #[test]
-    fn what_is_longer_than_any_repair_has_a_place_too() {
+    fn excessive_latency_falls_into_the_last_bucket() {
         let latency = latencies([1 << MAX_BITS, u64::MAX]);
         let longest = latency.quantile(1.0).unwrap();
         assert!(longest > Duration::from_secs(16) && longest < Duration::from_secs(17));
@@ -304,7 +306,7 @@ mod tests {
         }
 
         #[test]
-        fn the_sum_of_two_is_as_if_one_had_recorded_all(
+        fn sum_of_two_histograms_equals_one_that_recorded_everything(
             one in prop::collection::vec(0u64..16_000_000, 0..50), two in prop::collection::vec(0u64..16_000_000, 0..50),
         ) {
             let mut sum = latencies(one.iter().copied());

@@ -88,11 +88,13 @@ mod tests {
         Instant::from_micros(77_000_000 + ms * 1_000)
     }
 
-    /// Totals after `ms` of a stream: of each second's 50 frames, 2 were lost, and `concealed` were concealed in all.
+    /// The totals after `ms` of a stream that loses 2 of each second's 50 frames, with `concealed` frames concealed in total.
     fn totals(ms: u64, concealed: u64) -> Statistics {
         let mut loss_bursts = LossBursts::default();
         loss_bursts.handle_frame(true);
-        (0..ms / 1_000 * 2).for_each(|_| loss_bursts.handle_frame(false));
+        for _ in 0..ms / 1_000 * 2 {
+            loss_bursts.handle_frame(false);
+        }
         Statistics {
             loss_bursts,
             received: ms / 20 - concealed,
@@ -104,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_told_is_of_the_last_ten_seconds_and_before_that_of_all() {
+    fn update_covers_the_last_ten_seconds_or_the_time_since_the_start() {
         let mut recent = Recent::default();
         recent.update(&Statistics::default(), at_ms(0));
         for second in 1..=60 {
@@ -115,20 +117,20 @@ mod tests {
             let seconds = second.min(10) as u32;
             assert_eq!((lately.frames, lately.missed), (seconds * 50, seconds * 2));
             let heard = if (20..30).contains(&second) { 7 } else { 0 };
-            let said = (lately.concealed, lately.late, lately.underruns);
-            assert_eq!(said, (heard, heard, heard), "{second}");
+            let reported = (lately.concealed, lately.late, lately.underruns);
+            assert_eq!(reported, (heard, heard, heard), "{second}");
             assert!(recent.snapshots.len() <= 11);
         }
     }
 
     #[test]
-    fn the_first_look_tells_all_that_was_counted() {
+    fn first_update_reports_everything_counted_so_far() {
         let lately = Recent::default().update(&totals(2_000, 3), at_ms(2_000));
         assert_eq!((lately.frames, lately.concealed), (100, 3));
     }
 
     #[test]
-    fn who_looks_all_the_time_is_told_the_same_and_takes_no_more_memory() {
+    fn frequent_updates_cover_the_same_window_in_bounded_memory() {
         let mut recent = Recent::default();
         for ms in (0..60_000).step_by(20) {
             let lately = recent.update(&totals(ms, 0), at_ms(ms));
@@ -140,11 +142,11 @@ mod tests {
     }
 
     #[test]
-    fn after_a_standstill_all_of_it_is_told_once() {
+    fn update_after_a_suspension_reports_only_new_frames() {
         let mut recent = Recent::default();
-        (0..20).for_each(|second| {
-            _ = recent.update(&totals(second * 1_000, 0), at_ms(second * 1_000))
-        });
+        for second in 0..20 {
+            let _ = recent.update(&totals(second * 1_000, 0), at_ms(second * 1_000));
+        }
         let asleep = 3_600_000;
         let lately = recent.update(&totals(19_000, 0), at_ms(asleep));
         assert_eq!(lately.frames, 0, "nothing was played meanwhile");

@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_first_heard_in_its_middle_reaches_down_until_its_start_is_told() {
+    fn run_joined_in_the_middle_extends_backwards_until_its_start_is_announced() {
         let mut runs = Runs::default();
         runs.learn(FrameIndex(50), 3, false);
         assert_eq!(runs.fit(FrameIndex(48), 3, false), Fit::Known);

@@ -336,11 +336,12 @@ mod tests {
         Instant::from_micros(1_000_000_000 + slot * FRAME_MICROS)
     }
 
-    /// Frame `index` of `station` arrives when it is due, and is used or not.
+    /// Delivers frame `index` of `station` on time. Returns whether it was accepted.
     fn hears(selector: &mut StationSelector, station: u32, index: u64) -> bool {
         let numbering = Numbering::of(StationId(station));
         let header = (TERM.short(), PlanDigest(1), Flags::default());
-        let (frame, slot) = (FrameIndex(index), Slot(index));
+        let frame = FrameIndex(index);
+        let slot = Slot(index);
         let packet = MediaPacket::place(&numbering, frame, slot, index == 0, header, &[1]);
         let used = selector
             .handle_media(&packet, due(index), due(index))
@@ -373,9 +374,9 @@ mod tests {
     fn a_repair_is_timed_once_if_it_was_asked_for_and_came_in_time() {
         let mut selector = StationSelector::new(Config::default());
         let lost = [40, 42, 44];
-        (0..50)
-            .filter(|n| !lost.contains(n))
-            .for_each(|n| _ = hears(&mut selector, 7, n));
+        for n in (0..50).filter(|n| !lost.contains(n)) {
+            let _ = hears(&mut selector, 7, n);
+        }
         let comes = |selector: &mut StationSelector,
                      station: u32,
                      index: u64,
@@ -383,7 +384,8 @@ mod tests {
                      now: Instant| {
             let numbering = Numbering::of(StationId(station));
             let header = (TERM.short(), PlanDigest(1), Flags::default());
-            let (frame, slot) = (FrameIndex(index), Slot(index));
+            let frame = FrameIndex(index);
+            let slot = Slot(index);
             let packet = MediaPacket::place(&numbering, frame, slot, false, header, &[1]);
             let how = (Via::Unicast, asked_ms.map(Duration::from_millis));
             let _ = selector.handle_repair(&packet, how, now, now);
@@ -405,7 +407,7 @@ mod tests {
             1,
             "of another station"
         );
-        // With a buffer of 500 ms it is played 25 frames after it was due.
+        // With a buffer of 500 ms, a frame plays 25 slots after it is due.
         plays(&mut selector, due(70));
         assert_eq!(
             comes(&mut selector, 7, 44, Some(520), due(70)).0,
@@ -426,7 +428,7 @@ mod tests {
     }
 
     #[test]
-    fn a_station_that_plays_takes_the_place_of_one_that_never_sent_a_frame() {
+    fn playing_station_replaces_one_that_never_sent_a_frame() {
         let mut selector = StationSelector::new(Config::default());
         hears_idle(&mut selector, 5, 1, 0);
         assert_eq!(tuned(&selector), Some(5));
@@ -435,19 +437,19 @@ mod tests {
             hears(&mut selector, 7, n);
         }
         assert_eq!(tuned(&selector), Some(7));
-        // Now it is kept, whoever else plays.
+        // Station 7 now stays selected, even if another one plays.
         assert!((20..40).all(|n| hears(&mut selector, 7, n) && !hears(&mut selector, 9, n)));
         assert_eq!(selector.statistics().rejected["other_station"], 16 + 20);
     }
 
     #[test]
-    fn of_stations_that_waited_side_by_side_the_one_that_sends_a_frame_is_tuned_in() {
+    fn first_of_several_idle_stations_to_send_a_frame_is_selected() {
         let mut selector = StationSelector::new(Config::default());
         for station in [5, 9, 7] {
             hears_idle(&mut selector, station, 1, 0);
         }
         assert_eq!(tuned(&selector), Some(5));
-        // The first one falls silent; the others were as good as it until now.
+        // The selected station falls silent. Until now, none of the others was preferable.
         plays(&mut selector, due(400));
         let numbering = Numbering::of(StationId(7));
         let header = (TERM.short(), PlanDigest(1), Flags::default());
@@ -457,7 +459,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_of_invented_sources_keeps_the_true_one_out_no_longer_than_it_takes_to_agree() {
+    fn flood_of_forged_sources_does_not_block_the_real_station() {
         let mut selector = StationSelector::new(Config::default());
         for n in 0..10 {
             hears(&mut selector, 7, n);
@@ -470,7 +472,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_buffer_that_adapts_has_learned_holds_for_the_next_station() {
+    fn adapted_buffer_carries_over_to_the_next_station() {
         let ms = std::time::Duration::from_millis;
         for (heard, expected) in [(700, ms(60)), (450, ms(500))] {
             let buffer = BufferChoice::Auto {
@@ -479,16 +481,22 @@ mod tests {
             };
             let config = Config::default();
             let mut selector = StationSelector::new(Config { buffer, ..config });
-            (0..heard).for_each(|n| _ = hears(&mut selector, 7, n));
+            for n in 0..heard {
+                let _ = hears(&mut selector, 7, n);
+            }
             // After that the station is gone.
-            (heard..heard + 400).for_each(|n| plays(&mut selector, due(n)));
-            (2_000..2_010).for_each(|n| _ = hears(&mut selector, 9, n));
+            for n in heard..heard + 400 {
+                plays(&mut selector, due(n));
+            }
+            for n in 2_000..2_010 {
+                let _ = hears(&mut selector, 9, n);
+            }
             assert_eq!(tuned(&selector), Some(9));
             assert_eq!(selector.player().map(Player::buffer), Some(expected));
         }
     }
 
-    /// Packet `number` of another program's stream arrives when it is due, and is used or not.
+    /// Delivers packet `number` of another program's stream on time. Returns whether it was accepted.
     fn hears_foreign(selector: &mut StationSelector, source: u32, number: u64) -> bool {
         use lanradio_wire::ids::{RtpTimestamp, Seq};
         let packet = ForeignPacket {
@@ -507,9 +515,11 @@ mod tests {
     }
 
     #[test]
-    fn rtp_of_others_is_ignored_and_counted_while_a_station_is_on_air() {
+    fn foreign_rtp_is_ignored_and_counted_while_a_station_is_on_air() {
         let mut selector = StationSelector::new(Config::default());
-        (0..3).for_each(|n| _ = hears(&mut selector, 7, n));
+        for n in 0..3 {
+            let _ = hears(&mut selector, 7, n);
+        }
         assert!(
             (3..100).all(|n| hears(&mut selector, 7, n) && !hears_foreign(&mut selector, 1, n))
         );
@@ -518,7 +528,7 @@ mod tests {
     }
 
     #[test]
-    fn an_idle_station_makes_way_for_the_rtp_of_others() {
+    fn idle_station_yields_to_foreign_rtp() {
         let mut selector = StationSelector::new(Config::default());
         for n in 0..50 {
             hears_idle(&mut selector, 5, n + 1, n);
@@ -532,7 +542,7 @@ mod tests {
     }
 
     #[test]
-    fn a_station_is_ignored_while_the_rtp_of_others_plays_and_tuned_in_when_that_has_ended() {
+    fn station_is_ignored_until_foreign_rtp_ends() {
         let mut selector = StationSelector::new(Config::default());
         for n in 0..100 {
             hears_foreign(&mut selector, 1, n);
@@ -542,7 +552,7 @@ mod tests {
             (tuned(&selector), selector.foreign().is_on_air()),
             (None, true)
         );
-        // Two packets came before the third of the other program; all are counted.
+        // The count includes the two packets that arrived before the foreign stream was accepted at its third.
         assert_eq!(selector.statistics().rejected["other_station"], 100);
         let ended = (100..500).find(|n| {
             selector.handle_timeout(due(*n));
@@ -550,24 +560,34 @@ mod tests {
             hears(&mut selector, 7, *n);
             tuned(&selector).is_some()
         });
-        // 5 s after the last packet, and three packets.
+        // The station is selected 5 s after the last foreign packet, once three of its own packets agree.
         assert_eq!(ended, Some(99 + 250 + 2));
     }
 
     #[test]
     fn a_station_that_is_left_leaves_no_concealed_frame_unaccounted() {
         let mut selector = StationSelector::new(Config::default());
-        (0..100).for_each(|n| _ = hears(&mut selector, 7, n));
-        (100..=800).for_each(|slot| plays(&mut selector, due(slot)));
+        for n in 0..100 {
+            let _ = hears(&mut selector, 7, n);
+        }
+        for slot in 100..=800 {
+            plays(&mut selector, due(slot));
+        }
         let missing = |selector: &StationSelector| {
             let total = selector.statistics();
             total.concealed - total.late - total.lost
         };
-        // It returns, what was missed is concealed, and it ends.
-        (805..820).for_each(|n| _ = hears(&mut selector, 7, n));
+        // The station returns, the missed frames are concealed, and then it falls silent again.
+        for n in 805..820 {
+            let _ = hears(&mut selector, 7, n);
+        }
         assert!(missing(&selector) > 0);
-        (820..1_200).for_each(|slot| plays(&mut selector, due(slot)));
-        (1_200..1_210).for_each(|n| _ = hears(&mut selector, 9, n));
+        for slot in 820..1_200 {
+            plays(&mut selector, due(slot));
+        }
+        for n in 1_200..1_210 {
+            let _ = hears(&mut selector, 9, n);
+        }
         assert_eq!((tuned(&selector), missing(&selector)), (Some(9), 0));
     }
 }

@@ -181,7 +181,7 @@ mod tests {
         Some(Via::Fetched),
     ];
 
-    /// Statistics after these frames; every repair took 3 ms.
+    /// The statistics after these frames, each given as an index into `WAYS`. Every repair took 3 ms.
     fn decided(frames: &[usize]) -> Statistics {
         let mut statistics = Statistics::default();
         for way in frames {
@@ -226,11 +226,15 @@ mod tests {
     }
 
     #[test]
-    fn a_report_says_what_was_counted() {
+    fn report_matches_the_counters() {
         let mut statistics = decided(&[1, 2, 3, 3, 4, 0, 1]);
-        (statistics.late, statistics.duplicate) = (1, 5);
-        (statistics.reordered, statistics.underruns) = (6, 7);
-        (0..8).for_each(|_| statistics.reject("stale_term"));
+        statistics.late = 1;
+        statistics.duplicate = 5;
+        statistics.reordered = 6;
+        statistics.underruns = 7;
+        for _ in 0..8 {
+            statistics.reject("stale_term");
+        }
         statistics.reject("too_old");
         let lately = Lately {
             frames: 5,
@@ -266,7 +270,7 @@ mod tests {
         fn the_equations_hold_and_stay_true_when_players_are_added_up(
             one in prop::collection::vec(0usize..6, 0..200), two in prop::collection::vec(0usize..6, 0..200),
         ) {
-            // Bursts are counted from the first frame that came on, and when they have ended.
+            // Bursts count only after the first received frame and once they have ended, so add a received frame at both ends.
             let ended = |frames: &[usize]| [&[1], frames, &[1]].concat();
             let (one, two) = (ended(&one), ended(&two));
             let mut sum = decided(&one);

@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_stays_until_the_one_a_ring_later_comes_and_never_displaces_that() {
+    fn frame_is_displaced_by_the_one_a_ring_later_but_not_the_reverse() {
         let mut frames = ReceivedFrames::new();
         assert!(frames.insert(FrameIndex(3), info(1), b"old"));
         let later = FrameIndex(3 + CAPACITY as u64);

@@ -194,7 +194,8 @@ mod tests {
 
     const BASE_US: u64 = 1_000_000_000;
 
-    /// Samples every 20 ms for `seconds`, with a local clock that is `ppm` fast and a delay of `delay(sample)`.
+    /// Feeds a sample every 20 ms for `seconds`, with a local clock that is `ppm` fast and a delay of `delay(sample)`.
+    /// Returns the timeline's largest error in µs.
     fn run(timeline: &mut Timeline, seconds: u64, ppm: i64, delay: impl Fn(u64) -> u64) -> i64 {
         let mut worst = 0;
         for k in 0..seconds * 50 {
@@ -254,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_late_after_a_stall_does_not_move_the_timeline() {
+    fn samples_read_late_after_a_stall_do_not_move_the_timeline() {
         let mut timeline = Timeline::new();
         run(&mut timeline, 10, 0, |_| 0);
         let after = Instant::from_micros(BASE_US + 25_000_000);
@@ -291,7 +292,9 @@ mod tests {
                 let arrived = Instant::from_micros(BASE_US + k * 20_000);
                 timeline.handle_sample(k * 20_000, arrived);
                 if k > 50 {
-                    (0..20).for_each(|_| timeline.handle_sample(k * 20_000 + early_us, arrived));
+                    for _ in 0..20 {
+                        timeline.handle_sample(k * 20_000 + early_us, arrived);
+                    }
                 }
                 assert_eq!(timeline.offset_us(), Some(BASE_US as i64), "{early_us} us");
             }
@@ -299,14 +302,14 @@ mod tests {
     }
 
     #[test]
-    fn nobody_can_bring_the_timeline_down_by_more_than_20_ms_a_second() {
+    fn forged_samples_advance_the_timeline_by_at_most_20_ms_a_second() {
         let mut timeline = Timeline::new();
         run(&mut timeline, 10, 0, |_| 0);
         for k in 0..150 {
             let arrived = Instant::from_micros(BASE_US + 10_000_000 + k * 20_000);
-            (1..100).for_each(|step| {
-                timeline.handle_sample(10_000_000 + k * 20_000 + step * 19_000, arrived)
-            });
+            for step in 1..100 {
+                timeline.handle_sample(10_000_000 + k * 20_000 + step * 19_000, arrived);
+            }
             timeline.handle_sample(10_000_000 + k * 20_000, arrived);
         }
         let moved_us = BASE_US as i64 - timeline.offset_us().unwrap();
@@ -314,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn earlier_samples_are_believed_when_nothing_else_was_heard_for_300_ms() {
+    fn earlier_samples_are_accepted_after_300_ms_without_others() {
         for early_us in [300_001, 5_000_000, 500_000_000] {
             let mut timeline = Timeline::new();
             timeline.handle_sample(0, Instant::from_micros(BASE_US));

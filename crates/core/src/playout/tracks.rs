@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_heartbeat_is_right_from_its_first_track_on() {
+    fn newest_heartbeat_overrides_from_its_first_track_on() {
         let mut tracks = Tracks::default();
         tracks.learn(&[track(0, None), None]);
         tracks.learn(&[track(0, Some(10)), track(10, None)]);
@@ -67,7 +67,9 @@ mod tests {
             [0, 9, 10, 14, 15, 99].map(first_of),
             [Some(0), Some(0), Some(10), Some(10), Some(15), Some(15)]
         );
-        (0..100).for_each(|n| tracks.learn(&[track(20 + n, Some(1)), None]));
+        for n in 0..100 {
+            tracks.learn(&[track(20 + n, Some(1)), None]);
+        }
         assert_eq!(tracks.0.len(), LIMIT);
         assert_eq!(tracks.at(FrameIndex(200)), None);
     }

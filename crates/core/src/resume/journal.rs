@@ -229,9 +229,11 @@ mod tests {
         let mut file = file_of(&queue.snapshot(), position(0));
         let mut ends = vec![file.len()];
         for number in 1..4 {
-            let (from, op) = (queue.stamp(), Op::Add(vec![song(number)], Place::End));
+            let from = queue.stamp();
+            let op = Op::Add(vec![song(number)], Place::End);
             queue.apply(3, op.clone());
-            let (ops, position) = (vec![(3, op)], position(number));
+            let ops = vec![(3, op)];
+            let position = position(number);
             file.extend(
                 Record {
                     from,
@@ -254,7 +256,8 @@ mod tests {
                 saved.queue.is_paused(),
             )
         };
-        let expected = (count.checked_sub(1))
+        let expected = count
+            .checked_sub(1)
             .map(|last| (count, Some((song(last as u8).id, 7)), last % 2 == 1));
         assert_eq!(Saved::parse(file).map(state), expected);
     }

@@ -325,7 +325,8 @@ mod tests {
 
     #[test]
     fn file_with_an_identity_is_intact_for_16134ff4() {
-        let (mut bench, identity) = (Bench::new(), crate::site::membership::found(9));
+        let mut bench = Bench::new();
+        let identity = crate::site::membership::found(9);
         bench.journal.set_identity(identity);
         bench.set(7, 50, Instant::default());
         assert_eq!(Contents::parse(&bench.file).identity, Some(identity));
@@ -338,7 +339,8 @@ mod tests {
     fn torn_record_loses_only_itself_and_is_no_damage() {
         let mut bench = Bench::new();
         bench.set(0, 1, Instant::default());
-        let (whole, digest) = (bench.file.len(), bench.document.digest());
+        let whole = bench.file.len();
+        let digest = bench.document.digest();
         bench.set(1, 2, Instant::default());
         for end in whole + 1..bench.file.len() - 1 {
             let contents = Contents::parse(&bench.file[..end]);
@@ -363,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn endless_edits_wear_the_disk_and_grow_the_file_only_so_far() {
+    fn endless_edits_cause_bounded_disk_writes_and_file_size() {
         let mut bench = Bench::new();
         let day = (0..24 * 3_600).step_by(5);
         for second in day {
@@ -384,7 +386,8 @@ mod tests {
             assert!(Contents::parse(garbage).is_damaged);
         }
         assert!(!Contents::parse(b"").is_damaged);
-        let (mut bench, now) = (Bench::new(), Instant::default());
+        let mut bench = Bench::new();
+        let now = Instant::default();
         bench.set(0, 1, now);
         let contents = Contents::parse(&[b"garbage\0", &bench.file[..]].concat());
         bench.journal.handle_read(&contents, &bench.document);
@@ -394,7 +397,8 @@ mod tests {
 
     #[test]
     fn days_of_failed_writes_do_not_delay_the_first_that_works() {
-        let (mut bench, mut now) = (Bench::new(), Instant::default());
+        let mut bench = Bench::new();
+        let mut now = Instant::default();
         bench.set(0, 1, now);
         for _ in 0..10 * BURST_BLOCKS {
             bench.journal.handle_written(false, now);
@@ -404,9 +408,12 @@ mod tests {
     }
 
     #[test]
-    fn edits_do_not_wait_for_a_disk_that_is_being_spared() {
-        let (mut bench, now) = (Bench::new(), Instant::default());
-        (0..2 * BURST_BLOCKS).for_each(|value| bench.set(0, value.into(), now));
+    fn edits_do_not_wait_for_throttled_writes() {
+        let mut bench = Bench::new();
+        let now = Instant::default();
+        for value in 0..2 * BURST_BLOCKS {
+            bench.set(0, value.into(), now);
+        }
         assert_eq!(bench.journal.storage(), Storage::None);
         bench.set(1, 1, now + PER_BLOCK);
         assert_eq!(bench.journal.storage(), Storage::Stored);
@@ -416,7 +423,8 @@ mod tests {
 
     #[test]
     fn failed_write_is_repeated_as_a_whole_file() {
-        let (mut bench, now) = (Bench::new(), Instant::default());
+        let mut bench = Bench::new();
+        let now = Instant::default();
         bench.set(0, 1, now);
         bench.journal.handle_written(false, now);
         bench.set(1, 2, now);

@@ -80,23 +80,29 @@ mod tests {
     }
 
     #[test]
-    fn the_smallest_delay_of_the_last_seconds_is_the_grid() {
+    fn clock_follows_the_smallest_recent_delay() {
         let mut grid = ArrivalClock::default();
         assert!(grid.clock().is_none());
         arrives(&mut grid, 0, 9_000);
         assert_eq!(expected_us(&grid, 7), 9_000);
-        (1..20).for_each(|slot| arrives(&mut grid, slot, 100 + slot * 50));
+        for slot in 1..20 {
+            arrives(&mut grid, slot, 100 + slot * 50);
+        }
         assert_eq!(expected_us(&grid, 20), 150);
-        (20..70).for_each(|slot| arrives(&mut grid, slot, 400));
+        for slot in 20..70 {
+            arrives(&mut grid, slot, 400);
+        }
         assert_eq!(expected_us(&grid, 70), 150, "remembered for a second");
-        (70..170).for_each(|slot| arrives(&mut grid, slot, 400));
+        for slot in 70..170 {
+            arrives(&mut grid, slot, 400);
+        }
         assert_eq!(expected_us(&grid, 170), 400, "and then forgotten");
         grid.reset();
         assert!(grid.clock().is_none());
     }
 
     #[test]
-    fn a_station_older_than_the_machine_has_a_grid_too() {
+    fn clock_works_for_a_station_older_than_the_local_uptime() {
         let mut grid = ArrivalClock::default();
         grid.handle_arrival(Slot(1 << 40), Instant::from_micros(10));
         let next = grid.clock().unwrap().local(Slot((1 << 40) + 1));

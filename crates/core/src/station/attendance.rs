@@ -321,7 +321,7 @@ mod tests {
     }
 
     impl Leader {
-        /// So many calls that these answer: node, name, and whether it is silent.
+        /// Runs `count` roll calls and describes the changes. `there` lists who answers: node, name, and whether it is silent.
         fn calls(&mut self, count: u32, there: &[(u64, &str, bool)]) -> String {
             let mut changes = Vec::new();
             for _ in 0..count {
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn a_goodbye_and_a_quick_restart_are_no_alarm_but_a_namesake_hides_no_death() {
+    fn goodbye_and_quick_restart_raise_no_alarm_but_a_dead_namesake_does() {
         let mut leader = Leader::default();
         leader.calls(
             5,
@@ -370,8 +370,8 @@ mod tests {
         );
         assert!(leader.attendance.handle_goodbye(NodeId(1), true).is_some());
         assert!(leader.attendance.handle_goodbye(NodeId(1), true).is_none());
-        let told = leader.calls(9, &[(5, "b", false), (3, "c", false)]);
-        assert_eq!(told, "b joined, b left, c left, c missing for 3");
+        let changes = leader.calls(9, &[(5, "b", false), (3, "c", false)]);
+        assert_eq!(changes, "b joined, b left, c left, c missing for 3");
     }
 
     #[test]
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_is_told_once_and_stays_dismissed_until_there_was_sound() {
+    fn silence_is_reported_once_and_stays_dismissed_until_sound_returns() {
         let mut leader = Leader::default();
         assert_eq!(
             leader.calls(9, &[(1, "bar", true)]),
@@ -402,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_silent_in_the_last_programme_is_back_after_a_restart() {
+    fn listener_that_was_silent_before_going_off_air_is_back_after_a_restart() {
         let mut leader = Leader::default();
         leader.calls(9, &[(1, "bar", true)]);
         leader.attendance.handle_off_air();
@@ -433,9 +433,10 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_list_reaches_a_follower_that_has_just_booted_and_so_does_its_end() {
-        let (mut leader, mut follower, name) =
-            (Leader::default(), Attendance::default(), "n".repeat(64));
+    fn full_list_and_its_dismissal_reach_a_freshly_booted_follower() {
+        let mut leader = Leader::default();
+        let mut follower = Attendance::default();
+        let name = "n".repeat(64);
         let all: Vec<_> = (0..300)
             .map(|n| (u64::MAX - n, name.as_str(), false))
             .collect();

@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_avoids_a_group_that_is_taken_and_stays_where_it_went() {
+    fn name_avoids_a_taken_group_and_keeps_its_new_one() {
         let groups: Vec<_> = groups_of("bar", home()).collect();
         let mut directory = Directory::new(home());
         assert_eq!(directory.group_for("Bar"), groups[0]);
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_a_choice_only_of_names_at_their_groups_and_while_home_is_silent() {
+    fn choices_are_names_at_their_own_groups_while_the_home_group_is_silent() {
         let mut directory = Directory::new(home());
         for (name, station) in [("hall", 1), ("bar", 2), ("bar", 3)] {
             let group = directory.group_for(name);
@@ -204,7 +204,9 @@ mod tests {
             0,
         );
         assert_eq!(directory.choices(), ["bar", "hall"]);
-        (5..2_000).for_each(|station| list(&mut directory, "", home(), station, 1));
+        for station in 5..2_000 {
+            list(&mut directory, "", home(), station, 1);
+        }
         assert!(directory.choices().is_empty() && directory.listed.len() <= MAX_STATIONS);
     }
 }

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_that_was_sent_is_counted_once_whoever_sent_it() {
+    fn each_sent_frame_is_counted_once_across_leaders() {
         let mut seen = FrameHistory::default();
         assert_eq!(seen.sent(), (0, 0));
         for (index, octets) in [(0, 10), (1, 20), (1, 20), (3, 30), (2, 5)] {
@@ -108,14 +108,14 @@ mod tests {
         );
         seen.learn(4, 80);
         assert_eq!(seen.sent(), (4, 80));
-        // Of an older leader: its own packets only.
+        // An older leader reports only its own packets, so its totals are ignored.
         seen.learn(3, 7);
         seen.learn(0, 0);
         assert_eq!(seen.sent(), (4, 80));
         seen.learn(6, 200);
         seen.count(FrameIndex(6), 10);
         assert_eq!(seen.sent(), (7, 210));
-        // Who has just tuned in guesses, and is told soon.
+        // A node that has just tuned in estimates the totals until a report corrects them.
         let mut seen = FrameHistory::default();
         seen.count(FrameIndex(999), 300);
         assert_eq!(seen.sent(), (1_000, 300_000));

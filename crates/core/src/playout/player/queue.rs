@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn saved_payloads_last_until_they_were_told() {
+    fn saved_payloads_last_until_their_outputs_are_popped() {
         let mut queue = Queue::default();
         for n in 0..3 {
             queue.push(Output::Play {

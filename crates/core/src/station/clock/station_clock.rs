@@ -98,7 +98,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn there_and_back_is_exact(at in 0u64..1 << 60, station_us in 0u64..1 << 60, later in 0u64..1 << 60) {
+        fn conversion_round_trips_exactly(at in 0u64..1 << 60, station_us in 0u64..1 << 60, later in 0u64..1 << 60) {
             let clock = StationClock::new(Instant::from_micros(at), station_us);
             let now = Instant::from_micros(at + later);
             prop_assert_eq!(clock.local_us(clock.station_us(now)), now);

@@ -98,7 +98,9 @@ fn subscriber_beyond_the_limit_is_refused_until_one_expires() {
 #[test]
 fn each_subscriber_has_its_own_repair_budget() {
     let mut subscribers = Subscribers::new(1);
-    (1..=2).for_each(|port| _ = subscribe(&mut subscribers, port, 0));
+    for port in 1..=2 {
+        let _ = subscribe(&mut subscribers, port, 0);
+    }
     assert_eq!(subscribers.grant_repairs(addr(1), 999, at(0)), Some(300));
     assert_eq!(subscribers.grant_repairs(addr(1), 999, at(1_010)), Some(50));
     assert_eq!(subscribers.grant_repairs(addr(2), 20, at(1_010)), Some(20));
@@ -107,7 +109,8 @@ fn each_subscriber_has_its_own_repair_budget() {
 
 #[test]
 fn subscription_is_requested_renewed_and_cancelled() {
-    let (mut subscriptions, cookie) = (Subscriptions::new(1), Cookie([1; 8]));
+    let mut subscriptions = Subscriptions::new(1);
+    let cookie = Cookie([1; 8]);
     let wanted = (STATION, &[addr(1)][..]);
     let [(_, first)] = subscriptions.handle_timeout(wanted, at(0))[..] else {
         panic!("one request");

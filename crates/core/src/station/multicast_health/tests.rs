@@ -25,13 +25,13 @@ const WAITING: Expected = Expected {
 /// What the network does to the leader's multicast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Air {
-    /// So many packets of a hundred are lost.
+    /// This percentage of packets is lost.
     Loses(u64),
-    /// Packets arrive together, once in so many slots.
+    /// Packets arrive in bursts, this many slots apart.
     Bursts(u64),
     NoFrames,
     NoHeartbeats,
-    /// Nothing is sent, by either way.
+    /// Nothing is sent, by multicast or unicast.
     LeaderDead,
 }
 
@@ -49,7 +49,7 @@ struct Bench {
 }
 
 impl Bench {
-    /// All has been well for ten seconds.
+    /// A monitor after ten seconds of good reception.
     fn new(expected: Expected) -> Bench {
         let mut bench = Bench {
             monitor: MulticastHealth::new(START, 1, false),
@@ -73,7 +73,8 @@ impl Bench {
                 self.wake();
                 assert!(self.monitor.poll_timeout() != Some(at), "it spins");
             }
-            (self.now, self.slot) = (next, self.slot + 1);
+            self.now = next;
+            self.slot += 1;
             if air != Air::LeaderDead {
                 self.send(air);
             }
@@ -127,12 +128,12 @@ impl Bench {
         outputs.filter(|output| *output != Output::Renew).collect()
     }
 
-    fn told(&self) -> Vec<HealthEvent> {
-        let told = |output| match output {
-            Output::Report(told) => Some(told),
+    fn events(&self) -> Vec<HealthEvent> {
+        let event = |output| match output {
+            Output::Report(event) => Some(event),
             _ => None,
         };
-        self.outputs().into_iter().filter_map(told).collect()
+        self.outputs().into_iter().filter_map(event).collect()
     }
 
     fn times(&self, wanted: Output) -> Vec<Instant> {
@@ -158,16 +159,16 @@ fn missing_lossy_or_bursty_multicast_is_one_outage_until_it_is_good_again() {
     for (expected, air) in cases {
         let mut bench = Bench::new(expected);
         bench.run(air, SECOND * if air == Air::Loses(10) { 15 } else { 1 });
-        assert_eq!(bench.told(), [HealthEvent::Outage], "{air:?}");
+        assert_eq!(bench.events(), [HealthEvent::Outage], "{air:?}");
         bench.run(air, SECOND * 600);
         bench.run(GOOD, SECOND * 8);
         assert!(
-            bench.monitor.wants_unicast() && bench.told().len() == 1,
+            bench.monitor.wants_unicast() && bench.events().len() == 1,
             "{air:?}"
         );
         bench.run(GOOD, SECOND * 3);
         assert!(
-            matches!(bench.told()[1..], [HealthEvent::Recovered { .. }]),
+            matches!(bench.events()[1..], [HealthEvent::Recovered { .. }]),
             "{air:?}"
         );
         assert!(!bench.monitor.wants_unicast(), "{air:?}");
@@ -184,7 +185,7 @@ fn slight_loss_is_left_to_repair_unless_it_causes_a_gap() {
     bench.run(GOOD, FRAME);
     bench.monitor.handle_gap(bench.now);
     bench.wake();
-    assert_eq!(bench.told(), [HealthEvent::Outage]);
+    assert_eq!(bench.events(), [HealthEvent::Outage]);
 }
 
 #[test]
@@ -197,7 +198,7 @@ fn dead_leader_causes_a_trial_and_no_outage() {
     bench.run(Air::LeaderDead, SECOND * 70);
     assert!(!bench.monitor.lacks_stream());
     bench.run(GOOD, SECOND * 2);
-    assert!(!bench.monitor.wants_unicast() && bench.told().is_empty());
+    assert!(!bench.monitor.wants_unicast() && bench.events().is_empty());
     let rejoins = bench.times(Output::Rejoin);
     let pauses: Vec<u64> = rejoins
         .windows(2)
@@ -238,10 +239,10 @@ fn outage_outlasts_its_station() {
     bench.run(MISSING, SECOND * 3);
     bench.expected = WAITING;
     bench.run(GOOD, SECOND * 60);
-    assert!(bench.monitor.wants_unicast() && bench.told() == [HealthEvent::Outage]);
+    assert!(bench.monitor.wants_unicast() && bench.events() == [HealthEvent::Outage]);
     bench.monitor.handle_network(bench.now);
     bench.wake();
-    assert!(!bench.monitor.wants_unicast() && bench.told() == [HealthEvent::Outage]);
+    assert!(!bench.monitor.wants_unicast() && bench.events() == [HealthEvent::Outage]);
 }
 
 #[test]
@@ -257,7 +258,7 @@ fn lost_link_is_reported_after_half_a_second_and_is_no_outage() {
         bench.run(Air::LeaderDead, REPORT_AFTER - FRAME);
         assert_eq!(bench.outputs(), [], "{link:?}");
         bench.run(Air::LeaderDead, FRAME);
-        assert_eq!(bench.told(), [HealthEvent::Link(link)]);
+        assert_eq!(bench.events(), [HealthEvent::Link(link)]);
         bench.run(Air::LeaderDead, SECOND * 3);
         bench.set_link(Link::There);
         bench.run(GOOD, SECOND * 10);
@@ -303,7 +304,7 @@ fn new_address_and_recreated_interface_are_reported_at_once() {
         .handle_moved(true, Some((now, before)), bench.now);
     bench.wake();
     assert_eq!(
-        bench.told(),
+        bench.events(),
         [HealthEvent::Recreated, HealthEvent::Address { now, before }]
     );
 
@@ -313,7 +314,7 @@ fn new_address_and_recreated_interface_are_reported_at_once() {
     bench.monitor.handle_moved(true, None, bench.now);
     bench.set_link(Link::There);
     assert!(matches!(
-        bench.told()[..],
+        bench.events()[..],
         [HealthEvent::Link(Link::Gone), HealthEvent::Back { .. }]
     ));
 }
@@ -326,7 +327,7 @@ fn move_to_another_network_does_not_report_the_old_link_as_back() {
     bench.monitor.handle_network(bench.now);
     bench.set_link(Link::There);
     bench.run(GOOD, SECOND * 3);
-    assert_eq!(bench.told(), [HealthEvent::Link(Link::NoCarrier)]);
+    assert_eq!(bench.events(), [HealthEvent::Link(Link::NoCarrier)]);
 }
 
 #[test]
@@ -371,7 +372,7 @@ fn good_reception_needs_no_wake_up_between_heartbeats() {
 }
 
 #[test]
-fn waiting_node_asks_now_and_then_and_at_once_when_it_was_away() {
+fn waiting_node_seeks_periodically_and_at_once_after_an_absence() {
     let mut bench = Bench::new(WAITING);
     bench.run(GOOD, SECOND * 3_600);
     let asked = bench.times(Output::Seek).len();

@@ -1,4 +1,4 @@
-//! A sender, a network and an output in virtual time: every sample that comes out is known by the packet it came from.
+//! A sender, a network and an output in virtual time. Every output sample can be traced to its packet.
 
 mod adapting;
 mod endings;
@@ -16,7 +16,7 @@ const BEGIN_US: u64 = 1_000_000_000;
 const BUFFER: Duration = Duration::from_millis(500);
 pub(super) const HOST: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 0, 0, 1));
 
-/// A packet on its way.
+/// A packet in flight.
 #[derive(Clone, Debug)]
 struct Sent {
     source: u32,
@@ -25,7 +25,7 @@ struct Sent {
     samples: u32,
     /// Microseconds after [`BEGIN_US`].
     arrives_us: u64,
-    /// Names it in the sound.
+    /// Identifies the packet in the output.
     id: u32,
 }
 
@@ -36,9 +36,9 @@ struct Sender {
     seq: u16,
     timestamp: u32,
     samples: u32,
-    /// When it begins.
+    /// The time of the first packet.
     from_us: u64,
-    /// Ids of its packets count from here.
+    /// The id of the first packet.
     id: u32,
 }
 
@@ -56,7 +56,7 @@ impl Default for Sender {
 }
 
 impl Sender {
-    /// Its packets of the next `ms` milliseconds.
+    /// The sender's packets for `ms` milliseconds.
     fn packets(self, ms: u64) -> Vec<Sent> {
         let count = ms * 48 / u64::from(self.samples);
         let packet = |k: u64| Sent {
@@ -73,12 +73,12 @@ impl Sender {
     }
 }
 
-/// Samples that came out, in a row of one origin.
+/// The origin of a run of output samples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Sound {
-    /// Of this packet, from this sample of it on.
+    /// Decoded audio: the packet's id, and the number of samples skipped at its start.
     Packet(u32, u64),
-    MadeUp,
+    Concealed,
     Padding,
 }
 
@@ -86,14 +86,14 @@ enum Sound {
 struct World {
     foreign: ExternalRtp,
     now: Instant,
-    /// What was appended, and how many samples each.
+    /// The output so far, as runs with their lengths in samples.
     sound: Vec<(Sound, u64)>,
     appended: u64,
     /// When each block was played.
     played_at: Vec<Instant>,
-    told: Vec<Output>,
-    /// When the first two of each kind were told.
-    told_at: Vec<Instant>,
+    events: Vec<Output>,
+    /// When each of `events` was emitted.
+    event_times: Vec<Instant>,
     /// Packets that do not decode.
     damaged: Vec<u32>,
 }
@@ -114,14 +114,14 @@ impl World {
             sound: Vec::new(),
             appended: 0,
             played_at: Vec::new(),
-            told: Vec::new(),
-            told_at: Vec::new(),
+            events: Vec::new(),
+            event_times: Vec::new(),
             damaged: Vec::new(),
         }
     }
 
-    /// The packets arrive in the order of their times; deadlines are met exactly.
-    fn hear(&mut self, mut packets: Vec<Sent>) {
+    /// Delivers the packets in order of arrival, and handles every timeout exactly when it is due.
+    fn deliver(&mut self, mut packets: Vec<Sent>) {
         packets.sort_by_key(|sent| sent.arrives_us);
         for sent in packets {
             self.run_before(sent.arrives_us);
@@ -133,7 +133,7 @@ impl World {
         self.read(sent, self.now)
     }
 
-    /// The listener was stopped until now: reads what arrived meanwhile.
+    /// Reads packets that waited in the socket while the listener was suspended.
     fn read_late(&mut self, packets: &[Sent]) {
         for sent in packets {
             let _ = self.read(sent, Instant::from_micros(BEGIN_US + sent.arrives_us));
@@ -159,14 +159,14 @@ impl World {
         self.drain();
     }
 
-    /// Time passes until so many microseconds after the beginning.
+    /// Advances time to `us` microseconds after the start.
     fn run_to(&mut self, us: u64) {
         self.run_before(us);
         self.foreign.handle_timeout(self.now);
         self.drain();
     }
 
-    /// The same, but what is due then waits for what arrives then.
+    /// Like `run_to`, but leaves a timeout at exactly that time pending, so that a simultaneous packet is handled first.
     fn run_before(&mut self, us: u64) {
         let until = Instant::from_micros(BEGIN_US + us);
         let mut idle = 0;
@@ -196,7 +196,7 @@ impl World {
                         self.append(Sound::Packet(id, skip), u64::from(samples) - skip);
                     }
                 }
-                Output::Conceal { samples, .. } => self.append(Sound::MadeUp, samples.into()),
+                Output::Conceal { samples, .. } => self.append(Sound::Concealed, samples.into()),
                 Output::Pad { samples } => self.append(Sound::Padding, samples.into()),
                 Output::Play { frame, .. } => {
                     assert_eq!(frame, self.played_at.len() as u64);
@@ -204,8 +204,8 @@ impl World {
                     assert!(self.appended >= 960 * self.played_at.len() as u64);
                 }
                 other => {
-                    self.told.push(other);
-                    self.told_at.push(self.now);
+                    self.events.push(other);
+                    self.event_times.push(self.now);
                 }
             }
         }
@@ -219,7 +219,7 @@ impl World {
         self.sound.push((sound, samples));
     }
 
-    /// Where each packet sounds: its id, and the sample of the output at which its first one stands (or would stand).
+    /// Each played packet's id, and the output position of its first sample, even if that sample was skipped.
     fn places(&self) -> Vec<(u32, i64)> {
         let mut at = 0;
         let mut places = Vec::new();
@@ -232,16 +232,16 @@ impl World {
         places
     }
 
-    /// How many samples are not of a packet.
-    fn made_up(&self) -> u64 {
-        let made_up = self
+    /// The number of concealed samples.
+    fn concealed_samples(&self) -> u64 {
+        let concealed_samples = self
             .sound
             .iter()
-            .filter(|(sound, _)| *sound == Sound::MadeUp);
-        made_up.map(|(_, samples)| samples).sum()
+            .filter(|(sound, _)| *sound == Sound::Concealed);
+        concealed_samples.map(|(_, samples)| samples).sum()
     }
 
-    /// How long after its arrival (as planned) a packet was played, in milliseconds, at its first sample's block.
+    /// For each played packet, the milliseconds from its planned arrival until the block with its first sample was played.
     fn latencies_ms(&self, packets: &[Sent]) -> Vec<u64> {
         let places: BTreeMap<u32, i64> = self.places().into_iter().collect();
         let of = |sent: &Sent| {
@@ -262,7 +262,7 @@ impl World {
     }
 }
 
-/// The ids of all packets, and where their sound must stand if nothing is lost.
+/// Each packet's id, and its expected output position if nothing is lost.
 fn whole(packets: &[Sent]) -> Vec<(u32, i64)> {
     let mut at = 0;
     let mut places = Vec::new();

@@ -3,8 +3,9 @@
 use super::*;
 
 fn tuned_in(world: &World) -> Vec<Instant> {
-    let told = world.told.iter().zip(&world.told_at);
-    told.filter(|(output, _)| matches!(output, Output::TunedIn { .. }))
+    let events = world.events.iter().zip(&world.event_times);
+    events
+        .filter(|(output, _)| matches!(output, Output::TunedIn { .. }))
         .map(|(_, at)| *at)
         .collect()
 }
@@ -14,18 +15,18 @@ fn sources(world: &World) -> Vec<u32> {
         Output::OnAir { source, .. } => Some(source.0),
         _ => None,
     };
-    world.told.iter().filter_map(source).collect()
+    world.events.iter().filter_map(source).collect()
 }
 
 fn went_off_air(world: &World) -> bool {
     world
-        .told
+        .events
         .iter()
         .any(|output| matches!(output, Output::OffAir { .. }))
 }
 
 #[test]
-fn a_source_is_believed_with_the_third_packet_that_follows_and_loses_none_of_them() {
+fn source_is_accepted_at_its_third_consecutive_packet_and_loses_none() {
     let mut world = World::new();
     let packets = Sender::default().packets(200);
     let believed = packets.iter().map(|sent| {
@@ -42,21 +43,20 @@ fn a_source_is_believed_with_the_third_packet_that_follows_and_loses_none_of_the
 }
 
 #[test]
-fn what_only_looks_like_opus_is_not_believed_and_counted() {
-    let twists: [fn(usize, &mut Sent); 4] = [
-        |_, sent| sent.timestamp = 5, // video: one time for a whole picture
+fn streams_that_only_resemble_opus_are_rejected_and_counted() {
+    let distortions: [fn(usize, &mut Sent); 4] = [
+        |_, sent| sent.timestamp = 5, // video: one timestamp for a whole picture
         |k, sent| sent.timestamp = sent.timestamp.wrapping_add(840 * k as u32), // another clock
         |k, sent| sent.seq = sent.seq.wrapping_add(k as u16), // two streams in one
         |k, sent| sent.samples = [960, 120][k % 2], // random bytes
     ];
-    for twist in twists {
+    for distort in distortions {
         let mut world = World::new();
         let mut packets = Sender::default().packets(2_000);
-        packets
-            .iter_mut()
-            .enumerate()
-            .for_each(|(k, sent)| twist(k, sent));
-        world.hear(packets);
+        for (k, sent) in packets.iter_mut().enumerate() {
+            distort(k, sent);
+        }
+        world.deliver(packets);
         assert!(!world.foreign.is_on_air() && world.played_at.is_empty());
         assert!(world.rejected("foreign") >= 98);
     }
@@ -117,7 +117,7 @@ fn a_restarted_sender_is_played_within_a_second_and_nothing_of_either_is_lost() 
             let mut world = World::new();
             let old = Sender::default().packets(5_000 - silence_ms);
             let new = second.packets(5_000);
-            world.hear([old.clone(), new.clone()].concat());
+            world.deliver([old.clone(), new.clone()].concat());
             world.run_to(10_400_000);
             let heard: Vec<_> = world.places().into_iter().map(|(id, _)| id).collect();
             let sent: Vec<_> = [&old[..], &new[..new.len() - 5]]
@@ -127,12 +127,16 @@ fn a_restarted_sender_is_played_within_a_second_and_nothing_of_either_is_lost() 
                 .collect();
             assert_eq!(heard[..sent.len()], sent, "{name} after {silence_ms} ms");
             let [_, second_at] = tuned_in(&world)[..] else {
-                panic!("{name}: {:?}", world.told)
+                panic!("{name}: {:?}", world.events)
             };
             let waited = second_at.since(Instant::from_micros(BEGIN_US + 5_000_000));
             assert!(waited <= Duration::from_secs(1), "{name}: {waited:?}");
             assert!(!went_off_air(&world), "{name}");
-            assert!(world.made_up() <= 7 * 960, "{name}: {}", world.made_up());
+            assert!(
+                world.concealed_samples() <= 7 * 960,
+                "{name}: {}",
+                world.concealed_samples()
+            );
         }
     }
 }
@@ -149,7 +153,7 @@ fn a_sender_that_starts_again_with_the_same_numbers_is_played_from_its_beginning
         id: 5_000,
         ..sender
     };
-    world.hear([sender.packets(5_000), again.packets(3_000)].concat());
+    world.deliver([sender.packets(5_000), again.packets(3_000)].concat());
     let ids: Vec<_> = world.places().into_iter().map(|(id, _)| id).collect();
     let switch = ids.iter().position(|id| *id == 5_000).unwrap();
     assert_eq!((switch, ids.contains(&999)), (1_000, true));
@@ -157,36 +161,39 @@ fn a_sender_that_starts_again_with_the_same_numbers_is_played_from_its_beginning
 }
 
 #[test]
-fn a_sender_that_was_stopped_and_goes_on_late_is_played_again_within_a_second() {
+fn suspended_sender_that_resumes_late_is_played_again_within_a_second() {
     let mut world = World::new();
     let mut packets = Sender::default().packets(10_000);
-    packets[200..]
-        .iter_mut()
-        .for_each(|sent| sent.arrives_us += 3_000_000);
-    world.hear(packets);
+    for sent in &mut packets[200..] {
+        sent.arrives_us += 3_000_000;
+    }
+    world.deliver(packets);
     let [_, second_at] = tuned_in(&world)[..] else {
-        panic!("{:?}", world.told)
+        panic!("{:?}", world.events)
     };
     let waited = second_at.since(Instant::from_micros(BEGIN_US + 7_000_000));
     assert!(waited <= Duration::from_secs(1), "{waited:?}");
-    assert!(world.played_at.len() > 400 && world.made_up() <= 6 * 960);
+    assert!(world.played_at.len() > 400 && world.concealed_samples() <= 6 * 960);
 }
 
 #[test]
-fn the_network_out_for_three_seconds_is_three_seconds_of_silence() {
+fn three_second_outage_is_three_seconds_of_silence() {
     let mut world = World::new();
     let packets = Sender::default().packets(10_000);
     let expected = whole(&packets);
     let heard = [&packets[..200], &packets[350..]].concat();
-    world.hear(heard);
+    world.deliver(heard);
     world.run_to(10_400_000);
     assert!(world.places().iter().all(|place| expected.contains(place)));
-    assert_eq!((world.made_up(), world.statistics().lost), (150 * 960, 150));
+    assert_eq!(
+        (world.concealed_samples(), world.statistics().lost),
+        (150 * 960, 150)
+    );
     assert_eq!(tuned_in(&world).len(), 1);
 }
 
 #[test]
-fn of_two_senders_the_first_is_kept_and_the_other_counted_until_the_first_is_silent() {
+fn second_sender_is_rejected_and_counted_until_the_first_falls_silent() {
     let mut world = World::new();
     let first = Sender::default().packets(5_000);
     let other = Sender {
@@ -196,20 +203,20 @@ fn of_two_senders_the_first_is_kept_and_the_other_counted_until_the_first_is_sil
         ..Sender::default()
     };
     let other = other.packets(8_000);
-    world.hear([first.clone(), other].concat());
+    world.deliver([first.clone(), other].concat());
     let ids: Vec<_> = world.places().into_iter().map(|(id, _)| id).collect();
     let switch = ids.iter().position(|id| *id >= 5_000).unwrap();
     assert_eq!(ids[..switch], (0..250).collect::<Vec<_>>());
-    // The other one is played from what it sent after the first had fallen silent.
+    // The second sender is played from the first packets that it sent after the first sender fell silent.
     assert!((5_249..5_252).contains(&ids[switch]), "{}", ids[switch]);
     assert_eq!(sources(&world), [7, 9]);
     let refused = world.rejected("other_source");
     assert!((260..270).contains(&refused), "{refused}");
-    assert!(world.made_up() <= 7 * 960);
+    assert!(world.concealed_samples() <= 7 * 960);
 }
 
 #[test]
-fn of_two_senders_the_first_is_kept_when_the_listener_was_stopped() {
+fn first_of_two_senders_is_kept_after_the_listener_was_suspended() {
     let mut world = World::new();
     let first = Sender {
         from_us: 7_000,
@@ -220,24 +227,24 @@ fn of_two_senders_the_first_is_kept_when_the_listener_was_stopped() {
         id: 5_000,
         ..Sender::default()
     };
-    // The first one begins a little earlier, and is behind the other at each later step.
+    // The first sender starts slightly earlier, but from then on each of its packets arrives after the other's.
     let first = first.packets(6_000);
     let mut packets = [&first[..], &other.packets(6_000)[4..]].concat();
     packets.sort_by_key(|sent| sent.arrives_us);
     let until = |us: u64| packets.partition_point(|sent| sent.arrives_us < us);
-    let (stopped, goes_on) = (until(2_000_000), until(5_000_000));
+    let (stopped, resumed) = (until(2_000_000), until(5_000_000));
     assert_eq!(packets[stopped].source, 9);
-    world.hear(packets[..stopped].to_vec());
+    world.deliver(packets[..stopped].to_vec());
     world.now = Instant::from_micros(BEGIN_US + 5_000_000);
-    world.read_late(&packets[stopped..goes_on]);
-    world.hear(packets[goes_on..].to_vec());
+    world.read_late(&packets[stopped..resumed]);
+    world.deliver(packets[resumed..].to_vec());
     let places = world.places();
     assert_eq!(places, whole(&first)[..places.len()]);
-    assert_eq!((sources(&world), world.made_up()), (vec![7], 0));
+    assert_eq!((sources(&world), world.concealed_samples()), (vec![7], 0));
 }
 
 #[test]
-fn a_flood_of_invented_sources_neither_is_played_nor_keeps_the_true_one_out() {
+fn flood_of_forged_sources_is_not_played_and_does_not_block_the_real_one() {
     let mut world = World::new();
     let mut packets = Sender::default().packets(3_000);
     for k in 0..30_000 {
@@ -250,23 +257,23 @@ fn a_flood_of_invented_sources_neither_is_played_nor_keeps_the_true_one_out() {
             id: 9_999,
         });
     }
-    world.hear(packets);
+    world.deliver(packets);
     assert_eq!(sources(&world), [7]);
     assert_eq!(
-        (world.made_up(), world.rejected("other_source")),
+        (world.concealed_samples(), world.rejected("other_source")),
         (0, 30_000)
     );
 }
 
 #[test]
-fn a_sender_that_is_too_fast_is_not_played_later_and_later() {
+fn sender_that_is_too_fast_does_not_build_up_latency() {
     let mut world = World::new();
     let mut packets = Sender::default().packets(90_000);
     // As ffmpeg sends without -re, but at one and a half times the speed.
     packets
         .iter_mut()
         .for_each(|sent| sent.arrives_us = sent.arrives_us * 2 / 3);
-    world.hear(packets);
+    world.deliver(packets);
     let held = world.foreign.held();
     assert!(held <= Duration::from_secs(3), "{held:?}");
     world.run_to(80_000_000);
@@ -274,7 +281,7 @@ fn a_sender_that_is_too_fast_is_not_played_later_and_later() {
 }
 
 #[test]
-fn numbers_from_before_the_clock_began_are_too_old() {
+fn timestamp_from_before_the_local_clock_started_is_too_old() {
     let mut world = World::new();
     world.now = Instant::from_micros(100_000);
     let mut sent = Sender::default().packets(100);

@@ -18,7 +18,7 @@ fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
-/// A listener with a buffer from 60 ms to 2 s that knows a station whose own is `start`.
+/// A listener with an adaptive buffer of 60 ms to 2 s, tuned to a station whose buffer is `start`.
 fn tuned(start: Duration) -> Listener {
     let mut listener = Listener::with(Config {
         buffer: BufferChoice::Auto { min: MIN, max: MAX },
@@ -31,7 +31,7 @@ fn tuned(start: Duration) -> Listener {
     listener
 }
 
-/// Frames that take `delay_us(n)` each; none: lost. They arrive in the order of their arrival.
+/// Delivers the frames in order of arrival. Frame `n` takes `delay_us(n)`, or is lost if that is `None`.
 fn hear(
     listener: &mut Listener,
     frames: std::ops::Range<u64>,
@@ -42,13 +42,13 @@ fn hear(
     arrivals.sort();
     for (arrives, n) in arrivals {
         listener.run_until(arrives - MICRO);
-        let _too_old = listener.receive(packet(n), arrives);
+        let _ = listener.receive(packet(n), arrives);
         let buffer = listener.player.buffer();
         assert!((MIN..=MAX).contains(&buffer), "{buffer:?}");
     }
 }
 
-/// The same number for the same n, from 0 to below `limit`.
+/// A deterministic hash of `n` in `0..limit`.
 fn random(n: u64, limit: u64) -> u64 {
     let mixed = (n + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     ((mixed ^ (mixed >> 29)).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 32) % limit.max(1)
@@ -60,7 +60,7 @@ fn holes(listener: &Listener) -> Vec<u64> {
 }
 
 #[test]
-fn it_begins_with_the_stations_buffer_within_its_limits() {
+fn buffer_starts_at_the_station_buffer_within_its_limits() {
     for (station_ms, expected_ms) in [(40, 60), (300, 300), (5_000, 2_000)] {
         let mut listener = tuned(ms(station_ms));
         assert_eq!(listener.player.buffer(), ms(expected_ms));
@@ -78,7 +78,9 @@ fn a_missing_frame_is_waited_for_beyond_its_play_time_and_then_concealed() {
         (MAX_OVERDUE + MICRO, false),
     ] {
         let mut listener = tuned(ms(200));
-        (0..10).for_each(|n| listener.on_time(packet(n)));
+        for n in 0..10 {
+            listener.on_time(packet(n));
+        }
         listener.on_time(packet(11));
         listener.run_until(play(10) + late - MICRO);
         let at = (play(10) + late).min(play(10) + MAX_OVERDUE);
@@ -100,19 +102,19 @@ fn a_network_that_becomes_150_ms_slower_costs_the_first_frames_only() {
     let step = |n| Some(if n < 500 { 2_000 } else { 152_000 });
     hear(&mut listener, 0..520, step);
     assert_eq!(listener.player.buffer(), ms(170));
-    // The network stays as it is: after some seconds the clock goes by it, and what is played does not move.
+    // The delay persists, so after a few seconds the timeline absorbs it, without moving playback.
     hear(&mut listener, 520..3_000, step);
     assert_eq!(listener.player.buffer(), MIN);
-    // 130 ms were in hand; the first frame came after 152, and the second one, which proved it, 20 later.
+    // The player could wait 130 ms. The first slow frame took 152 ms, and the second confirmed the delay 20 ms later.
     assert_eq!(holes(&listener), [500, 501, 502]);
     assert_eq!(listener.player.statistics().late, 3);
     assert_eq!(listener.player.statistics().lost, 0);
 }
 
 #[test]
-fn jitter_that_grows_costs_no_frame_and_when_it_is_over_the_buffer_shrinks_unheard() {
+fn growing_jitter_costs_no_frame_and_the_buffer_shrinks_inaudibly_afterwards() {
     let mut listener = tuned(ms(100));
-    // From none to 300 ms in two minutes, then half a minute of that, then none again.
+    // Jitter grows from 0 to 300 ms in two minutes, stays there for half a minute, and then stops.
     let jitter = |n: u64| Some(1 + random(n, 50 * n.min(6_000) * u64::from(n < 7_500)));
     hear(&mut listener, 0..7_500, jitter);
     let grown = listener.player.buffer();
@@ -130,9 +132,9 @@ fn jitter_that_grows_costs_no_frame_and_when_it_is_over_the_buffer_shrinks_unhea
 }
 
 #[test]
-fn a_network_that_stands_still_now_and_then_is_held_out_after_the_first_time() {
+fn periodic_stalls_cost_frames_only_the_first_time() {
     let mut listener = tuned(ms(60));
-    // For 200 ms every four seconds; then everything comes at once.
+    // The network stalls for 200 ms every four seconds, and then delivers everything at once.
     let stalls = |n: u64| Some(1_000 + 200_000u64.saturating_sub((n % 200) * FRAME_MICROS));
     hear(&mut listener, 150..2_000, stalls);
     let holes = holes(&listener);
@@ -155,8 +157,7 @@ fn one_packet_that_is_three_seconds_late_changes_nothing() {
 }
 
 #[test]
-fn a_network_that_becomes_slower_than_the_longest_buffer_is_heard_again_and_so_it_is_with_a_fixed_one()
- {
+fn playback_recovers_from_a_delay_beyond_the_adaptive_or_fixed_buffer() {
     let slower = |n| Some(if n < 100 { 1_000 } else { 2_500_000 });
     let mut listener = tuned(ms(100));
     hear(&mut listener, 0..3_000, slower);
@@ -173,12 +174,12 @@ fn a_network_that_becomes_slower_than_the_longest_buffer_is_heard_again_and_so_i
     fixed.hears(&beat(0));
     for (arrives, n) in (0..3_000).map(|n| (due(n) + ms(if n < 100 { 1 } else { 600 }), n)) {
         fixed.run_until(arrives - MICRO);
-        let _too_old = fixed.receive(packet(n), arrives);
+        let _ = fixed.receive(packet(n), arrives);
     }
     assert!(heard(&fixed), "{:?}", fixed.stretches());
 }
 
-/// Frame `n` comes at `now` by another way than the stream.
+/// Delivers frame `n` as a repair at `now`.
 fn repair(listener: &mut Listener, n: u64, via: Via, now: Instant) {
     let payload = n.to_be_bytes();
     let Packet {
@@ -192,7 +193,7 @@ fn repair(listener: &mut Listener, n: u64, via: Via, now: Instant) {
 }
 
 #[test]
-fn repairs_make_it_as_long_as_they_take_and_what_one_has_oneself_does_not() {
+fn network_repairs_grow_the_buffer_but_local_copies_do_not() {
     let table = [
         (Via::Unicast, ms(115)),
         (Via::Multicast, ms(115)),
@@ -208,7 +209,7 @@ fn repairs_make_it_as_long_as_they_take_and_what_one_has_oneself_does_not() {
 }
 
 #[test]
-fn repairs_of_what_was_due_while_nothing_was_heard_do_not_count() {
+fn repairs_of_frames_due_during_an_outage_do_not_grow_the_buffer() {
     for (silent, expected) in [(20, ms(115)), (30, ms(100))] {
         let mut listener = tuned(ms(100));
         let back = 50 + silent;
@@ -227,8 +228,8 @@ fn repairs_of_what_was_due_while_nothing_was_heard_do_not_count() {
 }
 
 #[test]
-fn a_hole_makes_it_longer_where_repairs_come_and_the_stream_goes_on() {
-    // What is repaired, what is heard at last, and what it is after the hole at 60.
+fn hole_grows_the_buffer_only_if_repairs_arrive_and_the_stream_continues() {
+    // The repaired frame, the last frame sent, and the expected buffer after the hole at frame 60.
     let table = [
         (None, 70, ms(100)),
         (Some(40), 70, ms(120)),
@@ -250,7 +251,7 @@ fn a_hole_makes_it_longer_where_repairs_come_and_the_stream_goes_on() {
 }
 
 #[test]
-fn between_programmes_it_goes_where_it_should_be_at_once() {
+fn buffer_jumps_to_its_target_between_runs() {
     let mut listener = tuned(ms(400));
     hear(&mut listener, 0..1_000, |n| {
         Some(1_000 + random(n, 100_000))
@@ -263,7 +264,7 @@ fn between_programmes_it_goes_where_it_should_be_at_once() {
         sent_at_us: 1_001 * FRAME_MICROS,
         ..beat(1_000)
     });
-    // What was decided last keeps its place until it was told: a device asks for it.
+    // The last frame keeps its play time until its output has been polled, because a device asks for that time.
     let last = FrameIndex(999);
     let decided_at = listener.player.play_time(last).unwrap() - Duration::from_micros(200);
     listener.run_until(decided_at);
@@ -278,14 +279,14 @@ fn between_programmes_it_goes_where_it_should_be_at_once() {
         );
     }
     listener.run_until(due(1_030));
-    assert_eq!(listener.words().last(), Some(&off_air(EndReason::Ended)));
+    assert_eq!(listener.events().last(), Some(&off_air(EndReason::Ended)));
     assert_eq!(listener.stretches(), [(0, 1_000, true)]);
     let rested = listener.player.buffer();
     assert!((ms(115)..ms(122)).contains(&rested), "{rested:?}");
 }
 
 #[test]
-fn a_gap_is_told_where_a_device_would_run_dry_and_only_there() {
+fn gap_is_reported_only_when_a_device_would_run_dry() {
     for (delay_ms, gap) in [(85, false), (120, false), (250, true)] {
         let mut listener = tuned(ms(100));
         let mut gaps = 0;
@@ -303,9 +304,9 @@ fn a_gap_is_told_where_a_device_would_run_dry_and_only_there() {
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
-    /// Order, and each frame once, are checked by the harness with every output.
+    /// The harness checks on every output that frames are decided once and in order.
     #[test]
-    fn whatever_the_network_does_each_frame_is_decided_once_in_order_and_the_buffer_keeps_its_limits(
+    fn frames_are_decided_once_in_order_and_the_buffer_is_bounded_on_any_network(
         start in 40u64..3_000,
         stretches in prop::collection::vec((1u64..150, 0u64..2_500_000, 0u64..400_000, 0u64..4), 1..12),
         ends in any::<bool>(),
@@ -329,12 +330,12 @@ proptest! {
         arrivals.sort();
         for (arrives, n) in arrivals {
             listener.run_until(arrives - MICRO);
-            let _refused = listener.receive(packet(n), arrives);
+            let _ = listener.receive(packet(n), arrives);
             prop_assert!((MIN..=MAX).contains(&listener.player.buffer()));
         }
         if ends {
             listener.run_until(due(first));
-            let _refused = listener.player.handle_heartbeat(&Heartbeat {
+            let _ = listener.player.handle_heartbeat(&Heartbeat {
                 state: State::Over(EndReason::Ended),
                 run: Some(run(0, 0, Some(first))),
                 ..beat(first)

@@ -9,11 +9,13 @@ use lanradio_wire::control::Heartbeat;
 
 const MICRO: Duration = Duration::from_micros(1);
 
-/// A listener that plays frames 0..10 and has decided all before 10 at the return.
+/// A listener that has played frames 0..10 and is about to decide frame 10.
 fn tuned() -> Listener {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
-    (0..10).for_each(|n| listener.on_time(packet(n)));
+    for n in 0..10 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(10) - MICRO);
     listener
 }
@@ -64,9 +66,9 @@ fn late_and_repeated_timeouts_and_time_that_goes_back_change_nothing() {
 }
 
 #[test]
-fn every_copy_has_its_name() {
+fn late_duplicate_and_lost_frames_are_counted_separately() {
     let mut listener = tuned();
-    // 10 is late, 11 comes when it counts as lost, 12 never comes; 13 comes twice, and once more when it was played.
+    // Frame 10 is late, 11 arrives after it counts as lost, and 12 never arrives. 13 arrives twice, and again after it has played.
     for (n, arrives) in [
         (13, due(13)),
         (13, due(13)),
@@ -99,7 +101,9 @@ fn every_copy_has_its_name() {
 #[test]
 fn frames_before_the_first_one_are_in_no_counter() {
     let mut listener = Listener::new();
-    (100..110).for_each(|n| listener.on_time(packet(n)));
+    for n in 100..110 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(109));
     assert_eq!(listener.player.statistics().received, 2);
     assert_eq!(
@@ -130,7 +134,9 @@ fn a_finished_player_has_one_more_block_to_fade_out_in_and_counts_what_is_missin
 #[test]
 fn a_payload_that_does_not_decode_is_concealed_and_fades_like_a_hole() {
     let mut listener = tuned();
-    (10..20).for_each(|n| listener.on_time(packet(n)));
+    for n in 10..20 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(19));
     for k in 0..8 {
         assert_eq!(listener.undecodable(10 + k), Concealment::after(k));
@@ -142,7 +148,7 @@ fn a_payload_that_does_not_decode_is_concealed_and_fades_like_a_hole() {
         (11, 9, 9)
     );
     assert_eq!(listener.rejected("opus"), 9);
-    // They came: the network has lost nothing.
+    // The frames arrived, so they do not count as network loss.
     assert_eq!(statistics.loss_bursts.frames(), 0);
 }
 
@@ -167,7 +173,7 @@ fn a_long_hole_fades_to_silence() {
     }
 }
 
-/// What the network does to one packet: copies, each with its delay in microseconds.
+/// The delay in microseconds of each copy of a packet that arrives. A lost packet has no copies.
 fn fate() -> impl Strategy<Value = Vec<u64>> {
     let delay = prop_oneof![6 => 0u64..20_000, 3 => 0u64..200_001, 1 => 0u64..3_000_000];
     prop_oneof![1 => Just(vec![]), 8 => prop::collection::vec(delay.clone(), 1), 1 => prop::collection::vec(delay, 2..4)]
@@ -177,10 +183,10 @@ proptest! {
     #[test]
     fn each_index_is_decided_once_and_in_order_whatever_the_network_does(
         fates in prop::collection::vec(fate(), 20..300),
-        told in any::<bool>(),
+        has_heartbeat in any::<bool>(),
     ) {
         let mut listener = Listener::new();
-        if told {
+        if has_heartbeat {
             listener.hears(&beat(0));
         }
         let mut arrivals: Vec<(Instant, u64)> = (0u64..)
@@ -194,7 +200,7 @@ proptest! {
             listener.drain();
         }
         listener.run_until(due(2_000));
-        // Order, payloads and sums were checked on the way; what came in time by its own measure was played.
+        // The harness has already checked order, payloads and sums. Frames that were in time by the player's own timeline were played.
         let statistics = listener.player.statistics();
         let first = listener.decided.first().map_or(0, |(first, _)| *first);
         let copies: u64 = fates[(first as usize).min(fates.len())..].iter().map(|copies| copies.len() as u64).sum();
@@ -202,12 +208,12 @@ proptest! {
         prop_assert!(statistics.late + statistics.received <= copies);
         prop_assert!(used >= statistics.received);
         if !listener.decided.is_empty() {
-            prop_assert_eq!(listener.words().pop(), Some(off_air(EndReason::SourceLost)));
+            prop_assert_eq!(listener.events().pop(), Some(off_air(EndReason::SourceLost)));
         }
     }
 
     #[test]
-    fn with_a_known_start_every_counter_is_what_the_network_did(fates in prop::collection::vec(fate(), 20..300)) {
+    fn counters_match_the_network_exactly_when_the_start_is_known(fates in prop::collection::vec(fate(), 20..300)) {
         let mut listener = Listener::new();
         listener.hears(&beat(0));
         listener.on_time(packet(0));
@@ -224,7 +230,7 @@ proptest! {
             listener.run_until(*at - MICRO);
             let _ = listener.receive(packet(*n), *at);
         }
-        // The heartbeats tell the clocks' true offset, so play times stand still.
+        // The heartbeats carry the true clock offset, so play times do not move.
         listener.hears(&over);
         for (at, n) in after {
             listener.run_until(*at - MICRO);
@@ -242,7 +248,7 @@ proptest! {
         prop_assert_eq!(statistics.lost, end - 1 - in_time - late as u64);
         prop_assert_eq!(statistics.received + statistics.late + statistics.duplicate + statistics.rejected_total(),
             arrivals.len() as u64 + 1);
-        // Nothing is repaired here: bursts are the holes that have ended.
+        // Nothing is repaired here, so the bursts are exactly the holes that have ended.
         let mut bursts = LossBursts::default();
         listener.decided.iter().for_each(|(_, with_data)| bursts.handle_frame(*with_data));
         prop_assert_eq!(&statistics.loss_bursts, &bursts);

@@ -1,4 +1,4 @@
-//! Idle time, the end, and a source that is gone.
+//! Tests of idle stations, the end of a run, and a lost source.
 
 use super::super::*;
 use super::harness::*;
@@ -7,7 +7,7 @@ use lanradio_wire::control::Heartbeat;
 use lanradio_wire::control::RunInfo;
 use lanradio_wire::media::Flags;
 
-fn told(state: State, next: u64, slot: u64, end: Option<u64>) -> Heartbeat {
+fn beat_in_state(state: State, next: u64, slot: u64, end: Option<u64>) -> Heartbeat {
     let sent_at_us = slot * lanradio_wire::FRAME_MICROS;
     Heartbeat {
         state,
@@ -18,12 +18,14 @@ fn told(state: State, next: u64, slot: u64, end: Option<u64>) -> Heartbeat {
     }
 }
 
-/// Frames 0..50 were sent on time, and 50 is the end, as `state` says.
+/// A listener that has received frames 0..50 on time, and then a heartbeat in `state` that ends the run at frame 50.
 fn at_the_end(state: State) -> Listener {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
-    (0..50).for_each(|n| listener.on_time(packet(n)));
-    listener.hears(&told(state, 50, 50, Some(50)));
+    for n in 0..50 {
+        listener.on_time(packet(n));
+    }
+    listener.hears(&beat_in_state(state, 50, 50, Some(50)));
     listener
 }
 
@@ -33,11 +35,11 @@ fn the_last_frame_is_played_to_its_end_before_the_station_goes_off_the_air() {
         let mut listener = at_the_end(State::Over(reason));
         listener.run_until(play(50) - Duration::from_micros(1));
         assert_eq!(
-            (listener.stretches(), listener.words().len()),
+            (listener.stretches(), listener.events().len()),
             (vec![(0, 50, true)], 3)
         );
         listener.run_until(play(50));
-        assert_eq!(listener.words().last(), Some(&off_air(reason)));
+        assert_eq!(listener.events().last(), Some(&off_air(reason)));
         assert_eq!(
             (listener.player.is_off_air(), listener.player.poll_timeout()),
             (true, None)
@@ -53,50 +55,59 @@ fn a_lost_tail_is_concealed_to_the_end_whatever_the_buffer() {
             ..config()
         });
         listener.hears(&beat(0));
-        (0..45).for_each(|n| listener.on_time(packet(n)));
-        listener.hears(&told(State::Over(EndReason::Ended), 50, 50, Some(50)));
+        for n in 0..45 {
+            listener.on_time(packet(n));
+        }
+        listener.hears(&beat_in_state(
+            State::Over(EndReason::Ended),
+            50,
+            50,
+            Some(50),
+        ));
         listener.run_until(due(2_000));
         assert_eq!(listener.stretches(), [(0, 45, true), (45, 50, false)]);
-        assert_eq!(listener.words().last(), Some(&off_air(EndReason::Ended)));
+        assert_eq!(listener.events().last(), Some(&off_air(EndReason::Ended)));
         assert_eq!(listener.player.statistics().lost, 5);
     }
 }
 
 #[test]
-fn an_announced_end_after_which_nobody_says_anything_is_an_end() {
+fn announced_end_followed_by_silence_ends_after_the_grace_period() {
     let mut listener = at_the_end(State::Playing);
     listener.run_until(play(50) + END_GRACE - Duration::from_micros(1));
-    assert_eq!(listener.words().len(), 3);
+    assert_eq!(listener.events().len(), 3);
     listener.run_until(play(50) + END_GRACE);
-    assert_eq!(listener.words().last(), Some(&off_air(EndReason::Ended)));
+    assert_eq!(listener.events().last(), Some(&off_air(EndReason::Ended)));
 }
 
 #[test]
-fn an_idle_station_is_waited_for_and_its_next_run_goes_on_where_the_last_ended() {
+fn next_run_of_an_idle_station_continues_where_the_last_ended() {
     let mut listener = at_the_end(State::Idle);
-    (51..1_050)
-        .step_by(5)
-        .for_each(|slot| listener.hears(&told(State::Idle, 50, slot, Some(50))));
+    for slot in (51..1_050).step_by(5) {
+        listener.hears(&beat_in_state(State::Idle, 50, slot, Some(50)));
+    }
     assert_eq!(listener.stretches(), [(0, 50, true)]);
     let second = |state, slot, end| Heartbeat {
         run: Some(run(50, 1_050, end)),
-        ..told(state, 50, slot, None)
+        ..beat_in_state(state, 50, slot, None)
     };
     listener.hears(&second(State::Playing, 1_050, None));
-    (50..70).for_each(|n| listener.on_time(packet(n).idle(1_000)));
+    for n in 50..70 {
+        listener.on_time(packet(n).idle(1_000));
+    }
     listener.hears(&Heartbeat {
         next: FrameIndex(70),
         ..second(State::Over(EndReason::Ended), 1_070, Some(70))
     });
     listener.run_until(play(1_070));
     assert_eq!(listener.stretches(), [(0, 70, true)]);
-    let words = [
+    let events = [
         leader(1, "first"),
         tuned_in(0),
-        Output::Reset, // none for the second run: the track goes on
+        Output::Reset, // no reset for the second run, because the track continues
         off_air(EndReason::Ended),
     ];
-    assert_eq!(listener.words(), words);
+    assert_eq!(listener.events(), events);
 }
 
 #[test]
@@ -108,7 +119,7 @@ fn player_rests_from_the_last_frame_of_a_run_until_the_next_run_is_known() {
     assert!(listener.player.is_resting());
     listener.hears(&Heartbeat {
         run: Some(run(50, 100, None)),
-        ..told(State::Playing, 50, 100, None)
+        ..beat_in_state(State::Playing, 50, 100, None)
     });
     assert!(!listener.player.is_resting());
 }
@@ -120,7 +131,7 @@ fn an_idle_station_that_falls_silent_is_lost() {
     assert!(!listener.player.is_off_air());
     listener.run_until(due(50) + SOURCE_LOST_AFTER);
     assert_eq!(
-        listener.words().last(),
+        listener.events().last(),
         Some(&off_air(EndReason::SourceLost))
     );
 }
@@ -129,14 +140,14 @@ fn an_idle_station_that_falls_silent_is_lost() {
 fn a_new_run_after_the_end_is_tuned_in_again() {
     let mut listener = at_the_end(State::Over(EndReason::Ended));
     listener.run_until(play(60));
-    (50..55).for_each(|n| {
+    for n in 50..55 {
         let packet = packet(n).idle(500);
         listener.on_time(if n == 50 { packet.marker() } else { packet });
-    });
+    }
     listener.run_until(play(554));
     assert_eq!(listener.stretches(), [(0, 55, true)]);
     assert_eq!(
-        listener.words()[3..],
+        listener.events()[3..],
         [off_air(EndReason::Ended), tuned_in(50), Output::Reset]
     );
 }
@@ -145,46 +156,52 @@ fn a_new_run_after_the_end_is_tuned_in_again() {
 fn silence_is_concealed_until_it_has_faded_out_and_after_five_seconds_the_source_is_lost() {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
-    (0..50).for_each(|n| listener.on_time(packet(n)));
+    for n in 0..50 {
+        listener.on_time(packet(n));
+    }
     let lost_at = due(49) + SOURCE_LOST_AFTER;
     listener.run_until(lost_at - Duration::from_micros(1));
     assert!(!listener.player.is_off_air());
     listener.run_until(due(10_000));
     assert_eq!(listener.stretches(), [(0, 50, true), (50, 56, false)]);
     assert_eq!(
-        listener.words().last(),
+        listener.events().last(),
         Some(&off_air(EndReason::SourceLost))
     );
     assert_eq!(listener.player.statistics().lost, 6);
 }
 
 #[test]
-fn what_is_buffered_is_played_out_before_the_source_is_lost() {
+fn buffered_frames_are_played_out_before_the_source_is_lost() {
     let mut listener = Listener::with(Config {
         buffer: BufferChoice::Fixed(Duration::from_millis(5_500)),
         ..config()
     });
     listener.hears(&beat(0));
-    (0..50).for_each(|n| listener.on_time(packet(n)));
+    for n in 0..50 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(due(1_000));
     assert_eq!(listener.stretches(), [(0, 50, true)]);
     assert_eq!(
-        listener.words().last(),
+        listener.events().last(),
         Some(&off_air(EndReason::SourceLost))
     );
 }
 
 #[test]
-fn a_source_that_returns_is_played_on_and_what_was_missed_is_concealed_at_once() {
+fn returning_source_resumes_and_missed_frames_are_concealed_at_once() {
     for missed in [300, 5_000] {
         let mut listener = Listener::new();
         listener.hears(&beat(0));
-        (0..50).for_each(|n| listener.on_time(packet(n)));
+        for n in 0..50 {
+            listener.on_time(packet(n));
+        }
         let back = 50 + missed;
-        (back..back + 20).for_each(|n| {
+        for n in back..back + 20 {
             listener.on_time(packet(n));
             listener.run_until(packet(n).due());
-        });
+        }
         assert_eq!(
             listener.decided.last(),
             Some(&(back + 9, true)),
@@ -196,7 +213,7 @@ fn a_source_that_returns_is_played_on_and_what_was_missed_is_concealed_at_once()
             [(0, 50, true), (50, back, false), (back, back + 20, true)]
         );
         assert_eq!(
-            listener.words()[3..],
+            listener.events()[3..],
             [
                 off_air(EndReason::SourceLost),
                 tuned_in(back),
@@ -212,16 +229,18 @@ fn a_source_that_returns_is_played_on_and_what_was_missed_is_concealed_at_once()
 fn heartbeats_alone_keep_a_silent_station_on_the_air() {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
-    (0..50).for_each(|n| listener.on_time(packet(n)));
-    (50..1_000)
-        .step_by(5)
-        .for_each(|n| listener.hears(&beat(n)));
-    assert_eq!(listener.words().len(), 3);
+    for n in 0..50 {
+        listener.on_time(packet(n));
+    }
+    for n in (50..1_000).step_by(5) {
+        listener.hears(&beat(n));
+    }
+    assert_eq!(listener.events().len(), 3);
     assert_eq!(listener.stretches()[1], (50, 985, false));
 }
 
 #[test]
-fn decoders_go_on_from_track_to_track_as_their_encoder_did() {
+fn decoder_is_not_reset_between_tracks() {
     let mut listener = Listener::new();
     let tracks = |next: u64| Heartbeat {
         tracks: [track(0, "one"), track(20, "two")],
@@ -235,17 +254,22 @@ fn decoders_go_on_from_track_to_track_as_their_encoder_did() {
             Default::default()
         }
     };
-    (0..40)
-        .filter(|n| ![19, 20].contains(n))
-        .for_each(|n| listener.on_time(packet(n).flags(ends(n))));
+    for n in (0..40).filter(|n| ![19, 20].contains(n)) {
+        listener.on_time(packet(n).flags(ends(n)));
+    }
     listener.hears(&Heartbeat {
         tracks: [track(30, "three"), None],
         ..beat(40)
     });
     listener.run_until(play(39));
-    let resets = (listener.log.iter()).filter(|output| **output == Output::Reset);
+    let resets = listener
+        .log
+        .iter()
+        .filter(|output| **output == Output::Reset);
     assert_eq!(resets.count(), 1, "when it tuned in");
-    let titles: Vec<_> = (listener.log.iter())
+    let titles: Vec<_> = listener
+        .log
+        .iter()
         .filter_map(|output| {
             if let Output::Track(track) = output {
                 Some(track.title.as_str())
@@ -270,7 +294,7 @@ fn a_station_that_says_goodbye_before_a_frame_was_heard_is_off_the_air_at_once()
     listener.hears(&goodbye);
     listener.drain();
     assert!(listener.player.is_off_air());
-    assert_eq!(listener.words().last(), Some(&off_air(EndReason::Left)));
+    assert_eq!(listener.events().last(), Some(&off_air(EndReason::Left)));
 }
 
 #[test]
@@ -297,7 +321,7 @@ fn the_only_frame_is_played_though_the_goodbye_is_heard_before_it() {
         }
         listener.run_until(play(0) + FRAME * 2);
         let ended = off_air(EndReason::Ended);
-        assert_eq!(listener.words().last(), Some(&ended));
+        assert_eq!(listener.events().last(), Some(&ended));
         let plays = Output::Play {
             index: FrameIndex(0),
         };
@@ -309,25 +333,27 @@ fn the_only_frame_is_played_though_the_goodbye_is_heard_before_it() {
 #[test]
 fn a_station_that_dies_before_its_first_frame_is_lost() {
     let mut listener = Listener::new();
-    listener.hears(&told(State::Idle, 0, 0, None));
+    listener.hears(&beat_in_state(State::Idle, 0, 0, None));
     listener.run_until(due(0) + SOURCE_LOST_AFTER - Duration::from_micros(1));
-    assert_eq!(listener.words(), [leader(1, "first")]);
+    assert_eq!(listener.events(), [leader(1, "first")]);
     listener.run_until(due(0) + SOURCE_LOST_AFTER);
     let lost = off_air(EndReason::SourceLost);
-    assert_eq!(listener.words(), [leader(1, "first"), lost]);
+    assert_eq!(listener.events(), [leader(1, "first"), lost]);
     assert!(listener.player.is_off_air());
 }
 
 #[test]
-fn an_idle_pause_of_which_nobody_told_costs_the_next_run_no_more_than_its_own_hole() {
+fn unannounced_pause_costs_the_next_run_only_the_concealed_frames() {
     let mut listener = Listener::new();
-    (0..50).for_each(|n| listener.on_time(packet(n)));
+    for n in 0..50 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(due(199));
     for n in 50..70 {
         let next = packet(n).idle(150);
         let next = if n == 50 { next.marker() } else { next };
         listener.run_until(next.due());
-        // The marker was too old: three that agree say where the run stands, and are played, too.
+        // The marker packet is rejected as too old. Three consistent packets then locate the run, and are played too.
         assert_eq!(listener.receive(next, next.due()).is_ok(), n >= 58);
     }
     listener.run_until(play(150 + 69));
@@ -336,10 +362,12 @@ fn an_idle_pause_of_which_nobody_told_costs_the_next_run_no_more_than_its_own_ho
 }
 
 #[test]
-fn silence_is_decided_as_long_as_frames_are_known_to_exist() {
+fn concealment_continues_while_frames_are_known_to_exist() {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
-    (0..50).for_each(|n| listener.on_time(packet(n)));
+    for n in 0..50 {
+        listener.on_time(packet(n));
+    }
     listener.hears(&beat(80));
     listener.run_until(play(100));
     assert_eq!(listener.stretches(), [(0, 50, true), (50, 80, false)]);

@@ -8,16 +8,16 @@ use lanradio_wire::control::Heartbeat;
 
 const MICRO: Duration = Duration::from_micros(1);
 
-/// Frames 0..100 were heard on time, with their heartbeats.
+/// A listener that has received frames 0..100 and their heartbeats on time.
 fn following() -> Listener {
     let mut listener = Listener::new();
-    listener.is_sent(0..100);
+    listener.deliver_real(0..100);
     listener
 }
 
 impl Listener {
-    /// The true station goes on, on time.
-    fn is_sent(&mut self, frames: std::ops::Range<u64>) {
+    /// Delivers the real station's frames and heartbeats on time.
+    fn deliver_real(&mut self, frames: std::ops::Range<u64>) {
         for n in frames {
             if n.is_multiple_of(5) {
                 self.run_until(due(n) - MICRO);
@@ -28,7 +28,7 @@ impl Listener {
         }
     }
 
-    /// How many frames were concealed by the time frame `last` was played, and whether that one was.
+    /// Asserts that frame `last` is played, and returns the number of frames concealed until then.
     fn concealed_until(&mut self, last: u64) -> u64 {
         self.run_until(play(last));
         assert_eq!(self.decided.last(), Some(&(last, true)));
@@ -40,13 +40,13 @@ impl Listener {
 fn a_packet_or_heartbeat_of_the_near_future_makes_nothing_overdue() {
     let mut listener = following();
     let _ = listener.receive(packet(145), due(100));
-    listener.is_sent(100..200);
+    listener.deliver_real(100..200);
     let early = Heartbeat {
         sent_at_us: 200 * lanradio_wire::FRAME_MICROS + 900_000,
         ..beat(201)
     };
     let _ = listener.player.handle_heartbeat(&early, due(200), due(200));
-    listener.is_sent(200..1_000);
+    listener.deliver_real(200..1_000);
     assert_eq!(listener.concealed_until(999), 0);
 }
 
@@ -61,7 +61,7 @@ fn heartbeats_that_agree_on_a_far_future_make_nothing_overdue() {
         };
         let _ = listener.player.handle_heartbeat(&early, due(100), due(100));
     }
-    listener.is_sent(100..1_000);
+    listener.deliver_real(100..1_000);
     assert_eq!(listener.concealed_until(999), 0);
 }
 
@@ -69,10 +69,10 @@ fn heartbeats_that_agree_on_a_far_future_make_nothing_overdue() {
 fn a_join_whose_first_packets_were_held_back_plays_on_time_soon_and_without_a_gap() {
     for held_back in [10, 20, 60] {
         let mut listener = Listener::new();
-        (0..held_back).for_each(|n| {
+        for n in 0..held_back {
             let _ = listener.receive(packet(n), due(held_back));
-        });
-        listener.is_sent(held_back..200);
+        }
+        listener.deliver_real(held_back..200);
         assert_eq!(
             listener.concealed_until(199),
             0,
@@ -83,13 +83,13 @@ fn a_join_whose_first_packets_were_held_back_plays_on_time_soon_and_without_a_ga
 }
 
 #[test]
-fn frames_are_not_taken_before_they_can_have_been_sent() {
+fn frames_from_the_future_are_rejected() {
     let mut listener = following();
     for n in 200..900 {
         let refused = listener.receive(packet(n), due(100));
         assert_eq!(refused, Err(Rejection::TooFar(FrameIndex(n))));
     }
-    listener.is_sent(100..1_000);
+    listener.deliver_real(100..1_000);
     assert_eq!(listener.concealed_until(999), 0);
     assert_eq!(listener.player.statistics().duplicate, 0);
 }
@@ -110,19 +110,19 @@ fn a_machine_whose_clock_stood_still_plays_on_within_half_a_second() {
 }
 
 #[test]
-fn packets_that_agree_conceal_nothing_as_long_as_the_station_is_heard() {
+fn consistent_forgeries_conceal_nothing_while_the_station_is_heard() {
     for (far, idle) in [(170_000, 0), (5_000, 0), (150, 50_000)] {
         let mut listener = following();
         for n in far..far + 10 {
             assert!(listener.receive(packet(n).idle(idle), due(100)).is_err());
         }
-        listener.is_sent(100..1_000);
+        listener.deliver_real(100..1_000);
         assert_eq!(listener.concealed_until(999), 0, "{far} {idle}");
     }
 }
 
 #[test]
-fn copies_of_what_was_heard_keep_no_dead_station_on_the_air() {
+fn replayed_packets_do_not_keep_a_dead_station_on_air() {
     let mut listener = following();
     let lost_at = due(99) + SOURCE_LOST_AFTER;
     for n in 100..400 {
@@ -143,7 +143,7 @@ fn copies_of_what_was_heard_keep_no_dead_station_on_the_air() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
     #[test]
-    fn a_few_packets_in_the_stations_name_cost_little_and_the_tail_plays(
+    fn a_few_forged_packets_cost_little_and_the_tail_plays(
         forged in prop::collection::vec((100u64..800, 0u64..20_000, 0u64..3_000, any::<bool>()), 0..4),
     ) {
         let mut forged = forged;
@@ -151,12 +151,12 @@ proptest! {
         let mut listener = following();
         let mut from = 100;
         for (at, ahead, idle, marker) in forged {
-            listener.is_sent(from..at.max(from));
+            listener.deliver_real(from..at.max(from));
             from = at.max(from);
             let packet = Packet { marker, ..packet(at + ahead).idle(idle) };
             let _ = listener.receive(packet, due(from) - MICRO);
         }
-        listener.is_sent(from..1_500);
+        listener.deliver_real(from..1_500);
         listener.run_until(play(1_499));
         let (start, end, with_data) = listener.stretches().last().copied().unwrap();
         prop_assert!(end == 1_500 && with_data && start <= 1_000, "{:?}", listener.stretches());

@@ -1,4 +1,4 @@
-//! A station on paper and a player that listens to it. Every output is checked against the laws that hold for any input.
+//! A scripted station and a player that listens to it. Every output is checked against the invariants that hold for any input.
 
 use super::super::*;
 use lanradio_wire::control::{Heartbeat, RunInfo};
@@ -41,7 +41,7 @@ pub(super) fn term(counter: u32) -> Term {
     }
 }
 
-/// A media packet to be.
+/// The fields from which a media packet is built.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Packet {
     pub(super) index: u64,
@@ -96,7 +96,7 @@ impl Packet {
     }
 }
 
-/// A heartbeat of the station's first leader, sent when the next frame is due, in a run from 0 on.
+/// A heartbeat of the station's first leader, sent when frame `next` is due, in a run that starts at frame 0.
 pub(super) fn beat(next: u64) -> Heartbeat {
     Heartbeat {
         station: STATION,
@@ -132,7 +132,7 @@ pub(super) fn track(first: u64, title: &str) -> Option<TrackInfo> {
     })
 }
 
-/// A player, all that it said, and the frames that it decided: (index, played with data).
+/// A player, all its outputs, and the frames that it decided, as (index, played with data).
 pub(super) struct Listener {
     pub(super) player: Player,
     pub(super) log: Vec<Output>,
@@ -169,20 +169,20 @@ impl Listener {
         self.player.handle_media(&media, now, now)
     }
 
-    /// The packet arrives when it is due, and time goes by until then.
+    /// Advances time until the packet is due, and delivers it.
     pub(super) fn on_time(&mut self, packet: Packet) {
         self.run_until(packet.due() - Duration::from_micros(1));
         assert_eq!(self.receive(packet, packet.due()), Ok(()));
     }
 
-    /// The heartbeat arrives when it is sent, and time goes by until then.
+    /// Advances time until the heartbeat is sent, and delivers it without delay.
     pub(super) fn hears(&mut self, beat: &Heartbeat) {
         let now = at_us(beat.sent_at_us);
         self.run_until(now - Duration::from_micros(1));
         assert_eq!(self.player.handle_heartbeat(beat, now, now), Ok(()));
     }
 
-    /// Every timeout up to and at `until`.
+    /// Handles every timeout up to and including `until`.
     pub(super) fn run_until(&mut self, until: Instant) {
         self.drain();
         while let Some(at) = self.player.poll_timeout().filter(|at| *at <= until) {
@@ -217,7 +217,7 @@ impl Listener {
             }
             self.log.push(output);
         }
-        self.check_laws();
+        self.check_invariants();
     }
 
     fn decide(&mut self, index: FrameIndex, with_data: bool) {
@@ -241,7 +241,7 @@ impl Listener {
         self.player.undecodable(FrameIndex(index))
     }
 
-    fn check_laws(&self) {
+    fn check_invariants(&self) {
         let statistics = self.player.statistics();
         assert_eq!(statistics.received + self.undecodable, self.with_data);
         assert_eq!(statistics.played(), self.decided.len() as u64);
@@ -266,11 +266,11 @@ impl Listener {
         stretches
     }
 
-    /// What was said besides playing and concealing.
-    pub(super) fn words(&self) -> Vec<Output> {
-        let is_word =
+    /// All outputs other than `Play` and `Conceal`.
+    pub(super) fn events(&self) -> Vec<Output> {
+        let is_event =
             |output: &&Output| !matches!(output, Output::Play { .. } | Output::Conceal { .. });
-        self.log.iter().filter(is_word).cloned().collect()
+        self.log.iter().filter(is_event).cloned().collect()
     }
 
     pub(super) fn rejected(&self, reason: &str) -> u64 {

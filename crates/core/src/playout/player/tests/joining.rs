@@ -15,22 +15,28 @@ fn preroll(low: u64) -> Vec<Output> {
 #[test]
 fn a_listener_that_hears_the_first_frame_plays_from_it() {
     let mut listener = Listener::new();
-    (0..10).for_each(|n| listener.on_time(packet(n)));
+    for n in 0..10 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(9));
-    assert_eq!(listener.words(), [tuned_in(0), Output::Reset]);
+    assert_eq!(listener.events(), [tuned_in(0), Output::Reset]);
     assert_eq!(listener.stretches(), [(0, 10, true)]);
 }
 
 #[test]
-fn one_that_joins_later_decodes_eight_frames_unheard() {
+fn late_joiner_decodes_eight_frames_of_preroll() {
     let mut listener = Listener::new();
-    (100..118).for_each(|n| listener.on_time(packet(n)));
+    for n in 100..118 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(108) - Duration::from_micros(1));
     assert_eq!(listener.log, []);
-    (118..120).for_each(|n| listener.on_time(packet(n)));
+    for n in 118..120 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(119));
     assert_eq!(
-        listener.words(),
+        listener.events(),
         [vec![tuned_in(108)], preroll(100)].concat()
     );
     assert_eq!(listener.stretches(), [(108, 120, true)]);
@@ -38,14 +44,14 @@ fn one_that_joins_later_decodes_eight_frames_unheard() {
 }
 
 #[test]
-fn preroll_frames_that_are_missing_are_told_without_payload() {
+fn missing_preroll_frames_are_output_without_payload() {
     let mut listener = Listener::new();
-    [100, 101, 102, 104, 106, 107, 108, 109]
-        .into_iter()
-        .for_each(|n| listener.on_time(packet(n)));
+    for n in [100, 101, 102, 104, 106, 107, 108, 109] {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(109));
     assert_eq!(
-        listener.words(),
+        listener.events(),
         [vec![tuned_in(108)], preroll(100)].concat()
     );
     assert_eq!(listener.player.payload(FrameIndex(103)), None);
@@ -61,7 +67,7 @@ fn without_a_heartbeat_three_packets_must_agree() {
     let mut listener = Listener::new();
     listener.on_time(packet(50));
     listener.on_time(packet(51));
-    // A copy proves nothing, and a stranger starts the count anew.
+    // A duplicate does not count, and a packet that does not fit restarts the count.
     assert_eq!(listener.receive(packet(51), due(51)), Ok(()));
     assert!(!listener.player.is_accepted());
     listener.run_until(due(200));
@@ -69,14 +75,16 @@ fn without_a_heartbeat_three_packets_must_agree() {
         (listener.log.len(), listener.player.is_accepted()),
         (0, false)
     );
-    (200..203).for_each(|n| listener.on_time(packet(n)));
+    for n in 200..203 {
+        listener.on_time(packet(n));
+    }
     assert!(listener.player.is_accepted());
     listener.run_until(play(208));
-    assert_eq!(listener.words()[0], tuned_in(208));
+    assert_eq!(listener.events()[0], tuned_in(208));
 }
 
 #[test]
-fn with_a_heartbeat_one_packet_is_enough_also_if_it_came_before() {
+fn heartbeat_and_one_packet_suffice_in_either_order() {
     for beat_first in [true, false] {
         let mut listener = Listener::new();
         let mut early = beat(100);
@@ -89,7 +97,7 @@ fn with_a_heartbeat_one_packet_is_enough_also_if_it_came_before() {
             listener.hears(&early);
         }
         listener.run_until(play(108));
-        assert_eq!(listener.words()[..2], [leader(1, "first"), tuned_in(108)]);
+        assert_eq!(listener.events()[..2], [leader(1, "first"), tuned_in(108)]);
         assert_eq!(listener.player.leader_name(), "studio");
     }
 }
@@ -102,43 +110,44 @@ fn first_packets_out_of_order_do_not_hide_the_first_frame() {
     }
     listener.run_until(play(4));
     assert_eq!(listener.stretches(), [(0, 5, true)]);
-    assert_eq!(listener.words(), [tuned_in(0), Output::Reset]);
+    assert_eq!(listener.events(), [tuned_in(0), Output::Reset]);
 }
 
 #[test]
-fn a_track_that_starts_during_the_preroll_does_not_shorten_it_since_it_goes_on_from_the_one_before()
-{
+fn track_change_does_not_shorten_the_preroll() {
     let mut listener = Listener::new();
     let tracks = [track(0, "one"), track(104, "two")];
     listener.hears(&Heartbeat {
         tracks,
         ..beat(100)
     });
-    (100..120).for_each(|n| {
+    for n in 100..120 {
         let flags = match n {
             103 => Flags::LAST_OF_TRACK,
             _ => Flags::default(),
         };
         listener.on_time(packet(n).flags(flags));
-    });
+    }
     listener.run_until(play(119));
     assert_eq!(listener.stretches(), [(108, 120, true)]);
     let two = track(104, "two").map(Output::Track);
-    let words = [vec![leader(1, "first"), tuned_in(108)], preroll(100)].concat();
-    assert_eq!(listener.words(), [words, Vec::from_iter(two)].concat());
+    let events = [vec![leader(1, "first"), tuned_in(108)], preroll(100)].concat();
+    assert_eq!(listener.events(), [events, Vec::from_iter(two)].concat());
 }
 
 #[test]
 fn a_listener_that_was_there_before_the_run_plays_from_its_start_even_if_that_is_lost() {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
-    (1..5).for_each(|n| listener.on_time(packet(n)));
+    for n in 1..5 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(4));
     assert_eq!(listener.stretches(), [(0, 1, false), (1, 5, true)]);
 }
 
 #[test]
-fn the_buffer_is_the_listeners_own_else_the_stations_else_the_default() {
+fn buffer_comes_from_the_listener_then_the_station_then_the_default() {
     let own = Duration::from_millis(40);
     let mut listener = Listener::with(Config {
         buffer: BufferChoice::Fixed(own),
@@ -167,7 +176,9 @@ fn a_run_that_is_over_before_a_decoder_is_ready_is_waited_out() {
         run: Some(run(0, 0, Some(105))),
         ..beat(100)
     });
-    (100..105).for_each(|n| listener.on_time(packet(n)));
+    for n in 100..105 {
+        listener.on_time(packet(n));
+    }
     let over = State::Over(EndReason::Ended);
     listener.hears(&Heartbeat {
         run: Some(run(0, 0, Some(105))),
@@ -176,7 +187,7 @@ fn a_run_that_is_over_before_a_decoder_is_ready_is_waited_out() {
     });
     listener.run_until(play(120));
     assert_eq!(
-        listener.words(),
+        listener.events(),
         [leader(1, "first"), off_air(EndReason::Ended)]
     );
     assert_eq!(listener.decided, []);
@@ -193,16 +204,17 @@ fn copies_do_not_keep_a_listener_from_joining() {
 }
 
 #[test]
-fn frames_that_are_here_are_decided_several_at_a_time_and_that_is_no_gap() {
+fn received_frames_are_decided_in_batches_without_a_gap() {
     let mut listener = Listener::with(Config {
         batches: true,
         buffer: BufferChoice::Fixed(Duration::from_millis(500)),
         ..config()
     });
-    let (lost, mut turns) = (60, 0);
+    let lost = 60;
+    let mut turns = 0;
     for n in 0..100 {
-        // Nobody looks before it is time to.
-        while let Some(at) = (listener.player.poll_timeout()).filter(|at| *at <= due(n)) {
+        // Wake the player only at its own timeouts.
+        while let Some(at) = listener.player.poll_timeout().filter(|at| *at <= due(n)) {
             let before = listener.decided.len();
             listener.run_until(at);
             assert!(!listener.player.has_gap(), "at {at}");

@@ -9,11 +9,14 @@ use lanradio_wire::time::{ClockMap, Instant};
 
 const LEAD: Duration = Duration::from_millis(200);
 
-/// When frame 40 is decided, and when it is heard, after it was due, in ms; and how much later than it should.
+/// Three times in ms: from when frame 40 is due until it is decided and until it is heard, and how far playback is behind.
 fn times_ms(config: Config) -> (u64, u64, u64) {
     let mut listener = Listener::with(config);
-    (0..40).for_each(|n| listener.on_time(packet(n)));
-    let (player, index) = (&listener.player, FrameIndex(40));
+    for n in 0..40 {
+        listener.on_time(packet(n));
+    }
+    let player = &listener.player;
+    let index = FrameIndex(40);
     let after = |at: Option<Instant>| at.unwrap().since(due(40)).as_millis() as u64;
     (
         after(player.play_time(index)),
@@ -23,17 +26,17 @@ fn times_ms(config: Config) -> (u64, u64, u64) {
 }
 
 #[test]
-fn a_frame_is_decided_as_early_as_the_device_takes_and_heard_when_it_should_be() {
+fn frame_is_decided_early_by_the_output_latency_and_heard_on_time() {
     let buffer_ms = BUFFER.as_millis() as u64;
     for (lead_ms, delay_ms, expected) in [
         (0, 0, (buffer_ms, buffer_ms, 0)),
         (150, 0, (buffer_ms - 150, buffer_ms, 0)),
         (150, 30, (buffer_ms - 120, buffer_ms + 30, 0)),
         (0, -30, (buffer_ms - 30, buffer_ms - 30, 0)),
-        // No less than 40 ms are left for the network; else all is heard later, and then a takeover shall not be heard.
+        // At least 40 ms must remain for the network. Otherwise playback moves later, far enough to hide a takeover too.
         (buffer_ms - 40, 0, (40, buffer_ms, 0)),
         (buffer_ms - 39, 0, (100, buffer_ms + 61, 61)),
-        // A delay that would come before the frame.
+        // A negative delay that would play the frame before it arrives.
         (0, -10_000, (40, 40, 0)),
     ] {
         let config = Config {
@@ -46,7 +49,7 @@ fn a_frame_is_decided_as_early_as_the_device_takes_and_heard_when_it_should_be()
 }
 
 #[test]
-fn what_a_device_takes_comes_on_top_of_a_buffer_that_adapts() {
+fn output_latency_is_added_to_an_adaptive_buffer() {
     let buffer = BufferChoice::Auto {
         min: Duration::from_millis(60),
         max: Duration::from_secs(2),
@@ -62,10 +65,12 @@ fn what_a_device_takes_comes_on_top_of_a_buffer_that_adapts() {
 }
 
 #[test]
-fn a_buffer_is_as_long_on_the_stations_clock_as_it_says() {
+fn buffer_is_measured_on_the_station_clock() {
     let mut listener = Listener::new();
-    (0..40).for_each(|n| listener.on_time(packet(n)));
-    // The station's clock goes 1,000 ppm faster, and shows now what it showed before.
+    for n in 0..40 {
+        listener.on_time(packet(n));
+    }
+    // The station's clock now runs 1,000 ppm faster, without a jump in its reading.
     let shown_us = (40 * 20_000) as f64;
     listener
         .player

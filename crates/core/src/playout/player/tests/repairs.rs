@@ -1,4 +1,4 @@
-//! Frames that come by another way than the stream, and which are asked for.
+//! Tests of repairs, and of which frames the player reports as missing.
 
 use proptest::prelude::*;
 
@@ -12,7 +12,7 @@ const MICRO: Duration = Duration::from_micros(1);
 const MS: Duration = Duration::from_millis(1);
 
 impl Listener {
-    /// The packet comes by another way, at `now`.
+    /// Delivers the packet as a repair at `now`.
     fn repair(&mut self, packet: Packet, via: Via, now: Instant) -> Result<(), Rejection> {
         let payload = packet.index.to_be_bytes();
         let (index, slot) = (FrameIndex(packet.index), Slot(packet.index + packet.idle));
@@ -27,12 +27,12 @@ impl Listener {
         missing.iter().map(|missing| missing.index.0).collect()
     }
 
-    /// Hears the frames `0..count`, but for some.
+    /// Delivers a heartbeat and the frames `0..count` on time, except those in `lost`.
     fn hears_all_but(&mut self, count: u64, lost: &[u64]) {
         self.hears(&beat(0));
-        (0..count)
-            .filter(|index| !lost.contains(index))
-            .for_each(|index| self.on_time(packet(index)));
+        for index in (0..count).filter(|index| !lost.contains(index)) {
+            self.on_time(packet(index));
+        }
     }
 }
 
@@ -55,11 +55,11 @@ fn a_hole_is_missing_from_the_next_packet_on_until_its_play_time() {
 }
 
 #[test]
-fn what_was_lost_with_others_is_not_on_its_way_and_a_single_frame_may_be() {
-    let lost = |lost: &[u64], told: u64| {
+fn burst_is_requested_at_once_but_a_single_frame_is_waited_for() {
+    let lost = |lost: &[u64], announced: u64| {
         let mut listener = Listener::new();
         listener.hears_all_but(25, lost);
-        listener.hears(&beat(told));
+        listener.hears(&beat(announced));
         let missing = listener.player.missing(due(24));
         missing
             .iter()
@@ -69,7 +69,7 @@ fn what_was_lost_with_others_is_not_on_its_way_and_a_single_frame_may_be() {
     assert_eq!(lost(&[23], 25), [(23, false)]);
     assert_eq!(lost(&[22, 23], 25), [(22, true), (23, true)]);
     assert_eq!(lost(&[21, 23], 25), [(21, false), (23, false)]);
-    // Of what the leader only said nobody knows how it is.
+    // Frame 24 is known only from the heartbeat, so it may still be in flight.
     assert_eq!(lost(&[23, 24], 25), [(23, false), (24, false)]);
     assert_eq!(
         lost(&[21, 22, 24], 25),
@@ -78,8 +78,8 @@ fn what_was_lost_with_others_is_not_on_its_way_and_a_single_frame_may_be() {
 }
 
 #[test]
-fn where_packets_take_longer_and_shorter_a_frame_is_late_later() {
-    // How much packets differ, and how much later a frame may come: at most half of the buffer of 200 ms.
+fn jitter_postpones_when_a_frame_counts_as_late() {
+    // The jitter, and how long a frame may then be overdue, which is at most half of the 200 ms buffer.
     for (jitter_ms, late_ms) in [(0, 0..1), (6, 15..19), (30, 80..91), (60, 100..101)] {
         let mut listener = Listener::new();
         listener.hears(&beat(0));
@@ -98,7 +98,9 @@ fn where_packets_take_longer_and_shorter_a_frame_is_late_later() {
 fn the_first_frames_of_a_programme_can_be_lost_like_all_others() {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
-    (3..8).for_each(|index| listener.on_time(packet(index)));
+    for index in 3..8 {
+        listener.on_time(packet(index));
+    }
     let missing = listener.player.missing(due(7));
     let indices: Vec<u64> = missing.iter().map(|missing| missing.index.0).collect();
     assert_eq!(indices, [0, 1, 2], "long before any frame is played");
@@ -106,16 +108,18 @@ fn the_first_frames_of_a_programme_can_be_lost_like_all_others() {
         let now = due(7) + MS;
         assert_eq!(listener.repair(packet(index), Via::Unicast, now), Ok(()));
     }
-    (8..30).for_each(|index| listener.on_time(packet(index)));
+    for index in 8..30 {
+        listener.on_time(packet(index));
+    }
     listener.run_until(play(29));
     assert_eq!(listener.stretches(), [(0, 30, true)]);
 }
 
 #[test]
-fn what_is_long_overdue_is_missing_though_nothing_else_comes() {
+fn long_overdue_frame_is_missing_even_if_nothing_follows() {
     let mut listener = Listener::new();
     listener.hears_all_but(20, &[]);
-    // Half of the buffer of 200 ms, as that is not more than what a cover needs.
+    // The wait is half of the 200 ms buffer, because that is no longer than a cover needs.
     let overdue = due(20) + 100 * MS;
     assert!(listener.missing(overdue - MICRO).is_empty());
     let missing = listener.player.missing(overdue);
@@ -127,7 +131,7 @@ fn what_is_long_overdue_is_missing_though_nothing_else_comes() {
 }
 
 #[test]
-fn what_the_leader_says_that_it_has_sent_is_missing_and_never_what_is_not_due() {
+fn frames_announced_by_the_leader_are_missing_only_if_due() {
     let mut listener = Listener::new();
     listener.hears_all_but(20, &[]);
     listener.hears(&beat(24));
@@ -142,7 +146,7 @@ fn what_the_leader_says_that_it_has_sent_is_missing_and_never_what_is_not_due() 
 }
 
 #[test]
-fn who_tunes_in_misses_what_is_still_to_be_played_and_the_pre_roll() {
+fn joining_listener_requests_the_playable_frames_and_the_preroll() {
     let mut listener = Listener::new();
     listener.hears(&beat(100));
     let missing = listener.player.missing(due(100));
@@ -159,7 +163,7 @@ fn who_tunes_in_misses_what_is_still_to_be_played_and_the_pre_roll() {
 }
 
 #[test]
-fn who_tunes_in_near_the_start_misses_no_more_than_there_is() {
+fn listener_joining_near_the_start_requests_from_frame_zero() {
     let mut listener = Listener::new();
     listener.hears(&beat(12));
     assert_eq!(listener.missing(due(12)), (0..12).collect::<Vec<_>>());
@@ -169,15 +173,17 @@ fn who_tunes_in_near_the_start_misses_no_more_than_there_is() {
             Ok(())
         );
     }
-    (12..30).for_each(|index| listener.on_time(packet(index)));
+    for index in 12..30 {
+        listener.on_time(packet(index));
+    }
     listener.run_until(play(29));
-    // Frame 0 and 1 were played before: they are decoded unheard, from where all began.
+    // The play times of frames 0 and 1 have passed, so they are the preroll, from the very start of the run.
     assert_eq!(listener.stretches(), [(2, 30, true)]);
     let preroll = |index| Output::Preroll {
         index: FrameIndex(index),
     };
     assert_eq!(
-        listener.words()[1..],
+        listener.events()[1..],
         [tuned_in(2), Output::Reset, preroll(0), preroll(1)]
     );
 }
@@ -203,8 +209,10 @@ fn fetched_frames_are_played_at_their_time_behind_an_exact_pre_roll() {
         .into_iter()
         .chain(preroll)
         .collect();
-    assert_eq!(listener.words()[1..], expected);
-    (101..130).for_each(|index| listener.on_time(packet(index)));
+    assert_eq!(listener.events()[1..], expected);
+    for index in 101..130 {
+        listener.on_time(packet(index));
+    }
     listener.run_until(play(129));
     assert_eq!(
         listener.stretches(),
@@ -215,7 +223,7 @@ fn fetched_frames_are_played_at_their_time_behind_an_exact_pre_roll() {
         (statistics.repaired, statistics.repaired_by_unicast),
         (9, 9)
     );
-    // The network has not lost what was on air before.
+    // Frames that were sent before the listener joined do not count as network loss.
     assert_eq!(statistics.loss_bursts.frames(), 0);
 }
 
@@ -229,15 +237,17 @@ fn frames_that_were_fetched_too_late_are_not_played_out_of_step() {
             Ok(())
         );
     }
-    (104..130).for_each(|index| listener.on_time(packet(index)));
+    for index in 104..130 {
+        listener.on_time(packet(index));
+    }
     listener.run_until(play(129));
     // At 70 ms, frame 93 has been due for 10 ms: a listener may be late by less than a frame.
     assert_eq!(listener.decided[0], (93, true));
-    assert_eq!(listener.words()[1], tuned_in(93));
+    assert_eq!(listener.events()[1], tuned_in(93));
 }
 
 #[test]
-fn who_tunes_in_waits_until_few_frames_are_missing() {
+fn joining_listener_waits_until_few_frames_are_missing() {
     let mut listener = Listener::new();
     listener.hears(&beat(100));
     for index in (83..100).filter(|index| index % 3 > 0) {
@@ -246,14 +256,16 @@ fn who_tunes_in_waits_until_few_frames_are_missing() {
             Ok(())
         );
     }
-    (100..130).for_each(|index| listener.on_time(packet(index)));
+    for index in 100..130 {
+        listener.on_time(packet(index));
+    }
     listener.run_until(play(129));
     // Every third frame is missing up to 99; what follows is whole.
     assert_eq!(listener.stretches(), [(100, 130, true)]);
 }
 
 #[test]
-fn a_repair_tells_no_time() {
+fn repair_does_not_move_the_timeline() {
     let mut listener = Listener::new();
     listener.hears_all_but(20, &[10, 15]);
     let offset_us = listener.player.timeline().offset_us();
@@ -263,7 +275,7 @@ fn a_repair_tells_no_time() {
 }
 
 #[test]
-fn repairs_are_counted_by_the_way_they_came_and_copies_of_them_once() {
+fn repairs_are_counted_by_route_and_their_duplicates_once() {
     let mut listener = Listener::new();
     let ways = [Via::Replica, Via::Unicast, Via::Multicast, Via::Fetched];
     listener.hears_all_but(20, &[14, 15, 16, 17]);
@@ -271,7 +283,7 @@ fn repairs_are_counted_by_the_way_they_came_and_copies_of_them_once() {
     for (index, via) in (14..).zip(ways) {
         assert_eq!(listener.repair(packet(index), via, now), Ok(()));
     }
-    // What is here already: for this listener alone it was sent too much.
+    // Repairing a frame that is already held counts as a duplicate only if it was sent to this listener alone.
     for (via, duplicates) in ways.into_iter().zip([0, 1, 1, 1]) {
         assert_eq!(listener.repair(packet(15), via, now), Ok(()));
         assert_eq!(listener.player.statistics().duplicate, duplicates);
@@ -297,14 +309,14 @@ fn repairs_are_counted_by_the_way_they_came_and_copies_of_them_once() {
 }
 
 #[test]
-fn what_the_stream_brings_after_its_repair_and_in_time_was_not_lost() {
+fn repaired_frame_that_also_arrives_in_time_is_not_a_loss() {
     let mut listener = Listener::new();
     listener.hears_all_but(20, &[10, 12, 14]);
     let now = due(19) + MS;
     for index in [10, 12, 14] {
         assert_eq!(listener.repair(packet(index), Via::Unicast, now), Ok(()));
     }
-    // 10 in time, 12 when it was decided; 14 never.
+    // Frame 10 arrives in time, 12 after it was decided, and 14 never.
     listener.run_until(play(10) - MICRO);
     assert_eq!(listener.receive(packet(10), play(10)), Ok(()));
     listener.run_until(play(12));
@@ -317,13 +329,14 @@ fn what_the_stream_brings_after_its_repair_and_in_time_was_not_lost() {
 }
 
 #[test]
-fn only_what_is_not_here_and_not_decided_is_awaited() {
+fn only_absent_and_undecided_frames_are_awaited() {
     let mut listener = Listener::new();
     listener.hears_all_but(20, &[10, 15]);
     listener.run_until(play(12));
     let awaits = |index| {
         let numbering = Numbering::of(STATION);
-        let (frame, slot) = (FrameIndex(index), Slot(index));
+        let frame = FrameIndex(index);
+        let slot = Slot(index);
         let header = (term(1).short(), packet(0).plan, packet(0).flags);
         let media = MediaPacket::place(&numbering, frame, slot, false, header, &[1]);
         listener.player.awaits(&media)
@@ -346,12 +359,12 @@ fn a_repair_that_comes_after_its_play_time_is_late() {
 }
 
 #[test]
-fn a_repair_brings_nobody_back_on_air() {
+fn repair_does_not_bring_a_station_back_on_air() {
     let mut listener = Listener::new();
     listener.hears_all_but(20, &[]);
     listener.run_until(due(19) + SOURCE_LOST_AFTER + BUFFER);
     assert_eq!(
-        listener.words().last(),
+        listener.events().last(),
         Some(&off_air(EndReason::SourceLost))
     );
     let now = due(19) + SOURCE_LOST_AFTER + BUFFER + MS;
@@ -379,10 +392,10 @@ fn nothing_is_missing_past_the_end() {
     }
     listener.run_until(due(60));
     assert_eq!(listener.stretches(), [(0, 20, true)]);
-    assert_eq!(listener.words().last(), Some(&off_air(EndReason::Ended)));
+    assert_eq!(listener.events().last(), Some(&off_air(EndReason::Ended)));
 }
 
-/// What happens to one frame: it is heard (after so many milliseconds), repaired, both or neither.
+/// The fate of one frame: the delays in ms after which it is received and repaired. Either, both or neither may happen.
 #[derive(Clone, Copy, Debug)]
 struct Fate {
     heard_ms: Option<u64>,

@@ -9,11 +9,13 @@ use lanradio_wire::ids::{PlanDigest, RtpTimestamp, Seq, ShortTerm};
 use lanradio_wire::media::{Element, Flags, MediaPacket};
 use lanradio_wire::{FRAME_MICROS, Slot};
 
-/// A listener that has frames 0..10 and plays.
+/// A listener that has received frames 0..10 and is playing.
 fn tuned() -> Listener {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
-    (0..10).for_each(|n| listener.on_time(packet(n)));
+    for n in 0..10 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(5));
     listener
 }
@@ -23,11 +25,17 @@ fn a_listener_that_was_stopped_loses_nothing_that_waited_in_its_sockets() {
     for stopped in [750, 2_500] {
         let mut listener = Listener::new();
         listener.hears(&beat(0));
-        (0..100).for_each(|n| listener.on_time(packet(n)));
+        for n in 0..100 {
+            listener.on_time(packet(n));
+        }
         let wakes = due(100 + stopped);
-        (100..=100 + stopped).for_each(|n| assert_eq!(listener.receive(packet(n), wakes), Ok(())));
+        for n in 100..=100 + stopped {
+            assert_eq!(listener.receive(packet(n), wakes), Ok(()));
+        }
         listener.run_until(wakes);
-        (101 + stopped..120 + stopped).for_each(|n| listener.on_time(packet(n)));
+        for n in 101 + stopped..120 + stopped {
+            listener.on_time(packet(n));
+        }
         listener.run_until(play(119 + stopped));
         assert_eq!(
             listener.stretches(),
@@ -38,7 +46,7 @@ fn a_listener_that_was_stopped_loses_nothing_that_waited_in_its_sockets() {
 }
 
 #[test]
-fn a_caller_that_never_polls_is_told_that_there_is_no_room() {
+fn caller_that_never_polls_gets_a_full_rejection() {
     let mut listener = Listener::new();
     listener.hears(&beat(0));
     let full = (0..20_000).find_map(|n| listener.receive(packet(n), due(n)).err());
@@ -54,7 +62,7 @@ fn one_packet_beyond_the_window_is_garbage_and_three_that_agree_are_followed() {
             Err(Rejection::TooFar(FrameIndex(stray)))
         );
     }
-    // Nobody is believed while the station is heard, and everybody when it is not.
+    // A jump is rejected while the station is heard, and accepted after a second of silence.
     let heard_nothing_at = due(9) + Duration::from_secs(1);
     for (now, believed) in [
         (heard_nothing_at - Duration::from_micros(1), false),
@@ -73,16 +81,17 @@ fn one_packet_beyond_the_window_is_garbage_and_three_that_agree_are_followed() {
 #[test]
 fn a_gap_of_more_than_an_hour_is_not_concealed_but_tuned_in_anew() {
     let mut listener = tuned();
-    let (far, heard_nothing_at) = (MAX_GAP + 100, due(9) + Duration::from_secs(1));
+    let far = MAX_GAP + 100;
+    let heard_nothing_at = due(9) + Duration::from_secs(1);
     for n in far..far + 12 {
         let _ = listener.receive(packet(n), heard_nothing_at + FRAME * (n - far) as u32);
     }
     listener.run_until(heard_nothing_at + BUFFER + FRAME * 11);
     assert_eq!(
         listener
-            .words()
+            .events()
             .iter()
-            .filter(|word| matches!(word, Output::TunedIn { .. }))
+            .filter(|event| matches!(event, Output::TunedIn { .. }))
             .count(),
         2
     );
@@ -108,7 +117,9 @@ fn a_machine_that_slept_for_two_hours_does_not_play_two_hours_of_silence() {
     listener.run_until(due(wakes));
     assert!(listener.decided.len() < 300, "{}", listener.decided.len());
     listener.hears(&numbered(3, wakes + 1));
-    (wakes + 1..wakes + 30).for_each(|n| listener.on_time(packet(n)));
+    for n in wakes + 1..wakes + 30 {
+        listener.on_time(packet(n));
+    }
     listener.run_until(play(wakes + 29));
     assert_eq!(
         listener.stretches().last(),
@@ -133,12 +144,12 @@ fn a_timestamp_of_another_run_needs_a_marker_a_heartbeat_or_two_that_agree() {
         run: Some(run(0, 0, Some(10))),
         ..beat(10)
     });
-    (10..20).for_each(|n| {
+    for n in 10..20 {
         assert_eq!(
             listener.receive(packet(n).idle(50).marker_at(10), due(n + 50)),
             Ok(())
-        )
-    });
+        );
+    }
     // With a heartbeat.
     let mut listener = tuned();
     listener.hears(&Heartbeat {
@@ -176,9 +187,9 @@ fn both_wrap_arounds_in_mid_play_are_inaudible() {
         |slot: u64| numbering.timestamp(Slot(slot)).0 > numbering.timestamp(Slot(slot + 1)).0;
     let idle = (0..).find(|idle| wraps(seq_wraps + 10 + idle)).unwrap();
     let first = seq_wraps - 20;
-    for told in [true, false] {
+    for has_heartbeat in [true, false] {
         let mut listener = Listener::new();
-        if told {
+        if has_heartbeat {
             let sent_at_us = (first + idle) * FRAME_MICROS;
             listener.hears(&Heartbeat {
                 sent_at_us,
@@ -186,7 +197,9 @@ fn both_wrap_arounds_in_mid_play_are_inaudible() {
                 ..beat(first)
             });
         }
-        (first..first + 60).for_each(|n| listener.on_time(packet(n).idle(idle).marker_at(first)));
+        for n in first..first + 60 {
+            listener.on_time(packet(n).idle(idle).marker_at(first));
+        }
         listener.run_until(play(first + idle + 59));
         assert_eq!(listener.stretches(), [(first, first + 60, true)]);
         assert_eq!(listener.player.statistics().rejected_total(), 0);
@@ -194,7 +207,7 @@ fn both_wrap_arounds_in_mid_play_are_inaudible() {
 }
 
 #[test]
-fn a_station_may_be_idle_for_years_if_never_for_fifteen_days_at_a_time() {
+fn station_may_idle_for_years_in_pauses_under_fifteen_days() {
     let pause = (1 << 26) - 100;
     let mut listener = Listener::new();
     for k in 0..50 {
@@ -232,7 +245,7 @@ fn another_stations_packets_are_counted() {
     assert_eq!(listener.rejected("other_station"), 1);
 }
 
-/// A packet of the station with any numbers in it, more often than not near what plays.
+/// Arbitrary header fields for a packet of the station, mostly near the playing position.
 fn any_packet() -> impl Strategy<Value = (u64, u64, bool, u32, u32, u8)> {
     let index = prop_oneof![4 => 0u64..2_000, 1 => 0u64..40_000, 1 => 0u64..FrameIndex::LIMIT];
     let idle = prop_oneof![4 => Just(0u64), 1 => 0u64..2_000, 1 => 0u64..1 << 26];
@@ -250,7 +263,7 @@ proptest! {
     // A leader that lies about its clock makes an hour's frames overdue at once: such cases take long.
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
-    fn whatever_comes_memory_is_bounded_and_the_laws_hold(
+    fn memory_is_bounded_and_invariants_hold_for_any_input(
         packets in prop::collection::vec((any_packet(), 0u64..300_000, prop::bool::weighted(0.1)), 0..150),
     ) {
         let mut listener = Listener::new();
@@ -261,12 +274,12 @@ proptest! {
                 let state = [State::Playing, State::Idle, State::Over(EndReason::Left)][plan as usize];
                 let end = marker.then_some(FrameIndex(index + idle));
                 let run = lanradio_wire::control::RunInfo { first: FrameIndex(index), starts_at: Slot(index + idle), end };
-                let told = Heartbeat {
+                let heartbeat = Heartbeat {
                     term: term(counter), number: pause_us, sent_at_us: idle * FRAME_MICROS, state, run: Some(run),
                     tracks: [track(index, "any"), None], ..beat(index)
                 };
-                listener.has_leader_behind |= listener.player.high > Some(told.next.plus(50));
-                let _ = listener.player.handle_heartbeat(&told, now, now);
+                listener.has_leader_behind |= listener.player.high > Some(heartbeat.next.plus(50));
+                let _ = listener.player.handle_heartbeat(&heartbeat, now, now);
             } else {
                 let flags = Flags(flags & 11);
                 let packet = packet(index).idle(idle).term(counter).plan(plan).flags(flags);

@@ -5,24 +5,24 @@ use std::fmt::Write;
 use super::*;
 use crate::station::random::Random;
 
-/// Pinned: what the clock is off by, from 30 s after the beginning on.
+/// The pinned clock errors, measured from 30 s after the start.
 const TABLE: &str = include_str!("../sync_table.txt");
 const SEEDS: u64 = 40;
 const SKEWS_PPM: [f64; 3] = [-200.0, 0.0, 200.0];
-/// From the beginning to the end of a run, in s, and from when on it counts.
+/// The length of a run, and the time from which errors count, in seconds.
 const RUN_S: f64 = 300.0;
 const SETTLED_S: f64 = 30.0;
-/// A quartz that gets warm: its rate walks by so much in a second, in ppm.
+/// The random walk of a warming crystal's rate, in ppm over one second.
 const WANDER_PPM: f64 = 0.01;
 
-/// A network's one-way delays, in µs: what it always takes, what queues take on average, and sometimes much more.
+/// A network's one-way delays in µs: a minimum, a mean queueing delay, and an occasional spike with its probability and mean.
 #[derive(Clone, Copy)]
 struct Net {
     name: &'static str,
     least: f64,
     queue: f64,
-    sometimes: f64,
-    more: f64,
+    spike_probability: f64,
+    spike_mean: f64,
     lost: f64,
     goal_rms_us: f64,
 }
@@ -32,8 +32,8 @@ const NETS: [Net; 3] = [
         name: "wired",
         least: 60.0,
         queue: 15.0,
-        sometimes: 0.02,
-        more: 400.0,
+        spike_probability: 0.02,
+        spike_mean: 400.0,
         lost: 0.0,
         goal_rms_us: 10.0,
     },
@@ -41,8 +41,8 @@ const NETS: [Net; 3] = [
         name: "calm Wi-Fi",
         least: 900.0,
         queue: 300.0,
-        sometimes: 0.1,
-        more: 3_000.0,
+        spike_probability: 0.1,
+        spike_mean: 3_000.0,
         lost: 0.01,
         goal_rms_us: 50.0,
     },
@@ -50,8 +50,8 @@ const NETS: [Net; 3] = [
         name: "busy Wi-Fi",
         least: 1_200.0,
         queue: 2_500.0,
-        sometimes: 0.2,
-        more: 15_000.0,
+        spike_probability: 0.2,
+        spike_mean: 15_000.0,
         lost: 0.05,
         goal_rms_us: 200.0,
     },
@@ -74,8 +74,8 @@ impl Dice {
     }
 
     fn delay_us(&mut self, net: &Net) -> f64 {
-        let much = if self.unit() < net.sometimes {
-            self.exponential(net.more)
+        let much = if self.unit() < net.spike_probability {
+            self.exponential(net.spike_mean)
         } else {
             0.0
         };
@@ -89,14 +89,14 @@ struct World {
     dice: Dice,
     sync: Sync,
     now: Instant,
-    /// The station clock less the node's, in µs, and how much faster it goes, in ppm.
+    /// The station clock minus the node's, in µs, and how much faster it runs, in ppm.
     offset_us: f64,
     skew_ppm: f64,
     number: u64,
-    /// Answers under way: when they arrive, and what they say.
+    /// Answers in flight, with their arrival times and probe numbers.
     answers: Vec<(Instant, u64, Answer)>,
-    answers_at_all: bool,
-    /// What the leader thinks of its own rate.
+    leader_answers: bool,
+    /// The uncertainty that the leader reports for its own rate.
     rate_sigma_ppm: f64,
 }
 
@@ -114,12 +114,12 @@ impl World {
             skew_ppm,
             number: 0,
             answers: Vec::new(),
-            answers_at_all: true,
+            leader_answers: true,
             rate_sigma_ppm: 0.0,
         }
     }
 
-    /// What the clock that is told is off by, in µs.
+    /// The error of the node's station clock, in µs.
     fn error_us(&self) -> f64 {
         let clock = self.sync.clock().expect("an answer came");
         let shown = clock.station_us(self.now) as f64;
@@ -149,10 +149,10 @@ impl World {
     }
 
     fn ask(&mut self) {
-        if !self.answers_at_all || self.dice.unit() < self.net.lost {
+        if !self.leader_answers || self.dice.unit() < self.net.lost {
             return;
         }
-        // From the stamp to the wire, each time.
+        // The delay between taking a timestamp and sending, in each direction.
         let stamped: [f64; 2] = std::array::from_fn(|_| self.dice.exponential(8.0));
         let there_us = stamped[0] + self.dice.delay_us(&self.net);
         let waits_us = 50.0;
@@ -182,7 +182,7 @@ fn percentile(sorted: &[f64], percent: usize) -> f64 {
 }
 
 #[test]
-fn the_clock_is_kept_as_well_as_the_table_says() {
+fn clock_error_matches_the_pinned_table() {
     let mut table = String::from(
         "What a node's station clock is off by, 30 s to 300 s after it was asked for first, in microseconds:\n\
          root mean square and worst of all, of 120 runs (clocks 200 ppm slower, the same, 200 ppm faster).\n\n",
@@ -216,7 +216,7 @@ fn the_clock_is_kept_as_well_as_the_table_says() {
     assert_eq!(table, TABLE, "LANRADIO_BLESS=1 pins it anew");
 }
 
-/// How much the told clock moves beside the node's own, from look to look, and what it is off by at last, in µs.
+/// The station clock's largest step between two probes, apart from drift, and its final error, both in µs.
 struct Watched {
     most_us: f64,
     error_us: f64,
@@ -227,13 +227,14 @@ fn settle(world: &mut World, seconds: f64) {
 }
 
 fn watch(world: &mut World, seconds: f64) -> Watched {
-    let told = |world: &World| {
+    let offset_us = |world: &World| {
         let clock = world.sync.clock().expect("an answer came");
         clock.station_us(world.now) as f64 - world.now.as_micros() as f64
     };
-    let (mut most_us, mut before) = (0.0, (world.now, told(world)));
+    let mut most_us = 0.0;
+    let mut before = (world.now, offset_us(world));
     world.run_until(after(world.now, seconds), |world| {
-        let now = (world.now, told(world));
+        let now = (world.now, offset_us(world));
         let drifted = world.skew_ppm * now.0.since(before.0).as_secs_f64();
         most_us = f64::max(most_us, (now.1 - before.1 - drifted).abs());
         before = now;
@@ -245,22 +246,23 @@ fn watch(world: &mut World, seconds: f64) -> Watched {
 }
 
 #[test]
-fn ten_leaders_in_a_row_move_the_clock_by_no_step_and_its_error_stays() {
+fn ten_leader_changes_neither_step_the_clock_nor_accumulate_error() {
     for seed in 0..SEEDS {
         let mut world = World::new(NETS[0], seed, 150.0);
         settle(&mut world, SETTLED_S);
         let founded_us = world.offset_us;
         let mut drifted_us = 0.0;
         for _ in 0..10 {
-            let (offset_us, skew_ppm) = (world.offset_us, world.skew_ppm);
-            // While nobody leads, the fly-wheel turns.
-            world.answers_at_all = false;
+            let offset_us = world.offset_us;
+            let skew_ppm = world.skew_ppm;
+            // Without a leader, the clock runs freely at its last rate.
+            world.leader_answers = false;
             world.answers.clear();
             world.sync.handle_nobody(world.now);
             let alone = watch(&mut world, 0.4);
             assert!(alone.error_us.abs() < 50.0, "{seed}: {}", alone.error_us);
-            world.answers_at_all = true;
-            // What the new leader takes for the station clock is as wrong as this node's own clock.
+            world.leader_answers = true;
+            // The new leader's estimate of the station clock has an error like this node's.
             world.offset_us += 5.0 * world.dice.normal();
             world.skew_ppm += 0.5 * world.dice.normal();
             world.rate_sigma_ppm = 0.5;
@@ -274,7 +276,7 @@ fn ten_leaders_in_a_row_move_the_clock_by_no_step_and_its_error_stays() {
             );
             drifted_us += world.offset_us - offset_us - skew_ppm * 10.4;
         }
-        // Errors are no bias: they do not add up.
+        // The errors are unbiased, so they do not accumulate.
         assert!(
             drifted_us.abs() < 200.0,
             "{seed}: {founded_us} {drifted_us}"
@@ -304,9 +306,9 @@ fn a_clock_that_jumped_is_followed_within_some_seconds() {
 
 #[test]
 fn a_rate_that_changes_is_learned() {
-    // NTP corrects clocks by up to 500 ppm, and begins and ends as it likes.
+    // NTP slews clocks by up to 500 ppm, and may start or stop at any time.
     for change_ppm in [20.0f64, -100.0, 500.0] {
-        // What it may be off by meanwhile, for each ppm and beside that, and from 90 s on.
+        // The allowed error in µs: per ppm of change plus a fixed part for the first 90 s, and a fixed bound afterwards.
         for (net, us_for_each, most_us, later_us) in [
             (NETS[0], 2.0, 200.0, 30.0),
             (NETS[1], 8.0, 600.0, 250.0),
@@ -328,24 +330,24 @@ fn a_rate_that_changes_is_learned() {
                 });
                 let off_ppm =
                     world.sync.estimate(world.now).expect("known").skew_ppm - world.skew_ppm;
-                let told = format!(
+                let details = format!(
                     "{} {change_ppm} ppm, {seed}: {most_us:.0} us, later {later_us:.0} us, {off_ppm:.1} ppm",
                     net.name
                 );
-                assert!(most_us < bounds_us.0 && later_us < bounds_us.1, "{told}");
+                assert!(most_us < bounds_us.0 && later_us < bounds_us.1, "{details}");
             }
         }
     }
 }
 
 #[test]
-fn what_is_a_little_off_is_mended_without_a_step() {
+fn small_error_is_corrected_without_a_step() {
     for jump_us in [-20_000.0, -3_000.0, 3_000.0, 20_000.0] {
         let mut world = World::new(NETS[0], 1, 20.0);
         settle(&mut world, 60.0);
         world.offset_us += jump_us;
         let watched = watch(&mut world, 90.0);
-        // 300 ppm from look to look, which are 0.2 s.
+        // The clock slews by 300 ppm over the 0.2 s between two probes.
         assert!(watched.most_us < 75.0, "{jump_us}: {}", watched.most_us);
         assert!(
             watched.error_us.abs() < 30.0,
@@ -356,18 +358,18 @@ fn what_is_a_little_off_is_mended_without_a_step() {
 }
 
 #[test]
-fn without_answers_the_clock_goes_on_at_its_rate() {
+fn clock_keeps_its_rate_without_answers() {
     let mut world = World::new(NETS[0], 3, -170.0);
     settle(&mut world, 120.0);
-    world.answers_at_all = false;
+    world.leader_answers = false;
     world.answers.clear();
     let watched = watch(&mut world, 60.0);
-    // A minute at a tenth of a ppm, and what the quartz does meanwhile.
+    // The bound allows for a minute at 0.1 ppm, plus the crystal's wander.
     assert!(watched.error_us.abs() < 60.0, "{}", watched.error_us);
 }
 
 #[test]
-fn answers_that_nobody_asked_for_are_refused_and_little_is_remembered() {
+fn unsolicited_answers_are_refused_and_pending_probes_are_bounded() {
     let at = |ms: u64| Instant::from_micros(1_000_000_000 + ms * 1_000);
     let mut sync = Sync::default();
     assert_eq!(sync.poll_timeout(), None);
@@ -386,9 +388,9 @@ fn answers_that_nobody_asked_for_are_refused_and_little_is_remembered() {
     );
     assert!(sync.handle_answer(7, &answer(500, 510), at(1)));
     assert!(!sync.handle_answer(7, &answer(500, 510), at(1)), "once");
-    let told = sync.clock().expect("an answer came");
-    assert_eq!(told.station_us(at(1)), 505 + 500);
-    // Stamps that make no sense: back before it was sent, a negative wait, longer there than away.
+    let clock = sync.clock().expect("an answer came");
+    assert_eq!(clock.station_us(at(1)), 505 + 500);
+    // Impossible timestamps: a reply before the probe arrived, a wait longer than the round trip, and an extreme negative wait.
     for (number, answer) in [
         (20, answer(9, 3)),
         (21, answer(0, 5_000_000)),

@@ -74,7 +74,9 @@ impl House {
                 node.handle_control(addr(from), &hello, NOW, NOW);
             }
         }
-        self.nodes.iter_mut().for_each(Node::announce_volume);
+        for node in &mut self.nodes {
+            node.announce_volume();
+        }
         self.deliver();
         at
     }

@@ -8,7 +8,9 @@ use lanradio_wire::repair::Nack;
 #[test]
 fn a_frame_from_before_a_takeover_is_repaired_in_the_new_leaders_name() {
     let mut beat = foreign_beat(NODE, false, State::Playing);
-    let (station, plan, old) = (beat.station, beat.plan, beat.term);
+    let station = beat.station;
+    let plan = beat.plan;
+    let old = beat.term;
     let new = Term {
         counter: old.counter + 1,
         ..old
@@ -20,7 +22,8 @@ fn a_frame_from_before_a_takeover_is_repaired_in_the_new_leaders_name() {
         let packet = MediaPacket::place(&numbering, at, Slot(index), false, identity, payload);
         Crossing::Media(StreamPacket::of(&packet))
     };
-    let (mut outlet, now) = (Outlet::new(START), START + Duration::from_secs(1));
+    let mut outlet = Outlet::new(START);
+    let now = START + Duration::from_secs(1);
     outlet.handle_crossing(Crossing::Heartbeat(Box::new(beat.clone()), None), now);
     outlet.handle_crossing(frame(0, old, b"before"), now);
     beat.term = new;

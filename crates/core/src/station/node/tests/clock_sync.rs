@@ -10,10 +10,10 @@ const LEADER: Term = Term {
     counter: 3,
     leader: NodeId(1 << 32),
 };
-/// What the station clock shows when the listener starts.
+/// The station clock's reading when the listener starts.
 const AGE_US: u64 = 90_000_000_000;
 
-/// The station clock goes 100 ppm faster than the listener's.
+/// The station clock runs 100 ppm faster than the listener's.
 fn station_us(now: Instant) -> u64 {
     let passed = now.since(START).as_micros() as u64;
     AGE_US + passed + passed / 10_000
@@ -48,7 +48,7 @@ fn listener() -> Bench {
     bench
 }
 
-/// Runs until `until`: a heartbeat comes every 100 ms, and each probe is answered a millisecond later, as if both ways took half of that.
+/// Runs until `until` and returns the probes sent. A heartbeat arrives every 100 ms, and each probe has a symmetric round trip of 1 ms.
 fn follow(bench: &mut Bench, until: Instant) -> Vec<(Instant, Probe)> {
     let mut number = bench.now.as_micros() / 100_000;
     let mut probes = Vec::new();
@@ -97,7 +97,7 @@ fn follow(bench: &mut Bench, until: Instant) -> Vec<(Instant, Probe)> {
 }
 
 #[test]
-fn who_follows_asks_its_leader_and_goes_by_its_clock() {
+fn follower_probes_its_leader_and_adopts_its_clock() {
     let mut bench = listener();
     assert_eq!(bench.node.station_clock(), None);
     let probes = follow(&mut bench, START + Duration::from_secs(10));
@@ -117,7 +117,7 @@ fn who_follows_asks_its_leader_and_goes_by_its_clock() {
 }
 
 #[test]
-fn only_the_leader_is_believed_and_only_what_was_asked_for() {
+fn only_the_leaders_answers_to_pending_probes_are_accepted() {
     let mut bench = listener();
     follow(&mut bench, START + Duration::from_secs(1));
     let clock = bench
@@ -162,7 +162,7 @@ fn only_the_leader_is_believed_and_only_what_was_asked_for() {
 }
 
 #[test]
-fn a_leader_tells_the_nodes_that_it_knows_what_time_it_is_and_nobody_else() {
+fn leader_answers_probes_only_from_known_nodes() {
     let mut bench = Bench::with_tracks(config(), &[500]);
     bench.run_until(at_ms(1_000));
     let hello = Message::Hello(hello_of(
@@ -191,55 +191,55 @@ fn a_leader_tells_the_nodes_that_it_knows_what_time_it_is_and_nobody_else() {
             .handle_control(addr(host), &message, arrived, now);
     }
     bench.drain();
-    let told = bench
+    let answers = bench
         .controls()
         .into_iter()
         .filter_map(|(_, to, message)| match message {
             Message::Time(time) => Some((to, time)),
             _ => None,
         });
-    let told: Vec<_> = told.collect();
+    let answers: Vec<_> = answers.collect();
     let time = Time {
         station: STATION,
         term: bench.node.term().expect("on air"),
         number: 11,
-        // It went on air when its clock began.
+        // The station clock started when the leader went on air.
         received_us: 1_000_000,
         waited_us: 1_000,
         rate_sigma_ppb: 0,
         doubted: false,
     };
-    assert_eq!(told, [(Some(addr(4)), time)]);
+    assert_eq!(answers, [(Some(addr(4)), time)]);
     assert_eq!(bench.node.rejected().get("probe_stranger"), Some(&2));
     let clock = bench.node.station_clock().expect("its own");
     assert_eq!(clock.station_us(arrived), 1_000_000);
 }
 
 #[test]
-fn a_flood_of_probes_is_answered_in_part_and_nobody_is_starved_by_one_other() {
+fn probe_flood_is_rate_limited_and_starves_no_other_node() {
     let askers: Vec<SocketAddr> = (1..=60).map(addr).collect();
-    let mut bench = led(&askers, TakeoverReadiness::default());
-    let mut told = [0; 2];
+    let mut bench = leader_with(&askers, TakeoverReadiness::default());
+    let mut answers = [0; 2];
     let began = bench.now;
     while bench.now < began + Duration::from_secs(1) {
-        // One asks a hundred times in a row, all others fifty times a second.
+        // One node sends bursts of a hundred probes. Each of the others sends fifty a second.
         for _ in 0..100 {
-            told[0] += usize::from(complain(&mut bench, askers[0], 0).is_some());
+            answers[0] += usize::from(report_clock_error(&mut bench, askers[0], 0).is_some());
         }
         for from in &askers[1..] {
-            told[1] += usize::from(complain(&mut bench, *from, 0).is_some());
+            answers[1] += usize::from(report_clock_error(&mut bench, *from, 0).is_some());
         }
         bench.run_until(bench.now + 20 * MS);
     }
-    assert!((8..=50).contains(&told[0]), "{told:?}");
-    assert!((400..=1_000).contains(&told[1]), "{told:?}");
+    assert!((8..=50).contains(&answers[0]), "{answers:?}");
+    assert!((400..=1_000).contains(&answers[1]), "{answers:?}");
     assert!(bench.node.rejected()["answer_flood"] > 5_000);
 }
 
 #[test]
-fn a_leader_whose_clock_has_jumped_by_what_most_say_lets_another_one_lead() {
-    // How far each of three nodes thinks that the clock is off, in ms, and whether the leader resigns after so many questions of each.
-    for (apart_ms, questions, resigns) in [
+fn leader_resigns_if_most_nodes_report_that_its_clock_jumped() {
+    // The clock error in ms that each of three nodes reports, the number of probes from each, and whether the leader resigns.
+    for (apart_ms, probes, resigns) in [
         ([40, 40, 0], 4, true),
         ([40, 40, 0], 3, false),
         ([-40, -40, -40], 4, true),
@@ -248,23 +248,24 @@ fn a_leader_whose_clock_has_jumped_by_what_most_say_lets_another_one_lead() {
         ([5_000, 5_000, 5_000], 4, true),
     ] {
         let askers = [addr(4), addr(5), addr(6)];
-        let mut bench = led(&askers, able());
-        for _ in 0..questions {
+        let mut bench = leader_with(&askers, ready_standby());
+        for _ in 0..probes {
             for (from, apart_ms) in askers.into_iter().zip(apart_ms) {
-                complain(&mut bench, from, apart_ms * 1_000);
+                report_clock_error(&mut bench, from, apart_ms * 1_000);
             }
             bench.run_until(bench.now + 200 * MS);
         }
         let has_resigned = bench.log.iter().any(|(_, output)| {
             matches!(output, Output::Event(Event::SteppedDown { reason }) if *reason == "its clock has jumped")
         });
-        assert_eq!(has_resigned, resigns, "{apart_ms:?} ms, {questions} times");
+        assert_eq!(has_resigned, resigns, "{apart_ms:?} ms, {probes} times");
     }
 }
 
-/// Whoever asks `bench`, which leads, from here says that its clock is off by so much; the answer, if there is one.
-fn complain(bench: &mut Bench, from: SocketAddr, apart_us: i64) -> Option<Time> {
-    let (now, sent) = (bench.now, bench.controls().len());
+/// Sends the leader a probe from `from` that reports a clock error of `apart_us`. Returns the answer, if any.
+fn report_clock_error(bench: &mut Bench, from: SocketAddr, apart_us: i64) -> Option<Time> {
+    let now = bench.now;
+    let sent = bench.controls().len();
     let probe = Message::Probe(Probe {
         station: STATION,
         node: NodeId(9),
@@ -274,8 +275,8 @@ fn complain(bench: &mut Bench, from: SocketAddr, apart_us: i64) -> Option<Time> 
     bench.node.handle_control(from, &probe, now, now);
     bench.drain();
     let controls = bench.controls();
-    let told = controls[sent..].iter().rev();
-    let mut times = told.filter_map(|(_, _, message)| match message {
+    let answers = controls[sent..].iter().rev();
+    let mut times = answers.filter_map(|(_, _, message)| match message {
         Message::Time(time) => Some(*time),
         _ => None,
     });
@@ -283,7 +284,7 @@ fn complain(bench: &mut Bench, from: SocketAddr, apart_us: i64) -> Option<Time> 
 }
 
 /// A leader, and nodes that follow it from these addresses.
-fn led(askers: &[SocketAddr], standing: TakeoverReadiness) -> Bench {
+fn leader_with(askers: &[SocketAddr], standing: TakeoverReadiness) -> Bench {
     let mut bench = Bench::with_tracks(config(), &[5_000]);
     bench.run_until(at_ms(1_000));
     for (number, addr) in (4..).zip(askers) {
@@ -295,7 +296,7 @@ fn led(askers: &[SocketAddr], standing: TakeoverReadiness) -> Bench {
     bench
 }
 
-fn able() -> TakeoverReadiness {
+fn ready_standby() -> TakeoverReadiness {
     TakeoverReadiness {
         standby: true,
         eligible: true,
@@ -305,14 +306,17 @@ fn able() -> TakeoverReadiness {
 }
 
 #[test]
-fn if_nobody_could_go_on_the_clock_that_jumped_is_told_as_it_is() {
+fn leader_keeps_a_jumped_clock_if_nobody_can_take_over() {
     let askers = [addr(4), addr(5)];
-    for (standing, resigns) in [(able(), true), (TakeoverReadiness::default(), false)] {
-        let mut bench = led(&askers, standing);
+    for (standing, resigns) in [
+        (ready_standby(), true),
+        (TakeoverReadiness::default(), false),
+    ] {
+        let mut bench = leader_with(&askers, standing);
         let mut answers = Vec::new();
         for _ in 0..20 {
             for from in askers {
-                answers.push(complain(&mut bench, from, 5_000_000));
+                answers.push(report_clock_error(&mut bench, from, 5_000_000));
             }
             bench.run_until(bench.now + 50 * MS);
         }
@@ -332,14 +336,14 @@ fn one_machine_is_one_witness_and_two_that_contradict_each_other_are_none() {
         (vec![port(4, 1), port(4, 2), port(4, 3)], [1, 1, 1], false),
         (vec![addr(4), addr(5)], [1, -1, 0], false),
         (vec![addr(4), addr(5)], [-1, -1, 0], true),
-        // On the loopback interface each node is one.
+        // On the loopback interface, each node is a separate witness.
         (vec![lo(1), lo(2), lo(3)], [1, 1, 1], true),
     ];
     for (askers, signs, resigns) in table {
-        let mut bench = led(&askers, able());
+        let mut bench = leader_with(&askers, ready_standby());
         for _ in 0..10 {
             for (from, sign) in askers.iter().zip(signs) {
-                complain(&mut bench, *from, sign * 1_000_000);
+                report_clock_error(&mut bench, *from, sign * 1_000_000);
             }
             bench.run_until(bench.now + 50 * MS);
         }
@@ -348,20 +352,20 @@ fn one_machine_is_one_witness_and_two_that_contradict_each_other_are_none() {
 }
 
 #[test]
-fn a_crowd_that_asks_seldom_is_heard_too() {
+fn large_crowd_that_probes_rarely_still_makes_the_leader_resign() {
     let askers: Vec<SocketAddr> = (0..240)
         .map(|n| SocketAddr::from(([10, 0, (n / 200) as u8, (n % 200) as u8 + 1], 5_000)))
         .collect();
-    let mut bench = led(&askers, able());
+    let mut bench = leader_with(&askers, ready_standby());
     assert!(
         bench.node.roster().len() > 200,
         "{}",
         bench.node.roster().len()
     );
-    // Each of them asks once in ten seconds, and again.
+    // Each node probes once in ten seconds, four times over.
     for _ in 0..4 {
         for from in &askers {
-            complain(&mut bench, *from, 1_000_000);
+            report_clock_error(&mut bench, *from, 1_000_000);
             bench.run_until(bench.now + 40 * MS);
         }
     }
@@ -369,8 +373,8 @@ fn a_crowd_that_asks_seldom_is_heard_too() {
 }
 
 #[test]
-fn one_node_in_many_names_is_one_witness() {
-    let mut bench = led(&[addr(4), addr(5)], able());
+fn one_address_with_many_node_ids_is_one_witness() {
+    let mut bench = leader_with(&[addr(4), addr(5)], ready_standby());
     for number in 0..100 {
         let probe = Message::Probe(Probe {
             station: STATION,

@@ -59,7 +59,7 @@ fn tracks_are_encoded_in_the_order_in_which_they_play() {
     assert_eq!(bench.next(), Some((1, 200)));
     bench.run_until(at_ms(1_010));
     assert_eq!(bench.next(), Some((1, 149)));
-    // The order is the one that people want.
+    // Encoding follows the users' edits of the queue.
     bench.command(Change::Move {
         song: track(3),
         before: Some(track(1)),
@@ -76,7 +76,7 @@ fn tracks_are_encoded_in_the_order_in_which_they_play() {
 }
 
 #[test]
-fn a_song_that_is_wanted_is_encoded_first_and_waited_for() {
+fn requested_song_is_encoded_first_and_waited_for() {
     let mut bench = listed(Turn::Once);
     bench.encode(0, 500);
     bench.run_until(at_ms(1_000));
@@ -91,7 +91,7 @@ fn a_song_that_is_wanted_is_encoded_first_and_waited_for() {
 }
 
 #[test]
-fn people_skip_songs_that_are_not_encoded_yet() {
+fn songs_can_be_skipped_before_they_are_encoded() {
     let mut bench = listed(Turn::Once);
     bench.encode(0, 500);
     bench.run_until(at_ms(1_000));
@@ -108,16 +108,19 @@ fn people_skip_songs_that_are_not_encoded_yet() {
 }
 
 #[test]
-fn what_was_dropped_is_encoded_anew_before_its_next_turn() {
+fn dropped_song_is_encoded_again_before_its_next_turn() {
     for turn in [Turn::Once, Turn::Looped] {
-        let (mut bench, looped) = (listed(turn), turn == Turn::Looped);
-        (0..4).for_each(|n| bench.encode(n, 100));
+        let mut bench = listed(turn);
+        let looped = turn == Turn::Looped;
+        for n in 0..4 {
+            bench.encode(n, 100);
+        }
         bench.run_until(at_ms(4_500));
         let dispensable = |bench: &Bench, is_file: bool| {
             let tracks = bench.node.dispensable(|_| is_file);
             tracks.iter().map(|track| track.0[0]).collect::<Vec<_>>()
         };
-        // What is over can still be asked for by those who have missed some of it.
+        // A song that has just played is kept, because listeners may still request repairs.
         assert!(dispensable(&bench, true).is_empty());
         bench.list(4);
         bench.encode(4, 3_000);
@@ -187,7 +190,9 @@ fn songs_that_nobody_has_encoded_are_unavailable_while_their_sender_is_gone() {
         "{warnings:?}"
     );
     let hello = hello_of(owner, Some(STATION), TakeoverReadiness::default());
-    (bench.node).handle_control(addr(7), &Message::Hello(hello), bench.now, bench.now);
+    bench
+        .node
+        .handle_control(addr(7), &Message::Hello(hello), bench.now, bench.now);
     bench.run_until(at_ms(20_100));
     assert_eq!(reasons(&bench)[2..], [None; 2]);
 }
@@ -207,7 +212,7 @@ fn a_song_is_not_begun_again_before_the_queue_shows_its_encoding() {
 }
 
 #[test]
-fn what_was_played_of_a_long_song_is_not_ready_any_more() {
+fn played_frames_do_not_count_as_ready() {
     let mut bench = listed(Turn::Once);
     bench.begin(0);
     bench.grow(0, 1_000);

@@ -5,13 +5,13 @@ use lanradio_wire::election::{
     Confirm, MAX_LEAP, Offer, Round, Stale, TakeoverReadiness, VoteRequest,
 };
 
-/// A leader on air, and a standby that follows it; what the leader sends arrives a millisecond later.
+/// A leader on air, and a standby that follows it. The leader's datagrams arrive a millisecond later.
 struct Pair {
     leader: Bench,
     heir: Bench,
     heard: usize,
-    /// What the heir has said to the leader.
-    said: usize,
+    /// The number of the heir's outputs that have been delivered to the leader.
+    forwarded: usize,
     unicast: bool,
 }
 
@@ -22,7 +22,7 @@ impl Pair {
         Pair::with_unicast(true)
     }
 
-    /// Whether what the leader sends to the heir alone arrives.
+    /// `unicast` says whether the leader's unicast reaches the heir.
     fn with_unicast(unicast: bool) -> Pair {
         let config = Config {
             node: LEADER,
@@ -42,7 +42,7 @@ impl Pair {
             leader,
             heir,
             heard: 0,
-            said: 0,
+            forwarded: 0,
             unicast,
         };
         pair.heir.stock(0, 2_000);
@@ -59,13 +59,13 @@ impl Pair {
             for (_, output) in self.leader.log.split_off(self.heard) {
                 self.leader.log.push((now, output.clone()));
                 self.heard += 1;
-                self.hears(output);
+                self.deliver_to_heir(output);
             }
             self.heir.wake(now);
-            for (_, output) in self.heir.log[self.said..].iter().cloned() {
+            for (_, output) in self.heir.log[self.forwarded..].iter().cloned() {
                 match output {
                     Output::Control { message, .. } => {
-                        (self.leader.node).handle_control(addr(2), &message, now, now);
+                        self.leader.node.handle_control(addr(2), &message, now, now);
                     }
                     Output::Fetch(Fetch::Plan { request, .. }) => {
                         if let Some(plan) = self.leader.node.plan_bytes(request, now) {
@@ -78,12 +78,12 @@ impl Pair {
                     _ => {}
                 }
             }
-            self.said = self.heir.log.len();
+            self.forwarded = self.heir.log.len();
             self.leader.drain();
         }
     }
 
-    fn hears(&mut self, output: Output) {
+    fn deliver_to_heir(&mut self, output: Output) {
         let now = self.heir.now;
         match output {
             Output::Control { to, message }
@@ -104,7 +104,7 @@ impl Pair {
         self.leader.beats().pop().unwrap().1
     }
 
-    /// The heir hears this from somewhere.
+    /// Delivers a forged message to the heir.
     fn forge(&mut self, from: SocketAddr, message: &Message) {
         let now = self.heir.now;
         self.heir.node.handle_control(from, message, now, now);
@@ -117,7 +117,7 @@ impl Pair {
         self.forge(addr(host), &Message::Heartbeat(Box::new(beat)));
     }
 
-    /// A media packet in the leader's name, `ahead` of the one that it sends next.
+    /// Delivers a forged media packet to the heir, `ahead` frames after the one that the leader sends next.
     fn forge_media(&mut self, ahead: u64, term: Term, flags: Flags) {
         let index = self.leader.node.next().plus(ahead);
         let identity = (term.short(), PlanDigest(1), flags);
@@ -135,19 +135,20 @@ impl Pair {
         self.heir.drain();
     }
 
-    /// For three seconds more everything is as if nothing had been: the leader leads, the heir hears it and confirms.
-    fn goes_on(&mut self) {
-        let (frames, heir_log) = (self.leader.node.frames_sent(), self.heir.log.len());
+    /// Runs for three more seconds, and asserts that nothing is disturbed: the leader leads, and the heir follows and confirms.
+    fn assert_undisturbed(&mut self) {
+        let frames = self.leader.node.frames_sent();
+        let heir_log = self.heir.log.len();
         let until = self.leader.now + Duration::from_secs(3);
         self.run_until(until);
         assert_eq!(self.leader.node.frames_sent() - frames, 150);
         let term = self.leader.node.term();
         assert_eq!(self.heir.node.followed_term(), term);
         assert_eq!(self.leader.node.roster().heirs(), [NODE]);
-        let told: Vec<_> = self.heir.log[heir_log..].iter().collect();
-        let speaks = |output: &Output| matches!(output, Output::Media(_));
+        let outputs: Vec<_> = self.heir.log[heir_log..].iter().collect();
+        let is_media = |output: &Output| matches!(output, Output::Media(_));
         assert!(
-            !told.iter().any(|(_, output)| speaks(output)),
+            !outputs.iter().any(|(_, output)| is_media(output)),
             "nothing to cover"
         );
         let confirmed = self.heir.node.voter.confirmed_at();
@@ -172,9 +173,9 @@ fn highest(counter: u32) -> Term {
 }
 
 #[test]
-fn a_pair_without_a_forger_goes_on() {
+fn pair_without_a_forger_rejects_nothing() {
     let mut pair = Pair::new();
-    pair.goes_on();
+    pair.assert_undisturbed();
     assert!(pair.heir.node.rejected().is_empty() && pair.leader.node.rejected().is_empty());
 }
 
@@ -183,9 +184,13 @@ fn a_term_that_leaps_is_counted_and_forbids_no_claim() {
     for counter in [1 + MAX_LEAP + 1, u32::MAX] {
         let mut pair = Pair::new();
         let term = highest(counter);
-        let (station, node) = (STATION, term.leader);
+        let station = STATION;
+        let node = term.leader;
         for _ in 0..20 {
-            pair.forge_beat(7, |beat| (beat.term, beat.succession.over) = (term, None));
+            pair.forge_beat(7, |beat| {
+                beat.term = term;
+                beat.succession.over = None;
+            });
             pair.forge(
                 addr(7),
                 &Message::Stale(Stale {
@@ -211,7 +216,7 @@ fn a_term_that_leaps_is_counted_and_forbids_no_claim() {
             pair.forge_media(0, term, Flags::COVER);
             pair.run_until(pair.leader.now + Duration::from_millis(50));
         }
-        pair.goes_on();
+        pair.assert_undisturbed();
         assert_eq!(pair.rejected("term_leap"), 100);
         assert_eq!(pair.heir.node.voter.counter(STATION), 0);
         let warnings = pair.heir.events();
@@ -227,7 +232,8 @@ fn a_leader_does_not_follow_a_term_that_leaps_either() {
     let mut pair = Pair::new();
     let mine = pair.leader.node.term().unwrap();
     let term = highest(u32::MAX);
-    let (station, node) = (STATION, term.leader);
+    let station = STATION;
+    let node = term.leader;
     let now = pair.leader.now;
     let stale = Message::Stale(Stale {
         station,
@@ -235,14 +241,15 @@ fn a_leader_does_not_follow_a_term_that_leaps_either() {
         term,
     });
     let mut beat = pair.last_beat();
-    (beat.term, beat.succession.over) = (term, Some(mine));
+    beat.term = term;
+    beat.succession.over = Some(mine);
     let beat = Message::Heartbeat(Box::new(beat));
     for message in [&stale, &beat] {
         pair.leader.node.handle_control(addr(7), message, now, now);
     }
     assert_eq!(pair.leader.node.term(), Some(mine));
     assert_eq!(pair.leader.node.rejected()["term_leap"], 2);
-    pair.goes_on();
+    pair.assert_undisturbed();
 }
 
 #[test]
@@ -252,7 +259,8 @@ fn stale_terms_within_reach_raise_the_term_once_a_second_at_most() {
     for _ in 0..1_000 {
         let now = pair.leader.now;
         counter += MAX_LEAP - 1;
-        let (station, term) = (STATION, highest(counter));
+        let station = STATION;
+        let term = highest(counter);
         let node = term.leader;
         let stale = Message::Stale(Stale {
             station,
@@ -264,7 +272,7 @@ fn stale_terms_within_reach_raise_the_term_once_a_second_at_most() {
     }
     let raised = pair.leader.node.term().unwrap().counter;
     assert!(raised <= 1 + 2 * MAX_LEAP, "{raised}");
-    pair.goes_on();
+    pair.assert_undisturbed();
 }
 
 #[test]
@@ -272,20 +280,21 @@ fn a_heartbeat_that_leaps_does_not_make_the_true_ones_old() {
     let mut pair = Pair::new();
     for number in [u64::MAX, 10_000] {
         pair.forge_beat(1, |beat| {
-            (beat.number, beat.succession.heirs) = (number, vec![])
+            beat.number = number;
+            beat.succession.heirs = vec![];
         });
     }
     assert_eq!(pair.rejected("heartbeat_number"), 2);
-    pair.goes_on();
-    // Two that agree are believed: a leader that stood still may have sent many. Two true ones are then believed, too.
+    pair.assert_undisturbed();
+    // Two consecutive numbers are accepted, because a stalled leader may have sent many. Two real heartbeats then restore the count.
     for number in [1 << 60, (1 << 60) + 1] {
         pair.forge_beat(1, |beat| beat.number = number);
     }
-    pair.goes_on();
+    pair.assert_undisturbed();
 }
 
 #[test]
-fn a_heartbeat_in_the_leaders_name_from_elsewhere_says_nothing() {
+fn heartbeat_in_the_leaders_name_from_another_address_is_rejected() {
     for state in [State::Playing, State::Idle, State::Over(EndReason::Ended)] {
         let mut pair = Pair::new();
         let nobody = NodeId(77 << 32);
@@ -301,7 +310,7 @@ fn a_heartbeat_in_the_leaders_name_from_elsewhere_says_nothing() {
             });
         });
         assert_eq!(pair.rejected("heartbeat_sender"), 1);
-        pair.goes_on();
+        pair.assert_undisturbed();
     }
 }
 
@@ -345,11 +354,11 @@ fn warnings(pair: &Pair) -> usize {
 }
 
 #[test]
-fn one_who_goes_on_speaking_in_the_leaders_name_from_elsewhere_is_told_of_once() {
+fn repeated_impersonation_of_the_leader_is_reported_once() {
     let mut pair = Pair::new();
     for n in 0..5 {
         pair.forge_beat(7, |beat| beat.number += 1);
-        pair.goes_on();
+        pair.assert_undisturbed();
         assert_eq!(warnings(&pair), usize::from(n > 0), "after {n} before it");
     }
 }
@@ -362,16 +371,17 @@ fn heirs_that_name_nobody_are_forgotten_with_the_next_heartbeat() {
         beat.succession.heirs = (70..78).map(|id| NodeId(id << 32)).collect();
     });
     assert!(!pair.heir.node.roster().heirs().contains(&NODE));
-    pair.goes_on();
+    pair.assert_undisturbed();
 }
 
 #[test]
 fn a_wrong_quorum_is_forgotten_with_the_next_heartbeat() {
     let mut pair = Pair::new();
     pair.forge_beat(1, |beat| {
-        (beat.number, beat.succession.quorum) = (beat.number + 1, 1_000);
+        beat.number += 1;
+        beat.succession.quorum = 1_000;
     });
-    pair.goes_on();
+    pair.assert_undisturbed();
     assert_eq!(pair.heir.node.station_quorum(), Some(1));
 }
 
@@ -385,15 +395,15 @@ fn frames_of_the_future_do_not_move_what_comes_next() {
             let next = pair.leader.node.next();
             assert!(pair.heir.node.play_position() <= next, "{flags:?} {ahead}");
             assert_eq!(pair.rejected("frame_too_early"), 1, "{flags:?} {ahead}");
-            pair.goes_on();
+            pair.assert_undisturbed();
         }
     }
 }
 
 #[test]
-fn what_a_new_leader_says_first_is_no_further_ahead_than_what_was_heard() {
+fn new_leaders_first_heartbeat_is_rejected_if_too_far_ahead() {
     let ms = Duration::from_millis;
-    // The leader falls silent, and somebody else says that it leads.
+    // The leader falls silent, and another node claims to lead.
     for (ahead, believed) in [(1, true), (25, true), (60, false), (150, false)] {
         let mut pair = Pair::new();
         let next = pair.last_beat().next;
@@ -401,7 +411,8 @@ fn what_a_new_leader_says_first_is_no_further_ahead_than_what_was_heard() {
         let claims = |pair: &mut Pair, ahead: u64| {
             pair.heir.now += ms(60);
             pair.forge_beat(9, |beat| {
-                (beat.term, beat.number) = (term, beat.number + ahead);
+                beat.term = term;
+                beat.number += ahead;
                 beat.next = next.plus(ahead);
             });
             pair.heir.node.followed_term() == Some(term)
@@ -409,13 +420,13 @@ fn what_a_new_leader_says_first_is_no_further_ahead_than_what_was_heard() {
         assert_eq!(claims(&mut pair, ahead), believed, "{ahead}");
         let refused = pair.rejected("frame_too_early");
         assert_eq!(refused, u64::from(!believed), "{ahead}");
-        // Who says so twice has moved on meanwhile.
+        // A second, consistent claim is accepted, because it shows that the sender has advanced.
         assert!(claims(&mut pair, ahead + 3), "{ahead}");
     }
 }
 
 #[test]
-fn a_flood_of_questions_is_answered_so_often_and_not_more() {
+fn flood_of_vote_requests_is_rate_limited() {
     let mut pair = Pair::new();
     let before = pair.heir.log.len();
     for attempt in 0..5_000 {
@@ -436,13 +447,14 @@ fn a_flood_of_questions_is_answered_so_often_and_not_more() {
     let answers = pair.heir.log.len() - before;
     assert!(answers <= MAX_REPLIES_PER_SECOND + 1, "{answers}");
     assert!(pair.rejected("answer_flood") >= 4_000);
-    pair.goes_on();
+    pair.assert_undisturbed();
 }
 
 #[test]
-fn confirmations_of_nobody_make_no_supporters() {
+fn confirmations_from_unknown_nodes_add_no_supporters() {
     let mut pair = Pair::new();
-    let (now, term) = (pair.leader.now, pair.leader.node.term().unwrap());
+    let now = pair.leader.now;
+    let term = pair.leader.node.term().unwrap();
     for id in 0..5_000 {
         let confirm = Confirm {
             station: STATION,
@@ -459,11 +471,11 @@ fn confirmations_of_nobody_make_no_supporters() {
     }
     assert_eq!(pair.leader.node.rejected()["confirm_stranger"], 5_000);
     assert_eq!(pair.leader.node.supporters(), 1);
-    pair.goes_on();
+    pair.assert_undisturbed();
 }
 
 #[test]
-fn a_joiner_that_was_told_of_a_leader_that_never_was_finds_the_true_one() {
+fn joiner_misled_by_a_forged_leader_finds_the_real_one() {
     let mut pair = Pair::new();
     let mut late = Bench::new(
         Config {
@@ -478,12 +490,10 @@ fn a_joiner_that_was_told_of_a_leader_that_never_was_finds_the_true_one() {
     beat.term = highest(u32::MAX);
     late.hear(&beat);
     assert_eq!(late.node.followed_term(), Some(beat.term));
-    let mut said = 0;
+    let mut forwarded = 0;
     while pair.leader.now < at_ms(1_600) {
-        let (now, beats) = (
-            pair.leader.now + Duration::from_millis(1),
-            pair.leader.log.len(),
-        );
+        let now = pair.leader.now + Duration::from_millis(1);
+        let beats = pair.leader.log.len();
         pair.run_until(now);
         late.now = now;
         for (_, output) in pair.leader.log[beats..].iter().cloned() {
@@ -492,22 +502,22 @@ fn a_joiner_that_was_told_of_a_leader_that_never_was_finds_the_true_one() {
             }
         }
         late.wake(now);
-        for (_, output) in late.log.split_off(said) {
+        for (_, output) in late.log.split_off(forwarded) {
             if let Output::Control { message, .. } = &output {
                 pair.leader.node.handle_control(addr(3), message, now, now);
             }
             late.log.push((now, output));
-            said += 1;
+            forwarded += 1;
         }
     }
     assert_eq!(late.node.followed_term(), pair.leader.node.term());
 }
 
 #[test]
-fn an_heir_that_could_not_learn_the_clock_says_that_it_cannot_lead_well() {
+fn heir_without_clock_sync_reports_that_it_is_not_eligible() {
     for unicast in [false, true] {
         let mut pair = Pair::with_unicast(unicast);
-        pair.goes_on();
+        pair.assert_undisturbed();
         let standing = pair
             .leader
             .node
@@ -540,7 +550,7 @@ fn hello(id: u64) -> Message {
 #[test]
 fn a_crowd_of_hellos_fills_the_roster_and_no_more() {
     let mut pair = Pair::new();
-    pair.goes_on();
+    pair.assert_undisturbed();
     let mut id = 1_000;
     for _ in 0..100 {
         let now = pair.leader.now;
@@ -565,9 +575,10 @@ fn a_heartbeat_from_the_future_moves_no_clock() {
         let mut pair = Pair::new();
         pair.forge_beat(1, |beat| {
             beat.number += 1;
-            (beat.sent_at_us, beat.state) = (beat.sent_at_us + far_us, State::Idle);
+            beat.sent_at_us += far_us;
+            beat.state = State::Idle;
         });
         assert_eq!(pair.rejected("heartbeat_clock"), 1);
-        pair.goes_on();
+        pair.assert_undisturbed();
     }
 }

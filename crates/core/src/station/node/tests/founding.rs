@@ -72,7 +72,7 @@ fn on_an_empty_group_a_node_asks_twice_and_is_on_air_after_250_ms() {
 }
 
 #[test]
-fn a_node_that_asked_late_listens_late() {
+fn founder_that_wakes_late_still_waits_for_answers() {
     let mut bench = Bench::with_tracks(config(), &[100]);
     bench.wake(START + Duration::from_millis(400));
     assert_eq!((hellos(&bench).len(), bench.node.state()), (2, None));
@@ -122,7 +122,7 @@ fn packets_without_a_heartbeat_are_a_station_too_unless_it_says_that_it_is_over(
         let identity = (config().term().short(), PlanDigest(1), Flags::default());
         let numbering = Numbering::of(station);
         let packet = MediaPacket::place(&numbering, FrameIndex(5), Slot(5), false, identity, &[1]);
-        let is_heard_until = |bench: &mut Bench, end: Instant| {
+        let send_media_until = |bench: &mut Bench, end: Instant| {
             while bench.now < end && !bench.is_done() {
                 bench.node.handle_media(&packet, bench.now, bench.now);
                 bench.run_until(bench.now + Duration::from_millis(100));
@@ -141,10 +141,10 @@ fn packets_without_a_heartbeat_are_a_station_too_unless_it_says_that_it_is_over(
             bench.run_until(ON_AIR);
             assert_eq!(bench.node.state(), Some(State::Playing));
         } else {
-            // Its leader may have died a moment ago.
-            is_heard_until(&mut bench, START + Duration::from_millis(1_900));
+            // The station's leader may have died a moment ago.
+            send_media_until(&mut bench, START + Duration::from_millis(1_900));
             assert!(!bench.events().contains(&busy) && bench.node.state().is_none());
-            is_heard_until(&mut bench, START + Duration::from_millis(2_300));
+            send_media_until(&mut bench, START + Duration::from_millis(2_300));
             assert!(bench.events().contains(&busy) && bench.is_done());
         }
     }
@@ -158,8 +158,7 @@ fn a_node_does_not_take_its_own_echo_for_another_station() {
     assert_eq!(bench.node.state(), Some(State::Playing));
 }
 
-/// Runs two nodes on one network that delivers after 1 ms, but not the hello number `lost`; the second one is started
-/// `later_ms` after the first.
+/// Runs two nodes on a network with a delay of 1 ms that drops Hello number `lost`. The second node starts `later_ms` after the first.
 fn two_founders(ids: [NodeId; 2], later_ms: u64, lost: Option<usize>) -> [Bench; 2] {
     let later = Duration::from_millis(later_ms);
     let mut benches = [0, 1].map(|n| {
@@ -170,7 +169,8 @@ fn two_founders(ids: [NodeId; 2], later_ms: u64, lost: Option<usize>) -> [Bench;
         };
         Bench::with_tracks_at(START + later * n as u32, config, &[1_000])
     });
-    let (mut heard, mut hellos) = ([0, 0], 0);
+    let mut heard = [0, 0];
+    let mut hellos = 0;
     for ms in 0..4_000 {
         let now = START + Duration::from_millis(ms);
         for n in 0..2 {
@@ -232,8 +232,8 @@ fn of_two_founders_exactly_one_stays() {
             );
             let winner = ids[usize::from(!stays[0])];
             assert_eq!(loser.node.followed_term().unwrap().leader, winner);
-            // Whoever yields has not sent a frame, even if one question was lost. (If it was the only one that could come in time,
-            // some are sent before the two find out: then both are young.)
+            // The node that yields has sent no frame, even if one Hello was lost. The exception is the loss of the only Hello that
+            // could have arrived in time. Then both stations are young, and send some frames before they notice each other.
             if lost.is_none() || later_ms <= 149 {
                 let sent = loser.media().len();
                 assert_eq!(sent, 0, "{ids:?} {later_ms} ms, lost {lost:?}");
@@ -283,7 +283,8 @@ fn a_founder_lets_founders_with_lower_ids_go_first_but_not_for_ever() {
 fn a_young_station_gives_way_to_an_old_one_says_goodbye_and_joins_it() {
     let mut bench = Bench::with_tracks(config(), &[1_000]);
     bench.run_until(at_ms(1_999));
-    let (beats, frames) = (bench.beats().len(), bench.media().len());
+    let beats = bench.beats().len();
+    let frames = bench.media().len();
     let elder = |number| Heartbeat {
         number,
         ..foreign_beat(NodeId(u64::MAX), false, State::Playing)
@@ -294,7 +295,8 @@ fn a_young_station_gives_way_to_an_old_one_says_goodbye_and_joins_it() {
         bench.hear(&elder(again));
         assert_eq!(bench.node.state(), Some(State::Playing), "heard once only");
     }
-    let (beats, frames) = (beats + 1, bench.media().len().max(frames));
+    let beats = beats + 1;
+    let frames = bench.media().len().max(frames);
     bench.hear(&elder(8));
     let before = bench.log.len();
     bench.run_until(at_ms(2_200));
@@ -395,7 +397,7 @@ fn old_stations_never_merge_and_say_so_once() {
 }
 
 #[test]
-fn a_station_that_comes_to_a_network_is_young_there() {
+fn station_is_young_again_on_a_new_network() {
     let mut bench = Bench::with_tracks(config(), &[1_000]);
     let elder = |number| Heartbeat {
         number,
@@ -411,7 +413,7 @@ fn a_station_that_comes_to_a_network_is_young_there() {
     bench.hear(&elder(8));
     let joined = |event: &Event| matches!(event, Event::Joined { .. });
     assert!(bench.events().iter().any(joined));
-    // Who has not founded yet asks again.
+    // A node that has not founded its station yet sends its Hellos again.
     let mut bench = Bench::with_tracks(config(), &[1_000]);
     let later = START + Duration::from_millis(240);
     bench.run_until(later);
@@ -497,7 +499,7 @@ fn a_source_without_a_frame_never_goes_on_air() {
 }
 
 #[test]
-fn a_listener_that_hears_frames_and_no_leader_asks_ever_more_seldom() {
+fn listener_without_a_leader_backs_off_its_hellos() {
     let config = Config {
         sends: false,
         ..config()
@@ -506,7 +508,9 @@ fn a_listener_that_hears_frames_and_no_leader_asks_ever_more_seldom() {
     bench.node.follow(Some(StationId(0xffff_0000)));
     bench.wake(START);
     bench.run_until(START + Duration::from_secs(600));
-    let asked: Vec<u64> = (bench.log.iter())
+    let asked: Vec<u64> = bench
+        .log
+        .iter()
         .filter(|(_, output)| matches!(output, Output::Control { to: None, .. }))
         .map(|(at, _)| at.since(START).as_millis() as u64)
         .collect();

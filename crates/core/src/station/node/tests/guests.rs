@@ -27,7 +27,7 @@ fn loop_and_guest(turn: Turn) -> (Bench, Bench) {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Release {
     Current,
-    /// It knows no hints.
+    /// The first release, which knows no hints.
     First,
 }
 
@@ -37,7 +37,7 @@ fn without_hints(bytes: &[u8], parses: impl Fn(&[u8]) -> bool) -> Vec<u8> {
     prefixes.find(|prefix| parses(prefix)).unwrap().to_vec()
 }
 
-/// The nodes hear each other for a time, and the leader takes what is proposed to it.
+/// Connects the two nodes for `ms` milliseconds. The leader accepts every proposal.
 fn run(leader: &mut Bench, guest: &mut Bench, ms: u64, release: Release) {
     for _ in 0..ms / 100 {
         leader.run_until(leader.now + Duration::from_millis(100));
@@ -48,7 +48,8 @@ fn run(leader: &mut Bench, guest: &mut Bench, ms: u64, release: Release) {
         if release == Release::Current {
             guest.fetch_plan(leader, guest.now);
         } else {
-            let (digest, want) = (leader.node.plan().digest(), Want::Released);
+            let digest = leader.node.plan().digest();
+            let want = Want::Released;
             let plan = leader
                 .node
                 .plan_bytes(PlanRequest { digest, want }, leader.now)
@@ -63,7 +64,9 @@ fn run(leader: &mut Bench, guest: &mut Bench, ms: u64, release: Release) {
             station,
             TakeoverReadiness::default(),
         ));
-        (leader.node).handle_control(addr(8), &hello, leader.now, leader.now);
+        leader
+            .node
+            .handle_control(addr(8), &hello, leader.now, leader.now);
         let log = std::mem::take(&mut guest.log).into_iter();
         let is_event = |(_, output): &(Instant, Output)| matches!(output, Output::Event(_));
         let (events, outputs): (Vec<_>, Vec<_>) = log.partition(is_event);
@@ -105,7 +108,7 @@ fn a_song_sent_to_a_loop_plays_once_and_its_sender_ends() {
 }
 
 #[test]
-fn the_sender_of_a_song_that_cannot_be_copied_is_told_so() {
+fn sender_is_warned_if_its_song_cannot_be_copied() {
     let (mut leader, mut guest) = loop_and_guest(Turn::Once);
     for _ in 0..60 {
         run(&mut leader, &mut guest, 100, Release::Current);
@@ -113,9 +116,9 @@ fn the_sender_of_a_song_that_cannot_be_copied_is_told_so() {
     }
     assert!(leader.songs_sent().starts_with(&[0, 1, 0]));
     let events = guest.events().into_iter();
-    let told = events
+    let warnings = events
         .filter(|event| matches!(event, Event::Warning(text) if text.contains("cannot copy it")));
-    assert_eq!(told.count(), 1);
+    assert_eq!(warnings.count(), 1);
 }
 
 #[test]
