@@ -1,6 +1,6 @@
 //! Tests on a real sound device: cpal plays into a PulseAudio null sink, which is recorded.
 //!
-//! Each test has its own sound server ([`server`]), and each program has its own clocks, so nothing is in sync by accident. A device on a
+//! Each test has its own sound server (`testkit::sound_server`), and each program has its own clocks, so nothing is in sync by accident. A device on a
 //! busy machine underruns, so the tests require most of a recording to be right (`testkit::recording::song`). Clicks and milliseconds are
 //! asserted in virtual time and measured in [`figures`].
 

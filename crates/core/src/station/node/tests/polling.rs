@@ -103,7 +103,7 @@ impl Pair {
             self.leader.wake(now);
             let outputs = self.leader.log[self.heard..].iter();
             let outputs: Vec<Output> = outputs.map(|(_, output)| output.clone()).collect();
-            for output in said {
+            for output in outputs {
                 self.deliver_to_follower(output, now);
             }
             self.heard = self.leader.log.len();
