@@ -29,7 +29,7 @@ pub(crate) enum Flaw {
 #[cfg(test)]
 thread_local! {
     /// The flaw of all nodes that this thread simulates.
-    pub(crate) static FLAW: std::cell::Cell<Option<Flaw>> = const { std::cell::Cell::new(None) };
+    pub(crate) static FLAW: std::cell::Cell<Option<Flaw>> = std::cell::Cell::default();
 }
 
 /// Always false outside the unit tests.

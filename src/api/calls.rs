@@ -1,6 +1,6 @@
 //! Calls of any request, on their way to the node's thread.
 //!
-//! Each service lists its requests with [`calls!`], which defines an enum for it to match on. A request that is not listed cannot be sent,
+//! Each service lists its requests with `calls!`, which defines an enum for it to match on. A request that is not listed cannot be sent,
 //! and one that its service does not handle fails to compile.
 
 use std::any::Any;
