@@ -1,4 +1,4 @@
-//! The query by which a node meets a leader that it hears, but does not know as a member of the site.
+//! Queries to a leader that this node follows, but does not know as a member of the site yet.
 //!
 //! When the parts of a split network meet, a node follows the other part's station within a heartbeat, but the next beacon may be seconds
 //! away. Until the documents have merged, a resident would take that station for a new one, and so undo a stop of its queue.

@@ -220,7 +220,7 @@ impl Airing {
         let began_ms =
             time_ms.map(|time_ms| time_ms.saturating_sub(now.since(self.since).as_millis() as u64));
         let ended = ending.side.and_then(|side| side.command);
-        // An end that came after the resume was not missed by the stored state. It comes from another side, so the rooms decide.
+        // A stop after the resume must come from another side of a partition, so the side with more rooms wins.
         let has_ended_later = ended
             .zip(began_ms)
             .is_some_and(|(ended, began_ms)| ended.at_ms > began_ms);

@@ -1,4 +1,4 @@
-//! The commands by which the program describes this computer to the station.
+//! The engine's entry points for this computer's settings and state. Each one forwards to the station's node.
 
 use crate::engine::Engine;
 #[cfg(debug_assertions)]
@@ -19,7 +19,7 @@ impl Engine {
         self.node.set_volume(volume, most);
     }
 
-    /// Like `Node::set_volume`, for a node that is running: a new volume is announced to the station.
+    /// Like `set_volume`, for a node that is running: a new volume is announced to the station.
     pub fn change_volume(&mut self, volume: Volume, most: u16) {
         self.node.change_volume(volume, most);
     }
@@ -59,7 +59,7 @@ impl Engine {
         self.node.handle_sending(message, now);
     }
 
-    /// Makes the node leave.
+    /// Starts to leave the station.
     pub fn handle_leave(&mut self, now: Instant) {
         self.node.handle_leave(now);
     }

@@ -1,4 +1,4 @@
-//! The commands by which the program brings songs and live sound to the station.
+//! The engine's entry points for this computer's songs and live sound. Each one forwards to the station's node.
 
 use crate::engine::Engine;
 use crate::station::queue::{Entry, EntryId, Place};
@@ -17,12 +17,12 @@ impl Engine {
         self.node.withdraw_song(song);
     }
 
-    /// Puts a removed song back; see `Supplier::restore`(crate::station::supplier::Supplier::restore).
+    /// Puts a removed song back.
     pub fn restore_song(&mut self, entry: Entry, place: Place) {
         self.node.restore_song(entry, place);
     }
 
-    /// Takes the latest edit off the history, because this node restores its songs.
+    /// Removes the latest edit from the undo history, because this node is restoring the songs that it removed.
     pub fn begin_undo(&mut self) {
         self.node.begin_undo();
     }
@@ -32,7 +32,7 @@ impl Engine {
         self.node.replace_lists();
     }
 
-    /// Sets whether more songs will come from here.
+    /// Sets whether this node is still adding songs.
     pub fn set_listing(&mut self, is_listing: bool) {
         self.node.set_listing(is_listing);
     }
@@ -42,12 +42,12 @@ impl Engine {
         self.node.set_song_missing(song, is_missing);
     }
 
-    /// Offers to take over a pick whose owner is gone; see `Supplier::adopt`(crate::station::supplier::Supplier::adopt).
+    /// Offers to take over a pick whose owner is gone.
     pub fn adopt_pick(&mut self, pick: EntryId, keeps_packets: bool) {
         self.node.adopt_pick(pick, keeps_packets);
     }
 
-    /// Leaves this node's picks to other nodes; see `Supplier::leave_picks`(crate::station::supplier::Supplier::leave_picks).
+    /// Leaves this node's picks to other nodes.
     pub fn leave_picks(&mut self) {
         self.node.leave_picks();
     }
@@ -72,7 +72,7 @@ impl Engine {
         self.node.handle_packets();
     }
 
-    /// Supplies a song from disk; see `Supplier::supply`(crate::station::supplier::Supplier::supply).
+    /// Supplies a song from disk.
     pub fn supply(&mut self, song: EntryId, recording: Recording) -> Option<TrackId> {
         self.node.supply(song, recording)
     }
