@@ -24,6 +24,8 @@ pub(crate) enum Flaw {
     HardwareClockIsUntrusted,
     /// Any node that founds a station yields to a neighbour with a passphrase.
     RoomYieldsToNeighbour,
+    /// A node keeps its faults to itself.
+    FaultsStayUnreported,
 }
 
 #[cfg(test)]

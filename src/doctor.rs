@@ -2,7 +2,7 @@
 //!
 //! * `computer`: interfaces, buffers, sound device, clock and disk
 //! * `rooms`: how each room gets its sound, according to the leader
-//! * `site`: passphrases, and rooms that are offline
+//! * `site`: passphrases, and the site's list of problems
 //! * `timetable`: the site's time
 //! * `sounding`: multicast and unicast pings, and the paths by which replies arrive
 //! * `stream`: loss and bursts of the music

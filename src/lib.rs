@@ -64,6 +64,7 @@ mod atomic_file;
 mod client;
 mod debug;
 mod notice;
+mod problems;
 mod resident;
 mod saved;
 mod storage;

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use crate::console::title_of;
 use crate::events::term_json;
 use crate::monitor::health_details::clock;
+use crate::monitor::problem::Problem;
 use crate::monitor::stats::{StatsState, stats_json};
 use crate::monitor::status::{Missing, Unavailable};
 use lanradio_core::playout::Statistics;
@@ -84,6 +85,11 @@ pub(crate) enum Notice {
     },
     /// A merge has overruled edits, or changed site-wide settings.
     Merged(Merge),
+    /// A problem has been added to the site's list, or has left it.
+    Problem {
+        problem: Box<Problem>,
+        is_active: bool,
+    },
     /// This node has put a station on air from the queue on its disk.
     Restored {
         songs: usize,
@@ -187,6 +193,8 @@ impl Notice {
             }
             Notice::OffAir { reason } => Note(off_air(reason).into()),
             Notice::Merged(merge) => Note(merge.line()),
+            Notice::Problem { problem, is_active: true } => Detail(problem.in_words()),
+            Notice::Problem { problem, is_active: false } => Detail(format!("solved: {}", problem.text)),
             Notice::Paused(true) => Note("paused (resume with lanradio play)".into()),
             Notice::Paused(false) => Note("resumed".into()),
             Notice::Unavailable { now, is_known } => match now.in_words() {
@@ -307,6 +315,11 @@ impl Notice {
                 ("restored", json!({ "songs": songs, "paused": is_paused }))
             }
             Notice::Merged(merge) => ("site_merged", merge.fields()),
+            Notice::Problem { problem, is_active } => {
+                let mut fields = json!(problem);
+                fields["active"] = json!(is_active);
+                ("problem", fields)
+            }
             Notice::Timetable(notice) => notice.event(),
             Notice::Clip { id, state } => ("clip", json!({ "id": id.to_string(), "state": state })),
             Notice::Announced {

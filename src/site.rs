@@ -8,6 +8,7 @@ pub(crate) mod commands;
 pub(crate) mod edits;
 pub(crate) mod forwarder;
 mod introduction;
+pub(crate) mod problems;
 pub mod report;
 pub mod request;
 pub(crate) mod routes;

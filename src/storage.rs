@@ -1,7 +1,7 @@
 //! The files of a resident node.
 //!
 //! A disk may be full, read-only or hang, and none of that may stop the music. All disk work therefore runs in jobs on the threads of
-//! [`Lane`]s, and the node's thread only polls for results. Every failure ends up in one place, [`Storage::poll_warning`].
+//! [`Lane`]s, and the node's thread only polls for results. Every failure ends up in one place, [`Storage::report`].
 
 pub(crate) mod disk;
 pub(crate) mod folder;
@@ -20,6 +20,7 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 pub(crate) use disk::Disk;
 pub(crate) use folder::{Folder, Format, StorageError};
 use lanradio_sys::thread::ThreadError;
+use lanradio_wire::site::Cause;
 use lanradio_wire::time::Instant;
 pub(crate) use threads::SharedFolder;
 
@@ -29,6 +30,8 @@ const MAX_JOBS: usize = 16;
 const HANGS_AFTER: Duration = Duration::from_secs(10);
 /// A kind of error is reported again only after it has not occurred for this long.
 const QUIET_FOR: Duration = Duration::from_secs(24 * 3_600);
+/// The disk counts as failing for this long after an error. A write that has failed is retried sooner.
+const FAILING_FOR: Duration = Duration::from_secs(35);
 
 /// A piece of disk work.
 pub(crate) type Job = Box<dyn FnOnce(&dyn Disk) + Send>;
@@ -60,6 +63,8 @@ struct Warnings {
     unreported: VecDeque<String>,
     /// When each kind of error last occurred.
     last_at: [Option<Instant>; 3],
+    /// The latest error that keeps the disk from storing things, and its time.
+    failure: Option<(Cause, Instant)>,
 }
 
 impl Storage {
@@ -94,12 +99,21 @@ impl Storage {
             StorageError::Newer(_) => 2,
         };
         let mut warnings = self.warnings.borrow_mut();
+        if let Some(cause) = error.cause() {
+            warnings.failure = Some((cause, now));
+        }
         if warnings.last_at[kind]
             .replace(now)
             .is_none_or(|at| now.since(at) >= QUIET_FOR)
         {
             warnings.unreported.push_back(error.to_string());
         }
+    }
+
+    /// Why the disk cannot store anything at present.
+    pub(crate) fn failure(&self, now: Instant) -> Option<Cause> {
+        let (cause, at) = self.warnings.borrow().failure?;
+        (now.since(at) < FAILING_FOR).then_some(cause)
     }
 
     /// The next warning for the user. There is one for a failing disk, one for damaged files and one for newer files.
@@ -165,6 +179,11 @@ impl<T: Send + 'static> Lane<T> {
             self.storage.report(error, now);
         }
         Some(result)
+    }
+
+    /// Whether all jobs have ended, and their results have been taken.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.pending == 0
     }
 
     /// Whether the running job has taken far too long.

@@ -21,6 +21,8 @@ impl Request for GetRole {
 pub struct Me {
     /// The client's role.
     pub role: Role,
+    /// Whether the client may upload songs.
+    pub may_upload: bool,
     /// How many wishes of one guest can wait.
     pub wish_limit: u16,
 }

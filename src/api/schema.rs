@@ -37,6 +37,8 @@ stand_ins! {
     LongId = { "type": "string", "pattern": "^[0-9a-f]{32}$" };
     /// `jiff::civil::Date`.
     Date = { "type": "string", "format": "date" };
+    /// `jiff::Timestamp`.
+    Timestamp = { "type": "string", "format": "date-time" };
     /// `lanradio_wire::site::time::Source`.
     TimeSource = { "type": "string", "enum": ["untrusted", "battery", "staff", "ntp"] };
     /// The names of `lanradio_timetable::bells::Outcome` in the site's log.

@@ -38,7 +38,7 @@ use crate::station::commands::leader::{Form, Status};
 use crate::station::commands::queue::Wish;
 use crate::station::commands::{enqueue, leader, page_address, queue, rooms};
 use crate::timetable::commands::run as run_task;
-use crate::timetable::commands::status::{idle_status, with_timetable};
+use crate::timetable::commands::status::{idle_status, with_site};
 use lanradio_sys::sockets::Join;
 use lanradio_sys::standard_error;
 
@@ -408,7 +408,7 @@ fn status(client: &mut Client<'_>, args: &StatusArgs, verbose: bool) -> Result<(
     let Some(status) = status? else {
         return Ok(());
     };
-    print(&with_timetable(client, status.text(form), args.json))?;
+    print(&with_site(client, &status, form))?;
     status.expect(args.expect.unwrap_or_default())
 }
 

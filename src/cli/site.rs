@@ -122,7 +122,8 @@ pub enum SiteCommand {
     Name,
     /// Limit the volume of all rooms that have no --max-volume of their own; 200 removes the limit.
     MaxVolume,
-    /// With on, phones and other computers can only search and wish for songs, unless they have the password; off ends that.
+    /// With on, phones and other computers can only search, wish for songs and upload them, unless they have the password; wishes
+    /// leaves out the uploads; off ends that.
     Guests,
     /// Set how many wishes of one guest can wait in a queue (default: 3).
     WishLimit,
@@ -190,10 +191,11 @@ pub(super) fn site_edit(args: &SiteArgs) -> Result<Option<Edit>, String> {
             "max-volume"
         }
         SiteCommand::Guests => {
-            body.on = match value("on")?.to_lowercase().as_str() {
-                "on" | "yes" | "true" => Some(true),
-                "off" | "no" | "false" => Some(false),
-                _ => return Err("guests takes on or off".into()),
+            (body.on, body.uploads) = match value("on")?.to_lowercase().as_str() {
+                "on" | "yes" | "true" => (Some(true), None),
+                "wishes" => (Some(true), Some(false)),
+                "off" | "no" | "false" => (Some(false), None),
+                _ => return Err("guests takes on or off, or wishes to forbid their uploads".into()),
             };
             "guests"
         }

@@ -110,11 +110,13 @@ pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
                 {
                     let presence = beacon.presence;
                     let at = message.from;
-                    // A node on this computer trusts its clients, and a speaker is less likely to exit than `add`.
+                    // A node on this computer trusts its clients, and release 16134ff4 has no version and no list of problems.
+                    // A speaker is less likely to exit than `add`.
                     let rank = (
                         !presence.is_host,
                         beacon.age_ms >= SETTLED_MS,
                         at.ip() == own,
+                        !presence.version.is_empty(),
                         presence.speaker.is_some(),
                         beacon.age_ms,
                     );

@@ -1,4 +1,4 @@
-//! Checks of the site, which also work with nothing on air: passphrases, and rooms that are offline.
+//! Checks of the site, which also work with nothing on air: passphrases, and the list of problems.
 
 use std::collections::BTreeSet;
 
@@ -34,7 +34,7 @@ pub(super) fn strangers(session: &Session, findings: &mut Findings) -> bool {
     !here.is_empty()
 }
 
-/// Reports who can change the site, and its offline rooms.
+/// Reports who can change the site, and its problems.
 pub(super) fn judge(client: &mut Client<'_>, findings: &mut Findings) {
     match client.session.target.passphrase {
         Some(_) => findings.ok("site", "only computers with the passphrase can change the rooms and stations"),
@@ -46,20 +46,7 @@ pub(super) fn judge(client: &mut Client<'_>, findings: &mut Findings) {
     }
     // The network checks have already reported any node that does not answer.
     let report = commands::fetch(client).ok().flatten().unwrap_or_default();
-    for room in &report.rooms {
-        let offline = room.speakers.iter().filter(|speaker| !speaker.online);
-        for speaker in offline {
-            let name = &room.name;
-            let id = &speaker.id;
-            let text = if room.online {
-                format!("a speaker of the room {name} is offline")
-            } else {
-                format!("the room {name} is offline")
-            };
-            let remedy = format!(
-                "check its computer's power and network; if it is gone for good, run lanradio rooms remove {id}"
-            );
-            findings.note("site", text, &remedy);
-        }
+    for problem in &report.problems {
+        findings.listed(problem);
     }
 }

@@ -18,12 +18,9 @@ pub(super) fn judge(client: &mut Client<'_>, findings: &mut Findings) {
     let Some(Report { clock, .. }) = report.ok().filter(|report| !report.rules.is_empty()) else {
         return;
     };
+    // The site lists that as a problem.
     if clock.trust.source == Source::Untrusted {
-        return findings.problem(
-            CHECK,
-            "no computer of the site has a clock that can be trusted, so the timetable does nothing",
-            "set the time with lanradio schedule time now, or give one computer network time (NTP) or a battery clock",
-        );
+        return;
     }
     let origin = origin(clock.trust.source);
     let own_ms = (client.session.system.clock.now_with_wall_us().1 / 1_000) as i64;

@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use crate::monitor::status::Delivery;
-use crate::monitor::status::Unavailable;
+use crate::monitor::problem::{Code, Problem};
+use crate::monitor::status::{Delivery, Unavailable};
 use lanradio_core::engine::Engine;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::bells::{Outcome, Reason};
@@ -71,6 +71,18 @@ impl BellCounts {
         family(&mut out, "bells_missed_total", help, missed);
         out
     }
+}
+
+/// Formats the number of the site's problems. Every code has a sample, so that an alert can compare it with 0.
+pub(crate) fn problems(problems: &[Problem]) -> String {
+    let counts = Code::ALL.map(|code| {
+        let count = problems.iter().filter(|one| one.code == code).count();
+        (label("code", &code.name()), count as f64)
+    });
+    let mut out = String::new();
+    let help = "Problems in the whole site, by code.";
+    family(&mut out, "problems", help, counts);
+    out
 }
 
 /// Formats all metrics of the station. Some exist even while nothing is on air.

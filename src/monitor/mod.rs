@@ -1,8 +1,9 @@
-//! Monitoring: the `status` table, events and Prometheus metrics.
+//! Monitoring: the `status` table, problems, events and Prometheus metrics.
 
 pub mod health_details;
 pub mod listener_health;
 pub(crate) mod metrics;
+pub mod problem;
 pub mod stats;
 pub mod status;
 pub(crate) mod table;

@@ -346,7 +346,7 @@ pub(crate) fn to_ms(us: u32) -> f64 {
 #[serde(default)]
 pub(crate) struct Missing {
     node: String,
-    name: String,
+    pub(super) name: String,
     reason: MissingReason,
     since: String,
     for_s: u32,

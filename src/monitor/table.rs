@@ -8,7 +8,8 @@ use std::time::Duration;
 use unicode_width::UnicodeWidthStr;
 
 use super::health_details::{self, clock, of_length, of_signed_ms};
-use super::status::{NodeStatus, SongSummary, StationStatus};
+use super::problem::{self, Code, Problem};
+use super::status::{Missing, NodeStatus, SongSummary, StationStatus};
 use crate::console::title_of;
 use lanradio_sys::terminal::sanitize;
 
@@ -21,8 +22,9 @@ const GAPS: [usize; COLUMNS.len()] = [1, 2, 2, 2, 2, 2, 2, 0];
 /// The number of upcoming titles that are listed without `-v`.
 pub(crate) const TITLES: usize = 5;
 
-/// Formats the status as text. With `everything`, it includes all titles and the statistics of every listener.
-pub(crate) fn table(status: &StationStatus, everything: bool) -> String {
+/// Formats the status as text. With `everything`, it includes all titles and the statistics of every listener. `problems` are
+/// those of the whole site.
+pub(crate) fn table(status: &StationStatus, problems: &[Problem], everything: bool) -> String {
     let mut out = match &status.playing {
         None => "nothing is playing\n".into(),
         Some(playing) => {
@@ -51,7 +53,8 @@ pub(crate) fn table(status: &StationStatus, everything: bool) -> String {
     if waiting > named {
         out += &format!("  and {} more\n", waiting - named);
     }
-    out += &format!("sent by {}{}\n", sanitize(&status.name), summary(status));
+    let summary = summary(status, problems);
+    out += &format!("sent by {}{summary}\n", sanitize(&status.name));
     out.extend(
         status
             .unavailable
@@ -61,6 +64,7 @@ pub(crate) fn table(status: &StationStatus, everything: bool) -> String {
     for missing in &status.missing {
         out += &format!("! {} (or run lanradio dismiss)\n", missing.in_words());
     }
+    out += &problem::lines(problems.iter().filter(|one| !is_missing(status, one)));
     if everything {
         let station = sanitize(&status.station);
         let term = status.term.counter;
@@ -69,18 +73,26 @@ pub(crate) fn table(status: &StationStatus, everything: bool) -> String {
     out + "\n" + &node_table(status.nodes.iter().collect(), everything)
 }
 
+/// Whether the problem is that of a listener that the leader lists as missing, and so already has a line.
+fn is_missing(status: &StationStatus, problem: &Problem) -> bool {
+    let is_named = |missing: &Missing| problem.room.as_ref() == Some(&missing.name);
+    problem.code == Code::RoomOffline && status.missing.iter().any(is_named)
+}
+
 fn title(song: &SongSummary) -> String {
     title_of(&sanitize(&song.title), &sanitize(&song.artist))
 }
 
 /// Summarises how many nodes listen, and how many of them have problems. It is empty if no listener has reported.
-fn summary(status: &StationStatus) -> String {
+fn summary(status: &StationStatus, problems: &[Problem]) -> String {
     let count = |is: fn(&NodeStatus) -> bool| status.nodes.iter().filter(|node| is(node)).count();
     let missing = status.missing.len();
     match (count(listens), count(is_degraded)) {
         (0, _) => String::new(),
         (listening, 0) if missing > 0 => format!(" · {listening} listening, {missing} missing"),
-        (listening, 0) if status.unavailable.songs > 0 => format!(" · {listening} listening"),
+        (listening, 0) if status.unavailable.songs > 0 || !problems.is_empty() => {
+            format!(" · {listening} listening")
+        }
         (listening, 0) => format!(" · {listening} listening, all well"),
         (listening, troubled) => format!(" · {listening} listening, {troubled} with problems (!)"),
     }
@@ -212,7 +224,7 @@ mod tests {
         let status = read(json!({
             "station": "0badcafe", "name": "kitchen", "term": {"counter": 1}, "quorum": 1, "playing": null, "queue": [], "nodes": nodes,
         }));
-        table(&status, everything)
+        table(&status, &[], everything)
             .lines()
             .map(String::from)
             .collect()
@@ -286,14 +298,14 @@ mod tests {
             "playing": {"title": "Girl from Ipanema", "artist": "Stan\u{7} Getz", "position_ms": 3_608_000, "duration_ms": null},
             "queue": queue, "name": "kitchen", "nodes": [],
         }));
-        let said = table(&status, false);
+        let said = table(&status, &[], false);
         let begins = "♪ Girl from Ipanema – Stan Getz  1:00:08\n  next: Song 1\n";
         assert!(said.starts_with(begins), "{said}");
         assert!(
             said.contains("  then: Song 5\n  and 3 more\nsent by kitchen\n"),
             "{said}"
         );
-        assert!(table(&status, true).contains("  then: Song 8\nsent by"));
+        assert!(table(&status, &[], true).contains("  then: Song 8\nsent by"));
     }
 
     #[test]
@@ -310,7 +322,7 @@ mod tests {
                 .iter()
                 .map(|report| node("n", "listener", Some(report)));
             let nodes: Vec<_> = nodes.collect();
-            assert_eq!(summary(&read(json!({ "nodes": nodes }))), said);
+            assert_eq!(summary(&read(json!({ "nodes": nodes })), &[]), said);
         }
     }
 
@@ -322,7 +334,7 @@ mod tests {
         }));
         let expected = "  and 99995 more\nsent by bar · 1 listening\n! 195 songs are unavailable: \
             193 whose sender is gone (start lanradio send there again), 2 whose file is missing (check the sender's disk or folder)\n";
-        let table = table(&status, false);
+        let table = table(&status, &[], false);
         assert!(table.contains(expected), "{table}");
     }
 

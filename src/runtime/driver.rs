@@ -276,7 +276,7 @@ impl<'a> Driver<'a> {
         let members = node.roster().peers().map(|(_, peer)| peer.addr.ip());
         session.update_hosts(members.collect(), self.console);
         participant.show_status(|status| self.console.status(status));
-        // The report's song titles come from the directory, which has no revision.
+        // The report's song titles and problems have no revision.
         self.published = None;
         self.services.handle_tick();
     }

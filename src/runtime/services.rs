@@ -11,6 +11,7 @@
 //! 5. [`Services::poll_output`] until it returns `None`.
 
 mod dispatch;
+mod health;
 mod interface;
 mod lifecycle;
 mod routing;
@@ -27,6 +28,7 @@ use crate::network::session::{Moved, Platform, Session};
 use crate::network::target::Station;
 use crate::notice::Notice;
 use crate::output::speaker::Speaker;
+use crate::problems::ProblemService;
 use crate::resident::holdings::Holdings;
 use crate::resident::service::ResidentService;
 use crate::site::forwarder::Forwarder;
@@ -59,6 +61,7 @@ pub(crate) struct Services<P> {
     announce: AnnounceService,
     resident: ResidentService,
     library: LibraryLink,
+    problems: ProblemService,
     room: RoomSettings,
     tuner: Tuner,
     picks: Picks,
@@ -189,8 +192,12 @@ impl<P: Platform> Services<P> {
         let node = self.participant.member.engine.node();
         self.advertiser
             .handle_tick(&mut self.session, node, &self.site);
+        self.check_health();
         self.update_activity();
         self.site_service.handle_tick(&mut self.site, now);
+        if self.problems.is_review_due(self.site_revision(), now) {
+            self.review_problems();
+        }
         while let Some(warning) = self.storage.as_ref().and_then(Storage::poll_warning) {
             self.report(Notice::Warning(warning));
         }
@@ -240,10 +247,11 @@ impl<P: Platform> Services<P> {
         );
         let mut report = report.with_music(&self.site, library);
         report.timetable = self.timetable.summary();
+        report.problems = self.problems.list();
         report
     }
 
-    /// A number that changes with [`Services::site_report`], except for its song titles.
+    /// A number that changes with [`Services::site_report`], except for its song titles and its problems.
     pub(crate) fn site_revision(&self) -> u64 {
         let revisions = [self.library.handle().revision(), self.timetable.revision()];
         revisions
@@ -310,6 +318,7 @@ impl<P: Platform> Services<P> {
             is_host: self.config.site.is_host,
             clock: self.timetable.clock_offer(),
             sounds: self.timetable.sounds_digest(),
+            faults: self.problems.own_faults(&self.site),
         });
     }
 

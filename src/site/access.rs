@@ -6,6 +6,7 @@ use super::request::{ForwardCall, SiteCall};
 use crate::api::access::Role;
 use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
+use crate::api::role::Me;
 use crate::library::request::{Choice, Enqueue, PickCall, When};
 use crate::library::service::SiteLibrary;
 use lanradio_core::site::{Edit, SavedEdit, Site};
@@ -14,6 +15,16 @@ use lanradio_core::site::{Edit, SavedEdit, Site};
 /// clients.
 pub(crate) fn runs_node(computer: IpAddr, site: &Site) -> bool {
     site.neighbours().any(|node| node.addr.ip() == computer)
+}
+
+/// What a client with this role may do.
+pub(crate) fn rights(role: Role, site: &Site) -> Me {
+    let guests = site.guests();
+    Me {
+        role,
+        may_upload: role == Role::Staff || role == Role::Guest && guests.may_upload,
+        wish_limit: guests.wish_limit,
+    }
 }
 
 /// Refuses a request that names an internet address. With a passphrase, ffmpeg may be given that address, and follows its links unchecked.

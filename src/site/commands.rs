@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::backup;
 use super::commands::table::table;
+use super::problems::with_evident_problems;
 use super::report::{Report, Room, Speaker};
 use super::routes::{EDIT, EXPORT, IMPORT, SITE, SiteBody};
 use crate::api::endpoint::{Timeout, UNNAMED};
@@ -132,13 +133,14 @@ pub(crate) fn edit(
 pub(crate) fn fetch(client: &mut Client<'_>) -> Result<Option<Report>, AppError> {
     match client.ask_site(SITE, &()) {
         Err(ClientError::NoNode(_)) => Ok(None),
-        response => response?.parse().map(Some),
+        response => Ok(Some(with_evident_problems(response?.parse()?))),
     }
 }
 
 /// The site, if a node reports it promptly.
 pub(crate) fn try_fetch(client: &mut Client<'_>) -> Option<Report> {
-    client.call(SITE.within(Timeout::Optional), &()).ok()
+    let report = client.call(SITE.within(Timeout::Optional), &()).ok()?;
+    Some(with_evident_problems(report))
 }
 
 /// Writes a backup to `file`, or returns it. If no node is running, it comes from this computer's disk.

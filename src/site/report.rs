@@ -7,6 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 use serde::{Deserialize, Serialize};
 
 use super::settings::SettingFields;
+use crate::monitor::problem::Problem;
 use crate::version::EARLY_RELEASES;
 use lanradio_core::site::room_settings::ROOM_SETTINGS;
 use lanradio_core::site::{self, Kind, Member, Site, View};
@@ -42,10 +43,14 @@ pub struct Report {
     pub radios: Vec<Radio>,
     /// Whether clients that are not staff are limited to searching and wishing.
     pub guests: bool,
+    /// Whether guests may also upload songs.
+    pub guest_uploads: bool,
     /// How many wishes of one guest can wait in a queue.
     pub wish_limit: u16,
     /// The state of the timetable and the alarm.
     pub timetable: Summary,
+    /// What is wrong in the site, the worst first.
+    pub problems: Vec<Problem>,
 }
 
 /// The state of the library.
@@ -216,6 +221,7 @@ impl Report {
             playlists: playlists.collect(),
             radios: radios.collect(),
             guests: guests.is_on,
+            guest_uploads: guests.may_upload,
             wish_limit: guests.wish_limit,
             ..self
         }

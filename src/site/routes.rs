@@ -14,16 +14,17 @@ use crate::api::error::RequestError;
 use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
 use crate::api::http::body::{arguments, json_body};
 use crate::api::http::client::Client;
-use crate::api::http::response::{HttpResult, JSON, content};
+use crate::api::http::response::{HttpResult, JSON, content, json};
 use crate::api::request::Done;
 use crate::api::role::GetRole;
 use crate::api::volume::VolumeFields;
+use crate::monitor::problem::Problem;
 use crate::site::backup;
 use crate::site::report::Report;
 use crate::site::request::{EditSite, ExportSite, GetSite};
 use crate::site::settings;
-use lanradio_core::site::Edit;
 use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting};
+use lanradio_core::site::{Edit, GuestMode};
 use lanradio_wire::room::VolumeChange;
 
 /// The largest backup, with full playlists and a full timetable.
@@ -32,6 +33,9 @@ const MAX_BACKUP_BYTES: usize = 4 << 20;
 /// The rooms and stations.
 pub(crate) const SITE: Endpoint<(), Report> =
     Endpoint::new(Form::Get, "/api/v1/site", Timeout::Ordinary);
+/// What is wrong in the site.
+const PROBLEMS: Endpoint<(), Problems> =
+    Endpoint::new(Form::Get, "/api/v1/problems", Timeout::Ordinary);
 /// A backup, as the text of its file.
 pub(crate) const EXPORT: Endpoint<(), String> =
     Endpoint::new(Form::Get, "/api/v1/site/export", Timeout::Ordinary);
@@ -41,6 +45,14 @@ pub(crate) const IMPORT: Endpoint<serde_json::Value, Done> =
 /// Edits the site.
 pub(crate) const EDIT: Endpoint<SiteBody, Done> =
     Endpoint::new(Form::Command, "/api/v1/site/{command}", Timeout::Ordinary);
+
+/// The response of [`PROBLEMS`].
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Problems {
+    /// The problems, the worst first.
+    problems: Vec<Problem>,
+}
 
 /// The body of [`EDIT`], with the arguments of all commands.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -70,6 +82,8 @@ pub(crate) struct SiteBody {
     /// Whether to mute or to unmute.
     pub(crate) muted: Option<bool>,
     pub(crate) on: Option<bool>,
+    /// Whether guests may also upload songs. By default they may.
+    pub(crate) uploads: Option<bool>,
     pub(crate) limit: Option<u16>,
     /// The fields of the room settings, such as `delay_ms`. Any other field is refused.
     #[serde(flatten)]
@@ -120,6 +134,7 @@ pub(crate) fn routes() -> Router {
     Router::new()
         .route("/api/v1/me", get(me))
         .route(&SITE.path, get(show))
+        .route(&PROBLEMS.path, get(problems))
         .route(&EXPORT.path, get(export))
         .route(&IMPORT.path, post(import))
         .route(&EDIT.path, post(command))
@@ -131,6 +146,7 @@ pub(crate) fn describe(api: &mut Description) {
     api.get("/api/v1/me", "What this client may do")
         .json::<crate::api::role::Me>();
     api.endpoint(&SITE, "The rooms and stations");
+    api.endpoint(&PROBLEMS, "What is wrong in the site");
     api.get(&EXPORT.path, "A backup of the site")
         .json::<backup::Backup>();
     api.post(&IMPORT.path, "Restore a backup")
@@ -159,7 +175,8 @@ pub(crate) fn describe(api: &mut Description) {
         "guests",
         "Treat clients that are not staff as guests",
     )
-    .required(&["on"]);
+    .required(&["on"])
+    .optional(&["uploads"]);
     api.command(
         &EDIT,
         "wish-limit",
@@ -180,6 +197,12 @@ async fn me(client: Client) -> HttpResult {
 /// `GET /api/v1/site`.
 async fn show(client: Client) -> HttpResult {
     client.call_for_json(GetSite).await
+}
+
+/// `GET /api/v1/problems`.
+async fn problems(client: Client) -> HttpResult {
+    let problems = client.call(GetSite).await?.problems;
+    Ok(json(&Problems { problems }))
 }
 
 /// `GET /api/v1/site/export`.
@@ -250,7 +273,12 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
         "remove-station" => Edit::RemoveStation(given.station.ok_or_else(|| needs("a station"))?),
         "name" => Edit::SiteName(given.name),
         "max-volume" => Edit::MaxVolume(given.percent),
-        "guests" => Edit::Guests(given.on.ok_or_else(|| needs("on: true or false"))?),
+        "guests" => Edit::Guests(match (given.on, given.uploads) {
+            (None, _) => return Err(needs("on: true or false")),
+            (Some(false), _) => GuestMode::Off,
+            (Some(true), Some(false)) => GuestMode::Wishes,
+            (Some(true), _) => GuestMode::WishesAndUploads,
+        }),
         "wish-limit" => Edit::WishLimit(given.limit.ok_or_else(|| needs("a limit"))?),
         _ => {
             let setting = RoomSetting::named(command).ok_or_else(unknown_command)?;
@@ -322,7 +350,16 @@ mod tests {
                 r#"{"room":"bar","channel":"left"}"#,
                 Ok(Edit::Set(bar(), &CHANNEL, Value::Text("left".into()))),
             ),
-            ("guests", r#"{"on":true}"#, Ok(Edit::Guests(true))),
+            (
+                "guests",
+                r#"{"on":true}"#,
+                Ok(Edit::Guests(GuestMode::WishesAndUploads)),
+            ),
+            (
+                "guests",
+                r#"{"on":true,"uploads":false}"#,
+                Ok(Edit::Guests(GuestMode::Wishes)),
+            ),
             ("guests", "{}", Err("needs on")),
             ("wish-limit", r#"{"limit":5}"#, Ok(Edit::WishLimit(5))),
             (

@@ -18,7 +18,7 @@ use crate::notice::{Merge, Notice};
 use crate::storage::Storage;
 use crate::storage::identity::Identity;
 use crate::storage::site_file::SiteFile;
-use lanradio_core::site::{Confirmation, Edit, Replacement, Site, Write};
+use lanradio_core::site::{Confirmation, Edit, GuestMode, Replacement, Site, Write};
 use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::Timetable;
 use lanradio_wire::directory::is_same_name;
@@ -215,7 +215,12 @@ impl SiteService {
     fn announce_guests(&mut self, site: &mut Site, now: Instant) {
         if self.announces_guests && !site.guests().is_on {
             // If the site refuses the edit, the flag still applies to this node.
-            let _ = site.handle_edit(NO_TICKET, Edit::Guests(true), now);
+            let mode = if site.guests().may_upload {
+                GuestMode::WishesAndUploads
+            } else {
+                GuestMode::Wishes
+            };
+            let _ = site.handle_edit(NO_TICKET, Edit::Guests(mode), now);
         }
         self.announces_guests &= !site.is_settled(now);
     }

@@ -73,6 +73,7 @@ pub(crate) struct MusicSource {
     untagged: BTreeSet<EntryId>,
     /// The picked radios that have played before, and are therefore retried without limit.
     proven_radios: BTreeSet<EntryId>,
+    radio_outage: Option<radio::Outage>,
     encoders: Vec<ActiveEncoder>,
     /// Titles of radio streams that are not on air yet.
     titles: Vec<Title>,
@@ -105,6 +106,7 @@ impl MusicSource {
             missing: MissingFiles::default(),
             untagged: BTreeSet::new(),
             proven_radios: BTreeSet::new(),
+            radio_outage: None,
             encoders: Vec::new(),
             titles: Vec::new(),
             pace: BackgroundPace::default(),
@@ -219,6 +221,14 @@ impl MusicSource {
     /// Whether some of this node's files have gone away.
     pub(crate) fn has_missing_files(&self) -> bool {
         self.missing.len() > 0
+    }
+
+    /// The name of a radio that does not answer, or that has just been given up.
+    pub(crate) fn unreachable_radio(&mut self, now: Instant) -> Option<&str> {
+        let outage = self.radio_outage.as_mut()?;
+        let mut songs = self.encoders.iter().filter_map(ActiveEncoder::song);
+        let is_retried = songs.any(|song| song == outage.radio);
+        outage.poll_name(is_retried, now)
     }
 
     /// Fails if a file was not played. If the command was stopped and anything was playable, it succeeds: otherwise a service manager would

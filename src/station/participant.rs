@@ -17,6 +17,7 @@ mod keys;
 mod picks;
 mod sources;
 mod status_report;
+mod symptoms;
 mod waiting;
 
 use std::time::Duration;
@@ -118,6 +119,7 @@ pub(crate) struct Participant {
     tuned_to: Option<StationId>,
     /// The counters of the last ten seconds.
     recent: Recent,
+    progress: symptoms::Progress,
     reported: Reported,
     bitrate: StationBitrate,
     /// The latest time that was passed in.
@@ -154,6 +156,7 @@ impl Participant {
             end_reason: None,
             tuned_to: None,
             recent: Recent::default(),
+            progress: Default::default(),
             reported: Reported::default(),
             bitrate: StationBitrate::default(),
             now,

@@ -11,7 +11,7 @@ use lanradio_core::station::Node;
 use lanradio_sys::host;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::{Playback, ReleasedRoom};
+use lanradio_wire::site::{Playback, Presence, ReleasedRoom};
 
 /// The settings that were last applied to the node and its speaker.
 #[derive(Default)]
@@ -115,6 +115,21 @@ pub(crate) fn playback(node: &Node) -> Playback {
         Some(_) if node.plan().queue().is_paused() => Playback::Paused,
         Some(_) => Playback::Playing,
     }
+}
+
+/// Whether the nodes of this node's station, as far as it hears them, say that the station is playing.
+pub(crate) fn is_station_playing(site: &Site) -> bool {
+    let own = site.presence();
+    let Some(station) = &own.station else {
+        return false;
+    };
+    let is_here = |node: &&Presence| {
+        let name = node.station.as_deref();
+        name.is_some_and(|name| is_same_name(name, station))
+    };
+    let nodes = site.neighbours().map(|node| &node.presence).chain([own]);
+    // Not every node knows of a pause, so one that does prevails.
+    nodes.filter(is_here).map(|node| node.playback).max() == Some(Playback::Playing)
 }
 
 /// Whether a running speaker is tuned to this node's station.

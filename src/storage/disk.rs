@@ -6,7 +6,10 @@ use std::path::Path;
 use std::time::UNIX_EPOCH;
 
 use super::folder::{Folder, Format, StorageError};
-use lanradio_sys::system::files::free_bytes;
+use lanradio_sys::system::files::{free_bytes, never_waiting};
+
+/// A disk with less free space than this counts as full, because the next rewrite of a file may not fit.
+const FULL_BELOW_BYTES: u64 = 256 << 10;
 
 /// A file in a listing.
 #[derive(Clone, Debug)]
@@ -28,6 +31,8 @@ pub(crate) trait Disk {
     fn replace(&self, name: &str, format: Format, contents: &[u8]) -> Result<(), StorageError>;
     fn append(&self, name: &str, contents: &[u8]) -> Result<(), StorageError>;
     fn remove(&self, name: &str, format: Format) -> Result<(), StorageError>;
+    /// Checks that a file could be appended to, without writing anything. The file need not exist.
+    fn probe(&self, name: &str) -> Result<(), StorageError>;
     /// The files in a subfolder, which need not exist.
     fn list(&self, folder: &str) -> Result<Vec<Listed>, StorageError>;
     /// The free space, if the system reports it.
@@ -90,6 +95,25 @@ impl Disk for Folder {
 
     fn remove(&self, name: &str, format: Format) -> Result<(), StorageError> {
         Folder::remove(self, name, format)
+    }
+
+    fn probe(&self, name: &str) -> Result<(), StorageError> {
+        let path = self.path(name)?;
+        let source = match never_waiting().append(true).open(&path) {
+            Err(error) if error.kind() != ErrorKind::NotFound => error,
+            _ if self
+                .free_bytes()
+                .is_some_and(|free| free < FULL_BELOW_BYTES) =>
+            {
+                ErrorKind::StorageFull.into()
+            }
+            _ => return Ok(()),
+        };
+        Err(StorageError::Io {
+            action: "write",
+            path,
+            source,
+        })
     }
 
     fn list(&self, folder: &str) -> Result<Vec<Listed>, StorageError> {

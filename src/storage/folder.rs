@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use crate::atomic_file;
 use lanradio_sys::system::files::{Lock, never_waiting, sync_folder};
+use lanradio_wire::site::Cause;
 
 /// The longest first line.
 const MAX_HEADER_BYTES: u64 = 64;
@@ -60,6 +61,23 @@ pub(crate) enum StorageError {
         .0.display()
     )]
     Newer(PathBuf),
+}
+
+impl StorageError {
+    /// The fault that the error shows; `None` if the disk as a whole still works.
+    pub(super) fn cause(&self) -> Option<Cause> {
+        match self {
+            StorageError::Io { source, .. } => Some(match source.kind() {
+                ErrorKind::StorageFull | ErrorKind::QuotaExceeded => Cause::DiskFull,
+                ErrorKind::ReadOnlyFilesystem | ErrorKind::PermissionDenied => Cause::DiskReadOnly,
+                _ => Cause::DiskFailing,
+            }),
+            StorageError::Hangs | StorageError::NoFolder => Some(Cause::DiskFailing),
+            StorageError::NoRoomForSongs | StorageError::Damaged(_) | StorageError::Newer(_) => {
+                None
+            }
+        }
+    }
 }
 
 /// A folder that only this process writes to. It need not exist yet.

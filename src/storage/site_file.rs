@@ -19,6 +19,8 @@ const FORMAT: Format = Format {
 };
 /// How long a starting or exiting node waits for the disk. A read that finishes later is merged when it arrives.
 const DISK_TIMEOUT: Duration = Duration::from_secs(1);
+/// How often the disk is probed. An idle site writes nothing, so a disk that has turned read-only would be noticed only at the next edit.
+const PROBE_EVERY: Duration = Duration::from_secs(15);
 
 /// Reads the files once, and then carries out the writes of a [`Site`].
 pub(crate) struct SiteFile {
@@ -29,6 +31,7 @@ pub(crate) struct SiteFile {
     stored: Option<Option<Identity>>,
     /// A read or write of the document is in the lane.
     is_busy: bool,
+    probe_at: Instant,
 }
 
 /// The result of a job. It contains the errors, so that the caller knows which job has failed.
@@ -39,7 +42,8 @@ enum Done {
         Option<StorageError>,
     ),
     Written(Result<(), StorageError>),
-    Identified,
+    /// The identity was written, or the disk was probed.
+    Other,
 }
 
 impl SiteFile {
@@ -56,6 +60,7 @@ impl SiteFile {
             identity,
             stored: None,
             is_busy: true,
+            probe_at: now,
         };
         file.lane.submit(now, |disk| {
             let (mut contents, trouble) = read(disk);
@@ -85,11 +90,16 @@ impl SiteFile {
         }
     }
 
-    /// Passes the results of finished jobs to `site`, and stores the speaker's id if it has changed.
+    /// Passes the results of finished jobs to `site`, probes the disk, and stores the speaker's id if it has changed.
     pub(crate) fn poll(&mut self, site: &mut Site, now: Instant) {
         self.take_results(site, now, Duration::ZERO);
         if self.is_busy && self.lane.hangs(now) {
             site.handle_disk_hang();
+        }
+        if now >= self.probe_at && self.lane.is_idle() {
+            self.probe_at = now + PROBE_EVERY;
+            self.lane
+                .submit(now, |disk| disk.probe(FILE).map(|()| Done::Other));
         }
         let Some(stored) = &mut self.stored else {
             return;
@@ -99,9 +109,8 @@ impl SiteFile {
         }
         if stored.as_ref() != Some(&self.identity) {
             let identity = stored.insert(self.identity.clone()).clone();
-            self.lane.submit(now, move |disk| {
-                identity.write(disk).map(|()| Done::Identified)
-            });
+            self.lane
+                .submit(now, move |disk| identity.write(disk).map(|()| Done::Other));
         }
     }
 
@@ -130,7 +139,7 @@ impl SiteFile {
                     site.handle_written(result.is_ok(), now);
                     [result.err(), None]
                 }
-                Ok(Done::Identified) | Err(_) => continue,
+                Ok(Done::Other) | Err(_) => continue,
             };
             for error in errors.iter().flatten() {
                 self.storage.report(error, now);

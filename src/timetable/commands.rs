@@ -18,6 +18,7 @@ use super::routes::{
 };
 use crate::client::Client;
 use crate::error::AppError;
+use crate::monitor::problem::Problem;
 use days::Day;
 use lanradio_media::text::as_text;
 use lanradio_sys::clock::zone_name;
@@ -145,6 +146,13 @@ fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, Ap
     }
     if matches!(part, Part::All | Part::Time | Part::Sounds) {
         client.warn_of(&report.warnings);
+    }
+    if part == Part::All {
+        let others = report
+            .problems
+            .iter()
+            .filter(|one| !one.code.is_of_timetable());
+        client.warn_of(&Vec::from_iter(others.map(Problem::in_words)));
     }
     if part == Part::Alarm || part == Part::All && report.alarm.is_some() {
         client.warn_of(&report.alarm_warnings);

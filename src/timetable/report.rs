@@ -5,8 +5,9 @@ use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::problems;
 use super::situation::Situation;
-use super::warnings;
+use crate::monitor::problem::{Condition, Problem};
 pub use crate::site::report::timetable::{Alarm, Summary, Trust};
 use lanradio_timetable::{self as timetable, Action, BUILT_IN_SOUNDS, Occurrence, Timetable};
 use lanradio_wire::ids::FRAME_MICROS;
@@ -39,6 +40,8 @@ pub(crate) struct Report {
     pub(crate) day_types: Vec<String>,
     pub(crate) sounds: Vec<Sound>,
     pub(crate) warnings: Vec<String>,
+    /// The problems of the whole site, including those that `warnings` has.
+    pub(crate) problems: Vec<Problem>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -166,8 +169,8 @@ impl Report {
             alarm_warnings: table
                 .held_alarm
                 .iter()
-                .map(warnings::of_held_alarm)
-                .chain(warnings::of_alarm(&situation.view))
+                .map(|alarm| problems::of_held_alarm(alarm).warning())
+                .chain(problems::of_alarm(&situation.view))
                 .collect(),
             rules: table.rules.iter().map(Rule::new).collect(),
             days: dates
@@ -185,7 +188,11 @@ impl Report {
                 .collect(),
             day_types: day_types(table),
             sounds: sounds(table),
-            warnings: warnings::of_timetable(situation),
+            warnings: problems::of_timetable(situation)
+                .iter()
+                .map(Condition::warning)
+                .collect(),
+            problems: Vec::new(),
         }
     }
 }

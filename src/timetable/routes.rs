@@ -16,6 +16,7 @@ use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::http::client::Client;
 use crate::api::http::response::HttpResult;
+use crate::site::request::GetSite;
 use crate::timetable::arguments::Arguments;
 use crate::timetable::arguments::invalid;
 use crate::timetable::report::{Done, Log};
@@ -121,7 +122,12 @@ async fn show(client: Client, Query(period): Query<Period>) -> HttpResult {
         return Err(invalid(format!("ask for at most {MAX_DAYS} days")));
     }
     let situation = client.call(GetSituation).await?;
-    json_off_thread(move || Report::new(&situation, period.from, days)).await
+    let problems = client.call(GetSite).await?.problems;
+    json_off_thread(move || Report {
+        problems,
+        ..Report::new(&situation, period.from, days)
+    })
+    .await
 }
 
 async fn log(client: Client, Query(limit): Query<Limit>) -> HttpResult {

@@ -7,6 +7,7 @@ mod bells;
 mod clock;
 mod context;
 mod gathering;
+mod health;
 mod log;
 mod music;
 mod requests;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
+use crate::monitor::problem::Condition;
 use lanradio_core::site::{Confirmation, View};
 use lanradio_timetable::{RuleId, Timetable};
 use lanradio_wire::site::time::Source;
@@ -24,10 +25,8 @@ pub struct Situation {
     pub view: View,
     /// Whether the site has a passphrase.
     pub has_passphrase: bool,
-    /// Warnings about the clocks.
-    pub clock_warnings: Vec<String>,
-    /// Warnings about the sounds and the music.
-    pub warnings: Vec<String>,
+    /// The problems of the clocks, the sounds and the music.
+    pub conditions: Vec<Condition>,
 }
 
 /// The effect of an edit.

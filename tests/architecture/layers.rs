@@ -32,6 +32,7 @@ const ORDER: &[&str] = &[
     "saved",
     "announce",
     "timetable",
+    "problems",
     "outlets",
     "discovery",
     "server",

@@ -4,20 +4,24 @@
 //! Presence is soft state: each running node reports its activity in beacons. [`View`] joins the two. `docs/site-protocol.md` has the
 //! rules.
 //!
-//! * `document`, `schema`, `edits`, `visitors`: the replicated data, its meaning, and the changes that people make
-//! * `authoring`, `stamps`: which of two edits wins; `membership`, `joining`: the site's id; `merges`: what a merge has overruled
+//! * `document`, `schema`, `edits`, `guests`, `visitors`: the replicated data, its meaning, and the changes that people make
+//! * `authoring`, `stamps`: which of two edits wins; `membership`, `joining`: the site's id; `merges`, `conflicts`: what a merge
+//!   has overruled
 //! * [`room_settings`]: the table of each speaker's settings
 //! * `saved`, `records`: playlists and radios, and how they are spread over fields
-//! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge
-//! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `journal`, [`framing`]: the copy on disk
+//! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge; `faults`: what is wrong at each node
+//! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `persistence`, `journal`, [`framing`]: the copy on disk
 
 mod authoring;
 mod beacons;
+mod conflicts;
 mod document;
 mod edits;
 mod exchange;
+mod faults;
 pub mod framing;
 mod gossip;
+mod guests;
 mod interface;
 mod joining;
 mod journal;
@@ -25,6 +29,7 @@ mod membership;
 mod merges;
 mod neighbours;
 mod pending;
+mod persistence;
 mod records;
 mod refusal;
 pub mod room_settings;
@@ -43,9 +48,12 @@ use std::time::Duration;
 use crate::station::budget::Budget;
 use crate::station::random::Random;
 use beacons::Beacons;
+use conflicts::Conflicts;
 pub use document::{Changes, Document, FULL_AT, MAX_FIELDS, TIMETABLE_TABLES, hash};
 pub use edits::{Edit, backup};
 use exchange::Exchange;
+pub use faults::{FaultLog, Reported, Symptom};
+pub use guests::{GuestMode, Guests};
 pub use interface::{Activity, Config, Destination, Output};
 use journal::Journal;
 pub use journal::{Contents, MAX_JOURNAL_BYTES, Write};
@@ -61,7 +69,7 @@ use pending::{Own, Pending};
 pub use refusal::Refusal;
 pub use saved::{MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit};
 pub(crate) use schema::QUEUES;
-pub use schema::{Flags, Guests, MAX_WISH_LIMIT, OFF, Settings, Tuning};
+pub use schema::{Flags, MAX_WISH_LIMIT, OFF, Settings, Tuning};
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
 pub use view::{Kind, Member, Room, Running, Station, View, has_id};
@@ -95,6 +103,7 @@ pub struct Site {
     beacons: Beacons,
     exchange: Exchange,
     pending: Pending,
+    conflicts: Conflicts,
     answers: Budget,
     /// When a resident next checks its own rows; `None` while they are known to be right.
     record_at: Option<Instant>,
@@ -141,6 +150,7 @@ impl Site {
                 sounds: 0,
                 version: config.version.into(),
                 identity: None,
+                faults: Vec::new(),
             },
             flags,
             neighbours: Neighbours::default(),
@@ -148,6 +158,7 @@ impl Site {
             beacons: Beacons::new(now),
             exchange: Exchange::new(),
             pending: Pending::default(),
+            conflicts: Conflicts::default(),
             answers: Budget::of(MAX_ANSWERS_PER_SECOND),
             record_at: None,
             revision: 0,
@@ -175,6 +186,7 @@ impl Site {
         let retractions = outdated.filter_map(|key| self.document.amendment(key, None));
         let published: Vec<_> = fields.iter().cloned().chain(retractions).collect();
         self.publish(&published);
+        self.conflicts.handle_edit(&fields, self.now);
         effect.targets.remove(&self.process);
         self.pending.push(ticket, fields, effect.targets, self.now);
         Ok(())
@@ -188,44 +200,6 @@ impl Site {
         let fields = self.stamp(changes)?;
         self.publish(&fields);
         Ok(())
-    }
-
-    /// Handles the contents of a resident's file, which are empty if the file is missing or unreadable.
-    pub fn handle_read(&mut self, contents: &Contents) {
-        let stored = contents
-            .identity
-            .or_else(|| membership::inherit(&contents.document));
-        // A slow disk may answer only after the node has joined another site.
-        let is_foreign = self
-            .presence
-            .identity
-            .zip(stored)
-            .is_some_and(|(own, stored)| own.id != stored.id);
-        let fields = contents.document.fields();
-        if self.merge(fields.filter(|(key, _)| !(is_foreign && membership::is_private(key)))) {
-            self.beacons.handle_news();
-        }
-        if let Some(journal) = &mut self.journal {
-            journal.handle_read(contents, &self.document);
-        }
-        if let Some(identity) = self.presence.identity.or(stored) {
-            self.set_identity(identity);
-        }
-        self.handle_change();
-    }
-
-    /// Handles the end of the last [`Output::Write`].
-    pub fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
-        if let Some(journal) = &mut self.journal {
-            journal.handle_written(has_succeeded, now);
-        }
-    }
-
-    /// Reports that a read or write of the file is taking far too long.
-    pub fn handle_disk_hang(&mut self) {
-        if let Some(journal) = &mut self.journal {
-            journal.handle_hang();
-        }
     }
 
     /// Handles a change of the speaker's volume that did not come through the site.
@@ -360,7 +334,7 @@ impl Site {
 
     /// The settings for guests.
     pub fn guests(&self) -> Guests {
-        schema::guests(&self.document)
+        Guests::of(&self.document)
     }
 
     /// Whether the nodes that are running have had time to answer this one.
@@ -430,6 +404,7 @@ impl Site {
             is_host: self.activity.is_host,
             clock: self.activity.clock,
             sounds: self.activity.sounds,
+            faults: self.activity.faults.clone(),
             station: Some(station.clone()),
             ..self.presence.clone()
         };
@@ -473,18 +448,6 @@ impl Site {
         // If the document is full, the speaker is listed only while it runs.
         let _ = self.write(changes);
         self.assume(defaults);
-    }
-
-    fn is_reading(&self) -> bool {
-        self.journal.as_ref().is_some_and(Journal::is_reading)
-    }
-
-    fn store(&mut self) {
-        let write = self
-            .journal
-            .as_mut()
-            .and_then(|journal| journal.poll_write(&self.document, self.now));
-        self.outputs.extend(write.map(Output::Write));
     }
 
     fn own(&self) -> Own {

@@ -22,7 +22,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 
 use crate::clock::SiteTime;
-use crate::{Action, Timetable};
+use crate::{Action, RuleId, Timetable};
 pub use interface::{Failure, Output, Surroundings};
 use lanradio_core::site::Document;
 use lanradio_wire::site::{Key, Value};
@@ -139,6 +139,11 @@ impl States {
         self.stations
             .iter()
             .any(|known| known.is(Some(station)) && known.waits_for_scan())
+    }
+
+    /// The rules whose music is due, and has yet to start.
+    pub fn pending_music(&self) -> impl Iterator<Item = RuleId> {
+        self.stations.iter().filter_map(Station::pending_music)
     }
 
     /// Handles the result of an [`Output::Play`] or an [`Output::Pause`].

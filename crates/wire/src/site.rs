@@ -3,6 +3,7 @@
 //! They travel on the directory's group, and by unicast. `docs/site-protocol.md` has the rules.
 
 pub mod clip;
+mod fault;
 mod field;
 mod identity;
 mod presence;
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::NodeId;
 use super::control::ControlError;
 use super::keys::address_bytes;
+pub use fault::{Cause, Fault, MAX_FAULTS};
 pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
 pub use identity::Identity;
 pub use presence::{
@@ -172,6 +174,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::control::MAX_NAME_BYTES;
 
     fn packet(body: Body) -> Packet {
         Packet {
@@ -200,36 +203,84 @@ mod tests {
         }
     }
 
+    fn presence(version: &str, faults: Vec<Fault>) -> Presence {
+        Presence {
+            name: "bar".into(),
+            http_port: 7_777,
+            is_resident: true,
+            station: None,
+            playback: Playback::Waiting,
+            speaker: None,
+            library: 3,
+            is_host: false,
+            clock: time::ClockOffer::default(),
+            sounds: 4,
+            version: version.into(),
+            identity: None,
+            faults,
+        }
+    }
+
+    fn beacon(presence: Presence) -> Packet {
+        packet(Body::Beacon(Beacon {
+            route: Route::Group,
+            wants_reply: false,
+            interval_s: 3,
+            age_ms: 1,
+            digest: 2,
+            storage: Storage::None,
+            presence,
+        }))
+    }
+
+    fn fault(cause: Cause, subject: &str) -> Fault {
+        Fault {
+            cause,
+            subject: subject.into(),
+            began_s: 5,
+        }
+    }
+
     #[test]
     fn beacon_of_16134ff4_parses_with_an_empty_version() {
-        let beacon = |version: &str| {
-            packet(Body::Beacon(Beacon {
-                route: Route::Group,
-                wants_reply: false,
-                interval_s: 3,
-                age_ms: 1,
-                digest: 2,
-                storage: Storage::None,
-                presence: Presence {
-                    name: "bar".into(),
-                    http_port: 7_777,
-                    is_resident: true,
-                    station: None,
-                    playback: Playback::Waiting,
-                    speaker: None,
-                    library: 3,
-                    is_host: false,
-                    clock: time::ClockOffer::default(),
-                    sounds: 4,
-                    version: version.into(),
-                    identity: None,
-                },
-            }))
+        let current = beacon(presence("0.1.3", Vec::new()));
+        let bytes = current.to_bytes();
+        assert_eq!(Packet::parse(&bytes), Ok(current));
+        let released = bytes.strip_suffix(b"\x050.1.3\0\0").unwrap();
+        assert_eq!(
+            Packet::parse(released),
+            Ok(beacon(presence("", Vec::new())))
+        );
+    }
+
+    #[test]
+    fn fault_of_a_later_release_is_kept_as_unknown() {
+        let mut bytes = beacon(presence("9", vec![fault(Cause::NoDevice, "")])).to_bytes();
+        let cause_at = bytes.len() - 3;
+        bytes[cause_at] = 99;
+        let expected = presence("9", vec![fault(Cause::Unknown, "")]);
+        assert_eq!(Packet::parse(&bytes), Ok(beacon(expected)));
+    }
+
+    #[test]
+    fn beacon_with_the_most_faults_fits_a_datagram() {
+        let name = "x".repeat(MAX_NAME_BYTES);
+        let longest = Fault {
+            began_s: u32::MAX,
+            ..fault(Cause::ListenerLost, &name)
         };
-        let current = beacon("0.1.3").to_bytes();
-        assert_eq!(Packet::parse(&current), Ok(beacon("0.1.3")));
-        let released = current.strip_suffix(b"\x050.1.3\0").unwrap();
-        assert_eq!(Packet::parse(released), Ok(beacon("")));
+        let mut presence = Presence {
+            name: name.clone(),
+            station: Some(name.clone()),
+            ..presence(&name, vec![longest.clone(); MAX_FAULTS])
+        };
+        let bytes = beacon(presence.clone()).to_bytes();
+        assert!(Packet::parse(&bytes).is_ok());
+        // The speaker, the identity and the largest numbers add less than 200 bytes.
+        assert!(bytes.len() <= 1_000, "{}", bytes.len());
+        presence.faults.push(longest);
+        let bytes = beacon(presence).to_bytes();
+        assert_eq!(Packet::parse(&bytes), Err(ControlError::Range("site")));
     }
 
     #[test]

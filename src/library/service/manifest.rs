@@ -91,6 +91,12 @@ impl Listing {
         self.state != State::Away
     }
 
+    /// The folder's name without its path, whichever system it is on.
+    pub(crate) fn folder_name(&self) -> &str {
+        let mut names = self.folder.rsplit(['/', '\\']);
+        names.find(|name| !name.is_empty()).unwrap_or_default()
+    }
+
     fn is_valid(&self) -> bool {
         self.computer.len().max(self.folder.len()) <= MAX_LABEL_BYTES
             && self.bytes <= lanradio_catalog::MAX_VOLUME_BYTES

@@ -128,6 +128,13 @@ impl<P: Platform> Services<P> {
             {
                 call.refuse(RequestError::RoomIsOff);
             }
+            (_, call @ StationCall::MayUpload(_))
+                if !access::rights(self.role(caller), &self.site).may_upload =>
+            {
+                call.refuse(RequestError::Forbidden(
+                    "guests cannot upload songs here; wish for a song from the library",
+                ));
+            }
             (_, call) => {
                 if let StationCall::GetOnAir(_) = call {
                     self.participant.handle_streaming(now);

@@ -9,6 +9,7 @@ use crate::error::AppError;
 use crate::library::service::SiteLibrary;
 use crate::network::session::{Platform, Session};
 use crate::notice::Notice;
+use crate::problems::ProblemService;
 use crate::resident::service::ResidentService;
 use crate::runtime::config::NodeConfig;
 use crate::site::forwarder::Forwarder;
@@ -84,6 +85,7 @@ impl<P: Platform> Services<P> {
             ),
             announce: AnnounceService::new(sources.music.workers.clone(), session.system.random()?),
             resident: ResidentService::start(storage, options.disk_cache_bytes)?,
+            problems: ProblemService::default(),
             room: RoomSettings::default(),
             tuner: Tuner::new(session.target.station.clone()),
             picks: Picks::new(options.has_library(), reach),

@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use super::{Output, Purpose, Services};
 use crate::announce::service::{self as announce, AnnounceService};
-use crate::api::role::Me;
 use crate::library::link as library;
 use crate::network::session::Platform;
 use crate::notice::Notice;
 use crate::output::speaker::ClipPlayer;
 use crate::resident::service as resident;
-use crate::site::{forwarder, service as site_service};
+use crate::site::{access, forwarder, service as site_service};
 use crate::station::member;
 use crate::station::tuner::{self, Tuner};
 use crate::timetable::service::{self as timetable, TimetableService};
@@ -203,12 +202,12 @@ impl<P: Platform> Services<P> {
             }
             site_service::Output::Report(reply) => {
                 self.update_activity();
+                self.review_problems();
                 reply.send(Ok(self.site_report()));
             }
-            site_service::Output::Role(caller, reply) => reply.send(Ok(Me {
-                role: self.role(caller),
-                wish_limit: self.site.guests().wish_limit,
-            })),
+            site_service::Output::Role(caller, reply) => {
+                reply.send(Ok(access::rights(self.role(caller), &self.site)))
+            }
             site_service::Output::Renamed { old, new } => {
                 self.with_timetable(|timetable, cx| timetable.handle_renamed(old, new, cx))
             }

@@ -107,10 +107,10 @@ impl Disk for Card {
 
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), StorageError> {
         let contents = &mut *self.contents();
-        let file = contents
-            .files
-            .get_mut(name)
-            .filter(|_| contents.fault != Fault::ReadOnly);
+        if contents.fault == Fault::ReadOnly {
+            return Err(failure(name, ErrorKind::ReadOnlyFilesystem));
+        }
+        let file = contents.files.get_mut(name);
         let (_, file) = file.ok_or_else(|| failure(name, ErrorKind::NotFound))?;
         let first_block = file.len() / BLOCK_BYTES;
         let end = file.len() + bytes.len();
@@ -135,6 +135,14 @@ impl Disk for Card {
         self.check_writable(name, format)?;
         self.contents().files.remove(name);
         Ok(())
+    }
+
+    fn probe(&self, name: &str) -> Result<(), StorageError> {
+        match self.contents().fault {
+            Fault::Full => Err(failure(name, ErrorKind::StorageFull)),
+            Fault::ReadOnly => Err(failure(name, ErrorKind::ReadOnlyFilesystem)),
+            Fault::None | Fault::Hangs => Ok(()),
+        }
     }
 
     fn list(&self, folder: &str) -> Result<Vec<Listed>, StorageError> {

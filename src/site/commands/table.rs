@@ -2,6 +2,7 @@
 
 use crate::api::endpoint::UNNAMED;
 use crate::console::title_of;
+use crate::monitor::problem;
 use crate::monitor::table::columns;
 use crate::site::report::{Report, Room, Speaker};
 use crate::site::settings::to_text;
@@ -14,8 +15,14 @@ const ID_DIGITS: usize = 8;
 /// The cells of a speaker: three before its room settings, and three after them.
 type Row = [String; ROOM_SETTINGS.len() + 6];
 
-/// One line for each speaker, and then one for each station.
+/// One line for each speaker, then one for each station, and then one for each problem.
 pub(crate) fn table(report: &Report) -> String {
+    let problems = problem::lines(&report.problems);
+    let gap = if problems.is_empty() { "" } else { "\n" };
+    rooms(report) + gap + &problems
+}
+
+fn rooms(report: &Report) -> String {
     if report.rooms.is_empty() {
         return "no rooms; run lanradio listen on a computer with speakers\n".into();
     }

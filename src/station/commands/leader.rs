@@ -4,6 +4,7 @@ use crate::api::endpoint::Timeout;
 use crate::client::Client;
 use crate::console::Console;
 use crate::error::AppError;
+use crate::monitor::problem::Problem;
 use crate::monitor::status::{Missing, NodeStatus, StationStatus};
 use crate::monitor::status::{STATUS, StatusQuery};
 use crate::monitor::table::{TITLES, table};
@@ -81,9 +82,14 @@ impl Status {
 
     /// Formats the status for printing.
     pub fn text(&self, form: Form) -> String {
+        self.text_with(&[], form)
+    }
+
+    /// Formats the status for printing. A table includes the site's `problems`.
+    pub(crate) fn text_with(&self, problems: &[Problem], form: Form) -> String {
         match form {
             Form::Json => self.json.clone(),
-            _ => table(&self.station, form == Form::AllFigures),
+            _ => table(&self.station, problems, form == Form::AllFigures),
         }
     }
 

@@ -3,6 +3,7 @@
 use crossbeam_channel::TryRecvError;
 
 use super::MusicSource;
+use super::radio::Outage;
 use super::scheduling::{ActiveEncoder, FULL_SPEED};
 use crate::sources::encoder::{Encoded, Title, name};
 use crate::station::member::Member;
@@ -225,6 +226,8 @@ impl MusicSource {
             (Encoded::Packet(packet), Some(encoding)) => {
                 library.push_to(encoding, &packet);
                 engine.handle_packets();
+                self.radio_outage
+                    .take_if(|outage| active.song() == Some(outage.radio));
             }
             (Encoded::Apart(_, joints), Some(encoding)) => {
                 if let Some(previous) = active.previous {
@@ -309,7 +312,10 @@ impl MusicSource {
         skipped: bool,
         member: &mut Member,
     ) {
-        if let Some(item) = active.song().and_then(|song| member.files.get(&song)) {
+        if let Some(song) = active.song()
+            && let Some(item) = member.files.get(&song)
+        {
+            self.radio_outage = Outage::of(song, item).or(self.radio_outage.take());
             // The encoder knows an upload only by its temporary file.
             text = text.replacen(&name(&item.path), &self.name_of(active.song(), member), 1);
         }

@@ -1,10 +1,12 @@
-//! The timing of radio connections, which keeps radios live.
+//! The timing of radio connections, which keeps radios live, and their failures.
 //!
 //! A radio is connected shortly before it goes on air. It is disconnected when the station moves on to another song, or after it has been
 //! paused or interrupted for a minute. Its next turn then begins with a new connection. After a shorter pause, it resumes where it stopped.
 
 use std::time::Duration;
 
+use crate::address::{address_of, shown};
+use crate::sources::item::Item;
 use lanradio_core::station::node::Node;
 use lanradio_core::station::queue::EntryId;
 use lanradio_wire::time::Instant;
@@ -13,6 +15,38 @@ use lanradio_wire::time::Instant;
 pub(super) const CONNECTS_AHEAD: u64 = 15 * 50;
 /// How long a radio is recorded while it is paused or interrupted.
 const MAX_HOLD: Duration = Duration::from_secs(60);
+/// How long a radio that is no longer tried counts as unreachable, so that whoever chose it learns why it does not play.
+const REPORTED_FOR: Duration = Duration::from_secs(30);
+
+/// The latest radio that has failed, until it plays again.
+pub(super) struct Outage {
+    pub(super) radio: EntryId,
+    name: String,
+    /// When its encoder was found to have ended.
+    given_up_at: Option<Instant>,
+}
+
+impl Outage {
+    /// The outage of a song that has failed; `None` unless its item is an address.
+    pub(super) fn of(song: EntryId, item: &Item) -> Option<Outage> {
+        let address = address_of(&item.path)?;
+        Some(Outage {
+            radio: song,
+            name: item
+                .title
+                .as_deref()
+                .map_or_else(|| shown(address), Into::into),
+            given_up_at: None,
+        })
+    }
+
+    /// The radio's name, while the outage is worth reporting.
+    pub(super) fn poll_name(&mut self, is_retried: bool, now: Instant) -> Option<&str> {
+        let is_current =
+            is_retried || now.since(*self.given_up_at.get_or_insert(now)) < REPORTED_FOR;
+        is_current.then_some(&self.name)
+    }
+}
 
 /// Tracks whether a radio's encoding is still close to the broadcast.
 #[derive(Default)]

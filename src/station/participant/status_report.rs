@@ -27,7 +27,7 @@ pub(super) struct Reported {
     all_copied: bool,
     short_buffer: bool,
     paused: bool,
-    unavailable: Unavailable,
+    pub(super) unavailable: Unavailable,
     /// The user has been warned of those songs. A resumed queue begins with unavailable songs, and without a warning.
     has_warned_of_unavailable: bool,
     pub(super) waiting_hints: u8,

@@ -20,6 +20,7 @@ use crate::api::http::response::{BLOCKS, HttpResult, content, long_json};
 use crate::monitor::metrics;
 use crate::monitor::status::STATUS;
 use crate::monitor::status::StatusQuery;
+use crate::site::request::GetSite;
 use crate::station::news::{Queue, Rooms};
 use crate::station::request::{
     Dismiss, GetMetrics, GetPlan, GetProgramme, GetQueue, GetRooms, GetStatus, Propose, Stop,
@@ -133,7 +134,9 @@ async fn rooms(client: Client) -> HttpResult {
 
 /// `GET /metrics`.
 async fn metrics(client: Client) -> HttpResult {
-    Ok(content(metrics::KIND, client.call(GetMetrics).await?))
+    let of_station = client.call(GetMetrics).await?;
+    let of_site = metrics::problems(&client.call(GetSite).await?.problems);
+    Ok(content(metrics::KIND, of_station + &of_site))
 }
 
 /// `POST /stop`.

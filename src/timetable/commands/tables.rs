@@ -8,20 +8,15 @@ use crate::monitor::table::columns;
 use crate::timetable::clock_words::origin;
 use crate::timetable::report::Log;
 use crate::timetable::report::{Alarm, Day, Edge, Event, Report, Rule, Summary};
-use crate::timetable::warnings::NO_CLOCK;
 use lanradio_sys::terminal::sanitize;
 
 /// The most events of today that are listed.
 const MAX_EVENTS: usize = 60;
 
-/// The lines about the timetable in the output of `status`; empty while all is well.
+/// The line about the alarm in the output of `status`; empty while it is off.
 pub(crate) fn status(summary: &Summary) -> String {
-    let alarm = summary.alarm.as_ref().map(|on| alarm(Some(on)));
-    let clock = (summary.rules > 0 && !summary.clock.trusted).then(|| format!("{NO_CLOCK}\n"));
-    match String::from_iter(alarm.into_iter().chain(clock)) {
-        lines if lines.is_empty() => lines,
-        lines => lines + "\n",
-    }
+    let line = summary.alarm.as_ref().map(|on| alarm(Some(on)) + "\n");
+    line.unwrap_or_default()
 }
 
 /// The time, the rules, today's events and the next one.

@@ -12,10 +12,11 @@ use crate::api::error::RequestError;
 use crate::api::http::body::command_number;
 use crate::api::http::client::Client;
 use crate::api::http::response::json;
+use crate::monitor::problem::Condition;
 use crate::timetable::report::{Done, Event};
 use crate::timetable::request::{EditTimetable, GetTimetable};
 use crate::timetable::situation::{Confirmed, zone_of};
-use crate::timetable::warnings;
+use crate::timetable::{problems, warnings};
 use lanradio_timetable::{Edit, Rule, Timetable};
 
 /// Limits the blocking threads that work for clients at a time. Further requests wait.
@@ -125,7 +126,9 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
             if let [rule] | [rule, _] = rules[..] {
                 done.warnings.extend(warnings::of_new_rule(situation, rule));
             }
-            done.warnings.extend(warnings::of_rules(situation, &rules));
+            let conditions = problems::of_rules(situation, &rules);
+            done.warnings
+                .extend(conditions.iter().map(Condition::warning));
             done.warnings
                 .extend([never, unstored, open].into_iter().flatten());
         }
@@ -135,7 +138,7 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
                 .and_then(|name| warnings::of_day_type(table, name));
             done.warnings.extend(silent.into_iter().chain(unstored));
         }
-        Concern::Alarm => done.warnings.extend(warnings::of_alarm(&situation.view)),
+        Concern::Alarm => done.warnings.extend(problems::of_alarm(&situation.view)),
         Concern::Nothing => {}
     }
     done

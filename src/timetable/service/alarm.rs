@@ -3,8 +3,8 @@
 use super::context::{Context, Outputs};
 use super::sounds::Sounds;
 use crate::notice::{Notice, TimetableNotice};
+use crate::timetable::problems::of_held_alarm;
 use crate::timetable::sounds::built_in::{BuiltIn, SIREN};
-use crate::timetable::warnings::of_held_alarm;
 use lanradio_timetable::alarm::{Output, RoomAlarm, Watch, volume_in_room};
 use lanradio_timetable::clock::SiteTime;
 use lanradio_wire::time::Instant;
@@ -46,7 +46,7 @@ impl Alarm {
                 // Only a forged counter refuses this, and the raise stays ended anyway.
                 Output::Write(changes) => drop(cx.site.write(changes)),
                 Output::Held(alarm) => {
-                    outputs.push_back(Notice::Warning(of_held_alarm(&alarm)).into());
+                    outputs.push_back(Notice::Warning(of_held_alarm(&alarm).warning()).into());
                     outputs.push_back(Notice::Timetable(TimetableNotice::HeldAlarm(alarm)).into());
                 }
             }

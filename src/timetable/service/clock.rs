@@ -11,6 +11,7 @@ use jiff::Timestamp;
 use super::context::{Context, Output, Outputs};
 use crate::api::error::RequestError;
 use crate::debug::{Flaw, has_flaw};
+use crate::monitor::problem::Condition;
 use crate::notice::{Notice, TimetableNotice};
 use lanradio_core::site::{Destination, Site};
 use lanradio_timetable::Timetable;
@@ -78,8 +79,8 @@ impl Clock {
         self.offer
     }
 
-    /// Warnings about the site's time and its clocks, each with a remedy.
-    pub(super) fn warnings(&self, site: &Site, now: Instant) -> Vec<String> {
+    /// What is wrong with the site's time and its clocks.
+    pub(super) fn conditions(&self, site: &Site, now: Instant) -> Vec<Condition> {
         let problems = self.problems(now).into_iter();
         problems
             .map(|problem| self.describe(problem, site))
@@ -210,7 +211,7 @@ impl Clock {
         let before = std::mem::replace(&mut self.reported_problems, problems.clone());
         for problem in problems {
             if !before.iter().any(|old| old.is_same(problem)) {
-                outputs.push_back(Notice::Warning(self.describe(problem, site)).into());
+                outputs.push_back(Notice::Warning(self.describe(problem, site).warning()).into());
             }
         }
     }
@@ -223,7 +224,7 @@ impl Clock {
         problems.take(MAX_PROBLEMS).collect()
     }
 
-    fn describe(&self, problem: Problem, site: &Site) -> String {
+    fn describe(&self, problem: Problem, site: &Site) -> Condition {
         let source = self.time().map(|time| time.source).unwrap_or_default();
         sentences::of_problem(problem, source, site)
     }

@@ -10,20 +10,27 @@ use lanradio_catalog::{Catalog, fold};
 use lanradio_core::site::Saved;
 use lanradio_timetable::{Action, Rule};
 
-/// The most names whose checks are remembered.
+/// The most distinct names that are checked.
 const MAX_CHECKS: usize = 256;
 /// The most distinct music names that one request looks up, because each may search the library.
-const MAX_MUSIC_CHECKS: usize = 8;
+pub(super) const MAX_MUSIC_CHECKS: usize = 8;
 
 /// The music that rules can name.
 pub(super) struct Music {
     library: SiteLibrary,
     /// Which names resolve. Every listing of the timetable needs that, and each lookup may search the library.
-    checked: BTreeMap<String, Result<(), RequestError>>,
-    /// The library's revision for which `checked` holds.
+    checked: BTreeMap<String, Check>,
+    /// The library's revision when the names were last checked.
     revision: u64,
-    /// The saved music for which it holds.
+    /// The saved music at that time.
     saved: Arc<Saved>,
+}
+
+/// The result of looking up a name.
+struct Check {
+    result: Result<(), RequestError>,
+    /// The library or the saved music has changed since.
+    is_stale: bool,
 }
 
 impl Music {
@@ -41,22 +48,29 @@ impl Music {
         self.library.is_scanning()
     }
 
-    /// The errors for the music that these rules name and the site lacks.
+    /// The names of the music that these rules name and the site lacks, each with its error. At most `max_lookups` names are looked up, and
+    /// the others keep their last result until a later call.
     pub(super) fn missing<'a>(
         &mut self,
         rules: impl Iterator<Item = &'a Rule>,
+        max_lookups: usize,
         saved: &Arc<Saved>,
-    ) -> Vec<RequestError> {
+    ) -> Vec<(&'a str, RequestError)> {
         let names = rules.filter_map(|rule| match &rule.action {
-            Action::Play { music, .. } => Some(music),
+            Action::Play { music, .. } => Some(music.as_str()),
             Action::Announce(_) | Action::Volume(_) => None,
         });
-        let names = BTreeSet::from_iter(names)
-            .into_iter()
-            .take(MAX_MUSIC_CHECKS);
-        let mut errors = Vec::from_iter(names.filter_map(|name| self.check(name, saved).err()));
-        errors.dedup();
-        errors
+        let names = Vec::from_iter(BTreeSet::from_iter(names).into_iter().take(MAX_CHECKS));
+        self.expire(saved);
+        let is_due = |name: &&&str| self.checked.get(**name).is_none_or(|check| check.is_stale);
+        for name in Vec::from_iter(names.iter().filter(is_due).take(max_lookups)) {
+            let result = find(name, &self.library.catalog(), saved).map(drop);
+            let is_stale = false;
+            self.checked
+                .insert((*name).into(), Check { result, is_stale });
+        }
+        let error = |name: &'a str| Some((name, self.checked.get(name)?.result.clone().err()?));
+        names.into_iter().filter_map(error).collect()
     }
 
     /// The request that replaces a station's queue with a loop of this music.
@@ -86,22 +100,19 @@ impl Music {
         })
     }
 
-    /// Checks that [`find`] would succeed, using a cached result if possible.
-    fn check(&mut self, music: &str, saved: &Arc<Saved>) -> Result<(), RequestError> {
+    /// Marks all checks as stale if the music has changed, and drops them if there are too many.
+    fn expire(&mut self, saved: &Arc<Saved>) {
         let revision = self.library.revision();
-        if self.revision != revision
-            || !Arc::ptr_eq(&self.saved, saved)
-            || self.checked.len() >= MAX_CHECKS
-        {
+        if self.revision != revision || !Arc::ptr_eq(&self.saved, saved) {
             self.revision = revision;
             self.saved = Arc::clone(saved);
-            self.checked = BTreeMap::new();
+            for check in self.checked.values_mut() {
+                check.is_stale = true;
+            }
         }
-        let search = || find(music, &self.library.catalog(), saved).map(drop);
-        self.checked
-            .entry(music.into())
-            .or_insert_with(search)
-            .clone()
+        if self.checked.len() > 2 * MAX_CHECKS {
+            self.checked.clear();
+        }
     }
 }
 

@@ -8,13 +8,15 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::log::LogReply;
+use super::music::MAX_MUSIC_CHECKS;
 use super::{Context, Output, TimetableService, trials};
 use crate::api::error::{ErrorClass, RequestError};
 use crate::api::request::{Call, Reply};
+use crate::monitor::problem::Condition;
 use crate::notice::Notice;
 use crate::site::edits::NO_TICKET;
 use crate::timetable::request::{EditTimetable, GetSound, SetTime, TimetableCall, Trial, TryRule};
-use crate::timetable::situation::{Confirmed, Edited, Situation};
+use crate::timetable::situation::{Confirmed, Edited};
 use crate::timetable::warnings;
 use lanradio_core::site::{self, Confirmation};
 use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, alarm};
@@ -114,7 +116,7 @@ impl TimetableService {
         let now = cx.now();
         match call {
             TimetableCall::GetSituation(call) => {
-                call.respond(|_| Ok(self.situation_with_warnings(cx)))
+                call.respond(|_| Ok(self.situation_with_conditions(MAX_MUSIC_CHECKS, cx)))
             }
             TimetableCall::GetTimetable(call) => {
                 call.respond(|_| Ok((Arc::clone(&self.table), self.trusted_time(now))))
@@ -123,7 +125,8 @@ impl TimetableService {
             TimetableCall::TryRule(call) => self.try_rule(call.request, call.reply, cx),
             TimetableCall::SetTime(call) => call.respond(|SetTime(time)| {
                 self.clock.set(time, cx, &mut self.outputs)?;
-                Ok(self.clock.warnings(cx.site, cx.now()))
+                let conditions = self.clock.conditions(cx.site, cx.now());
+                Ok(conditions.iter().map(Condition::warning).collect())
             }),
             TimetableCall::GetLog(Call { request, reply }) => {
                 self.log
@@ -179,7 +182,11 @@ impl TimetableService {
         };
         let mut sounds = rules.iter().filter_map(Rule::sound);
         sounds.try_for_each(|name| self.table.check_sound(name))?;
-        let missing = self.music.missing(rules.iter(), &cx.site.saved());
+        let missing = self
+            .music
+            .missing(rules.iter(), MAX_MUSIC_CHECKS, &cx.site.saved());
+        let mut missing = Vec::from_iter(missing.into_iter().map(|(_, error)| error));
+        missing.dedup();
         // Treat missing music as a typo, unless the library is still being scanned, or a whole timetable is being restored before its
         // music.
         let is_strict = rules.len() <= 2 && !self.music.is_scanning();
@@ -263,35 +270,8 @@ impl TimetableService {
         }
     }
 
-    /// A snapshot of the timetable, without the warnings about clocks, sounds and music.
-    fn situation(&self, cx: &Context<'_>) -> Situation {
-        let (now, wall_us) = cx.clocks.now_with_wall_us();
-        let own = Timestamp::from_microsecond(wall_us as i64).unwrap_or_default();
-        Situation {
-            table: Arc::clone(&self.table),
-            now: self.clock.time().map_or(own, |time| time.at(now)),
-            source: self.clock.source(),
-            view: cx.site.view(),
-            has_passphrase: self.config.has_passphrase,
-            ..Situation::default()
-        }
-    }
-
-    fn situation_with_warnings(&mut self, cx: &Context<'_>) -> Situation {
-        let now = cx.now();
-        let enabled = self.table.rules.iter().filter(|rule| rule.is_enabled);
-        let music = self.music.missing(enabled, &cx.site.saved());
-        let mut warnings = self.sounds.warnings(&self.table, cx.site, now);
-        warnings.extend(music.iter().map(ToString::to_string));
-        Situation {
-            clock_warnings: self.clock.warnings(cx.site, now),
-            warnings,
-            ..self.situation(cx)
-        }
-    }
-
     /// Whether this node knows the site's time and rules.
-    fn is_ready(&self, cx: &Context<'_>) -> bool {
+    pub(super) fn is_ready(&self, cx: &Context<'_>) -> bool {
         cx.site.is_settled(cx.now()) && self.clock.time().is_some()
     }
 

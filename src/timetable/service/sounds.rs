@@ -10,6 +10,7 @@ use std::time::Duration;
 use super::context::{Output, Outputs};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
+use crate::monitor::problem::{Code, Condition, list};
 use crate::network::http_client::{FetchError, Fetched, Job};
 use crate::notice::Notice;
 use crate::storage::{Disk, Lane, Storage};
@@ -81,35 +82,49 @@ impl Sounds {
         self.copies.digest()
     }
 
-    /// Warnings about the sounds that running rooms lack, each with a remedy.
-    pub(super) fn warnings(&self, table: &Timetable, site: &Site, now: Instant) -> Vec<String> {
+    /// The conditions of the sounds that running rooms lack.
+    pub(super) fn conditions(
+        &self,
+        table: &Timetable,
+        site: &Site,
+        now: Instant,
+    ) -> Vec<Condition> {
         let is_new = now < self.listed_at + COPIED_WITHIN;
-        let mut warnings = Vec::new();
+        let mut conditions = Vec::new();
         for Sound { name, id, .. } in &table.sounds {
             if !self.copies.has_room_for(name) {
-                warnings.push(format!(
-                    "the sound {name} is not copied, because the sounds exceed their limit; remove one with lanradio schedule sound remove NAME"
+                conditions.push(Condition::new(
+                    Code::CannotRing,
+                    format!(
+                        "the sound {name} is not copied, because the sounds exceed their limit"
+                    ),
+                    "remove one with lanradio schedule sound remove NAME",
                 ));
             } else if !is_new && self.copies.is_lost(*id) {
-                warnings.push(format!(
-                    "no running computer has the sound {name}; switch on one that stores it, or upload the file again with lanradio schedule sound replace NAME FILE"
+                conditions.push(Condition::new(
+                    Code::CannotRing,
+                    format!("no running computer has the sound {name}"),
+                    "switch on one that stores it, or upload the file again with lanradio schedule sound replace NAME FILE",
                 ));
             }
         }
         let available = self.copies.available_digest();
-        let others = site.neighbours().map(|node| &node.presence);
+        // A room that has just started is still fetching its sounds.
+        let others = site
+            .neighbours()
+            .filter(|node| node.age(now) >= COPIED_WITHIN);
         let lacking: BTreeSet<_> = others
+            .map(|node| &node.presence)
             .chain([site.presence()])
             .filter(|room| room.speaker.is_some() && room.sounds != available)
             .map(|room| &*room.name)
             .collect();
-        if !is_new && available != 0 && !lacking.is_empty() {
-            warnings.push(format!(
-                "some sounds have not reached {}; if this lasts, run lanradio doctor there",
-                Vec::from_iter(lacking).join(", ")
-            ));
+        if let Some(rooms) = list(lacking.into_iter()).filter(|_| !is_new && available != 0) {
+            let text = format!("some sounds have not reached {rooms}");
+            let remedy = "if this lasts, run lanradio doctor there";
+            conditions.push(Condition::new(Code::CannotRing, text, remedy).about("sounds"));
         }
-        warnings
+        conditions
     }
 
     /// The file of a sound, for another node.

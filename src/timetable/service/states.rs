@@ -16,9 +16,9 @@ use crate::station::music_source::has_replaced;
 use crate::station::request::ChangeQueue;
 use lanradio_core::station::Node;
 use lanradio_sys::terminal::sanitize;
-use lanradio_timetable::Timetable;
 use lanradio_timetable::clock::SiteTime;
 use lanradio_timetable::states::{self, Failure, Fate, Surroundings};
+use lanradio_timetable::{RuleId, Timetable};
 use lanradio_wire::command::Change;
 use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::directory::is_same_name;
@@ -108,6 +108,11 @@ impl States {
             // This fails only if the document is full.
             let _ = cx.site.write(vec![(key, Some(value))]);
         }
+    }
+
+    /// The rules whose music is due, and has yet to start.
+    pub(super) fn pending_music(&self) -> impl Iterator<Item = RuleId> {
+        self.machine.pending_music()
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {

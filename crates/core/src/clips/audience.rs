@@ -176,6 +176,7 @@ mod tests {
             values: Default::default(),
             fixed: Default::default(),
             version: None,
+            lacks_device: false,
             name: name.into(),
             speaker: Speaker {
                 id: SpeakerId(id),

@@ -282,6 +282,11 @@ impl Player {
         matches!(self.phase, Phase::Joining { low: None, .. }) || self.is_off_air()
     }
 
+    /// Whether the leader says that it has no frames to send.
+    pub fn is_station_idle(&self) -> bool {
+        self.state == Some(State::Idle) && !self.is_off_air()
+    }
+
     /// Whether the player must not be replaced yet, because the station is sending frames or decided frames have not been polled.
     pub fn is_busy(&self) -> bool {
         !self.is_waiting() || self.queue.has_frames()

@@ -22,6 +22,11 @@ impl Site {
         self.time = time;
     }
 
+    /// The field of an edit that was made at this node, and that a concurrent edit has overruled lately.
+    pub fn overruled_edit(&self) -> Option<&Key> {
+        self.conflicts.overruled(&self.document, self.now)
+    }
+
     pub(super) fn stamp(&self, changes: Changes) -> Result<Vec<(Key, Field)>, Refusal> {
         self.document
             .stamp(changes, self.process, self.time_us())

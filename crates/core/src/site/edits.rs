@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::document::{self, Changes, Document, ESSENTIAL, TIMETABLE_TABLES};
+use super::guests::GuestMode;
 use super::refusal::Refusal;
 use super::room_settings::RoomSetting;
 use super::saved::{self, Saved, SavedEdit};
@@ -38,8 +39,8 @@ pub enum Edit {
     SiteName(Option<String>),
     /// Limits the volume of all rooms that have no limit of their own.
     MaxVolume(Option<u16>),
-    /// Turns guest mode on or off. In that mode, all clients that are not staff are guests.
-    Guests(bool),
+    /// Chooses what clients that are not staff may do.
+    Guests(GuestMode),
     /// Limits the number of each guest's requests that may wait in a queue.
     WishLimit(u16),
     /// Changes a playlist or a radio.
@@ -107,7 +108,10 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
             )));
         }
         Edit::MaxVolume(percent) => editor.set_setting(schema::MAX, percent.map(number)),
-        Edit::Guests(is_on) => editor.set_setting(schema::GUESTS, Some(Value::Flag(is_on))),
+        Edit::Guests(mode) => {
+            editor.effect.changes = mode.changes();
+            editor.target_all();
+        }
         Edit::WishLimit(limit @ 1..=MAX_WISH_LIMIT) => {
             editor.set_setting(schema::WISH_LIMIT, Some(number(limit)))
         }

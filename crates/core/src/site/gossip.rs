@@ -123,6 +123,7 @@ impl Site {
         if beacon.digest == self.document.digest() {
             self.exchange.cancel(from);
             self.neighbours.handle_agreement(process);
+            self.conflicts.handle_agreement(from, self.now);
         } else if !is_newcomer {
             let others = if is_to_group {
                 self.neighbours.iter().count() as u64 - 1
@@ -152,6 +153,10 @@ impl Site {
                 // Fields that a new node receives for the first time replace nothing, so they are not reported.
                 let replacement =
                     Replacement::of(key, known, field).filter(|_| is_settled || known.is_some());
+                if let Some(old) = known.filter(|_| replacement.is_some()) {
+                    self.conflicts
+                        .handle_replaced(key, [old, field], from, self.now);
+                }
                 self.outputs.extend(replacement.map(Output::Replaced));
             }
         }

@@ -9,7 +9,7 @@ use super::schema::{Flags, Settings};
 use super::speaker::SpeakerConfig;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::time::ClockOffer;
-use lanradio_wire::site::{Body, Playback, ReleasedRoom};
+use lanradio_wire::site::{Body, Fault, Playback, ReleasedRoom};
 
 /// The initial configuration of a node's part of the site.
 #[derive(Clone, Debug)]
@@ -47,6 +47,8 @@ pub struct Activity {
     pub clock: ClockOffer,
     /// See `Presence::sounds`.
     pub sounds: u64,
+    /// See `Presence::faults`.
+    pub faults: Vec<Fault>,
 }
 
 /// Where a datagram goes.

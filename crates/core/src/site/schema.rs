@@ -32,6 +32,7 @@ pub(super) const MUTED: &str = "muted";
 pub(super) const WEIGHT: &str = "weight";
 pub(super) const MAX: &str = "max_volume";
 pub(super) const GUESTS: &str = "guests";
+pub(super) const GUEST_UPLOADS: &str = "guest_uploads";
 pub(super) const WISH_LIMIT: &str = "wish_limit";
 /// The process to which the row of a non-resident speaker applies. Every plain `listen` therefore starts afresh.
 pub(super) const PROCESS: &str = "process";
@@ -50,25 +51,6 @@ pub const OFF: &str = "off";
 
 /// The highest value of the limit on one guest's requests.
 pub const MAX_WISH_LIMIT: u16 = 100;
-const DEFAULT_WISH_LIMIT: u16 = 3;
-
-/// The site's settings for guests.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Guests {
-    /// Clients that are not staff can only search for songs and request them.
-    pub is_on: bool,
-    /// How many requests of one guest can wait in a queue.
-    pub wish_limit: u16,
-}
-
-impl Default for Guests {
-    fn default() -> Guests {
-        Guests {
-            is_on: false,
-            wish_limit: DEFAULT_WISH_LIMIT,
-        }
-    }
-}
 
 /// A node's own flags and settings, which override the site's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -356,7 +338,7 @@ pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
         NAME | STATION | HOST | FIXED_NAME | FIXED_STATION => as_text(value).is_some_and(is_name),
         VOLUME | WEIGHT | MAX | FIXED_MAX => as_percent(value).is_some(),
         WISH_LIMIT => as_wish_limit(value).is_some(),
-        MUTED | RESIDENT | GUESTS => matches!(value, Some(Value::Flag(_))),
+        MUTED | RESIDENT | GUESTS | GUEST_UPLOADS => matches!(value, Some(Value::Flag(_))),
         column => ROOM_SETTINGS
             .iter()
             .filter(|setting| column == setting.column || column == setting.fixed_column())
@@ -375,14 +357,6 @@ pub(super) fn site_name(document: &Document) -> Option<&str> {
 
 pub(super) fn site_max_volume(document: &Document) -> Option<u16> {
     as_percent(document.get(SETTINGS, SITE, MAX))
-}
-
-pub(super) fn guests(document: &Document) -> Guests {
-    Guests {
-        is_on: document.get(SETTINGS, SITE, GUESTS) == Some(&Value::Flag(true)),
-        wish_limit: as_wish_limit(document.get(SETTINGS, SITE, WISH_LIMIT))
-            .unwrap_or(DEFAULT_WISH_LIMIT),
-    }
 }
 
 /// The names of the stations that the document lists.
@@ -462,7 +436,7 @@ fn as_percent(value: Option<&Value>) -> Option<u16> {
         .filter(|percent| *percent <= MAX_VOLUME)
 }
 
-fn as_wish_limit(value: Option<&Value>) -> Option<u16> {
+pub(super) fn as_wish_limit(value: Option<&Value>) -> Option<u16> {
     let limit = u16::try_from(as_number(value)?).ok();
     limit.filter(|limit| (1..=MAX_WISH_LIMIT).contains(limit))
 }

@@ -11,7 +11,7 @@ use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 use lanradio_wire::site::{
-    Channel, Fixed, Playback, Presence, ReleasedRoom, Speaker, SpeakerId, Value,
+    Cause, Channel, Fixed, Playback, Presence, ReleasedRoom, Speaker, SpeakerId, Value,
 };
 
 /// The shortest prefix that may stand for an id.
@@ -62,6 +62,8 @@ pub struct Member {
     pub node: Option<Running>,
     /// Its version of lanradio; `None` if it is offline or does not report one.
     pub version: Option<String>,
+    /// It reports that its sound device is missing or broken.
+    pub lacks_device: bool,
 }
 
 /// The kinds of speaker.
@@ -179,6 +181,13 @@ impl View {
             })
     }
 
+    /// The running rooms that are tuned to this station.
+    pub fn rooms_on(&self, station: &str) -> impl Iterator<Item = &Room> {
+        let is_listening =
+            move |room: &&Room| room.main().is_online() && room.main().is_on(station);
+        self.rooms.iter().filter(is_listening)
+    }
+
     /// The station with this name.
     pub fn station(&self, name: &str) -> Option<&Station> {
         self.stations
@@ -257,6 +266,10 @@ impl Member {
             },
             node: Some(node),
             version: Some(presence.version.clone()).filter(|version| !version.is_empty()),
+            lacks_device: presence
+                .faults
+                .iter()
+                .any(|fault| fault.cause == Cause::NoDevice),
         })
     }
 
@@ -276,6 +289,7 @@ impl Member {
             kind: Kind::Resident,
             node: None,
             version: None,
+            lacks_device: false,
         }
     }
 
@@ -307,6 +321,7 @@ impl Member {
             },
             node: None,
             version: None,
+            lacks_device: false,
         }
     }
 }

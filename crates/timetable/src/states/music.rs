@@ -13,7 +13,7 @@ use super::holding::State;
 use super::interface::{Failure, Output, Surroundings};
 use super::records::{Fate, Mark};
 use super::tracker::{Snapshot, Tracker, is_fresh};
-use crate::{Action, Rule};
+use crate::{Action, Rule, RuleId};
 use lanradio_core::site::hash;
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
@@ -110,6 +110,12 @@ impl Station {
     /// Whether the music should wait until the library has been scanned.
     pub(super) fn waits_for_scan(&self) -> bool {
         self.progress.attempts <= MAX_SCAN_ATTEMPTS
+    }
+
+    /// The rule whose music is due here, and has yet to start.
+    pub(super) fn pending_music(&self) -> Option<RuleId> {
+        let state = self.tracker.state()?;
+        (state.action.is_some() && self.progress.need.is_some()).then_some(state.rule)
     }
 
     pub(super) fn advance(

@@ -96,6 +96,7 @@ fn presence(n: usize) -> Presence {
     Presence {
         version: String::new(),
         identity: None,
+        faults: Vec::new(),
         name: format!("room{n}"),
         http_port: 1,
         is_resident: true,

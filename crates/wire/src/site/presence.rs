@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use super::Identity;
 use super::time::ClockOffer;
+use super::{Fault, Identity, MAX_FAULTS};
 use crate::control::MAX_NAME_BYTES;
 use crate::room::{MAX_VOLUME, Volume};
 use crate::{NodeId, appended};
@@ -43,6 +43,9 @@ pub struct Presence {
     /// The site that it belongs to; `None` for release 16134ff4, and until the node has met a resident.
     #[serde(deserialize_with = "appended")]
     pub identity: Option<Identity>,
+    /// What is wrong at the node; empty for release 16134ff4.
+    #[serde(deserialize_with = "appended")]
+    pub faults: Vec<Fault>,
 }
 
 /// What a node's station is doing.
@@ -137,6 +140,8 @@ impl Presence {
             && self.station.as_deref().is_none_or(is_name)
             && self.speaker.is_none_or(is_in_range)
             && self.clock.is_valid()
+            && self.faults.len() <= MAX_FAULTS
+            && self.faults.iter().all(|fault| is_name(&fault.subject))
     }
 }
 

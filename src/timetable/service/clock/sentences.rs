@@ -1,36 +1,58 @@
 //! Warnings and errors about the site's time, each with a remedy.
 
+use crate::monitor::problem::{Code, Condition};
+use crate::site::problems::untrusted_clock;
 use crate::timetable::clock_words::{difference, origin};
-use crate::timetable::warnings::NO_CLOCK;
 use lanradio_core::site::Site;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::clock::{NotSet, Problem};
 use lanradio_wire::NodeId;
 use lanradio_wire::site::time::Source;
 
-/// The warning for `problem`. `source` is the source of the site's time.
-pub(super) fn of_problem(problem: Problem, source: Source, site: &Site) -> String {
+/// The condition for `problem`. `source` is the source of the site's time.
+pub(super) fn of_problem(problem: Problem, source: Source, site: &Site) -> Condition {
+    let of_clock = |process, text: String, remedy: &str| {
+        let name = name(process, site);
+        Condition::new(
+            Code::ClockWrong,
+            format!("the clock of {name} is {text}"),
+            remedy,
+        )
+        .on_computer(&name)
+        .about(process.to_string())
+    };
     match problem {
-        Problem::NoTrustedClock => NO_CLOCK.into(),
-        Problem::WrongClock { process, ahead_s } => format!(
-            "the clock of {} is {} the site's time, which comes from {}; bells may follow it after a power cut, so correct it or give that computer --clock untrusted (if it is right, see lanradio schedule time)",
-            name(process, site),
-            difference(ahead_s),
-            origin(source),
+        Problem::NoTrustedClock => untrusted_clock(),
+        Problem::WrongClock { process, ahead_s } => of_clock(
+            process,
+            format!(
+                "{} the site's time, which comes from {}",
+                difference(ahead_s),
+                origin(source)
+            ),
+            "bells may follow it after a power cut, so correct it or give that computer --clock untrusted (if it is right, see lanradio schedule time)",
         ),
         Problem::Disagreement {
             process,
             followed,
             ahead_s,
-        } => format!(
-            "the clock of {} is {} that of {}, which the bells follow; no majority shows which is wrong, so check both, and correct the wrong one or give its computer --clock untrusted",
-            name(process, site),
-            difference(ahead_s),
-            name(followed, site),
+        } => of_clock(
+            process,
+            format!(
+                "{} that of {}, which the bells follow",
+                difference(ahead_s),
+                name(followed, site)
+            ),
+            "no majority shows which is wrong, so check both, and correct the wrong one or give its computer --clock untrusted",
         ),
-        Problem::Stale { days } => format!(
-            "no clock has confirmed the site's time for {days} days, so it may have drifted; set it with lanradio schedule time now, or give one computer NTP"
-        ),
+        Problem::Stale { days } => Condition::new(
+            Code::ClockWrong,
+            format!(
+                "no clock has confirmed the site's time for {days} days, so it may have drifted"
+            ),
+            "set it with lanradio schedule time now, or give one computer NTP",
+        )
+        .about("stale"),
     }
 }
 

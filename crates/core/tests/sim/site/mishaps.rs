@@ -1,7 +1,7 @@
 //! Tests of which edits survive a long separation, a wrong clock, or the arrival of a box from another site.
 
 use lanradio_core::site::room_settings::DELAY;
-use lanradio_core::site::{Edit, Replacement};
+use lanradio_core::site::{Edit, GuestMode, Replacement};
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::site::Value;
 
@@ -158,7 +158,7 @@ fn new_box_keeps_its_own_settings_and_overrules_none_of_the_site() {
     for edit in [
         Edit::SiteName(Some("test".into())),
         Edit::MaxVolume(Some(5)),
-        Edit::Guests(true),
+        Edit::Guests(GuestMode::WishesAndUploads),
         Edit::Set("gym".into(), &DELAY, Value::Number(7)),
     ] {
         world.edit(new, edit);

@@ -2,7 +2,7 @@
 
 use lanradio_core::site::SavedEdit::{self, *};
 use lanradio_core::site::{
-    Edit, FULL_AT, Guests, MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Refusal, backup,
+    Edit, FULL_AT, GuestMode, Guests, MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Refusal, backup,
 };
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{Body, Key, Value};
@@ -209,7 +209,7 @@ fn full_site_refuses_more_songs_keeps_room_for_its_rooms_and_can_be_restored() {
     edit(&mut world, 0, save("more", vec![1]));
     let address = format!("https://fm.example/{}", "ü".repeat(2_000));
     edit(&mut world, 0, SaveRadio("FM".into(), address.clone()));
-    world.edit(0, Edit::Guests(true));
+    world.edit(0, Edit::Guests(GuestMode::Wishes));
     world.edit(0, Edit::WishLimit(7));
     assert!(world.site(0).document().fields().count() < FULL_AT / 2);
 
@@ -225,6 +225,7 @@ fn full_site_refuses_more_songs_keeps_room_for_its_rooms_and_can_be_restored() {
         world.site(0).guests(),
         Guests {
             is_on: false,
+            may_upload: true,
             wish_limit: 3
         }
     );
@@ -235,6 +236,7 @@ fn full_site_refuses_more_songs_keeps_room_for_its_rooms_and_can_be_restored() {
         world.site(0).guests(),
         Guests {
             is_on: true,
+            may_upload: false,
             wish_limit: 7
         }
     );

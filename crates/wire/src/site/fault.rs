@@ -1,0 +1,53 @@
+//! The faults that only a node itself can observe, which its beacons carry to the rest of the site.
+
+use serde::{Deserialize, Serialize};
+
+/// The most faults in a beacon. With that many of the longest, it still fits one datagram.
+pub const MAX_FAULTS: usize = 8;
+
+/// Something that is wrong at a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fault {
+    /// What is wrong.
+    pub cause: Cause,
+    /// The name of the thing that the cause refers to, or nothing. It is at most as long as a node's name.
+    pub subject: String,
+    /// The age of the node's process when the fault began, in seconds. Unlike a time of day, that needs no trusted clock.
+    pub began_s: u32,
+}
+
+/// The kinds of fault. A beacon that cannot hold all faults has the first in this order. New variants go before the last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Cause {
+    /// Its sound device is missing or broken.
+    NoDevice,
+    /// Its station is playing, but it gets no sound.
+    NoSignal,
+    /// Its sound keeps having gaps.
+    Dropouts,
+    /// The radio with this name does not answer it.
+    RadioUnreachable,
+    /// The station that it leads has songs to play, but keeps waiting for their frames.
+    StationWaiting,
+    /// The station that it leads has songs that cannot be played.
+    SongsUnavailable,
+    /// The music of the rule with this id is due, but has not started.
+    MusicCannotStart,
+    /// Its disk is full.
+    DiskFull,
+    /// Its disk is read-only.
+    DiskReadOnly,
+    /// Its disk hangs, or fails in another way.
+    DiskFailing,
+    /// Its library folder with this name does not respond.
+    FolderHangs,
+    /// An edit of this setting was made here, and has lost to one whose author did not know it.
+    EditOverruled,
+    /// The listener with this name has vanished from the station that it leads.
+    ListenerLost,
+    /// The listener with this name reports no sound to it. Older releases have no other way to report that.
+    ListenerSilent,
+    /// A cause that only a later release knows. It is never sent.
+    #[serde(other)]
+    Unknown,
+}

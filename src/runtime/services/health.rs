@@ -1,0 +1,46 @@
+//! The wiring of the list of problems: every service contributes what it finds wrong.
+
+use jiff::Timestamp;
+
+use super::Services;
+use crate::debug::{Flaw, has_flaw};
+use crate::network::session::Platform;
+use crate::problems::Inputs;
+use crate::site::problems::overruled_edit;
+use crate::station::room;
+use lanradio_core::site::Symptom;
+
+impl<P: Platform> Services<P> {
+    /// Collects this node's symptoms. Call it once a second.
+    pub(super) fn check_health(&mut self) {
+        let now = self.now();
+        let is_playing = room::is_station_playing(&self.site);
+        let mut symptoms = self.participant.symptoms(is_playing);
+        let disk = self.storage.as_ref().and_then(|disk| disk.failure(now));
+        symptoms.extend(disk.map(Symptom::from));
+        symptoms.extend(self.timetable.symptoms());
+        symptoms.extend(overruled_edit(&self.site));
+        if !has_flaw(Flaw::FaultsStayUnreported) {
+            self.problems.handle_symptoms(symptoms, now);
+        }
+    }
+
+    /// Compiles the list of problems, and reports its changes.
+    pub(super) fn review_problems(&mut self) {
+        let timetable = self.with_timetable(|timetable, cx| timetable.conditions(cx));
+        let (now, wall_us) = self.session.system.now_with_wall_us();
+        let time_us = self.site.time_us().unwrap_or(wall_us);
+        let revision = self.site_revision();
+        self.problems.review(Inputs {
+            site: &self.site,
+            library: self.library.handle(),
+            timetable,
+            revision,
+            time: Timestamp::from_microsecond(time_us as i64).unwrap_or_default(),
+            now,
+        });
+        while let Some(notice) = self.problems.poll_notice() {
+            self.report(notice);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! The state of the timetable's service, as a snapshot for reports and for the site's list of problems.
+
+use std::sync::Arc;
+
+use jiff::Timestamp;
+
+use super::{Context, TimetableService};
+use crate::monitor::problem::Condition;
+use crate::timetable::problems;
+use crate::timetable::situation::Situation;
+use lanradio_core::site::Symptom;
+use lanradio_wire::site::Cause;
+
+impl TimetableService {
+    /// The scheduled music that is due at this moment, and has not started.
+    pub(crate) fn symptoms(&self) -> impl Iterator<Item = Symptom> {
+        let rules = self.states.pending_music();
+        rules.map(|rule| Symptom::about(Cause::MusicCannotStart, &rule.to_string()))
+    }
+
+    /// The timetable's problems. There are none while this node is starting, or leaves the timetable to another.
+    pub(crate) fn conditions(&mut self, cx: &Context<'_>) -> Vec<Condition> {
+        if self.config.is_host || !self.is_ready(cx) {
+            return Vec::new();
+        }
+        // Nobody has asked, so a search of a large library must not hold up the music for long.
+        problems::of_timetable(&self.situation_with_conditions(1, cx))
+    }
+
+    /// A snapshot of the timetable, without the problems of the clocks, the sounds and the music.
+    pub(super) fn situation(&self, cx: &Context<'_>) -> Situation {
+        let (now, wall_us) = cx.clocks.now_with_wall_us();
+        let own = Timestamp::from_microsecond(wall_us as i64).unwrap_or_default();
+        Situation {
+            table: Arc::clone(&self.table),
+            now: self.clock.time().map_or(own, |time| time.at(now)),
+            source: self.clock.source(),
+            view: cx.site.view(),
+            has_passphrase: self.config.has_passphrase,
+            conditions: Vec::new(),
+        }
+    }
+
+    /// A snapshot with those problems. It looks up at most `max_lookups` names of music.
+    pub(super) fn situation_with_conditions(
+        &mut self,
+        max_lookups: usize,
+        cx: &Context<'_>,
+    ) -> Situation {
+        let now = cx.now();
+        let situation = self.situation(cx);
+        let mut conditions = Vec::new();
+        if situation.trusted_time().is_some() && !self.table.rules.is_empty() {
+            conditions.extend(self.clock.conditions(cx.site, now));
+        }
+        conditions.extend(self.sounds.conditions(&self.table, cx.site, now));
+        if !self.music.is_scanning() {
+            let enabled = self.table.rules.iter().filter(|rule| rule.is_enabled);
+            let missing = self.music.missing(enabled, max_lookups, &cx.site.saved());
+            conditions.extend(
+                missing
+                    .iter()
+                    .map(|(name, _)| problems::of_missing_music(name)),
+            );
+        }
+        let faults = cx.site.faults(now);
+        let pending = faults.filter(|one| one.fault.cause == Cause::MusicCannotStart);
+        for condition in
+            pending.filter_map(|one| problems::of_pending_music(one, &self.table, &situation.view))
+        {
+            // Every node that could start the music reports it.
+            if !conditions
+                .iter()
+                .any(|known| known.subject == condition.subject)
+            {
+                conditions.push(condition);
+            }
+        }
+        Situation {
+            conditions,
+            ..situation
+        }
+    }
+}
