@@ -29,6 +29,8 @@ const OPUS_20_MS: u8 = 0xfc;
 const ENDLESS: u64 = u64::MAX;
 /// A radio server begins with this many frames that it has already broadcast.
 pub(super) const BURST: u64 = 200;
+/// The one radio that does not answer.
+pub(super) const DEAD_RADIO: &str = "http://radio.example.com/gone";
 
 /// A frame of a song.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,6 +66,8 @@ struct Files {
     /// The title of each song, and its length in frames.
     songs: BTreeMap<PathBuf, (String, u64)>,
     is_away: bool,
+    /// The encoders produce nothing.
+    is_stalled: bool,
     /// The number of the frame that every radio is about to broadcast.
     broadcast: u64,
     /// For each title, the settings of its latest encoder and the number of frames that all of its encoders have produced.
@@ -109,6 +113,11 @@ impl Disk {
         self.0.borrow_mut().files.is_away = is_away;
     }
 
+    /// Holds up all encoders, as an overloaded computer does, or lets them continue.
+    pub(super) fn set_stalled(&self, is_stalled: bool) {
+        self.0.borrow_mut().files.is_stalled = is_stalled;
+    }
+
     pub(super) fn encoding_of(&self, title: &str) -> Encoding {
         self.0.borrow().files.encoded[title].0
     }
@@ -133,7 +142,7 @@ impl Disk {
             files, encoders, ..
         } = &mut *self.0.borrow_mut();
         files.broadcast = BURST + now.since(Instant::default()).as_millis() as u64 / 20;
-        encoders.retain_mut(|encoder| encoder.work(files));
+        encoders.retain_mut(|encoder| files.is_stalled || encoder.work(files));
     }
 }
 
@@ -229,6 +238,13 @@ impl Workers for Disk {
 
 impl FakeEncoder {
     fn open(&mut self, id: TrackId, file: &Path, files: &mut Files) {
+        if file == Path::new(DEAD_RADIO) {
+            let text = format!("{DEAD_RADIO}: not found");
+            let skipped = true;
+            return self
+                .waiting
+                .extend([Encoded::Problem { text, skipped }, Encoded::End]);
+        }
         let Some((title, frames)) = files.open(file) else {
             return self.waiting.extend([
                 Encoded::Unopened(format!("{}: no such file", file.display())),

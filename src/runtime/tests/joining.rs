@@ -180,9 +180,9 @@ fn leaving_sender_that_misses_a_successors_first_heartbeats_loses_no_song() {
     world.until("an offer", |world| {
         world[leader].member().engine.node().is_handing_over()
     });
-    world[sender].blocked = Some(Channel::Control);
+    world[sender].blocked = &[Channel::Control];
     world.run(0.6);
-    world[sender].blocked = None;
+    world[sender].blocked = &[];
     assert!(world[room].member().engine.node().term().is_some());
     assert!(world[sender].exit.is_none(), "its songs are not copied yet");
     world.wait_success(sender);

@@ -10,6 +10,7 @@ mod joining;
 mod listing;
 mod live;
 mod picks;
+mod problems;
 mod radio;
 mod resuming;
 mod simulation;

@@ -5,12 +5,15 @@
 //!
 //! To repeat a run and print its history: `LANRADIO_SEED=7 cargo test --lib simulation::one_seed -- --ignored --nocapture`.
 
+mod breakdowns;
 mod building;
 mod checks;
 mod mishaps;
 mod model;
+mod silence;
 
 use crate::debug::{FLAW, Flaw};
+use breakdowns::Breakdown;
 use building::Building;
 use checks::{Rule, Violation};
 use mishaps::Mishap;
@@ -131,4 +134,12 @@ fn room_that_yields_to_a_neighbour_exits() {
         Mishap::Neighbour,
         0,
     );
+}
+
+#[test]
+fn without_faults_in_the_beacons_silent_rooms_go_unnamed() {
+    for breakdown in [Breakdown::Device, Breakdown::Firewall, Breakdown::Encoder] {
+        let mishap = Mishap::Breakdown(breakdown);
+        catches(Flaw::FaultsStayUnreported, Rule::Problems, mishap, 0);
+    }
 }

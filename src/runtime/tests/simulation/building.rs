@@ -1,5 +1,7 @@
 //! The boxes of a simulated site, and what people do with them.
 
+use std::collections::BTreeMap;
+
 use super::checks::{Rule, Violation, violated};
 use super::model::{Model, Music, Setting};
 use crate::api::calls::AnyCall;
@@ -31,6 +33,14 @@ pub(super) struct Room {
     pub(super) booted_at: Instant,
 }
 
+/// A running process that has a loudspeaker.
+pub(super) struct Listener {
+    pub(super) name: String,
+    pub(super) started_at: Instant,
+    /// When it last sounded, or had no reason to.
+    pub(super) is_fine_at: Instant,
+}
+
 /// Some rooms that reach each other, and what they should know.
 #[derive(Clone, Default)]
 pub(super) struct Side {
@@ -46,6 +56,13 @@ pub(super) struct Building {
     /// The whole site, between mishaps.
     pub(super) whole: Side,
     pub(super) is_long: bool,
+    pub(super) listeners: BTreeMap<Id, Listener>,
+    /// Somebody has started music, so all rooms should sound even if none does.
+    pub(super) is_music_due: bool,
+    /// How often a room was found silent for so long that a problem had to name it.
+    pub(super) silent_rooms_checked: usize,
+    /// A rule that was broken while time passed.
+    pub(super) violation: Option<Violation>,
     /// Chooses the history. The world has its own generator, so that a flaw leaves the history as it is.
     random: Random,
     log: Vec<String>,
@@ -64,6 +81,10 @@ impl Building {
             rooms: Vec::new(),
             whole: Side::default(),
             is_long,
+            listeners: BTreeMap::new(),
+            is_music_due: false,
+            silent_rooms_checked: 0,
+            violation: None,
             random,
             log: Vec::new(),
         }
@@ -115,13 +136,14 @@ impl Building {
     /// Lets time pass, without keeping what the rooms have played.
     pub(super) fn wait(&mut self, mut seconds: f64) {
         while seconds > 0.0 {
-            self.world.run(seconds.min(60.0));
-            seconds -= 60.0;
+            self.world.run(seconds.min(1.0));
+            seconds -= 1.0;
             self.forget_heard();
         }
     }
 
     pub(super) fn forget_heard(&mut self) {
+        self.watch_silence();
         for id in self.world.running() {
             self.world[id].heard.clear();
         }
@@ -347,6 +369,18 @@ impl Building {
             network: side.network,
             ..resident(card)
         };
-        self.world.listen(&format!("room {number}"), &flags)
+        self.start_listener(format!("room {number}"), &flags)
+    }
+
+    /// Starts `lanradio listen`, and watches its silences.
+    pub(super) fn start_listener(&mut self, name: String, flags: &Flags) -> Id {
+        let process = self.world.listen(&name, flags);
+        let listener = Listener {
+            name,
+            started_at: self.world.now,
+            is_fine_at: self.world.now,
+        };
+        self.listeners.insert(process, listener);
+        process
     }
 }

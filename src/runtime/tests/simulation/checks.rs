@@ -26,6 +26,7 @@ pub(super) enum Rule {
     PowerCuts,
     Clocks,
     Neighbours,
+    Problems,
 }
 
 /// A broken rule.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
+use super::breakdowns::Breakdown;
 use super::building::{Building, Side};
 use super::checks::{Rule, Violation, distance_in_loop, place_in_loop, violated};
 use super::model::{Music, Setting};
@@ -40,6 +41,8 @@ pub(super) enum Mishap {
     Neighbour,
     /// A bell is due while a room is cut off and another has just rebooted.
     Bell,
+    /// The site grows to ten nodes, and something keeps one room or all of them silent for a while.
+    Breakdown(Breakdown),
 }
 
 impl Mishap {
@@ -54,6 +57,9 @@ impl Mishap {
         Mishap::ClockVisit,
         Mishap::Neighbour,
         Mishap::Bell,
+        Mishap::Breakdown(Breakdown::Device),
+        Mishap::Breakdown(Breakdown::Firewall),
+        Mishap::Breakdown(Breakdown::Encoder),
     ];
 
     pub(super) fn happen(self, building: &mut Building) -> Result<(), Violation> {
@@ -69,8 +75,10 @@ impl Mishap {
             Mishap::ClockVisit => building.visit_with_ntp(&mut whole),
             Mishap::Neighbour => building.boot_beside_neighbour(&mut whole),
             Mishap::Bell => building.ring_bell(&whole),
+            Mishap::Breakdown(breakdown) => building.break_down(&mut whole, breakdown),
         }?;
         building.check_edits(&whole)?;
+        building.check_healthy()?;
         building.whole = whole;
         Ok(())
     }

@@ -56,8 +56,8 @@ pub(in super::super) struct Host {
     /// When each bell or clip began to play.
     pub(in super::super) clips: Vec<Instant>,
     pub(in super::super) is_stopping: bool,
-    /// Datagrams on this channel do not reach it.
-    pub(in super::super) blocked: Option<Channel>,
+    /// Datagrams on these channels do not reach it.
+    pub(in super::super) blocked: &'static [Channel],
     /// Its new requests to other nodes.
     pub(super) fetches: Vec<(Purpose, Job)>,
     /// `None` once it has exited or was killed.
@@ -162,7 +162,7 @@ impl Host {
             heard: Vec::new(),
             clips: Vec::new(),
             is_stopping: false,
-            blocked: None,
+            blocked: &[],
             fetches: Vec::new(),
             process: None,
             played,
@@ -185,6 +185,11 @@ impl Host {
 
     pub(in super::super) fn sounds_alarm(&self) -> bool {
         self.is_running() && self.played.borrow().sounds_alarm
+    }
+
+    /// Unplugs its sound device, or plugs it in again.
+    pub(in super::super) fn set_unplugged(&mut self, is_unplugged: bool) {
+        self.played.borrow_mut().is_unplugged = is_unplugged;
     }
 
     #[track_caller]
@@ -220,7 +225,7 @@ impl Host {
         let system = &mut services.session.system;
         if let Some(channel) = system
             .channel_of(sent)
-            .filter(|channel| self.blocked != Some(*channel))
+            .filter(|channel| !self.blocked.contains(channel))
         {
             system.push(channel, sent, arrived);
             if channel != Channel::Media || services.participant.is_media_urgent() {

@@ -35,6 +35,8 @@ pub(super) struct Played {
     /// The start of each clip or bell.
     pub(super) clips: Vec<Instant>,
     pub(super) sounds_alarm: bool,
+    /// Its sound device is unplugged.
+    pub(super) is_unplugged: bool,
     is_silenced: bool,
     /// The clips that have packets, but no start yet.
     loaded: Vec<TrackId>,
@@ -54,7 +56,7 @@ impl Speaker for RecordingSpeaker {
             _ => return,
         };
         let mut played = self.0.borrow_mut();
-        if !played.is_silenced {
+        if !played.is_silenced && !played.is_unplugged {
             played.frames.push(frame);
         }
     }
@@ -83,7 +85,10 @@ impl Speaker for RecordingSpeaker {
     fn realign(&mut self) {}
 
     fn state(&self) -> SpeakerState {
-        SpeakerState::default()
+        SpeakerState {
+            is_silent: self.0.borrow().is_unplugged,
+            ..SpeakerState::default()
+        }
     }
 
     fn is_closed(&self) -> bool {
