@@ -7,9 +7,12 @@
 //! card number as well as card name. To a user these are one device, so entries with the same card and description count as one choice, and
 //! the entry that converts formats is used.
 
+mod offer;
+
 use std::fmt;
 
 use lanradio_sys::sound::Card;
+pub(crate) use offer::{Offered, offer};
 
 /// An output device.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -113,6 +116,11 @@ impl OutputDevice {
         (address.kind == "hw", is_numbered, position)
     }
 
+    fn is_on_real_card(&self) -> bool {
+        let is_real = |card: &Card| !VIRTUAL_CARDS.contains(&card.id.as_str());
+        self.card.as_ref().is_some_and(is_real)
+    }
+
     fn is_built_in(&self) -> bool {
         let description = self.description.to_lowercase();
         BUILT_IN.iter().any(|word| description.contains(word))
@@ -169,11 +177,10 @@ pub fn alternatives<'a>(all: &'a [OutputDevice], device: &OutputDevice) -> Vec<&
 
 /// The outputs that can stand in for the default device. Cards that somebody has added come before those that are built in.
 pub fn substitutes(all: &[OutputDevice]) -> Vec<&OutputDevice> {
-    let is_real = |card: &Card| !VIRTUAL_CARDS.contains(&card.id.as_str());
     let on_cards = all
         .iter()
         .filter(|device| is_device(device))
-        .filter(|device| device.card.as_ref().is_some_and(is_real));
+        .filter(|device| device.is_on_real_card());
     let mut substitutes = outputs(on_cards);
     substitutes.sort_by_key(|device| device.is_built_in());
     substitutes

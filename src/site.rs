@@ -14,3 +14,4 @@ pub mod request;
 pub(crate) mod routes;
 pub(crate) mod service;
 pub mod settings;
+pub(crate) mod unused_stations;

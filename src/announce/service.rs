@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use super::outgoing::{Outgoing, sanitized};
 use super::request::{AddClip, ClipCall};
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::fields::ms_of;
 use crate::api::request::{self, Call};
@@ -57,11 +58,13 @@ pub(crate) struct AnnounceService {
     notices: VecDeque<Notice>,
 }
 
-/// An announcement that has arrived by HTTP, or a test of a bell.
+/// An announcement that has arrived by HTTP, a test of a bell, or a test sound.
 struct Uploaded {
     outgoing: Outgoing,
     /// The uploaded file and the reply channel, until the rooms have accepted the clip.
     upload: Option<(Spool, Reply)>,
+    /// The client of a test sound, likewise.
+    test: Option<request::Reply<()>>,
 }
 
 impl AnnounceService {
@@ -128,8 +131,24 @@ impl AnnounceService {
         self.uploaded.push(Uploaded {
             outgoing,
             upload: None,
+            test: None,
         });
         Ok(())
+    }
+
+    /// Announces a test sound. `reply` learns whether all speakers are about to play it.
+    pub(crate) fn handle_test_sound(
+        &mut self,
+        audience: Audience,
+        packets: Vec<Vec<u8>>,
+        reply: request::Reply<()>,
+        cx: &Context<'_>,
+    ) {
+        if let Err(error) = self.handle_packets(audience, packets, cx) {
+            reply.refuse(error);
+        } else if let Some(added) = self.uploaded.last_mut() {
+            added.test = Some(reply);
+        }
     }
 
     /// Starts to encode the uploads with `encoding`, feeds them to the protocol, and handles its deadlines.
@@ -235,6 +254,7 @@ impl AnnounceService {
         self.uploaded.push(Uploaded {
             outgoing,
             upload: Some((file, reply)),
+            test: None,
         });
         Ok(())
     }
@@ -262,9 +282,11 @@ impl AnnounceService {
 
     /// Answers the uploader.
     fn accept(&mut self, id: TrackId, failed: &[Receipt]) {
-        if let Some(one) = self.uploaded.iter_mut().find(|one| one.outgoing.id == id)
-            && let Some((_, reply)) = one.upload.take()
-        {
+        let Some(one) = self.uploaded.iter_mut().find(|one| one.outgoing.id == id) else {
+            return;
+        };
+        one.answer_test(failed);
+        if let Some((_, reply)) = one.upload.take() {
             let audience = &one.outgoing.audience;
             let rooms = sanitized(&audience.reached(failed));
             let warnings = sanitized(&audience.warnings(failed));
@@ -294,6 +316,7 @@ impl AnnounceService {
         else {
             return;
         };
+        one.answer_test(receipts);
         let warnings = one.outgoing.take_warnings(receipts);
         let (notice, failure) = one.outgoing.conclude(receipts, is_cancelled);
         if let (Some((_, reply)), Some(failure)) = (&one.upload, failure) {
@@ -302,6 +325,21 @@ impl AnnounceService {
         self.notices
             .extend(warnings.into_iter().map(Notice::Warning));
         self.notices.push_back(notice);
+    }
+}
+
+impl Uploaded {
+    /// Answers the client of a test sound, with the reasons why a speaker will not be heard.
+    fn answer_test(&mut self, receipts: &[Receipt]) {
+        let Some(reply) = self.test.take() else {
+            return;
+        };
+        match sanitized(&self.outgoing.audience.warnings(receipts))[..] {
+            [] => reply.send(Ok(())),
+            ref troubles => {
+                reply.refuse(RequestError::new(ErrorCode::Conflict, troubles.join(". ")))
+            }
+        }
     }
 }
 

@@ -14,14 +14,15 @@ pub struct RoomFlags(pub RoomValues);
 pub(super) fn parse(setting: &RoomSetting, text: &str) -> Result<Value, String> {
     let value = match setting.kind {
         SettingKind::Offset { .. } => Value::Number(values::delay_us(text)?),
-        SettingKind::Choice { .. } => Value::Text(text.into()),
+        SettingKind::Choice { .. } | SettingKind::Device => Value::Text(text.into()),
     };
     setting
         .accept(&value)
         .ok_or_else(|| format!("use {}", setting.range()))
 }
 
-fn flag(setting: &'static RoomSetting) -> Arg {
+/// The flag that fixes a setting; `None` if `listen` declares it itself.
+fn flag(setting: &'static RoomSetting) -> Option<Arg> {
     let name = setting.name();
     let help = setting.flag_help;
     let summary = help.split_once("\n\n").map(|(summary, _)| summary);
@@ -36,14 +37,15 @@ fn flag(setting: &'static RoomSetting) -> Arg {
         .long_help(summary.map(|_| help))
         .hide_short_help(!setting.is_in_short_help);
     match setting.kind {
-        SettingKind::Offset { .. } => flag.value_name("DURATION").allow_hyphen_values(true),
-        SettingKind::Choice { words, .. } => flag.value_name(words.join("|")),
+        SettingKind::Offset { .. } => Some(flag.value_name("DURATION").allow_hyphen_values(true)),
+        SettingKind::Choice { words, .. } => Some(flag.value_name(words.join("|"))),
+        SettingKind::Device => None,
     }
 }
 
 impl Args for RoomFlags {
     fn augment_args(command: Command) -> Command {
-        command.args(ROOM_SETTINGS.iter().copied().map(flag))
+        command.args(ROOM_SETTINGS.iter().copied().filter_map(flag))
     }
 
     fn augment_args_for_update(command: Command) -> Command {
@@ -54,7 +56,7 @@ impl Args for RoomFlags {
 impl FromArgMatches for RoomFlags {
     fn from_arg_matches(matches: &ArgMatches) -> Result<RoomFlags, Error> {
         Ok(RoomFlags(RoomValues::from_fn(|setting| {
-            matches.get_one(&setting.name().replace('-', "_")).cloned()
+            matches.get_one(flag(setting)?.get_id().as_str()).cloned()
         })))
     }
 

@@ -16,7 +16,7 @@ use crate::client::Client;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::Session;
-use crate::site::commands::{self, local};
+use crate::site::commands::{self, Destination, local};
 use crate::site::routes::SiteBody;
 use crate::site::settings::to_json;
 use lanradio_core::site::MAX_WISH_LIMIT;
@@ -32,7 +32,7 @@ pub struct RoomsArgs {
     /// A room's name, or the id of one speaker.
     #[arg(value_name = "ROOM")]
     pub room: Option<String>,
-    /// The new name, delay or channel.
+    /// The new name, delay, channel or device.
     #[arg(value_name = "VALUE", allow_hyphen_values = true)]
     pub value: Option<String>,
     /// Exit with code 4 unless at least N rooms are online (for cron jobs).
@@ -87,12 +87,32 @@ pub struct TuneArgs {
     /// A room's name or id (see `lanradio rooms`).
     #[arg(value_name = "ROOM")]
     pub room: String,
-    /// A station's name, - for the unnamed station, or off.
-    #[arg(value_name = "STATION|off")]
-    pub to: String,
+    /// Where it goes.
+    #[command(flatten)]
+    pub to: DestinationArgs,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
+}
+
+/// Where `lanradio tune` moves a room, and for how long.
+#[derive(Debug, Args)]
+pub struct DestinationArgs {
+    /// A station's name, - for the unnamed station, or off.
+    #[arg(value_name = "STATION|off")]
+    pub to: String,
+    /// Return the room at the next start or end of the opening hours that it leaves.
+    #[arg(long, env = "LANRADIO_TEMPORARY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub temporary: bool,
+}
+
+impl<'a> From<&'a DestinationArgs> for Destination<'a> {
+    fn from(args: &'a DestinationArgs) -> Destination<'a> {
+        Destination {
+            word: &args.to,
+            is_temporary: args.temporary,
+        }
+    }
 }
 
 /// `lanradio site`.

@@ -253,3 +253,48 @@ fn card_id_tells_two_cards_of_one_make_apart() {
         assert_eq!(find(&devices, wanted).unwrap().id, id, "{wanted}");
     }
 }
+
+/// The id and the name of each device that is offered to the site.
+fn offered(all: &[OutputDevice]) -> Vec<String> {
+    let line = |device: Offered<'_>| format!("{} {}", device.id, device.name);
+    offer(all).into_iter().map(line).collect()
+}
+
+#[test]
+fn each_output_is_offered_once_with_added_cards_first() {
+    assert_eq!(
+        offered(&raspberry_pi()),
+        [
+            "plughw:CARD=DAC,DEV=0 Acme CD DAC, USB Audio",
+            "plughw:CARD=vc4hdmi0,DEV=0 vc4-hdmi-0, MAI PCM i2s-hifi-0",
+            "plughw:CARD=Headphones,DEV=0 bcm2835 Headphones",
+            "plughw:CARD=Loopback,DEV=0 Loopback, Loopback PCM",
+        ]
+    );
+    assert_eq!(
+        offered(&laptop()),
+        [
+            "plughw:CARD=PCH,DEV=0 HDA Intel PCH, ALC257 Analog",
+            "plughw:CARD=Device,DEV=0 USB Audio Device, USB Audio",
+            "sysdefault:CARD=Device_1 USB Audio Device, USB Audio (2)",
+            "plughw:CARD=PCH,DEV=3 HDA Intel PCH, HDMI 0",
+            "pulse PulseAudio Sound Server",
+        ]
+    );
+}
+
+#[test]
+fn offered_id_has_no_card_number_and_writes_no_file() {
+    let all = listed(&[
+        ("file", "Writes the samples to a file"),
+        ("tee:default,out.raw", "Copies the samples to a file"),
+        ("patio", ""),
+        ("hw:CARD=3,DEV=1", "M4, Line Out"),
+        ("plughw:CARD=3,DEV=1", "M4, Line Out"),
+    ]);
+    assert_eq!(
+        offered(&all),
+        ["plughw:CARD=M4,DEV=1 M4, Line Out", "patio patio"]
+    );
+    assert_eq!(offer(&all)[0].entry.id, "plughw:CARD=3,DEV=1");
+}

@@ -5,10 +5,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::device::listing::{Device, Lister};
+use super::device::sound::DeviceChoice;
 use super::external_rtp::ExternalDecoder;
 use super::frame_decoder::FrameDecoder;
 use super::speaker::{ClipPlayer, Speaker, SpeakerState};
 use super::writer::{Output, OutputConfig};
+use crate::api::request::Reply;
 use crate::error::AppError;
 use crate::notice::Notice;
 use crate::output::room_memory::RoomMemory;
@@ -25,6 +28,8 @@ use lanradio_wire::{FrameIndex, TrackId};
 
 /// The player may write a block this much earlier than the output needs it.
 const WRITE_AHEAD: Duration = Duration::from_millis(120);
+/// The remedy for a missing device that the site has chosen.
+const CHOOSE_ANOTHER: &str = "plug it in, or choose another device in the web page's settings";
 
 /// A decoder and the output that it plays to.
 pub(crate) struct Loudspeaker {
@@ -33,6 +38,11 @@ pub(crate) struct Loudspeaker {
     external: Option<ExternalDecoder>,
     pub(crate) output: Output,
     remedy: &'static str,
+    /// The command has named no device, file or pipe, so the site may choose a device.
+    follows_site: bool,
+    /// The site has done so.
+    has_chosen_device: bool,
+    lister: Lister,
     /// Stores the volume for the next run.
     memory: Option<RoomMemory>,
     /// The first frame of the last hush that was passed to the output.
@@ -57,6 +67,9 @@ impl Loudspeaker {
             external: None,
             output,
             remedy,
+            follows_site: *config == OutputConfig::Device(DeviceChoice::Default),
+            has_chosen_device: false,
+            lister: Lister::default(),
             memory,
             hushed_from: None,
         })
@@ -105,7 +118,12 @@ impl Speaker for Loudspeaker {
     }
 
     fn poll_notice(&mut self) -> Option<Notice> {
-        self.output.poll_notice(self.remedy)
+        let remedy = if self.has_chosen_device {
+            CHOOSE_ANOTHER
+        } else {
+            self.remedy
+        };
+        self.output.poll_notice(remedy)
     }
 
     fn follow(&mut self, selector: &mut StationSelector) {
@@ -158,6 +176,17 @@ impl Speaker for Loudspeaker {
 
     fn set_room(&mut self, settings: &Settings) {
         self.output.set_channel(settings.speaker.channel);
+        if self.follows_site {
+            let id = settings.room.device();
+            self.has_chosen_device = id.is_some();
+            let choice = id.map(|id| DeviceChoice::Offered(id.into()));
+            self.output
+                .choose_device(choice.unwrap_or(DeviceChoice::Default));
+        }
+    }
+
+    fn list_devices(&mut self, reply: Reply<Vec<Device>>) {
+        self.lister.list(reply);
     }
 
     fn state(&self) -> SpeakerState {

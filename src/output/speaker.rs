@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::device::feed::InStep;
+use super::device::listing::Device;
+use crate::api::request::Reply;
 use crate::error::AppError;
 use crate::notice::Notice;
 use lanradio_core::playout::station_selector::StationSelector;
@@ -68,8 +70,10 @@ pub(crate) trait Speaker: ClipPlayer {
     fn poll_timeout(&self) -> Option<Instant>;
     /// Changes the volume, and stores it for the next run.
     fn set_volume(&mut self, volume: Volume);
-    /// Applies the room's settings that shape the sound, such as its channel.
+    /// Applies the room's settings that shape the sound, such as its channel and its device.
     fn set_room(&mut self, settings: &Settings);
+    /// Answers `reply` with the sound devices that the site can choose, without waiting for the system.
+    fn list_devices(&mut self, reply: Reply<Vec<Device>>);
     /// Handles a change of the room's delay. A sound device jumps to the new time instead of drifting there.
     fn realign(&mut self);
     /// The counters and the device's state.

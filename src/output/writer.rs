@@ -109,7 +109,9 @@ impl OutputConfig {
     pub fn name(&self) -> Option<&str> {
         match self {
             OutputConfig::Device(DeviceChoice::Default) => Some("default"),
-            OutputConfig::Device(DeviceChoice::Named(name)) => Some(name),
+            OutputConfig::Device(DeviceChoice::Named(name) | DeviceChoice::Offered(name)) => {
+                Some(name)
+            }
             OutputConfig::Null | OutputConfig::File(_) | OutputConfig::Stdout => None,
         }
     }
@@ -203,6 +205,13 @@ impl Output {
     pub(crate) fn set_budget(&mut self, budget: Option<Duration>) {
         if let Sink::Device(speaker) = &mut self.sink {
             speaker.set_budget(budget);
+        }
+    }
+
+    /// Moves to another sound device, if the output is one.
+    pub(crate) fn choose_device(&mut self, choice: DeviceChoice) {
+        if let Sink::Device(speaker) = &mut self.sink {
+            speaker.choose(choice);
         }
     }
 

@@ -14,6 +14,7 @@ mod dispatch;
 mod health;
 mod interface;
 mod lifecycle;
+mod rooms;
 mod routing;
 
 use std::collections::VecDeque;
@@ -34,6 +35,7 @@ use crate::resident::service::ResidentService;
 use crate::site::forwarder::Forwarder;
 use crate::site::report::{self, Report};
 use crate::site::service::SiteService;
+use crate::site::unused_stations::UnusedStations;
 use crate::sources::encoder::Encoding;
 use crate::station::member::Network;
 use crate::station::participant::Participant;
@@ -57,6 +59,7 @@ pub(crate) struct Services<P> {
     site: Site,
     site_service: SiteService,
     forwarder: Forwarder,
+    unused_stations: UnusedStations,
     timetable: TimetableService,
     announce: AnnounceService,
     resident: ResidentService,
@@ -109,7 +112,7 @@ impl<P: Platform> Services<P> {
         advertiser::pass_contacts(&mut self.session, &mut self.participant.member.engine);
         self.refresh();
         // This precedes the sources, because Ctrl-C also ends a recording program, and that must not count as a failure.
-        if is_stopping || self.is_output_closed() {
+        if is_stopping || self.is_output_closed() || self.unused_stations.has_host_ended() {
             self.participant.handle_stop(self.now());
         }
         self.run_resumer();
@@ -195,6 +198,7 @@ impl<P: Platform> Services<P> {
         self.check_health();
         self.update_activity();
         self.site_service.handle_tick(&mut self.site, now);
+        self.end_unused_stations();
         if self.problems.is_review_due(self.site_revision(), now) {
             self.review_problems();
         }
@@ -239,8 +243,9 @@ impl<P: Platform> Services<P> {
             scanning: handle.is_scanning(),
             revision: handle.revision(),
         };
+        let view = self.site.view();
         let report = Report::new(
-            &self.site.view(),
+            &view,
             &self.session.directory,
             here,
             self.session.has_passphrase(),
@@ -248,6 +253,9 @@ impl<P: Platform> Services<P> {
         let mut report = report.with_music(&self.site, library);
         report.timetable = self.timetable.summary();
         report.problems = self.problems.list();
+        report.mark_temporary(&view, |home| {
+            self.timetable.has_opening_hours(home, self.now())
+        });
         report
     }
 

@@ -28,6 +28,13 @@ use lanradio_wire::directory::is_same_name;
 /// The largest backup that is read. Nodes accept it if it has at most 1 MiB without its white space.
 const MAX_BACKUP_BYTES: u64 = 8 << 20;
 
+/// Where `tune` moves a room, and for how long.
+pub(crate) struct Destination<'a> {
+    /// A station's name, `-` or `off`.
+    pub(crate) word: &'a str,
+    pub(crate) is_temporary: bool,
+}
+
 /// Returns the output of `rooms`, and the result of checking that at least `expected` rooms are online.
 ///
 /// # Errors
@@ -64,29 +71,49 @@ pub(crate) fn rooms(
     ))
 }
 
-/// Moves a room to the station that `word` names, or turns it off.
+/// Moves a room to another station, or turns it off.
 ///
 /// # Errors
 /// As for [`edit`].
-pub(crate) fn tune(client: &mut Client<'_>, room: &str, word: &str) -> Result<(), AppError> {
-    let mut body = SiteBody {
+pub(crate) fn tune<'a>(
+    client: &mut Client<'_>,
+    room: &str,
+    to: impl Into<Destination<'a>>,
+) -> Result<(), AppError> {
+    let Destination { word, is_temporary } = to.into();
+    let station = match word {
+        _ if is_same_name(word, OFF) => None,
+        // `lanradio stations` shows an en dash.
+        UNNAMED | "–" => Some(""),
+        _ => Some(word.trim()),
+    };
+    let body = SiteBody {
         room: Some(room.into()),
+        station: station.map(Into::into),
+        off: station.is_none(),
+        temporary: is_temporary,
+        // A station that somebody has named by hand is meant to stay.
+        temporary_station: is_temporary.then_some(false),
         ..SiteBody::default()
     };
-    if is_same_name(word, OFF) {
-        body.off = true;
-        return edit(client, "tune", &body);
-    }
-    // `lanradio stations` shows an en dash.
-    let name = if [UNNAMED, "–"].contains(&word) {
-        ""
-    } else {
-        word.trim()
-    };
-    body.station = Some(name.into());
     edit(client, "tune", &body)?;
-    let stations = fetch(client).ok().flatten().unwrap_or_default().stations;
-    let on_air = stations.iter().filter(|station| station.on_air);
+    let Some(report) = fetch(client).ok().flatten() else {
+        return Ok(());
+    };
+    let mut moved = report.rooms.iter().filter(|known| known.is_called(room));
+    if is_temporary && !moved.any(|known| known.temporary) {
+        client.console.note(&sanitize(&format!(
+            "{room} stays there, because it has left no opening hours to return to"
+        )));
+    }
+    if let Some(name) = station {
+        note_unless_on_air(&report, room, name, client.console);
+    }
+    Ok(())
+}
+
+fn note_unless_on_air(report: &Report, room: &str, name: &str, console: &mut dyn Console) {
+    let on_air = report.stations.iter().filter(|station| station.on_air);
     let on_air: Vec<_> = on_air
         .map(|station| station.name.as_deref().unwrap_or_default())
         .collect();
@@ -105,11 +132,10 @@ pub(crate) fn tune(client: &mut Client<'_>, room: &str, word: &str) -> Result<()
             [] => String::new(),
             _ => format!("; on air: {}", names.join(", ")),
         };
-        client.console.note(&sanitize(&format!(
+        console.note(&sanitize(&format!(
             "that station is not on air, so {room} is silent until it starts or resumes{others}"
         )));
     }
-    Ok(())
 }
 
 /// Sends one command of `POST /api/v1/site/{command}`.

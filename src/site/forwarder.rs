@@ -1,4 +1,4 @@
-//! Requests for other stations, which this node passes on to one of their nodes.
+//! Requests for other stations and speakers, which this node passes on to one of their nodes.
 //!
 //! The site lists a dead node for some seconds, so a request that gets no answer goes to the next node. The request's id keeps it from
 //! being executed twice.
@@ -7,15 +7,17 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::request::ForwardCall;
+use super::request::{Devices, ForwardCall, GetDevices};
+use crate::api::code::ErrorCode;
 use crate::api::error::{ErrorClass, RequestError};
 use crate::api::json_list::MAX_LIST_BYTES;
-use crate::api::request::Call;
+use crate::api::request::{Call, Reply};
 use crate::library::request::{Added, Enqueue, EnqueueAt};
 use crate::network::http_client::{FetchError, Fetched, Job, MAX_JOBS};
-use lanradio_core::site::Site;
+use lanradio_core::site::{Refusal, Site};
 use lanradio_core::station::random::Random;
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
@@ -34,6 +36,8 @@ pub(crate) enum Output {
     Enqueue(Call<Enqueue>),
     /// Pass these songs to this process's host of the named station, because no node of that station has answered.
     Host(String, Call<Enqueue>),
+    /// Respond with the sound devices of this node's own speaker.
+    Devices(Reply<Devices>),
 }
 
 /// The requests that wait for other nodes.
@@ -68,6 +72,10 @@ impl Forwarder {
                 nodes_of(&call.request.station, site, own, false)
             }
             ForwardCall::EnqueueAt(call) => nodes_of(&call.request.station, site, None, true),
+            ForwardCall::GetDevices(asked) => match locate(&mut asked.request, site) {
+                Ok(node) => Vec::from_iter(node),
+                Err(error) => return call.refuse(error),
+            },
         };
         match call {
             ForwardCall::EnqueueAt(call)
@@ -75,6 +83,9 @@ impl Forwarder {
             {
                 self.outputs
                     .push_back(Output::Enqueue(without_station(call)));
+            }
+            ForwardCall::GetDevices(call) if nodes.is_empty() => {
+                self.outputs.push_back(Output::Devices(call.reply));
             }
             call => self.forward(call, nodes, RequestError::NothingOnAir),
         }
@@ -174,6 +185,40 @@ fn nodes_of(
         .collect()
 }
 
+/// The address of the node that has the speaker; `None` if this node has. The request is changed to name the speaker by its id.
+fn locate(
+    GetDevices(room): &mut GetDevices,
+    site: &Site,
+) -> Result<Option<SocketAddr>, RequestError> {
+    let view = site.view();
+    let speakers = view.find(room)?;
+    let [speaker] = speakers[..] else {
+        let ids = speakers
+            .iter()
+            .map(|one| one.speaker.id.to_string())
+            .collect();
+        let name = room.clone();
+        return Err(Refusal::Ambiguous { name, ids }.into());
+    };
+    let name = &speaker.name;
+    // Release 16134ff4 reports no version.
+    if speaker.is_online() && speaker.version.is_none() {
+        return Err(Refusal::Released(name.clone()).into());
+    }
+    let Some(node) = speaker.node else {
+        let why = format!("{name} is offline; switch its computer on, and try again");
+        return Err(RequestError::new(ErrorCode::Conflict, why));
+    };
+    if node.addr.is_some() && node.http_port == 0 {
+        let why = format!(
+            "other computers cannot reach the API of {name}; ask on its own computer, or remove its --http"
+        );
+        return Err(RequestError::new(ErrorCode::Conflict, why));
+    }
+    *room = speaker.speaker.id.to_string();
+    Ok(node.addr.map(|addr| at_port(addr, node.http_port)))
+}
+
 fn without_station(Call { request, reply }: Call<EnqueueAt>) -> Call<Enqueue> {
     Call {
         request: request.enqueue,
@@ -191,6 +236,10 @@ fn path_and_body(call: &ForwardCall) -> (String, Option<Vec<u8>>) {
             let body = call.request.enqueue.to_json().to_string();
             ("/api/v1/enqueue".into(), Some(body.into_bytes()))
         }
+        ForwardCall::GetDevices(call) => (
+            format!("/api/v1/site/devices?room={}", call.request.0),
+            None,
+        ),
     }
 }
 
@@ -199,15 +248,14 @@ fn respond(call: ForwardCall, document: Vec<u8>) {
     match call {
         ForwardCall::ForwardQuery(Call { reply, .. })
         | ForwardCall::ForwardCommand(Call { reply, .. }) => reply.send(Ok(document)),
-        ForwardCall::EnqueueAt(call) => {
-            let added = serde_json::from_slice(&document);
-            call.reply.send(
-                added.map_err(|_| {
-                    RequestError::Internal("the other node's response cannot be read")
-                }),
-            );
-        }
+        ForwardCall::EnqueueAt(call) => call.reply.send(parse(&document)),
+        ForwardCall::GetDevices(call) => call.reply.send(parse(&document)),
     }
+}
+
+fn parse<T: DeserializeOwned>(document: &[u8]) -> Result<T, RequestError> {
+    serde_json::from_slice(document)
+        .map_err(|_| RequestError::Internal("the other node's response cannot be read"))
 }
 
 /// Gives a command's JSON body an `id`, unless it has one. A malformed body is left for the other node to refuse.

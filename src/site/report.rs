@@ -103,6 +103,8 @@ pub struct Room {
     pub station: Option<String>,
     /// Whether it is tuned to no station.
     pub off: bool,
+    /// Whether it has been moved temporarily, and will return by itself.
+    pub temporary: bool,
     /// Whether `lanradio tune` can move it.
     pub movable: bool,
     /// Its volume; `None` for a room that runs the first release.
@@ -227,6 +229,17 @@ impl Report {
         }
     }
 
+    /// Marks the rooms that will return to their home. `view` is the one that this report was made from.
+    pub(crate) fn mark_temporary(&mut self, view: &View, has_opening_hours: impl Fn(&str) -> bool) {
+        for (room, main) in self
+            .rooms
+            .iter_mut()
+            .zip(view.rooms.iter().map(site::Room::main))
+        {
+            room.temporary = main.is_away && main.home.as_deref().is_some_and(&has_opening_hours);
+        }
+    }
+
     /// Whether this station is on air with only nodes of earlier releases, so that no node of the site knows its rooms.
     pub(crate) fn has_only_released_nodes(&self, station: Option<&str>) -> bool {
         let is_wanted = |known: &&Station| {
@@ -252,6 +265,12 @@ impl Room {
             )
     }
 
+    /// Whether `text` is its name, or the id of one of its speakers.
+    pub(crate) fn is_called(&self, text: &str) -> bool {
+        let mut ids = self.speakers.iter().map(|speaker| &speaker.id);
+        is_same_name(&self.name, text) || ids.any(|id| site::has_id(id, text))
+    }
+
     fn new(room: &site::Room, own: IpAddr) -> Room {
         let main = room.main();
         Room {
@@ -260,6 +279,7 @@ impl Room {
             online: main.is_online(),
             station: main.station.as_deref().and_then(named),
             off: main.station.is_none(),
+            temporary: false,
             movable: room
                 .members
                 .iter()

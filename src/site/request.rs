@@ -2,13 +2,16 @@
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::report::Report;
 use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
 use crate::api::request::{Done, Request};
 use crate::api::role::GetRole;
 use crate::library::request::EnqueueAt;
-use lanradio_core::site::{Edit, Saved};
+use crate::output::device::listing::Device;
+use lanradio_core::site::{Edit, Move, Saved};
 
 calls! {
     /// A request about the whole site.
@@ -16,8 +19,13 @@ calls! {
 }
 
 calls! {
-    /// A request for a station that the client names.
-    ForwardCall { ForwardQuery, ForwardCommand, EnqueueAt }
+    /// A request for a station or a speaker that the client names.
+    ForwardCall { ForwardQuery, ForwardCommand, EnqueueAt, GetDevices }
+}
+
+calls! {
+    /// A request about a room that needs the timetable.
+    RoomCall { MoveTemporarily, TestSound }
 }
 
 /// The rooms and stations.
@@ -94,4 +102,51 @@ impl Request for ForwardCommand {
     type Response = Vec<u8>;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
+}
+
+/// Moves a room until the next boundary of the opening hours that it leaves, and responds once the edit is confirmed.
+#[derive(Debug)]
+pub struct MoveTemporarily {
+    /// Identifies the command across retries.
+    pub number: u64,
+    /// The move. The node fills in its way back.
+    pub wanted: Move,
+}
+
+impl Request for MoveTemporarily {
+    type Response = Done;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Plays a chime in the room with this name, or on the speaker with this id. The response comes once the sound devices have opened.
+#[derive(Debug)]
+pub struct TestSound(pub String);
+
+impl Request for TestSound {
+    type Response = ();
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The sound devices of the speaker with this id or name, from its own computer.
+#[derive(Debug)]
+pub struct GetDevices(pub String);
+
+impl Request for GetDevices {
+    type Response = Devices;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The sound devices of a speaker's computer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "SoundDevices"))]
+pub struct Devices {
+    /// The devices that are present, apart from ALSA's default.
+    pub devices: Vec<Device>,
+    /// The device that the speaker is to play on, which may be unplugged; `None` for the default one.
+    pub chosen: Option<String>,
+    /// Whether the computer's own flag or setting decides.
+    pub fixed: bool,
 }

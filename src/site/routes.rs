@@ -1,5 +1,7 @@
 //! The routes of the site.
 
+pub(crate) mod devices;
+
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Path;
@@ -21,11 +23,13 @@ use crate::api::volume::VolumeFields;
 use crate::monitor::problem::Problem;
 use crate::site::backup;
 use crate::site::report::Report;
-use crate::site::request::{EditSite, ExportSite, GetSite};
+use crate::site::request::{EditSite, ExportSite, GetSite, MoveTemporarily, TestSound};
 use crate::site::settings;
-use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting};
-use lanradio_core::site::{Edit, GuestMode};
+use devices::DEVICES;
+use lanradio_core::site::room_settings::{DEVICE, ROOM_SETTINGS, RoomSetting};
+use lanradio_core::site::{Edit, GuestMode, Move};
 use lanradio_wire::room::VolumeChange;
+use lanradio_wire::site::Value;
 
 /// The largest backup, with full playlists and a full timetable.
 const MAX_BACKUP_BYTES: usize = 4 << 20;
@@ -69,6 +73,11 @@ pub(crate) struct SiteBody {
     /// Tunes the room to no station.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) off: bool,
+    /// The room returns at the next start or end of the opening hours that it leaves.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) temporary: bool,
+    /// The station was started for this move, and ends once nothing needs it. The default is the value of `temporary`.
+    pub(crate) temporary_station: Option<bool>,
     /// All rooms of the site.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) all: bool,
@@ -108,6 +117,11 @@ impl SiteBody {
         Ok(())
     }
 
+    fn room(&self, command: &str) -> Result<String, String> {
+        let room = self.room.clone();
+        room.ok_or_else(|| format!("{command} needs a room: a name or an id from GET /api/v1/site"))
+    }
+
     fn volume(&self) -> VolumeFields {
         VolumeFields {
             percent: self.percent,
@@ -135,6 +149,7 @@ pub(crate) fn routes() -> Router {
         .route("/api/v1/me", get(me))
         .route(&SITE.path, get(show))
         .route(&PROBLEMS.path, get(problems))
+        .route(&DEVICES.path, get(devices::list))
         .route(&EXPORT.path, get(export))
         .route(&IMPORT.path, post(import))
         .route(&EDIT.path, post(command))
@@ -147,6 +162,7 @@ pub(crate) fn describe(api: &mut Description) {
         .json::<crate::api::role::Me>();
     api.endpoint(&SITE, "The rooms and stations");
     api.endpoint(&PROBLEMS, "What is wrong in the site");
+    api.endpoint(&DEVICES, "The sound devices of a speaker's computer");
     api.get(&EXPORT.path, "A backup of the site")
         .json::<backup::Backup>();
     api.post(&IMPORT.path, "Restore a backup")
@@ -155,7 +171,7 @@ pub(crate) fn describe(api: &mut Description) {
     api.command(&EDIT, "tune", "Tune a room to a station, or turn it off")
         .details("Give either `station` or `off`.")
         .required(&["room"])
-        .optional(&["station", "off"]);
+        .optional(&["station", "off", "temporary", "temporary_station"]);
     api.command(&EDIT, "volume", "Change the volume of rooms")
         .details("Give one of `room`, `station` and `all`, and one of `percent`, `by` and `muted`.")
         .optional(&["room", "station", "all", "percent", "by", "muted"]);
@@ -184,9 +200,15 @@ pub(crate) fn describe(api: &mut Description) {
     )
     .required(&["limit"]);
     for setting in ROOM_SETTINGS {
-        api.command(&EDIT, setting.name(), setting.action_help)
-            .required(&["room", setting.field]);
+        let command = api.command(&EDIT, setting.name(), setting.action_help);
+        if **setting == DEVICE {
+            command.required(&["room"]).optional(&[setting.field]);
+        } else {
+            command.required(&["room", setting.field]);
+        }
     }
+    api.command(&EDIT, "test-sound", "Play a chime in a room")
+        .required(&["room"]);
 }
 
 /// `GET /api/v1/me`.
@@ -234,8 +256,28 @@ async fn command(
 ) -> HttpResult {
     let given: SiteBody = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
     let number = command_number(given.id.as_deref())?;
+    if name == "test-sound" {
+        let room = given.check_settings().and(given.room(&name));
+        client
+            .call(TestSound(room.map_err(RequestError::Invalid)?))
+            .await?;
+        return Ok(json(&Done::PLAIN));
+    }
+    let is_temporary = given.temporary;
     let edit = edit(&name, given).map_err(RequestError::Invalid)?;
-    client.call_for_json(EditSite { number, edit }).await
+    if let Edit::Set(room, setting, Value::Text(id)) = &edit
+        && **setting == DEVICE
+    {
+        devices::check_choice(&client, room, id).await?;
+    }
+    match edit {
+        Edit::Move(wanted) if is_temporary => {
+            client
+                .call_for_json(MoveTemporarily { number, wanted })
+                .await
+        }
+        edit => client.call_for_json(EditSite { number, edit }).await,
+    }
 }
 
 /// Translates a station's name in a request, in which `-` means the unnamed one.
@@ -247,16 +289,15 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
     given.check_settings()?;
     given.station = given.station.map(station_name);
     let needs = |what: &str| format!("{command} needs {what}");
-    let room = || {
-        given
-            .room
-            .clone()
-            .ok_or_else(|| needs("a room: a name or an id from GET /api/v1/site"))
-    };
+    let room = || given.room(command);
     Ok(match command {
         "tune" if given.station.is_some() == given.off => {
             return Err(needs("either station (\"\" for the unnamed one) or off"));
         }
+        "tune" if given.temporary || given.temporary_station == Some(true) => Edit::Move(Move {
+            is_station_temporary: given.temporary_station != Some(false),
+            ..Move::lasting(room()?, given.station)
+        }),
         "tune" => Edit::Tune(room()?, given.station),
         "volume" => {
             let change = given.volume().change()?;
@@ -282,10 +323,8 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
         "wish-limit" => Edit::WishLimit(given.limit.ok_or_else(|| needs("a limit"))?),
         _ => {
             let setting = RoomSetting::named(command).ok_or_else(unknown_command)?;
-            let value = given
-                .settings
-                .get(setting.field)
-                .and_then(|json| settings::from_json(setting, json));
+            let json = given.settings.get(setting.field);
+            let value = settings::from_json(setting, json.unwrap_or(&serde_json::Value::Null));
             let value = value.ok_or_else(|| needs(&settings::expected(setting)))?;
             Edit::Set(room()?, setting, value)
         }
@@ -295,7 +334,7 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
 fn unknown_command() -> String {
     let names: Vec<_> = ROOM_SETTINGS.iter().map(|setting| setting.name()).collect();
     format!(
-        "unknown command; the commands are tune, volume, rename, {}, remove, remove-station, name, max-volume, guests, wish-limit, import",
+        "unknown command; the commands are tune, volume, rename, {}, test-sound, remove, remove-station, name, max-volume, guests, wish-limit, import",
         names.join(", ")
     )
 }
@@ -304,13 +343,18 @@ fn unknown_command() -> String {
 mod tests {
     use lanradio_core::site::room_settings::{CHANNEL, DELAY};
     use lanradio_wire::room::VolumeChange::{By, To};
-    use lanradio_wire::site::Value;
 
     use super::*;
 
     #[test]
     fn commands_need_their_arguments() {
         let bar = || "bar".to_owned();
+        let to_jazz = |is_station_temporary| {
+            Ok(Edit::Move(Move {
+                is_station_temporary,
+                ..Move::lasting(bar(), Some("jazz".into()))
+            }))
+        };
         let table = [
             (
                 "tune",
@@ -326,6 +370,31 @@ mod tests {
                 "tune",
                 r#"{"room":"bar","station":"-"}"#,
                 Ok(Edit::Tune(bar(), Some(String::new()))),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","station":"jazz","temporary":true}"#,
+                to_jazz(true),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","station":"jazz","temporary_station":true}"#,
+                to_jazz(true),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","station":"jazz","temporary":true,"temporary_station":false}"#,
+                to_jazz(false),
+            ),
+            (
+                "device",
+                r#"{"room":"bar"}"#,
+                Ok(Edit::Set(bar(), &DEVICE, Value::Text("default".into()))),
+            ),
+            (
+                "device",
+                r#"{"room":"bar","device":5}"#,
+                Err("the id of a sound device"),
             ),
             ("tune", r#"{"room":"bar"}"#, Err("either station")),
             ("tune", r#"{"station":"jazz"}"#, Err("needs a room")),

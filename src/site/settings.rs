@@ -3,17 +3,20 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value as Json};
 
-use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting, RoomValues, SettingKind};
+use lanradio_core::site::room_settings::{
+    DEFAULT_DEVICE, ROOM_SETTINGS, RoomSetting, RoomValues, SettingKind,
+};
 use lanradio_wire::site::Value;
 
 /// The fields that a speaker's room settings add to its report. A missing or unknown value reads as the default.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SettingFields(pub RoomValues);
 
-/// A value as the API gives it. Times are in milliseconds.
+/// A value as the API gives it. Times are in milliseconds, and the default device is null.
 pub(crate) fn to_json(setting: &RoomSetting, value: &Value) -> Json {
     match (setting.kind, value) {
         (SettingKind::Offset { .. }, Value::Number(us)) => (*us as f64 / 1e3).into(),
+        (SettingKind::Device, Value::Text(id)) if id == DEFAULT_DEVICE => Json::Null,
         (_, Value::Number(number)) => (*number).into(),
         (_, Value::Text(text)) => text.as_str().into(),
         (_, Value::Flag(flag)) => (*flag).into(),
@@ -28,13 +31,15 @@ pub(crate) fn from_json(setting: &RoomSetting, json: &Json) -> Option<Value> {
             let word = json.as_str().filter(|word| words.contains(word))?;
             Some(Value::Text(word.into()))
         }
+        SettingKind::Device if json.is_null() => Some(Value::Text(DEFAULT_DEVICE.into())),
+        SettingKind::Device => Some(Value::Text(json.as_str()?.into())),
     }
 }
 
 /// What the API's command for a setting needs, for the error of a request that lacks it.
 pub(crate) fn expected(setting: &RoomSetting) -> String {
     match setting.kind {
-        SettingKind::Offset { .. } => setting.field.into(),
+        SettingKind::Offset { .. } | SettingKind::Device => setting.field.into(),
         SettingKind::Choice { .. } => format!("a {}: {}", setting.field, setting.range()),
     }
 }
@@ -84,6 +89,7 @@ impl schemars::JsonSchema for SettingFields {
                 SettingKind::Choice { words, .. } => {
                     serde_json::json!({ "type": "string", "enum": words })
                 }
+                SettingKind::Device => serde_json::json!({ "type": ["string", "null"] }),
             };
             schema["description"] = setting.action_help.into();
             fields.insert(setting.field.into(), schema);

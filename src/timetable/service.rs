@@ -11,6 +11,7 @@ mod health;
 mod log;
 mod music;
 mod requests;
+mod rooms;
 mod sounds;
 mod states;
 mod trials;
@@ -116,9 +117,9 @@ impl TimetableService {
     /// Advances the site's clock. Send the site's messages right after it, because they carry timestamps.
     pub(crate) fn handle_clock_timeout(&mut self, cx: &mut Context<'_>) {
         self.states.record_manual_control(cx);
+        self.read_table(cx.site);
         // A host leaves the rest to the node that started it.
         if !self.config.is_host {
-            self.read_table(cx.site);
             self.clock
                 .handle_timeout(&self.table, cx, &mut self.outputs);
         }

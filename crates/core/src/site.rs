@@ -50,7 +50,7 @@ use crate::station::random::Random;
 use beacons::Beacons;
 use conflicts::Conflicts;
 pub use document::{Changes, Document, FULL_AT, MAX_FIELDS, TIMETABLE_TABLES, hash};
-pub use edits::{Edit, backup};
+pub use edits::{Edit, Move, backup};
 use exchange::Exchange;
 pub use faults::{FaultLog, Reported, Symptom};
 pub use guests::{GuestMode, Guests};
@@ -70,6 +70,7 @@ pub use refusal::Refusal;
 pub use saved::{MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit};
 pub(crate) use schema::QUEUES;
 pub use schema::{Flags, MAX_WISH_LIMIT, OFF, Settings, Tuning};
+pub use schema::{TemporaryMove, WayBack, temporary_moves, temporary_stations};
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
 pub use view::{Kind, Member, Room, Running, Station, View, has_id};
@@ -434,20 +435,6 @@ impl Site {
         if self.journal.is_some() && self.record_at.is_none() {
             self.record_at = Some(self.now + RECORD_EVERY);
         }
-    }
-
-    /// Records a resident's speaker and station in the document, so that they stay listed while it is offline.
-    fn record(&mut self) {
-        let station = self.flags.station.as_deref().unwrap_or_default();
-        let mut changes = schema::record_station(&self.document, station);
-        let mut defaults = Vec::new();
-        if let Some(speaker) = &mut self.speaker {
-            changes.extend(speaker.record(&self.document, &self.flags));
-            defaults = speaker.defaults(&self.document);
-        }
-        // If the document is full, the speaker is listed only while it runs.
-        let _ = self.write(changes);
-        self.assume(defaults);
     }
 
     fn own(&self) -> Own {

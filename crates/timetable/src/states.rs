@@ -4,12 +4,13 @@
 //! until the next boundary. `docs/opening-hours.md` has the rules.
 //!
 //! * `holding`: the state at a given time; `tracker`: whether it is due; `records`: what the document remembers
-//! * `volume`: this node's room; `music`: one station
+//! * `volume`: this node's room; `music`: one station; `returns`: the rooms that have left one temporarily
 
 mod holding;
 mod interface;
 mod music;
 mod records;
+mod returns;
 #[cfg(test)]
 mod tests;
 mod tracker;
@@ -29,6 +30,8 @@ use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
 use music::{Station, station_of};
 pub use records::Fate;
+use returns::Returns;
+pub use returns::{has_opening_hours, way_back};
 use tracker::Snapshot;
 use volume::RoomVolume;
 
@@ -42,6 +45,7 @@ pub struct States {
     table: Arc<Timetable>,
     volume: RoomVolume,
     stations: Vec<Station>,
+    returns: Returns,
     /// `None` while no rule is for music or volume.
     idle: Option<Idle>,
     /// There is input that [`States::advance`] has not seen.
@@ -108,6 +112,9 @@ impl States {
             station.has_resumed = is_own && (station.has_resumed || self.has_resumed);
             station.advance(rules, surroundings, now, &mut self.outputs);
         }
+        let document = surroundings.document;
+        self.returns
+            .advance(&self.stations, document, time, now, &mut self.outputs);
         self.has_new_input = false;
         self.has_resumed = false;
         let known = self.stations.iter().map(Station::known_for);
@@ -115,10 +122,11 @@ impl States {
             .chain([self.volume.known_for()])
             .flatten()
             .map(|known| known.end);
+        let turns = self.stations.iter().filter_map(Station::poll_timeout);
         self.idle = has_rules.then(|| Idle {
             revision: surroundings.revision,
             times: time..ends.fold(Timestamp::MAX, Timestamp::min),
-            until: self.stations.iter().filter_map(Station::poll_timeout).min(),
+            until: turns.chain(self.returns.poll_timeout()).min(),
         });
     }
 

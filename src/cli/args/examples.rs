@@ -80,6 +80,7 @@ Examples:
   lanradio tune Terrace jazz               play what lanradio send --station jazz sends
   lanradio tune Terrace -                  play the unnamed station
   lanradio tune Terrace off                play nothing
+  lanradio tune Terrace jazz --temporary   return at the next opening or closing time
 ";
 pub(in crate::cli) const SITE_EXAMPLES: &str = "\
 Examples:

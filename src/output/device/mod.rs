@@ -6,6 +6,7 @@
 pub mod callback;
 pub mod clock;
 pub(crate) mod feed;
+pub(crate) mod listing;
 pub mod memory;
 pub mod selection;
 pub mod servo;

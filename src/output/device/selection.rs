@@ -6,7 +6,7 @@
 //! ALSA's default is card 0, which on a Pi 5 is HDMI and cannot be opened without a screen. If the user has named no device, another
 //! card stands in for the default one. A device that the user has named is never replaced.
 
-use super::sound::{DeviceChoice, Reason, SoundError};
+use super::sound::{DeviceChoice, Reason, SoundError, find_offered};
 use crate::device_names::{self as names, OutputDevice};
 
 /// The devices to choose from, and the attempt to use one of them.
@@ -53,6 +53,10 @@ pub(super) fn select<D: Devices>(
         DeviceChoice::Named(wanted) => {
             let all = devices.list()?;
             try_output(devices, &all, names::find(&all, wanted)?)
+        }
+        DeviceChoice::Offered(id) => {
+            let all = devices.list()?;
+            try_output(devices, &all, find_offered(&all, id)?)
         }
     };
     match result {
@@ -191,6 +195,38 @@ mod tests {
         let mut pi = Pi(|id| (id.contains("DAC") || id.contains("CARD=3")).then(broken));
         let error = pi.named("USB").unwrap_err();
         assert!(error.contains("plughw:CARD=DAC,DEV=0 does not"), "{error}");
+    }
+
+    #[test]
+    fn choice_of_the_site_opens_only_an_offered_device_and_has_no_substitute() {
+        let offered = |id: &str| {
+            let mut pi = Pi(|id| id.starts_with("plughw:CARD=vc4").then(broken));
+            let selected = select(
+                &mut pi,
+                &DeviceChoice::Offered(id.into()),
+                Substitution::Allowed,
+            );
+            selected.map(|selected| selected.device)
+        };
+        assert_eq!(
+            offered("plughw:CARD=DAC,DEV=0").unwrap(),
+            "plughw:CARD=DAC,DEV=0"
+        );
+        assert_eq!(
+            offered("plughw:CARD=vc4hdmi0,DEV=0").unwrap(),
+            "sysdefault:CARD=vc4hdmi0"
+        );
+        for id in [
+            "USB",
+            "hw:3,0",
+            "surround51:CARD=DAC,DEV=0",
+            "null",
+            "file:FILE=out",
+            "plughw:CARD=Gone,DEV=0",
+        ] {
+            let error = offered(id).unwrap_err();
+            assert!(matches!(error.reason(), Some(Reason::Missing)), "{id}");
+        }
     }
 
     #[test]

@@ -20,6 +20,8 @@ pub enum DeviceChoice {
     Default,
     /// A name that [`names::find`] understands.
     Named(String),
+    /// The id of a device that this computer offers to its site. It comes from the network, so nothing else matches it.
+    Offered(String),
 }
 
 /// Whether a device records or plays.
@@ -83,6 +85,16 @@ fn find(
     Ok((found.clone(), handle))
 }
 
+/// The entry that is offered under `id`. Any other id counts as a device that is unplugged.
+pub(super) fn find_offered<'a>(
+    all: &'a [OutputDevice],
+    id: &str,
+) -> Result<&'a OutputDevice, SoundError> {
+    let offered = names::offer(all).into_iter().find(|device| device.id == id);
+    let entry = offered.map(|device| device.entry);
+    entry.ok_or_else(|| refused(id, Reason::Missing))
+}
+
 pub(crate) fn list_devices(
     host: &cpal::Host,
     way: Way,
@@ -134,6 +146,12 @@ pub(crate) fn chosen(
         }
         DeviceChoice::Named(wanted) => {
             let (name, device) = find(host, wanted, way)?;
+            Ok((device, name.id))
+        }
+        DeviceChoice::Offered(id) => {
+            let listed = list_devices(host, way)?.into_iter();
+            let all: Vec<_> = listed.map(|(entry, _)| entry).collect();
+            let (name, device) = find(host, &find_offered(&all, id)?.id, way)?;
             Ok((device, name.id))
         }
     }

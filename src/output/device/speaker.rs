@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, bounded};
+use crossbeam_channel::{Receiver, Sender, bounded};
 
 use super::feed::{DeviceFeed, Due, InStep};
 use crate::device_names::NameError;
@@ -46,6 +46,11 @@ pub struct Speaker {
     shared: Arc<Shared>,
     supervisor: Waker,
     reports: Receiver<Report>,
+    /// The device that was chosen last.
+    choice: DeviceChoice,
+    choices: Sender<DeviceChoice>,
+    /// The watcher has yet to confirm a choice. Until then, its reports are about the previous device.
+    is_switching: bool,
     open: Option<DeviceFeed>,
     /// The device's output latency when it was last open.
     last_latency: Duration,
@@ -77,8 +82,10 @@ impl Speaker {
         let (reporter, reports) = bounded(MAX_REPORTS);
         let supervisor = waiter.waker();
         let watched = shared.clone();
+        let (choices, chosen) = bounded(1);
+        let first = choice.clone();
         thread::spawn("sound", move || {
-            Watcher::new(choice, watched, reporter, waker).run(&waiter);
+            Watcher::new(first, watched, reporter, waker).run(&chosen, &waiter);
         })?;
         // This thread fills the device's ring, so a delay here is as audible as one in the callback.
         thread::raise_priority(Priority::High);
@@ -87,12 +94,28 @@ impl Speaker {
             shared,
             supervisor,
             reports,
+            choice,
+            choices,
+            is_switching: false,
             open: None,
             last_latency: USUAL_LATENCY,
             is_missing: false,
             underruns: 0,
             cuts: 0,
         })
+    }
+
+    /// Moves to another device. It counts as opening until the watcher has tried it.
+    pub(crate) fn choose(&mut self, choice: DeviceChoice) {
+        if choice == self.choice {
+            return;
+        }
+        self.choice = choice;
+        self.open = None;
+        self.is_missing = false;
+        if !self.is_switching {
+            self.request_switch();
+        }
     }
 
     /// Notes that there is, or will soon be, something to play.
@@ -189,6 +212,15 @@ impl Speaker {
         }
         loop {
             let news = match self.reports.try_recv().ok()? {
+                Report::Switched(choice) => {
+                    self.shared.slow_ppb.store(i64::MIN, Ordering::Relaxed);
+                    self.is_switching = false;
+                    if choice != self.choice {
+                        self.request_switch();
+                    }
+                    None
+                }
+                _ if self.is_switching => None,
                 Report::Opened { feed, news } => {
                     // The previous device's skew does not apply to this one.
                     self.shared.slow_ppb.store(i64::MIN, Ordering::Relaxed);
@@ -238,5 +270,11 @@ impl Speaker {
                 break;
             }
         }
+    }
+
+    /// Passes the choice to the watcher. Only one is under way at a time, so the channel has room.
+    fn request_switch(&mut self) {
+        self.is_switching = self.choices.try_send(self.choice.clone()).is_ok();
+        self.supervisor.wake();
     }
 }

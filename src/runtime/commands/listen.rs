@@ -8,6 +8,7 @@ use crate::error::AppError;
 use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
+use crate::output::device::sound::DeviceChoice;
 use crate::output::loudspeaker::Loudspeaker;
 pub use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
@@ -16,7 +17,7 @@ use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
 use crate::station::participant::{Role, Sources};
 use lanradio_core::playout::player::{BufferChoice, Config};
-use lanradio_core::site::room_settings::{DELAY, RoomValues};
+use lanradio_core::site::room_settings::{DEFAULT_DEVICE, DELAY, DEVICE, RoomValues};
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::Value;
 
@@ -90,11 +91,14 @@ pub(crate) fn in_site(
     config: &ListenConfig,
     target: &Target,
     room: Room,
-    site: SiteOptions,
+    mut site: SiteOptions,
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     config.output.check()?;
+    if config.output != OutputConfig::Device(DeviceChoice::Default) {
+        site.room = with_fixed_output(site.room, &config.output);
+    }
     let mut memory = room.memory(&config.output);
     let begun = Session::await_network(
         &config.common,
@@ -163,6 +167,13 @@ pub(crate) fn in_site(
         driver.services.participant.check_buffer(buffer);
     }
     driver.run()
+}
+
+/// Adds `--output` to the flags that the site cannot overrule. The site learns the name of a device, but not the path of a file.
+pub(crate) fn with_fixed_output(flags: RoomValues, output: &OutputConfig) -> RoomValues {
+    let name = output.name().map(|name| Value::Text(name.into()));
+    let name = name.and_then(|name| DEVICE.accept(&name));
+    flags.with(&DEVICE, name.unwrap_or(Value::Text(DEFAULT_DEVICE.into())))
 }
 
 /// Distinguishes an output from the others on this computer. Speaker ids are derived from the label, so it must not change.

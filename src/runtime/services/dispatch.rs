@@ -45,6 +45,7 @@ impl<P: Platform> Services<P> {
             return call.refuse(RequestError::RoomIsOff);
         }
         let now = self.now();
+        self.unused_stations.handle_use(&self.site, now);
         self.picks
             .handle_call(call, &mut self.participant, &self.site, now);
     }
@@ -64,6 +65,7 @@ impl<P: Platform> Services<P> {
             .and_then(|call| self.offer(call, |this, call| this.handle_site_call(call, caller)))
             .and_then(|call| self.offer(call, Self::handle_pick_call))
             .and_then(|call| self.offer(call, Self::handle_forward_call))
+            .and_then(|call| self.offer(call, Self::handle_room_call))
             .and_then(|call| self.offer(call, Self::handle_clip_call))
             .and_then(|call| self.offer(call, Self::handle_timetable_call));
         if let Some(call) = unhandled {

@@ -14,6 +14,7 @@ use crate::resident::service::ResidentService;
 use crate::runtime::config::NodeConfig;
 use crate::site::forwarder::Forwarder;
 use crate::site::service::SiteService;
+use crate::site::unused_stations::UnusedStations;
 use crate::sources::radio::Reach;
 use crate::station::member::{Member, MemberConfig};
 use crate::station::participant::{Participant, Role, Sources};
@@ -76,6 +77,7 @@ impl<P: Platform> Services<P> {
             site,
             site_service,
             forwarder: Forwarder::new(session.system.random()?),
+            unused_stations: UnusedStations::default(),
             timetable: TimetableService::new(
                 timetable,
                 storage,

@@ -228,6 +228,11 @@ impl<P: Platform> Services<P> {
                     }),
                 );
             }
+            timetable::Output::TestSound(audience, packets, reply) => {
+                self.with_announce(|announce, cx| {
+                    announce.handle_test_sound(audience, packets, reply, cx)
+                })
+            }
             timetable::Output::Volume(percent) => {
                 if let Some(settings) = self.room.with_volume(percent) {
                     self.site.handle_volume(settings.speaker.volume);
@@ -250,6 +255,7 @@ impl<P: Platform> Services<P> {
                 self.outputs.push_back(Output::Fetch(Purpose::Forward, job))
             }
             forwarder::Output::Enqueue(call) => self.handle_pick_call(call.into()),
+            forwarder::Output::Devices(reply) => self.list_devices(reply),
             forwarder::Output::Host(station, call) => {
                 self.outputs.push_back(Output::Host(station, call))
             }

@@ -11,6 +11,7 @@ use crate::library::offer::{LibraryOptions, Offer};
 use crate::runtime::config::{NodeConfig, SiteOptions, SpeakerOptions};
 use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{self, BufferChoice};
+use lanradio_core::site::room_settings::RoomValues;
 use lanradio_wire::room::Volume;
 
 /// The flags of a command.
@@ -37,6 +38,12 @@ pub(super) struct Flags {
     pub(super) clock: WallClock,
     /// The network that the node's computer is plugged into.
     pub(super) network: usize,
+    /// `--station`.
+    pub(super) station: Option<&'static str>,
+    /// The flags of the room settings, such as `--output`.
+    pub(super) room: RoomValues,
+    /// The node is a host, which another process has started to carry a station.
+    pub(super) is_host: bool,
 }
 
 impl Flags {
@@ -63,6 +70,8 @@ impl Flags {
                     folders: Vec::from_iter(self.keeps_running.then(|| FOLDER.into())),
                     ..Offer::default()
                 }),
+                room: self.room.clone(),
+                is_host: self.is_host,
                 ..SiteOptions::default()
             },
             speaker: listens.then(|| SpeakerOptions {
@@ -96,6 +105,9 @@ impl Default for Flags {
             passphrase: None,
             clock: WallClock::NTP,
             network: 0,
+            station: None,
+            room: RoomValues::default(),
+            is_host: false,
         }
     }
 }

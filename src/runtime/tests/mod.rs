@@ -3,6 +3,7 @@
 mod announcing;
 mod command_flags;
 mod commands;
+mod devices;
 mod disk;
 mod events;
 mod files;
@@ -18,8 +19,10 @@ mod site_library;
 mod song_cache;
 mod status;
 mod storage;
+mod temporary_moves;
 mod timetable;
 mod tuning;
+mod unused_stations;
 mod uploads;
 mod world;
 

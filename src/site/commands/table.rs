@@ -6,14 +6,14 @@ use crate::monitor::problem;
 use crate::monitor::table::columns;
 use crate::site::report::{Report, Room, Speaker};
 use crate::site::settings::to_text;
-use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting};
+use lanradio_core::site::room_settings::{DEVICE, ROOM_SETTINGS, RoomSetting};
 use lanradio_sys::terminal::sanitize;
 
 /// The number of digits of an id that are shown. Commands accept this prefix in place of the whole id.
 const ID_DIGITS: usize = 8;
 
-/// The cells of a speaker: three before its room settings, and three after them.
-type Row = [String; ROOM_SETTINGS.len() + 6];
+/// The cells of a speaker: three before its [`setting_columns`], and three after them.
+type Row = [String; ROOM_SETTINGS.len() - 1 + 6];
 
 /// One line for each speaker, then one for each station, and then one for each problem.
 pub(crate) fn table(report: &Report) -> String {
@@ -42,9 +42,10 @@ fn rooms(report: &Report) -> String {
     name.collect::<String>() + &columns(&rows) + &stations(report)
 }
 
-/// The room settings, in the order of their columns.
+/// The room settings, in the order of their columns. A device's id is too long for one.
 fn setting_columns() -> impl Iterator<Item = &'static RoomSetting> {
-    ROOM_SETTINGS.iter().copied().rev()
+    let settings = ROOM_SETTINGS.iter().copied().rev();
+    settings.filter(|setting| **setting != DEVICE)
 }
 
 fn row(room: &Room, speaker: &Speaker) -> Row {
@@ -63,8 +64,9 @@ fn row(room: &Room, speaker: &Speaker) -> Row {
     } else {
         room.station.as_deref().unwrap_or(UNNAMED)
     };
+    let lifetime = if room.temporary { " (temporary)" } else { "" };
     let values = &speaker.settings.0;
-    let mut cells = vec![sanitize(&room.name), sanitize(station), volume];
+    let mut cells = vec![sanitize(&room.name), sanitize(station) + lifetime, volume];
     cells.extend(setting_columns().map(|setting| to_text(setting, &values.or_default(setting))));
     cells.extend([
         sanitize(&speaker.id).chars().take(ID_DIGITS).collect(),

@@ -59,6 +59,8 @@ pub(crate) enum Output {
     Request(AnyCall),
     /// Announce this sound to these rooms.
     Announce(Audience, Vec<Vec<u8>>, Reply<()>),
+    /// The same, but respond only once their sound devices have opened.
+    TestSound(Audience, Vec<Vec<u8>>, Reply<()>),
     /// Set this room's volume, in per cent.
     Volume(u16),
     /// Make this request to another node, and pass the result to `handle_fetched`.

@@ -275,7 +275,7 @@ impl TimetableService {
         cx.site.is_settled(cx.now()) && self.clock.time().is_some()
     }
 
-    fn trusted_time(&self, now: Instant) -> Option<Timestamp> {
+    pub(super) fn trusted_time(&self, now: Instant) -> Option<Timestamp> {
         let time = self.clock.time().filter(|time| time.is_trusted());
         time.map(|time| time.at(now))
     }

@@ -20,6 +20,7 @@ use crate::timetable::sounds::files::{self, Done};
 pub(crate) use encoding::{EncoderThreads, SoundEncoder};
 use lanradio_core::site::Site;
 use lanradio_core::station::random::Random;
+use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::sounds::{self, Copies, DiskJob, FetchFailure, Peer, entry_for};
 use lanradio_timetable::{Action, Sound, SoundId, Timetable};
 use lanradio_wire::at_port;
@@ -75,6 +76,11 @@ impl Sounds {
             Some(stored) => Some(Arc::clone(stored.packets())),
             None => self.encoder.built_in(name),
         }
+    }
+
+    /// Starts to encode a built-in sound that no rule may name.
+    pub(super) fn prepare(&mut self, name: &str) -> Result<(), ThreadError> {
+        self.encoder.prepare(name)
     }
 
     /// The digest of the sounds that this node holds.

@@ -195,6 +195,7 @@ impl States {
                     outputs.push_back(Notice::Detail(refusal.to_string()).into());
                 }
             }
+            states::Output::Return(key, home) => cx.site.amend(vec![(key, Some(home))]),
             states::Output::Applied { rule, is_end } => {
                 let what = if is_end { "has ended" } else { "applies" };
                 outputs

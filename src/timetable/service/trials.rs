@@ -1,13 +1,17 @@
-//! Trials of bells and volumes (`schedule try`). A bell is sent as an announcement, so it needs no clock, and no room logs it.
+//! Trials of bells and volumes (`schedule try`), and the test sound of a room.
+//!
+//! A sound is sent as an announcement, so it needs no clock, and no room logs it.
 
 use std::time::Duration;
 
 use super::context::{Output, Outputs};
 use super::sounds::Sounds;
 use crate::announce::outgoing::sanitized;
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
-use crate::api::request::Reply;
+use crate::api::request::{Call, Reply};
 use crate::site::edits::NO_TICKET;
+use crate::site::request::TestSound;
 use crate::timetable::request::Trial;
 use lanradio_core::clips::{Address, Audience};
 use lanradio_core::site::{Edit, Member, Site};
@@ -18,19 +22,26 @@ use lanradio_wire::time::Instant;
 
 /// How long a trial waits for its sound, and for the rooms to be known.
 const TIMEOUT: Duration = Duration::from_millis(1_500);
+/// The same for a test sound, which a slow computer may have to encode first.
+const TEST_TIMEOUT: Duration = Duration::from_secs(4);
 const MAX_WAITING: usize = 8;
 
-/// The trials of bells that cannot start yet.
+/// The trials of sounds that cannot start yet.
 #[derive(Default)]
 pub(super) struct Trials {
     waiting: Vec<Waiting>,
 }
 
 struct Waiting {
-    rule: Rule,
+    client: Client,
     sound: String,
-    reply: Reply<Trial>,
     deadline: Instant,
+}
+
+/// What a sound is tried for.
+enum Client {
+    Bell(Box<Rule>, Reply<Trial>),
+    TestSound(Call<TestSound>),
 }
 
 impl Trials {
@@ -42,15 +53,16 @@ impl Trials {
         reply: Reply<Trial>,
         now: Instant,
     ) {
-        if self.waiting.len() == MAX_WAITING {
-            return reply.refuse(RequestError::TooManyRequests);
-        }
-        self.waiting.push(Waiting {
-            rule: rule.clone(),
-            sound: sound.into(),
-            reply,
-            deadline: now + TIMEOUT,
-        });
+        self.push(
+            Client::Bell(Box::new(rule.clone()), reply),
+            sound,
+            now + TIMEOUT,
+        );
+    }
+
+    /// Likewise for the room that the request names.
+    pub(super) fn handle_test_sound(&mut self, call: Call<TestSound>, sound: &str, now: Instant) {
+        self.push(Client::TestSound(call), sound, now + TEST_TIMEOUT);
     }
 
     pub(super) fn handle_timeout(
@@ -65,26 +77,56 @@ impl Trials {
         };
         for trial in self.waiting.extract_if(.., is_due) {
             let Some(packets) = sounds.get(&trial.sound) else {
-                trial.reply.refuse(RequestError::System(format!(
+                trial.client.refuse(RequestError::System(format!(
                     "this computer does not have the sound {} yet; try again, or see the warnings of lanradio schedule",
                     sanitize(&trial.sound)
                 )));
                 continue;
             };
-            match audience_of(&trial.rule, site) {
-                Ok(audience) => {
+            match (trial.client.audience(site), trial.client) {
+                (Ok(audience), Client::Bell(_, reply)) => {
                     let rooms = sanitized(&audience.reached(&[]));
                     let warnings = sanitized(&audience.warnings(&[]));
-                    let reply = trial.reply.map(|()| Trial::Bell { rooms, warnings });
+                    let reply = reply.map(|()| Trial::Bell { rooms, warnings });
                     outputs.push_back(Output::Announce(audience, packets.to_vec(), reply));
                 }
-                Err(error) => trial.reply.refuse(error),
+                (Ok(audience), Client::TestSound(call)) => {
+                    outputs.push_back(Output::TestSound(audience, packets.to_vec(), call.reply));
+                }
+                (Err(error), client) => client.refuse(error),
             }
         }
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
-        self.waiting.first().map(|trial| trial.deadline)
+        self.waiting.iter().map(|trial| trial.deadline).min()
+    }
+
+    fn push(&mut self, client: Client, sound: &str, deadline: Instant) {
+        if self.waiting.len() == MAX_WAITING {
+            return client.refuse(RequestError::TooManyRequests);
+        }
+        self.waiting.push(Waiting {
+            client,
+            sound: sound.into(),
+            deadline,
+        });
+    }
+}
+
+impl Client {
+    fn audience(&self, site: &Site) -> Result<Audience, RequestError> {
+        match self {
+            Client::Bell(rule, _) => audience_of(rule, site),
+            Client::TestSound(call) => speakers_of(&call.request.0, site),
+        }
+    }
+
+    fn refuse(self, error: RequestError) {
+        match self {
+            Client::Bell(_, reply) => reply.refuse(error),
+            Client::TestSound(call) => call.reply.refuse(error),
+        }
     }
 }
 
@@ -130,4 +172,16 @@ fn audience_of(rule: &Rule, site: &Site) -> Result<Audience, RequestError> {
     } else {
         Ok(audience)
     }
+}
+
+fn speakers_of(room: &str, site: &Site) -> Result<Audience, RequestError> {
+    let audience = Audience::of(&Address::Rooms(vec![room.into()]), &site.view())?;
+    if audience.peers().is_empty() {
+        let why = format!(
+            "{} is offline or runs an older lanradio; switch its computer on, or update it",
+            sanitize(room)
+        );
+        return Err(RequestError::new(ErrorCode::Conflict, why));
+    }
+    Ok(audience)
 }

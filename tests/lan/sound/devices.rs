@@ -1,9 +1,9 @@
-//! Choosing a sound device by name, and the messages for a name that is ambiguous or unknown.
+//! Choosing a sound device by name, the messages for a name that is ambiguous or unknown, and the choice through the site.
 
 use std::fs;
 
 use testkit::recording::song;
-use testkit::{Studio, named};
+use testkit::{Process, Studio, named, wait_until};
 
 use crate::sound::{SEND_SONG, await_song, start};
 use testkit::sound_server::Server;
@@ -93,4 +93,45 @@ fn change_of_the_default_device_is_followed() {
     await_song(&server.record("lr"), 0.5);
     server.control("set-default-sink other");
     await_song(&server.record("other"), 2.0);
+}
+
+#[test]
+fn site_moves_the_sound_to_a_listed_device_and_to_no_other() {
+    let studio = Studio::new();
+    let server = Server::start_with(&["lr", "patio"]);
+    let config = server.config();
+    let patio = format!(
+        "pcm.patio {{ type pulse server \"{}\" device patio hint {{ show on description \"Patio\" }} }}\n",
+        server.address()
+    );
+    fs::write(&config, fs::read_to_string(&config).unwrap() + &patio).unwrap();
+    let listener = start(&studio, &server, 1, "listen --name bar");
+    let test_sound = format!("{}/api/v1/site/test-sound", listener.page());
+    let choose = |id: &str| studio.run(&format!("rooms device bar {id}"));
+    for id in ["null", "file:out.wav", "file:FILE=out,FORMAT=raw", "pat"] {
+        choose(id).exits(1).says(&["patio (Patio)"]);
+    }
+
+    let recorder = server.record("patio");
+    choose("patio").exits(0);
+    let mut curl = studio.program("curl");
+    curl.args([
+        "--fail",
+        "--noproxy",
+        "*",
+        "--json",
+        r#"{"room":"bar"}"#,
+        &test_sound,
+    ]);
+    Process::spawn(curl).finish().exits(0);
+    wait_until("the test sound", || {
+        let [left, _] = recorder.part(0..recorder.frames());
+        left.iter().any(|sample| sample.abs() > 0.1)
+    });
+
+    song::write(&studio, 60);
+    let _sender = start(&studio, &server, 1, SEND_SONG);
+    await_song(&server.record("patio"), 0.5);
+    choose("default").exits(0);
+    await_song(&server.record("lr"), 2.0);
 }

@@ -192,6 +192,8 @@ mod tests {
                 fixed: Fixed::default(),
             },
             station: (name != "Off").then(String::new),
+            home: None,
+            is_away: false,
             kind: match name {
                 "Old" => Kind::Released { has_volume: true },
                 _ => Kind::Resident,

@@ -6,10 +6,11 @@
 use std::cmp::Ordering;
 
 use super::contest::compare;
-use super::history::{Broadcast, Ending};
+use super::history::{Broadcast, Ending, History};
 use super::usage::last_command;
 use crate::station::Node;
 use lanradio_wire::site::resume::Side;
+use lanradio_wire::site::{Key, Value};
 
 /// A broadcast that is on air, as one of its nodes sees it.
 #[derive(Clone, Copy, Debug)]
@@ -18,6 +19,20 @@ pub(super) struct Running {
     pub(super) side: Side,
     /// The broadcast was resumed recently, from a stored state to which this end may apply.
     pub(super) is_fresh: bool,
+}
+
+impl History {
+    /// The field that keeps residents from resuming the latest queue of the station called `name`; `None` if no queue is left.
+    ///
+    /// This end is no stop, so a broadcast that is in use on another side continues.
+    pub fn abandon(&self, name: &str) -> Option<(Key, Value)> {
+        let ending = Ending {
+            broadcast: self.started?,
+            was_stopped: false,
+            side: None,
+        };
+        (!self.has_ended(ending.broadcast.lineage)).then(|| ending.field(name))
+    }
 }
 
 /// Whether a broadcast whose queue has ended elsewhere should end here too.

@@ -1,6 +1,6 @@
 //! Stamping and broadcasting of a [`Site`]'s own changes to the document.
 
-use super::{Changes, Destination, Refusal, Site, exchange};
+use super::{Changes, Destination, Refusal, Site, exchange, schema};
 use lanradio_wire::site::{Field, Key};
 use lanradio_wire::time::ClockMap;
 
@@ -25,6 +25,20 @@ impl Site {
     /// The field of an edit that was made at this node, and that a concurrent edit has overruled lately.
     pub fn overruled_edit(&self) -> Option<&Key> {
         self.conflicts.overruled(&self.document, self.now)
+    }
+
+    /// Records a resident's speaker and station in the document, so that they stay listed while it is offline.
+    pub(super) fn record(&mut self) {
+        let station = self.flags.station.as_deref().unwrap_or_default();
+        let mut changes = schema::record_station(&self.document, station);
+        let mut defaults = Vec::new();
+        if let Some(speaker) = &mut self.speaker {
+            changes.extend(speaker.record(&self.document, &self.flags));
+            defaults = speaker.defaults(&self.document);
+        }
+        // If the document is full, the speaker is listed only while it runs.
+        let _ = self.write(changes);
+        self.assume(defaults);
     }
 
     pub(super) fn stamp(&self, changes: Changes) -> Result<Vec<(Key, Field)>, Refusal> {

@@ -117,9 +117,7 @@ impl Document {
 
     /// A version that beats the current one and nothing else, so a simultaneous edit of the field survives it.
     pub fn amendment(&self, key: Key, value: Option<Value>) -> Option<(Key, Field)> {
-        let Stamp { counter, author } = self.field(&key)?.stamp;
-        let author = NodeId(author.0.checked_add(1)?);
-        let stamp = Stamp { counter, author };
+        let stamp = stamps::of_amendment(self.field(&key)?.stamp)?;
         Some((key, Field { stamp, value }))
     }
 

@@ -1,6 +1,8 @@
 //! The edits that people make, and their translation into changes of the document.
 
-use std::collections::BTreeSet;
+mod tuning;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::document::{self, Changes, Document, ESSENTIAL, TIMETABLE_TABLES};
 use super::guests::GuestMode;
@@ -8,21 +10,24 @@ use super::refusal::Refusal;
 use super::room_settings::RoomSetting;
 use super::saved::{self, Saved, SavedEdit};
 use super::schema::{
-    self, MAX_WISH_LIMIT, OFF, RoomTunings, Row, Tuning, checked_name, number, text,
+    self, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, temporary_moves, text,
 };
-use super::view::{Kind, Member, Room, View};
+use super::view::{Kind, Member, View};
 use super::visitors::Vacancies;
 use crate::station::room::{self, balance::Weights};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
-use lanradio_wire::site::{Key, Playback, Value};
+use lanradio_wire::site::{Key, Value};
+pub use tuning::Move;
 
 /// A change of the site. Rooms are given by name or id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Edit {
     /// Moves a room to a station (empty for the unnamed one), or turns it off.
     Tune(String, Option<String>),
+    /// Like `Tune`, but the move or its station may be temporary.
+    Move(Move),
     /// Changes the volume of a room.
     Volume(String, VolumeChange),
     /// Changes the volume of the running rooms on a station, or of all, and keeps their balance.
@@ -62,6 +67,7 @@ pub(super) struct Effect {
 }
 
 /// The values that belong in a backup: the settings, the stations, the resident speakers, the timetable, the playlists and the radios.
+/// Nothing temporary does, so a room that is away is stored with its home.
 pub fn backup(document: &Document) -> Vec<(Key, Value)> {
     let residents: BTreeSet<_> = Row::residents(document)
         .map(|row| row.id().to_string())
@@ -71,12 +77,19 @@ pub fn backup(document: &Document) -> Vec<(Key, Value)> {
             residents.contains(&key.row)
                 && ![schema::WEIGHT, schema::VOLUME_FOR].contains(&key.column.as_str())
         }
+        schema::STATIONS => schema::is_listed_for_good(document, &key.row),
         table => document::is_kept(table),
     };
+    let homes: BTreeMap<_, _> = temporary_moves(document)
+        .map(|away| (away.key, text(&away.way_back.home)))
+        .collect();
     document
         .fields()
-        .filter(|(key, _)| is_kept(key))
-        .filter_map(|(key, field)| Some((key.clone(), field.value.clone()?)))
+        .filter(|(key, _)| is_kept(key) && !schema::is_temporary(key))
+        .filter_map(|(key, field)| {
+            let value = homes.get(key).or(field.value.as_ref())?;
+            Some((key.clone(), value.clone()))
+        })
         .chain(Saved::of(document).backup())
         .collect()
 }
@@ -91,7 +104,8 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
         effect: Effect::default(),
     };
     match edit {
-        Edit::Tune(room, station) => editor.tune(&room, station.as_deref())?,
+        Edit::Tune(room, station) => editor.tune(&Move::lasting(room, station))?,
+        Edit::Move(wanted) => editor.tune(&wanted)?,
         Edit::Volume(room, change) => editor.change_room_volume(&room, change)?,
         Edit::Volumes(station, change) => editor.change_volumes(station.as_deref(), change)?,
         Edit::Rename(room, name) => editor.rename(&room, name.as_deref())?,
@@ -145,36 +159,6 @@ struct Editor<'a> {
 }
 
 impl<'a> Editor<'a> {
-    fn tune(&mut self, room: &str, station: Option<&str>) -> Result<(), Refusal> {
-        let station = match station {
-            None => OFF,
-            Some("") => "",
-            Some(name) if is_same_name(name.trim(), OFF) => {
-                return Err(Refusal::Invalid(
-                    "a room cannot be tuned to a station named off; choose another name".into(),
-                ));
-            }
-            Some(name) => {
-                let name = checked_name(name)?;
-                let known = self.view.station(name);
-                // A station that is not on air may be a typo, so it is listed only while a room is tuned to it.
-                if let Some(on_air) = known.filter(|known| known.playback != Playback::Waiting) {
-                    let changes = schema::record_station(self.document, &on_air.name);
-                    self.effect.changes.extend(changes);
-                }
-                known.map_or(name, |known| &known.name)
-            }
-        };
-        for member in &self.view.find_room(room)?.members {
-            if !member.speaker.fixed.station || member.is_released() {
-                self.set(member, [(schema::STATION, Some(text(station)))])?;
-            } else if !member.is_on(station) {
-                return Err(Refusal::Tied(member.name.clone()));
-            }
-        }
-        Ok(())
-    }
-
     fn change_room_volume(&mut self, room: &str, change: VolumeChange) -> Result<(), Refusal> {
         for member in self
             .view
@@ -259,42 +243,11 @@ impl<'a> Editor<'a> {
             let station = self.chosen_station(joined.unwrap_or(member));
             let joins = joined.is_some_and(|other| !is_same_name(&other.name, &member.name));
             if joins || !member.speaker.fixed.station && !self.has_station(member, &station) {
-                columns.push((schema::STATION, station));
+                columns.extend(station.columns());
             }
             self.set(member, columns)?;
         }
         Ok(())
-    }
-
-    /// Stores the room's station for the speakers that stay in it, which may have only inherited it from those that are `leaving`.
-    fn keep_station(&mut self, room: &Room, leaving: &[&Member]) -> Result<(), Refusal> {
-        for member in &room.members {
-            let station = self.chosen_station(member);
-            if !(leaving.contains(&member)
-                || member.speaker.fixed.station
-                || self.has_station(member, &station))
-            {
-                self.set(member, [(schema::STATION, station)])?;
-            }
-        }
-        Ok(())
-    }
-
-    /// The station that a user has chosen for a speaker. An automatic choice is never stored.
-    fn chosen_station(&self, member: &Member) -> Option<Value> {
-        if member.speaker.fixed.station {
-            return member.station.as_deref().map(text);
-        }
-        let room = member.speaker.is_named.then_some(member.name.as_str());
-        match self.row(member).tuning(room, &self.tunings)? {
-            Tuning::Station(name) => Some(text(&name)),
-            Tuning::Off => Some(text(OFF)),
-            Tuning::Automatic => None,
-        }
-    }
-
-    fn has_station(&self, member: &Member, station: &Option<Value>) -> bool {
-        self.row(member).value(schema::STATION) == station.as_ref()
     }
 
     fn set_room_setting(
@@ -357,7 +310,7 @@ impl<'a> Editor<'a> {
             .station(name)
             .ok_or_else(|| Refusal::NoSuchStation(name.into()))?;
         let mut members = self.view.rooms.iter().flat_map(|room| &room.members);
-        if name.is_empty() || station.node.is_some() || members.any(|member| member.is_on(name)) {
+        if name.is_empty() || station.node.is_some() || members.any(|member| member.needs(name)) {
             return Err(Refusal::StationInUse(name.into()));
         }
         self.effect.changes.push((schema::station_key(name), None));
@@ -371,7 +324,9 @@ impl<'a> Editor<'a> {
         self.target_all();
     }
 
-    fn import(&mut self, values: Vec<(Key, Value)>) -> Result<(), Refusal> {
+    fn import(&mut self, mut values: Vec<(Key, Value)>) -> Result<(), Refusal> {
+        // Release 16134ff4 exports these even when they no longer count, and a new stamp would revive them.
+        values.retain(|(key, _)| !schema::is_temporary(key));
         let (saved, values): (Vec<_>, Vec<_>) =
             values.into_iter().partition(|(key, _)| Saved::has_key(key));
         let is_invalid = |(key, value): &&(Key, Value)| {

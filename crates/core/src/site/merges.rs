@@ -6,6 +6,7 @@ use super::records::VERSION;
 use super::room_settings::ROOM_SETTINGS;
 use super::saved::Saved;
 use super::schema::{MUTED, NAME, SPEAKERS, STATION, VOLUME};
+use super::stamps;
 use lanradio_wire::site::{Field, Key, Value};
 
 /// A value that a merge has changed.
@@ -22,7 +23,9 @@ pub struct Replacement {
 impl Replacement {
     /// The effect of `new` on `known`, if it overrules somebody's edit or changes a site-wide setting.
     pub(super) fn of(key: &Key, known: Option<&Field>, new: &Field) -> Option<Replacement> {
-        let is_edit = known.is_some_and(|known| known.stamp.counter > 0) && is_edited(key);
+        let is_edit = known
+            .is_some_and(|known| known.stamp.counter > 0 && !is_return(key, known, new))
+            && is_edited(key);
         let before = known.and_then(|known| known.value.as_ref());
         let is_changed = known < Some(new) && before != new.value.as_ref();
         (is_changed && (is_edit || is_site_wide(key))).then(|| Replacement {
@@ -31,6 +34,11 @@ impl Replacement {
             after: new.value.clone(),
         })
     }
+}
+
+/// Whether `new` ends the temporary move `known`. Nothing else amends a running speaker's station.
+fn is_return(key: &Key, known: &Field, new: &Field) -> bool {
+    key.column == STATION && stamps::of_amendment(known.stamp) == Some(new.stamp)
 }
 
 /// Whether people edit this field, as opposed to the nodes' own bookkeeping.

@@ -10,10 +10,16 @@ use std::collections::BTreeMap;
 use lanradio_wire::site::{Channel, MAX_DELAY_US, Speaker, Value};
 
 /// All room settings, in the order of the help.
-pub const ROOM_SETTINGS: &[&RoomSetting] = &[&DELAY, &CHANNEL];
+pub const ROOM_SETTINGS: &[&RoomSetting] = &[&DELAY, &CHANNEL, &DEVICE];
+
+/// The value of [`DEVICE`] that stands for the system's default device.
+pub const DEFAULT_DEVICE: &str = "default";
+/// The longest id of a sound device.
+const MAX_DEVICE_BYTES: usize = 256;
 
 /// How much later a speaker plays than the others.
 pub const DELAY: RoomSetting = RoomSetting {
+    name: "delay",
     flag: "--delay",
     field: "delay_ms",
     column: "delay_us",
@@ -30,6 +36,7 @@ pub const DELAY: RoomSetting = RoomSetting {
 
 /// The part of the stereo signal that a speaker plays.
 pub const CHANNEL: RoomSetting = RoomSetting {
+    name: "channel",
     flag: "--channel",
     field: "channel",
     column: "channel",
@@ -49,10 +56,25 @@ pub const CHANNEL: RoomSetting = RoomSetting {
     }),
 };
 
+/// The sound device that a speaker plays on.
+pub const DEVICE: RoomSetting = RoomSetting {
+    name: "device",
+    flag: "--output",
+    field: "device",
+    column: "device",
+    kind: SettingKind::Device,
+    flag_help: "",
+    is_in_short_help: false,
+    action_help: "Play on another sound device of the room's computer, or on its default one",
+    example: DEFAULT_DEVICE,
+    in_beacon: None,
+};
+
 /// A setting that each speaker has. The site can change it, unless the speaker's own flag has fixed it.
 #[derive(Debug)]
 pub struct RoomSetting {
-    /// The flag of `listen`. Without its dashes, it is the setting's name.
+    name: &'static str,
+    /// The flag of `listen` that fixes it.
     pub flag: &'static str,
     /// The name of the value in JSON.
     pub field: &'static str,
@@ -90,6 +112,10 @@ pub enum SettingKind {
         /// The words that make no sense for all speakers of a room together.
         for_one_speaker: &'static [&'static str],
     },
+    /// The id of a sound device, or [`DEFAULT_DEVICE`]. Only the speaker's own computer knows which ids are valid.
+    ///
+    /// `listen` declares the flag itself, because that also takes files and pipes.
+    Device,
 }
 
 /// Values for some or all room settings.
@@ -107,7 +133,7 @@ impl RoomSetting {
 
     /// Its name in `lanradio rooms` and in the API.
     pub fn name(&self) -> &'static str {
-        self.flag.trim_start_matches('-')
+        self.name
     }
 
     /// The value in its usual spelling; `None` if it has the wrong type or is out of range.
@@ -119,6 +145,11 @@ impl RoomSetting {
             (SettingKind::Choice { words, .. }, Value::Text(text)) => {
                 let word = words.iter().find(|word| word.eq_ignore_ascii_case(text))?;
                 Some(Value::Text((*word).into()))
+            }
+            (SettingKind::Device, Value::Text(id)) => {
+                let is_id =
+                    (1..=MAX_DEVICE_BYTES).contains(&id.len()) && !id.contains(char::is_control);
+                is_id.then(|| value.clone())
             }
             _ => None,
         }
@@ -137,6 +168,7 @@ impl RoomSetting {
                 }
                 _ => words.concat(),
             },
+            SettingKind::Device => format!("the id of a sound device, or {DEFAULT_DEVICE}"),
         }
     }
 
@@ -149,6 +181,7 @@ impl RoomSetting {
                 },
                 Value::Text(word),
             ) => for_one_speaker.contains(&word.as_str()),
+            (SettingKind::Device, _) => true,
             _ => false,
         }
     }
@@ -162,6 +195,7 @@ impl RoomSetting {
         match self.kind {
             SettingKind::Offset { .. } => Value::Number(0),
             SettingKind::Choice { words, .. } => Value::Text(words[0].into()),
+            SettingKind::Device => Value::Text(DEFAULT_DEVICE.into()),
         }
     }
 }
@@ -215,6 +249,14 @@ impl RoomValues {
         match self.get(&CHANNEL) {
             Some(Value::Text(word)) => word.parse().unwrap_or_default(),
             _ => Channel::default(),
+        }
+    }
+
+    /// The value of [`DEVICE`]; `None` for the default device.
+    pub fn device(&self) -> Option<&str> {
+        match self.get(&DEVICE) {
+            Some(Value::Text(id)) if id != DEFAULT_DEVICE => Some(id),
+            _ => None,
         }
     }
 }

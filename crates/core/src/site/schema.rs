@@ -2,7 +2,8 @@
 //!
 //! Any node may have written a value, so one of the wrong type or out of range counts as not set.
 
-use std::collections::BTreeMap;
+mod stations;
+mod tunings;
 
 use super::document::{Changes, Document};
 use super::refusal::Refusal;
@@ -11,6 +12,13 @@ use lanradio_wire::NodeId;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 use lanradio_wire::site::{self, Fixed, Key, Speaker, SpeakerId, Stamp, Value};
+pub use stations::temporary_stations;
+pub(super) use stations::{
+    is_listed_for_good, is_temporary_station, record_station, record_temporary_station,
+    station_key, stations,
+};
+pub(super) use tunings::RoomTunings;
+pub use tunings::{TemporaryMove, WayBack, temporary_moves};
 
 /// One row for each speaker, by its id.
 pub(super) const SPEAKERS: &str = "speakers";
@@ -26,6 +34,10 @@ pub(super) const SITE: &str = "site";
 
 pub(super) const NAME: &str = "name";
 pub(super) const STATION: &str = "station";
+/// The [`WayBack`] of a temporary move. It is valid while it has the same stamp as the station.
+pub(super) const WAY_BACK: &str = "way_back";
+/// Marks a station that ends once nothing needs it. It is valid while it has the same stamp as the name.
+const TEMPORARY: &str = "temporary";
 pub(super) const VOLUME: &str = "volume";
 pub(super) const MUTED: &str = "muted";
 /// The speaker's weight in the balance between rooms. It is valid while it has the same stamp as the volume.
@@ -92,24 +104,6 @@ pub struct Settings {
     pub room: RoomValues,
 }
 
-/// What each room of resident speakers was last tuned to, by its name in lower case.
-pub(super) struct RoomTunings(BTreeMap<String, (Stamp, Tuning)>);
-
-impl RoomTunings {
-    pub(super) fn of(document: &Document) -> RoomTunings {
-        let tuned = Row::having(document, STATION).filter(Row::is_resident);
-        let tuned = tuned.filter_map(|row| {
-            let name = row.name(FIXED_NAME).or(row.chosen_name())?;
-            Some((name.to_lowercase(), row.own_tuning()?))
-        });
-        let mut tuned: Vec<_> = tuned.collect();
-        tuned.sort_by_key(|(_, (stamp, _))| *stamp);
-        let mut rooms = BTreeMap::new();
-        rooms.extend(tuned);
-        RoomTunings(rooms)
-    }
-}
-
 /// A speaker's row. If `row` is `None`, the speaker has no row yet and every column is unset.
 pub(super) struct Row<'a> {
     document: &'a Document,
@@ -160,13 +154,6 @@ impl<'a> Row<'a> {
     /// Whether the volume was last set while the speaker ran as `process`.
     pub(super) fn has_volume_for(&self, process: NodeId) -> bool {
         self.value(VOLUME_FOR) == Some(&process_value(process))
-    }
-
-    /// The latest tuning of this speaker, or of a resident one in its `room`. A speaker that joins a room plays what that room plays.
-    pub(super) fn tuning(&self, room: Option<&str>, rooms: &RoomTunings) -> Option<Tuning> {
-        let of_room = room.and_then(|name| rooms.0.get(&name.to_lowercase()).cloned());
-        let tunings = self.own_tuning().into_iter().chain(of_room);
-        Some(tunings.max_by_key(|(stamp, _)| *stamp)?.1)
     }
 
     /// The settings of a speaker with these flags and this volume.
@@ -295,14 +282,6 @@ impl<'a> Row<'a> {
         self.flag(RESIDENT) == Some(true)
     }
 
-    fn own_tuning(&self) -> Option<(Stamp, Tuning)> {
-        let tuning = match self.name(STATION)? {
-            OFF => Tuning::Off,
-            station => Tuning::Station(station.into()),
-        };
-        Some((self.stamp(STATION)?, tuning))
-    }
-
     fn chosen_name(&self) -> Option<&'a str> {
         self.name(NAME).filter(|name| !name.trim().is_empty())
     }
@@ -351,33 +330,17 @@ pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
     is_valid && (key.table != SPEAKERS || is_speaker_id(&key.row))
 }
 
+/// Whether this field makes a move or a station temporary.
+pub(super) fn is_temporary(key: &Key) -> bool {
+    [(SPEAKERS, WAY_BACK), (STATIONS, TEMPORARY)].contains(&(&key.table, &key.column))
+}
+
 pub(super) fn site_name(document: &Document) -> Option<&str> {
     as_text(document.get(SETTINGS, SITE, NAME)).filter(|name| is_name(name))
 }
 
 pub(super) fn site_max_volume(document: &Document) -> Option<u16> {
     as_percent(document.get(SETTINGS, SITE, MAX))
-}
-
-/// The names of the stations that the document lists.
-pub(super) fn stations(document: &Document) -> impl Iterator<Item = &str> {
-    let rows = document.rows(STATIONS).into_iter();
-    let names = rows.filter_map(|row| as_text(document.get(STATIONS, row, NAME)));
-    names.filter(|name| is_name(name))
-}
-
-pub(super) fn station_key(name: &str) -> Key {
-    Key::new(STATIONS, &name.to_lowercase(), NAME)
-}
-
-/// The change that lists a named station, unless it is listed.
-pub(super) fn record_station(document: &Document, name: &str) -> Changes {
-    let key = station_key(name);
-    let is_known = name.is_empty()
-        || document
-            .field(&key)
-            .is_some_and(|field| field.value.is_some());
-    Vec::from_iter((!is_known).then(|| (key, Some(text(name)))))
 }
 
 pub(super) fn process_value(process: NodeId) -> Value {

@@ -9,6 +9,8 @@
 
 use std::ops::Range;
 
+use lanradio_wire::NodeId;
+use lanradio_wire::site::Stamp;
 use lanradio_wire::site::time::PLAUSIBLE_US;
 
 /// The counters that hold a time. Lower ones are Lamport counters, and higher ones are forged. Release 16134ff4 does not spread a counter
@@ -37,6 +39,12 @@ pub(super) fn next_counter(known: u64, time_us: Option<u64>) -> Option<u64> {
         Some(then) if then > now + MAX_SKEW_TICKS => Some(in_era(known_era + 1)),
         _ => known.checked_add(1),
     }
+}
+
+/// The stamp that beats `known` and nothing else; `None` if there is none.
+pub(super) fn of_amendment(known: Stamp) -> Option<Stamp> {
+    let author = NodeId(known.author.0.checked_add(1)?);
+    Some(Stamp { author, ..known })
 }
 
 /// Whether `rival` was stamped after `own`, by clocks that agree with `time_us`.

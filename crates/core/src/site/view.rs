@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use super::document::Document;
 use super::refusal::Refusal;
 use super::room_settings::{RoomSetting, RoomValues};
-use super::schema::{self, RoomTunings, Row, Tuning};
+use super::schema::{self, RoomTunings, Row, Tuning, WayBack};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
@@ -56,6 +56,10 @@ pub struct Member {
     pub fixed: RoomValues,
     /// Its station: empty for the unnamed one, and `None` if it is off.
     pub station: Option<String>,
+    /// The station that it belongs to. That is its own, unless it is away.
+    pub home: Option<String>,
+    /// It has been moved temporarily.
+    pub is_away: bool,
     /// What kind of node it is.
     pub kind: Kind,
     /// Its running node; `None` if it is offline or runs an earlier release.
@@ -114,7 +118,7 @@ impl View {
         let released = released.map(|(room, station)| Member::released(room, station));
         let running = nodes
             .iter()
-            .filter_map(|(node, presence)| Member::running(*node, presence, document));
+            .filter_map(|(node, presence)| Member::running(*node, presence, document, &tunings));
         let members: BTreeMap<SpeakerId, Member> = offline
             .chain(released)
             .chain(running)
@@ -232,33 +236,48 @@ impl Member {
             .is_some_and(|own| is_same_name(own, station))
     }
 
+    /// Whether it is tuned to this station, or will return to it.
+    pub fn needs(&self, station: &str) -> bool {
+        let is_home = |home: &str| is_same_name(home, station);
+        self.is_on(station) || self.home.as_deref().is_some_and(is_home)
+    }
+
     fn has_id(&self, text: &str) -> bool {
         has_id(&self.speaker.id.to_string(), text)
     }
 
-    fn running(node: Running, presence: &Presence, document: &Document) -> Option<Member> {
+    /// The name of its room, if somebody has chosen that.
+    pub(super) fn chosen_name(&self) -> Option<&str> {
+        self.speaker.is_named.then_some(&self.name)
+    }
+
+    fn running(
+        node: Running,
+        presence: &Presence,
+        document: &Document,
+        tunings: &RoomTunings,
+    ) -> Option<Member> {
         let speaker = presence.speaker?;
-        let row = || {
-            if presence.is_resident {
-                Row::of_resident(document, speaker.id)
-            } else {
-                Row::of_visitor(document, speaker.id, node.process)
-            }
+        let row = if presence.is_resident {
+            Row::of_resident(document, speaker.id)
+        } else {
+            Row::of_visitor(document, speaker.id, node.process)
         };
         let (values, fixed) = room_values(|setting| match setting.in_beacon {
             Some(read) => Some(read(&speaker)),
             None => {
-                let row = row();
                 let fixed = row.fixed(setting).map(|value| (value, true));
                 fixed.or_else(|| Some((row.chosen(setting)?, false)))
             }
         });
-        Some(Member {
+        let member = Member {
             name: presence.name.clone(),
             speaker,
             values,
             fixed,
             station: presence.station.clone(),
+            home: presence.station.clone(),
+            is_away: false,
             kind: if presence.is_resident {
                 Kind::Resident
             } else {
@@ -270,27 +289,49 @@ impl Member {
                 .faults
                 .iter()
                 .any(|fault| fault.cause == Cause::NoDevice),
-        })
+        };
+        Some(member.with_home(&row, tunings))
     }
 
     fn offline(row: &Row<'_>, tunings: &RoomTunings) -> Member {
         let flags = row.flags();
         let settings = row.settings(&flags, row.volume(FULL_VOLUME), tunings);
-        Member {
+        let station = match settings.tuning {
+            Tuning::Automatic => Some(String::new()),
+            Tuning::Station(name) => Some(name),
+            Tuning::Off => None,
+        };
+        let member = Member {
             name: settings.name,
             speaker: settings.speaker,
             values: settings.room,
             fixed: flags.room,
-            station: match settings.tuning {
-                Tuning::Automatic => Some(String::new()),
-                Tuning::Station(name) => Some(name),
-                Tuning::Off => None,
-            },
+            home: station.clone(),
+            station,
+            is_away: false,
             kind: Kind::Resident,
             node: None,
             version: None,
             lacks_device: false,
+        };
+        member.with_home(row, tunings)
+    }
+
+    /// Takes the home from the document, unless the speaker picks its station itself. Its beacon may be behind the latest move.
+    fn with_home(mut self, row: &Row<'_>, tunings: &RoomTunings) -> Member {
+        if self.speaker.fixed.station {
+            return self;
         }
+        let way_back = row.way_back(self.chosen_name(), tunings);
+        self.is_away = way_back.is_some();
+        match (way_back, row.tuning(self.chosen_name(), tunings)) {
+            (Some(WayBack { home, .. }), _) | (None, Some(Tuning::Station(home))) => {
+                self.home = Some(home)
+            }
+            (None, Some(Tuning::Off)) => self.home = None,
+            (None, Some(Tuning::Automatic) | None) => {}
+        }
+        self
     }
 
     fn released(room: &ReleasedRoom, station: &str) -> Member {
@@ -316,6 +357,8 @@ impl Member {
             values,
             fixed,
             station: Some(station.into()),
+            home: Some(station.into()),
+            is_away: false,
             kind: Kind::Released {
                 has_volume: room.volume.is_some(),
             },

@@ -18,7 +18,7 @@ pub(super) const MAX_AHEAD: SignedDuration = SignedDuration::from_mins(5);
 /// closures.
 const LOOK_BACK_DAYS: [i64; 3] = [2, 9, 70];
 /// How far ahead to search for the next boundary. If there is none, the search is repeated at the end of this time.
-const LOOK_AHEAD: SignedDuration = SignedDuration::from_hours(70 * 24);
+pub(super) const LOOK_AHEAD: SignedDuration = SignedDuration::from_hours(70 * 24);
 
 /// The state that holds from one boundary to the next.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub(super) struct State {
     pub(super) action: Option<Action>,
     /// True if the state is a span that has not ended.
     pub(super) is_span: bool,
+    /// The time of the boundary, whatever edits have followed it.
+    pub(super) boundary: Timestamp,
     /// The time of the boundary. For a start, it is the time of the rule's last change if that is later.
     pub(super) at: Timestamp,
     /// Identifies the boundary and its action, in the same way on every node. Editing the rule's label or end does not change it.
@@ -41,6 +43,7 @@ impl State {
             rule: self.rule,
             action: None,
             is_span: false,
+            boundary: at,
             at,
             id: hash(&self.id),
         }
@@ -52,6 +55,7 @@ impl State {
         State {
             rule: rule.id,
             is_span: action.is_some() && is_span(rule),
+            boundary,
             at: changed_at.map_or(boundary, |at| at.max(boundary)),
             id: hash(&(rule.id.0, boundary.as_second(), &action)),
             action,

@@ -54,6 +54,8 @@ pub enum Output {
     },
     /// Write this field of the document.
     Write(Key, Value),
+    /// Amend this field of the document, which moves a speaker back to its home. It comes after the other outputs of its time.
+    Return(Key, Value),
     /// Report that this node has applied a rule, or ended its span.
     Applied {
         /// The rule.

@@ -99,6 +99,11 @@ impl Station {
         name.is_some_and(|name| is_same_name(name, &self.name))
     }
 
+    /// The boundary at which the music last started, changed or ended.
+    pub(super) fn last_boundary(&self) -> Option<Timestamp> {
+        self.tracker.state().map(|state| state.boundary)
+    }
+
     pub(super) fn known_for(&self) -> Option<&Range<Timestamp>> {
         self.tracker.known_for()
     }
@@ -127,8 +132,7 @@ impl Station {
     ) {
         let time = rules.time;
         let was_running = self.tracker.known_for().is_some();
-        let keep =
-            |rule: &Rule| station_of(rule).is_some_and(|name| is_same_name(name, &self.name));
+        let keep = |rule: &Rule| plays_on(rule, &self.name);
         if self.tracker.follow(rules, keep) {
             let is_fresh = self
                 .tracker
@@ -358,4 +362,9 @@ impl Station {
 /// The station on which a rule plays music, if it does.
 pub(super) fn station_of(rule: &Rule) -> Option<&str> {
     matches!(rule.action, Action::Play { .. }).then(|| rule.station.as_deref().unwrap_or_default())
+}
+
+/// Whether a rule plays music on this station.
+pub(super) fn plays_on(rule: &Rule, station: &str) -> bool {
+    station_of(rule).is_some_and(|name| is_same_name(name, station))
 }

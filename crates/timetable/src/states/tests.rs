@@ -1,6 +1,7 @@
 //! A site in virtual time, whose nodes run only when their state machines ask for it. Its stations obey every command at once.
 
 mod music;
+mod returns;
 mod volume;
 
 use std::collections::BTreeMap;
@@ -323,6 +324,13 @@ impl Site {
         let side = self.nodes[n].side;
         let line = match output {
             Output::Write(key, value) => return self.write(n, key, value),
+            Output::Return(key, home) => {
+                let document = &mut self.nodes[n].document;
+                let (key, field) = document.amendment(key, Some(home)).unwrap();
+                document.merge(&key, &field);
+                self.revision += 1;
+                "returns".into()
+            }
             Output::Applied { .. } => return,
             Output::Failed { why, .. } => format!("warns {why}"),
             Output::Volume(percent) => {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::notice::DeviceNews;
 use crate::output::device::clock::Learned;
 use crate::output::device::feed::DeviceFeed;
+use crate::output::device::sound::DeviceChoice;
 
 /// The value of `DeviceNews::state` for a device that is missing.
 pub(super) const WAITING: &str = "waiting";
@@ -24,6 +25,8 @@ pub(super) enum Report {
     Found,
     /// The device has been closed, because it was not needed or is about to be reopened.
     Released,
+    /// The device has been closed, and all further reports are about this one.
+    Switched(DeviceChoice),
     /// The thread has ended.
     Stopped,
 }

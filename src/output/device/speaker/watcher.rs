@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use crossbeam_channel::Sender;
+use crossbeam_channel::{Receiver, Sender};
 
 use super::link::{Report, Shared, WAITING};
 use super::remembered::RateSaver;
@@ -58,14 +58,19 @@ impl Watcher {
         }
     }
 
-    /// Runs until the speaker has finished or been dropped.
-    pub(super) fn run(mut self, waiter: &Waiter) {
+    /// Runs until the speaker has finished or been dropped. Each of the `choices` replaces the device.
+    pub(super) fn run(mut self, choices: &Receiver<DeviceChoice>, waiter: &Waiter) {
         loop {
             let now = self.clock.now();
             let end_at_us = self.shared.end_at_us.load(Ordering::Relaxed);
             if now.as_micros() >= end_at_us {
                 drop(self.take_device());
                 self.report(Report::Stopped);
+                return;
+            }
+            if let Ok(choice) = choices.try_recv()
+                && !self.switch_to(choice)
+            {
                 return;
             }
             self.observe(now);
@@ -79,6 +84,18 @@ impl Watcher {
             let next = self.supervisor.poll_timeout().into_iter().chain(end).min();
             waiter.wait([], next, &self.clock);
         }
+    }
+
+    /// Closes the device, and checks whether `choice` is present. Returns false if the listener is gone.
+    ///
+    /// The old device is closed first, because both may be on one card.
+    fn switch_to(&mut self, choice: DeviceChoice) -> bool {
+        self.choice = choice.clone();
+        self.substitution = Substitution::Allowed;
+        self.supervisor = DeviceSupervisor::new();
+        let first_action = self.supervisor.poll_action();
+        self.close(Report::Switched(choice))
+            && first_action.is_none_or(|action| self.perform(action))
     }
 
     /// Passes the state of the listener and of the device to the supervisor.
@@ -206,7 +223,7 @@ impl Watcher {
         match (&self.device, &self.choice) {
             (Some(device), _) => device.name.clone(),
             (None, DeviceChoice::Default) => sound::DEFAULT.into(),
-            (None, DeviceChoice::Named(name)) => name.clone(),
+            (None, DeviceChoice::Named(name) | DeviceChoice::Offered(name)) => name.clone(),
         }
     }
 }

@@ -133,15 +133,16 @@ impl Host {
             quorum: flags.quorum,
         };
         let target = Target {
-            station: if listens {
-                Station::Any
-            } else {
-                Station::OfGroup
+            station: match flags.station {
+                Some(name) => Station::Named(name.into()),
+                None if listens => Station::Any,
+                None => Station::OfGroup,
             },
             passphrase: flags.passphrase.clone(),
         };
         let volume = config.speaker.as_ref().map(|speaker| speaker.volume);
-        let session = Session::new(system, &common, &target, name, now).unwrap();
+        let mut session = Session::new(system, &common, &target, name, now).unwrap();
+        session.system.move_to(session.group);
         let mut services = Services::new(session, config, role, sources, parts).unwrap();
         if let Some(volume) = volume {
             services
@@ -190,6 +191,11 @@ impl Host {
     /// Unplugs its sound device, or plugs it in again.
     pub(in super::super) fn set_unplugged(&mut self, is_unplugged: bool) {
         self.played.borrow_mut().is_unplugged = is_unplugged;
+    }
+
+    /// The sound device that its speaker was given; `None` for the default one.
+    pub(in super::super) fn device(&self) -> Option<String> {
+        self.played.borrow().device.clone()
     }
 
     #[track_caller]

@@ -7,8 +7,10 @@ use std::time::Duration;
 
 use crossbeam_channel::Receiver;
 
+use crate::api::request::Reply;
 use crate::error::AppError;
 use crate::notice::Notice;
+use crate::output::device::listing::Device;
 use crate::output::speaker::{ClipPlayer, Speaker, SpeakerState};
 use crate::runtime::tests::disk::Frame;
 use crate::sources::upload::spool::Spool;
@@ -27,6 +29,9 @@ use lanradio_wire::room::Volume;
 use lanradio_wire::site::clip::Sound;
 use lanradio_wire::time::{ClockMap, Instant};
 
+/// The ids of the sound devices that every computer has, apart from its default one.
+const DEVICES: [&str; 2] = ["dac", "jack"];
+
 /// What a speaker has been given since its host last looked, and its state.
 #[derive(Default)]
 pub(super) struct Played {
@@ -37,6 +42,8 @@ pub(super) struct Played {
     pub(super) sounds_alarm: bool,
     /// Its sound device is unplugged.
     pub(super) is_unplugged: bool,
+    /// `None` is the default device.
+    pub(super) device: Option<String>,
     is_silenced: bool,
     /// The clips that have packets, but no start yet.
     loaded: Vec<TrackId>,
@@ -80,7 +87,17 @@ impl Speaker for RecordingSpeaker {
 
     fn set_volume(&mut self, _: Volume) {}
 
-    fn set_room(&mut self, _: &Settings) {}
+    fn set_room(&mut self, settings: &Settings) {
+        self.0.borrow_mut().device = settings.room.device().map(Into::into);
+    }
+
+    fn list_devices(&mut self, reply: Reply<Vec<Device>>) {
+        let device = |id: &str| Device {
+            id: id.into(),
+            name: id.to_uppercase(),
+        };
+        reply.send(Ok(DEVICES.map(device).into()));
+    }
 
     fn realign(&mut self) {}
 
@@ -120,7 +137,10 @@ impl ClipPlayer for RecordingSpeaker {
     }
 
     fn readiness(&self) -> Sound {
-        Sound::Ready
+        match &self.0.borrow().device {
+            Some(id) if !DEVICES.contains(&id.as_str()) => Sound::Missing,
+            _ => Sound::Ready,
+        }
     }
 
     fn prepare(&mut self) {}

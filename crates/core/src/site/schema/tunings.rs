@@ -1,0 +1,123 @@
+//! The columns that say which station a room plays, and where it returns to after a temporary move.
+//!
+//! A temporary move writes `station` like any other, so that nodes of every release follow it. Its way back is in a second column, which
+//! counts only while both have the same stamp. Whoever writes `station` alone thus ends the move, even without knowing of that column.
+
+use std::collections::BTreeMap;
+
+use super::{FIXED_NAME, OFF, Row, STATION, Tuning, WAY_BACK, is_name, text};
+use crate::site::document::Document;
+use lanradio_wire::site::{Key, Stamp, Value};
+
+/// Where a room returns to after a temporary move.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WayBack {
+    /// The station that it left; empty for the unnamed one.
+    pub home: String,
+    /// The room returns at the first boundary of that station's opening hours after this time, in microseconds since 1970.
+    pub since_us: i64,
+}
+
+/// The temporary move of one speaker.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TemporaryMove {
+    /// The field that holds the speaker's station. Amending it to the home ends the move, and overrules no later one.
+    pub key: Key,
+    /// The edit that made the move.
+    pub stamp: Stamp,
+    /// Where and when the speaker returns.
+    pub way_back: WayBack,
+}
+
+/// What each room of resident speakers was last tuned to, by its name in lower case.
+pub(in crate::site) struct RoomTunings(BTreeMap<String, Tuned>);
+
+/// The effect of one move.
+#[derive(Clone)]
+struct Tuned {
+    stamp: Stamp,
+    tuning: Tuning,
+    way_back: Option<WayBack>,
+}
+
+/// The temporary moves that have not ended.
+pub fn temporary_moves(document: &Document) -> impl Iterator<Item = TemporaryMove> {
+    Row::having(document, WAY_BACK).filter_map(|row| {
+        let tuned = row.own_tuning()?;
+        Some(TemporaryMove {
+            key: row.key(STATION)?,
+            stamp: tuned.stamp,
+            way_back: tuned.way_back?,
+        })
+    })
+}
+
+impl WayBack {
+    pub(in crate::site) fn value(&self) -> Value {
+        text(&format!("{} {}", self.since_us, self.home))
+    }
+
+    fn parse(text: &str) -> Option<WayBack> {
+        let (since_us, home) = text.split_once(' ')?;
+        let way_back = WayBack {
+            home: home.into(),
+            since_us: since_us.parse().ok()?,
+        };
+        (is_name(home) && home != OFF).then_some(way_back)
+    }
+}
+
+impl RoomTunings {
+    pub(in crate::site) fn of(document: &Document) -> RoomTunings {
+        let tuned = Row::having(document, STATION).filter(Row::is_resident);
+        let tuned = tuned.filter_map(|row| {
+            let name = row.name(FIXED_NAME).or(row.chosen_name())?;
+            Some((name.to_lowercase(), row.own_tuning()?))
+        });
+        let mut tuned: Vec<_> = tuned.collect();
+        tuned.sort_by_key(|(_, tuned)| tuned.stamp);
+        let mut rooms = BTreeMap::new();
+        rooms.extend(tuned);
+        RoomTunings(rooms)
+    }
+}
+
+impl Row<'_> {
+    /// The latest tuning of this speaker, or of a resident one in its `room`. A speaker that joins a room plays what that room plays.
+    pub(in crate::site) fn tuning(
+        &self,
+        room: Option<&str>,
+        rooms: &RoomTunings,
+    ) -> Option<Tuning> {
+        Some(self.latest_tuning(room, rooms)?.tuning)
+    }
+
+    /// The way back, if the tuning that [`Row::tuning`] returns is temporary.
+    pub(in crate::site) fn way_back(
+        &self,
+        room: Option<&str>,
+        rooms: &RoomTunings,
+    ) -> Option<WayBack> {
+        self.latest_tuning(room, rooms)?.way_back
+    }
+
+    fn latest_tuning(&self, room: Option<&str>, rooms: &RoomTunings) -> Option<Tuned> {
+        let of_room = room.and_then(|name| rooms.0.get(&name.to_lowercase()).cloned());
+        let tunings = self.own_tuning().into_iter().chain(of_room);
+        tunings.max_by_key(|tuned| tuned.stamp)
+    }
+
+    fn own_tuning(&self) -> Option<Tuned> {
+        let tuning = match self.name(STATION)? {
+            OFF => Tuning::Off,
+            station => Tuning::Station(station.into()),
+        };
+        let stamp = self.stamp(STATION)?;
+        let way_back = self.text(WAY_BACK).and_then(WayBack::parse);
+        Some(Tuned {
+            stamp,
+            tuning,
+            way_back: way_back.filter(|_| self.stamp(WAY_BACK) == Some(stamp)),
+        })
+    }
+}

@@ -1,0 +1,57 @@
+//! The wiring for the requests about one room, and for the end of unused stations. Each of them needs several services.
+
+use super::Services;
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Reply};
+use crate::network::session::Platform;
+use crate::site::request::{Devices, MoveTemporarily, RoomCall};
+use lanradio_core::site::room_settings::DEVICE;
+use lanradio_core::site::{Edit, Move};
+
+impl<P: Platform> Services<P> {
+    pub(super) fn handle_room_call(&mut self, call: RoomCall) {
+        match call {
+            RoomCall::MoveTemporarily(call) => self.move_temporarily(call),
+            RoomCall::TestSound(call) => {
+                self.with_timetable(|timetable, cx| timetable.handle_test_sound(call, cx))
+            }
+        }
+    }
+
+    /// Responds with the sound devices of this node's speaker.
+    pub(super) fn list_devices(&mut self, reply: Reply<Devices>) {
+        let Some((speaker, settings)) = self.speaker.as_mut().zip(self.room.current()) else {
+            return reply.refuse(RequestError::Internal("this node has no speaker"));
+        };
+        let chosen = settings.room.device().map(Into::into);
+        let fixed = self.config.site.room.get(&DEVICE).is_some();
+        speaker.list_devices(reply.map(move |devices| Devices {
+            devices,
+            chosen,
+            fixed,
+        }));
+    }
+
+    pub(super) fn end_unused_stations(&mut self) {
+        let now = self.now();
+        if self.config.site.is_host && self.participant.hears_listeners(now) {
+            self.unused_stations.handle_use(&self.site, now);
+        }
+        let has_rule = |station: &str| self.timetable.names_station(station);
+        self.unused_stations
+            .handle_tick(&mut self.site, has_rule, now);
+    }
+
+    fn move_temporarily(&mut self, Call { request, reply }: Call<MoveTemporarily>) {
+        let MoveTemporarily { number, wanted } = request;
+        let now = self.now();
+        match self.timetable.way_back(&wanted.room, &self.site, now) {
+            Ok(way_back) => {
+                let edit = Edit::Move(Move { way_back, ..wanted });
+                self.site_service
+                    .handle_edit(number, edit, reply, &mut self.site, now);
+            }
+            Err(error) => reply.refuse(error),
+        }
+    }
+}

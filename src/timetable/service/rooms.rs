@@ -1,0 +1,61 @@
+//! The timetable's part in the site's rooms and stations: temporary moves, the stations that rules need, and the test sound.
+
+use super::{Context, TimetableService};
+use crate::api::error::RequestError;
+use crate::api::request::Call;
+use crate::site::request::TestSound;
+use lanradio_core::site::{Site, WayBack};
+use lanradio_timetable::states;
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::time::Instant;
+
+/// The built-in sound with which a loudspeaker is tested.
+const TEST_SOUND: &str = "chime";
+
+impl TimetableService {
+    /// The way back for a room that is moved temporarily now; `None` if it leaves no opening hours.
+    ///
+    /// # Errors
+    /// If there is no such room, or this node is a host, which has no clock.
+    pub(crate) fn way_back(
+        &mut self,
+        room: &str,
+        site: &Site,
+        now: Instant,
+    ) -> Result<Option<WayBack>, RequestError> {
+        if self.config.is_host {
+            return Err(RequestError::NoTimetable);
+        }
+        self.read_table(site);
+        let view = site.view();
+        let home = view.find_room(room)?.main().home.as_deref();
+        let time = self.trusted_time(now);
+        Ok(home.and_then(|home| states::way_back(&self.table, site.document(), home, time)))
+    }
+
+    /// Whether the music of a station has a start or an end to come.
+    pub(crate) fn has_opening_hours(&self, station: &str, now: Instant) -> bool {
+        states::has_opening_hours(&self.table, station, self.trusted_time(now))
+    }
+
+    /// Whether any rule names this station, even a disabled one.
+    pub(crate) fn names_station(&self, station: &str) -> bool {
+        let mut named = self
+            .table
+            .rules
+            .iter()
+            .filter_map(|rule| rule.station.as_deref());
+        named.any(|name| is_same_name(name, station))
+    }
+
+    /// Plays the test sound, as soon as it is encoded.
+    pub(crate) fn handle_test_sound(&mut self, call: Call<TestSound>, cx: &Context<'_>) {
+        if self.config.is_host {
+            return call.reply.refuse(RequestError::NoTimetable);
+        }
+        match self.sounds.prepare(TEST_SOUND) {
+            Ok(()) => self.trials.handle_test_sound(call, TEST_SOUND, cx.now()),
+            Err(error) => call.reply.refuse(RequestError::System(error.to_string())),
+        }
+    }
+}
