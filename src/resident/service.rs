@@ -11,14 +11,14 @@ use super::song_files::{self, SongDone, SongJob};
 use crate::debug::{Flaw, has_flaw};
 use crate::storage::{Lane, Storage};
 use lanradio_core::engine::Engine;
-use lanradio_core::resume::{self, Done, History, Resumer, SiteView};
+use lanradio_core::resume::{self, Done, History, Resumer, SiteView, Stop};
 use lanradio_core::site::{Destination, Site};
 use lanradio_media::library::Library;
 use lanradio_sys::thread::ThreadError;
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::resume::Message;
-use lanradio_wire::site::{Body, Playback};
+use lanradio_wire::site::{Body, Key, Playback};
 use lanradio_wire::time::Instant;
 
 /// How long a node that exits waits for each of its last writes.
@@ -36,8 +36,8 @@ pub(crate) enum Output {
 pub(crate) struct ResidentService {
     /// `None` while the node is on no known station.
     resumer: Option<Resumer>,
-    /// The station's row in the site's document, and the digest of the document from which it was read.
-    history: Option<(History, u64)>,
+    /// The station's rows in the site's document, and the digest of the document from which they were read.
+    history: Option<((History, Option<Stop>), u64)>,
     /// `None` unless the node is resident.
     disk: Option<Disk>,
     outputs: VecDeque<Output>,
@@ -180,28 +180,36 @@ impl ResidentService {
     }
 
     fn view(&mut self, site: &Site, now: Instant) -> SiteView {
+        let (history, stop) = self.history(site);
         let resuming = self
             .resumer
             .as_ref()
             .filter(|resumer| resumer.is_resuming());
         SiteView {
             is_on_air: resuming.is_some_and(|resumer| is_on_air(site, resumer.name())),
-            history: self.history(site),
+            history,
+            stop,
             is_settled: site.is_settled(now),
             id: site.presence().identity.map(|identity| identity.id),
             time_ms: site.time_us().map(|time_us| time_us / 1_000),
         }
     }
 
-    fn history(&mut self, site: &Site) -> History {
+    fn history(&mut self, site: &Site) -> (History, Option<Stop>) {
         let document = site.document();
         let Some(resumer) = &self.resumer else {
-            return History::default();
+            return (History::default(), None);
         };
         let known = self
             .history
             .filter(|(_, digest)| *digest == document.digest());
-        let read = || History::read(resumer.name(), |key| document.field(key)?.value.as_ref());
+        let get = |key: &Key| document.field(key)?.value.as_ref();
+        let read = || {
+            (
+                History::read(resumer.name(), get),
+                Stop::read(resumer.name(), get),
+            )
+        };
         self.history
             .insert(known.unwrap_or_else(|| (read(), document.digest())))
             .0

@@ -4,7 +4,7 @@
 //! and the node with the newest offer founds the station again. Every node, resident or not, records the end of a queue in the site's
 //! document, so that a resident which was away does not bring it back. `docs/resume-protocol.md` has the rules.
 //!
-//! * `history`: the station's row in the document
+//! * `history`: the station's row in the document; `stops`: whether staff have stopped its music
 //! * `transitions`: a station begins or ends; `following`: it is on air
 //! * `airing`: the broadcast that is on air; `usage`: its last command
 //! * `contest`: which of two sides continues; `endings`: whether an end elsewhere applies here
@@ -19,6 +19,7 @@ mod jobs;
 pub mod journal;
 mod recorder;
 mod sections;
+mod stops;
 pub mod stored_song;
 mod transitions;
 mod usage;
@@ -39,6 +40,8 @@ use lanradio_wire::site::resume::{Message, Version};
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
 use recorder::Recorder;
+use stops::End;
+pub use stops::Stop;
 
 /// The interval between offers. A new sender listens for 250 ms, and must hear one.
 const OFFER_EVERY: Duration = Duration::from_millis(100);
@@ -56,6 +59,8 @@ const MAX_FOUNDING_DELAY: Duration = Duration::from_secs(5);
 pub struct SiteView {
     /// The document's row for the node's station.
     pub history: History,
+    /// The document's record of how that station's music was stopped.
+    pub stop: Option<Stop>,
     /// The running nodes have had time to answer.
     pub is_settled: bool,
     /// Another node reports the station as on air.
@@ -98,6 +103,8 @@ pub struct Resumer {
     resuming: Option<Version>,
     /// An end that the document does not show yet, and when to write it.
     ending: Option<(Ending, Instant)>,
+    /// An end that may change the document's [`Stop`], and when to write it.
+    stop: Option<(End, Instant)>,
     /// The end with the highest generation that the document has shown, and the site's id at that time.
     latest_end: Option<(Ending, Option<u64>)>,
     rival: Option<Rival>,
@@ -153,6 +160,7 @@ impl Resumer {
             has_written: false,
             resuming: None,
             ending: None,
+            stop: None,
             latest_end: None,
             rival: None,
             claim: None,
@@ -257,6 +265,9 @@ impl Resumer {
         if let Some((ending, _)) = self.ending.take_if(|(_, at)| now >= *at) {
             self.record_end(ending, site.history);
         }
+        if let Some((end, _)) = self.stop.take_if(|(_, at)| now >= *at) {
+            self.record_stop(end, site.stop);
+        }
         let is_awaited = self
             .rival(now)
             .is_some_and(|rival| now < rival.since + MAX_FOUNDING_DELAY);
@@ -275,6 +286,9 @@ impl Resumer {
         self.set_stored(Stored::Nothing);
         if let Some((ending, _)) = self.ending.take() {
             self.record_end(ending, site.history);
+        }
+        if let Some((end, _)) = self.stop.take() {
+            self.record_stop(end, site.stop);
         }
     }
 
@@ -298,10 +312,18 @@ impl Resumer {
             .as_ref()
             .and_then(|airing| airing.contest.as_ref());
         let claims = contest.map(Contest::poll_timeout);
-        [offers, edit, rival, claims, self.ending.map(|(_, at)| at)]
-            .into_iter()
-            .flatten()
-            .min()
+        let ending = self.ending.map(|(_, at)| at);
+        [
+            offers,
+            edit,
+            rival,
+            claims,
+            ending,
+            self.stop.map(|(_, at)| at),
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 
     /// Whether this node or another one is about to put the station on air.

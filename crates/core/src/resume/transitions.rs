@@ -5,9 +5,11 @@ use std::time::Duration;
 use super::airing::{Airing, Context, LEADER_ACTS_WITHIN};
 use super::history::{Ending, History};
 use super::jobs::{Job, Purpose};
+use super::stops::{End, Stop};
 use super::{Output, Resumer, SiteView, Stored};
 use crate::station::Node;
 use lanradio_wire::control::{EndReason, State};
+use lanradio_wire::time::Instant;
 
 /// Followers wait one to two times this long before they write in their leader's place, so that usually only one node writes.
 const FOLLOWER_DELAY: Duration = Duration::from_millis(300);
@@ -23,6 +25,11 @@ impl Resumer {
                 .airing
                 .take_if(|airing| airing.station == ended && airing.ends_queue(reason))
         {
+            let end = End {
+                station: ended,
+                was_stopped: node.stopped_at().is_some(),
+            };
+            self.stop = Some((end, self.writes_at(is_over)));
             self.end_queue(&airing, reason, is_over, site);
         }
         if self.airing.as_ref().map(|airing| airing.station) != station {
@@ -54,13 +61,8 @@ impl Resumer {
         }
         // A site without residents records nothing.
         if self.is_resident || site.history != History::default() {
-            let delay = if has_led {
-                Duration::ZERO
-            } else {
-                self.follower_delay()
-            };
             let ending = airing.ending(reason, has_led, self.context(site));
-            self.ending = ending.map(|ending| (ending, self.latest + delay));
+            self.ending = ending.map(|ending| (ending, self.writes_at(has_led)));
         }
         self.recorder = None;
         self.resuming = None;
@@ -83,6 +85,15 @@ impl Resumer {
         }
     }
 
+    /// When this node writes an end that it has just noticed.
+    fn writes_at(&self, has_led: bool) -> Instant {
+        if has_led {
+            self.latest
+        } else {
+            self.latest + self.follower_delay()
+        }
+    }
+
     pub(super) fn follower_delay(&self) -> Duration {
         FOLLOWER_DELAY + FOLLOWER_DELAY * (self.process.0 % 100) as u32 / 100
     }
@@ -100,6 +111,12 @@ impl Resumer {
     pub(super) fn record_end(&mut self, ending: Ending, history: History) {
         if !history.has_ended(ending.broadcast.lineage) {
             let (key, value) = ending.field(&self.name);
+            self.outputs.push_back(Output::Write(key, value));
+        }
+    }
+
+    pub(super) fn record_stop(&mut self, end: End, recorded: Option<Stop>) {
+        if let Some((key, value)) = end.field(&self.name, recorded) {
             self.outputs.push_back(Output::Write(key, value));
         }
     }

@@ -56,6 +56,8 @@ pub struct Plan {
     origin: Origin,
     naming: Naming,
     edits: Edits,
+    /// No song has been added since the latest `clear`.
+    is_cleared: bool,
 }
 
 impl Plan {
@@ -113,7 +115,15 @@ impl Plan {
     /// Applies an operation to the queue; see [`Queue::apply`].
     pub fn apply(&mut self, author: u64, op: Op) {
         self.edits.note(&self.queue, &op);
+        self.is_cleared |= matches!(op, Op::Clear(_));
+        let songs = self.queue.len();
         self.queue.apply(author, op);
+        self.is_cleared &= self.queue.len() <= songs;
+    }
+
+    /// Whether a user has cleared the queue, and nobody has added a song since. A node that got the queue later does not know.
+    pub fn is_cleared(&self) -> bool {
+        self.is_cleared
     }
 
     /// Takes the edits that the undo history needs from the operations since the last call.
@@ -137,6 +147,7 @@ impl Plan {
     pub fn install_queue(&mut self, queue: Queue, origin: Origin) -> Queue {
         self.origin = origin;
         self.edits.is_replaced = true;
+        self.is_cleared = false;
         std::mem::replace(&mut self.queue, queue)
     }
 

@@ -90,7 +90,7 @@ impl Node {
 
     /// Handles the end of the followed station. If this node has unplayed songs, it founds the next one.
     pub(super) fn handle_station_end(&mut self, reason: EndReason) {
-        self.last_end = Some((self.config.station, reason));
+        self.note_end(reason);
         let played_at = self.latest + self.station_buffer().unwrap_or_default();
         if reason == EndReason::Ended {
             self.supplier.handle_played_out(&self.session.plan);

@@ -147,6 +147,8 @@ pub struct Node {
     hold: resuming::Hold,
     /// The last end of a station, until it is polled.
     last_end: Option<(StationId, EndReason)>,
+    /// When the last station ended, if a user had stopped it or cleared its queue.
+    stopped_at: Option<Instant>,
     flaws: Flaws,
     outputs: VecDeque<Output>,
     /// The latest time passed in. Earlier times are ignored, so it never goes back.
@@ -207,6 +209,7 @@ impl Node {
             watched: false,
             hold: resuming::Hold::default(),
             last_end: None,
+            stopped_at: None,
             flaws: Flaws::default(),
             outputs: VecDeque::new(),
             latest: now,

@@ -72,6 +72,18 @@ impl Node {
         self.session.is_resumed && (self.is_founding() || self.is_candidate_founder())
     }
 
+    /// When this node's last station ended, if a user had stopped it or cleared its queue.
+    pub fn stopped_at(&self) -> Option<Instant> {
+        self.stopped_at
+    }
+
+    /// Records the end of the station that this node has announced or heard.
+    pub(super) fn note_end(&mut self, reason: EndReason) {
+        self.last_end = Some((self.config.station, reason));
+        let was_stopped = reason == EndReason::Stopped || self.session.plan.is_cleared();
+        self.stopped_at = was_stopped.then_some(self.latest);
+    }
+
     /// The station whose end this node has announced or heard since the last call.
     pub(crate) fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
         self.last_end.take()

@@ -340,7 +340,7 @@ impl Node {
             _ => now,
         };
         tracing::debug!(term = %leader.term, ?reason, "over");
-        self.last_end = Some((self.config.station, reason));
+        self.note_end(reason);
         self.role = Role::Over {
             leader,
             next,
