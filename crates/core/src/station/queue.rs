@@ -15,6 +15,7 @@ mod op;
 mod order;
 mod proposal;
 mod removal;
+mod replacement;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -36,7 +37,8 @@ pub use log::Stamp;
 pub use op::{Op, Place, Presence, RequestId};
 pub use order::{Unavailable, UnavailableCounts};
 pub use proposal::{MAX_PROPOSED, Proposal, ProposalError};
-pub use removal::{Removal, Run};
+pub use removal::{FormerQueue, Removal, Run};
+pub use replacement::Replacement;
 pub use snapshot::{Item, Snapshot};
 pub use tombstones::Tombstone;
 use tombstones::Tombstones;

@@ -15,6 +15,11 @@ impl Random {
         Random(seed)
     }
 
+    /// The seed of a generator that continues where this one is.
+    pub fn seed(&self) -> u64 {
+        self.0
+    }
+
     /// The next 64 bits.
     pub fn bits(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);

@@ -2,12 +2,15 @@
 //!
 //! It is not replicated. Every node that follows the queue applies the same operations, and so keeps the same history by itself. To undo,
 //! a node adds the songs again under their [restored](EntryId::restored) ids, so they are added only once even if several nodes do so.
+//!
+//! A [`Replacement`] begins with a `clear`. When its mark follows, the edit of that `clear` gives way to one that has the whole former queue.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::queue::{
-    EntryId, MAX_ENTRIES, Op, Place, Queue, Removal, RequestId, Run, SharedEntry, Turn,
+    EntryId, FormerQueue, MAX_ENTRIES, Op, Place, Queue, Removal, Replacement, RequestId, Run,
+    SharedEntry, Turn,
 };
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
@@ -20,6 +23,8 @@ const SAME_EDIT: Duration = Duration::from_millis(500);
 const UNDOABLE_FOR: Duration = Duration::from_secs(3_600);
 /// How long owners keep the data for an undo once it has begun. Even a full queue is restored in less time.
 const RESTORED_WITHIN: Duration = Duration::from_secs(60);
+/// How long after its `clear` a replacement may be marked. The request itself times out sooner.
+const REPLACED_WITHIN: Duration = Duration::from_secs(60);
 /// How many times a song may have been restored, and still mark the place of its former neighbours.
 const MAX_RESTORES: usize = MAX_LEVELS + 1;
 
@@ -30,13 +35,27 @@ pub struct History {
     levels: VecDeque<Level>,
     /// How many times the queue has been cleared without an undo.
     clears: usize,
+    /// The latest `clear`, while it may turn out to be part of a replacement.
+    clear: Option<Clear>,
+}
+
+#[derive(Debug)]
+struct Clear {
+    /// The number of its command.
+    number: u64,
+    former: FormerQueue,
+    at: Instant,
 }
 
 /// What one undo restores.
 #[derive(Debug)]
 struct Level {
-    /// The removals, oldest first.
+    /// The removals, oldest first. A replacement has none.
     removals: Vec<Removal>,
+    /// The number of the command, if the edit began with a `clear`.
+    clear: Option<u64>,
+    /// The replacement that the edit was, and the queue before it.
+    replaced: Option<(Replacement, FormerQueue)>,
     /// The encodings that were whole.
     encodings: Vec<TrackId>,
     removed_at: Instant,
@@ -59,19 +78,43 @@ pub struct Restoration {
 pub struct Edits {
     /// The latest removal. It can be undone only if a command's receipt follows, since owners also remove songs that they cannot play.
     unconfirmed: Option<Removal>,
-    removals: Vec<Removal>,
+    /// The queue before a `clear` whose receipt is still to come.
+    former: Option<FormerQueue>,
+    confirmed: Vec<Edit>,
     /// The first entry of each addition.
     added: Vec<EntryId>,
     /// The queue has been replaced as a whole.
     pub(super) is_replaced: bool,
 }
 
+#[derive(Clone, Debug)]
+enum Edit {
+    Remove(Removal),
+    /// The number of the command, the songs that it has removed, and the queue before it.
+    Clear(u64, Option<Removal>, FormerQueue),
+    Replace(Replacement),
+}
+
 impl Edits {
     /// Records an operation that is about to be applied to `queue`.
     pub(super) fn note(&mut self, queue: &Queue, op: &Op) {
         match op {
-            Op::Remove(_) | Op::Clear(_) => self.unconfirmed = queue.removal_by(op),
-            Op::Receipt(RequestId::Command(_), _) => self.removals.extend(self.unconfirmed.take()),
+            Op::Remove(id) => {
+                self.unconfirmed = queue.removal_by(op);
+                self.confirmed
+                    .extend(Replacement::of_mark(*id).map(Edit::Replace));
+            }
+            Op::Clear(kept) => {
+                self.unconfirmed = queue.removal_by(op);
+                self.former = Some(queue.before_clear(*kept));
+            }
+            Op::Receipt(RequestId::Command(number), _) => {
+                let removal = self.unconfirmed.take();
+                self.confirmed.extend(match self.former.take() {
+                    Some(former) => Some(Edit::Clear(*number, removal, former)),
+                    None => removal.map(Edit::Remove),
+                });
+            }
             Op::Receipt(RequestId::Proposal(..), _) => self.unconfirmed = None,
             Op::Add(entries, _) => self.added.extend(entries.first().map(|entry| entry.id)),
             _ => {}
@@ -80,18 +123,49 @@ impl Edits {
 }
 
 impl History {
-    /// Records the latest edits of `queue`, and forgets old ones.
-    pub fn handle_edits(&mut self, edits: Edits, queue: &Queue, now: Instant) {
+    /// Records the latest edits of `queue`, and forgets old ones. `heard` is the song that users hear, and how many of its frames are over.
+    pub fn handle_edits(
+        &mut self,
+        edits: Edits,
+        queue: &Queue,
+        heard: Option<(EntryId, u64)>,
+        now: Instant,
+    ) {
         if edits.is_replaced {
             let is_back = |entry: &SharedEntry| queue.knows(entry.id.restored());
-            self.mark_undone(|removal| removal.entries().any(is_back), now);
+            let has_returned = |removal: &Removal| removal.entries().any(is_back);
+            self.mark_undone(|level| level.removals.iter().any(has_returned), now);
         }
-        for removal in edits.removals {
-            self.push(removal, now);
+        for edit in edits.confirmed {
+            match edit {
+                Edit::Remove(removal) => self.push(removal, now),
+                Edit::Clear(number, removal, mut former) => {
+                    if let Some((_, frame)) =
+                        heard.filter(|(song, _)| Some(*song) == former.current && former.frame == 0)
+                    {
+                        former.frame = frame;
+                    }
+                    self.push_clear(
+                        removal,
+                        Clear {
+                            number,
+                            former,
+                            at: now,
+                        },
+                    );
+                }
+                Edit::Replace(replacement) => self.push_replacement(replacement, queue, now),
+            }
         }
         for id in edits.added {
-            self.mark_undone(|removal| removal.contains(id.before_restore()), now);
+            let has_returned = |removal: &Removal| removal.contains(id.before_restore());
+            self.mark_undone(|level| level.removals.iter().any(has_returned), now);
         }
+        // Kept wishes return with the replacement itself, so only a mark shows that it has been undone.
+        let is_marked = |replacement: Replacement| queue.knows(replacement.undo_mark());
+        self.mark_undone(|level| level.replacement().is_some_and(is_marked), now);
+        self.clear
+            .take_if(|clear| now.since(clear.at) >= REPLACED_WITHIN);
         self.levels.retain(|level| match level.undone_at {
             Some(at) => now.since(at) < RESTORED_WITHIN,
             None => now.since(level.removed_at) < UNDOABLE_FOR,
@@ -110,7 +184,7 @@ impl History {
 
     /// Whether this entry has been removed, and may yet return.
     pub fn contains(&self, id: EntryId) -> bool {
-        let mut removals = self.levels.iter().flat_map(|level| &level.removals);
+        let mut removals = self.levels.iter().flat_map(Level::all_removals);
         removals.any(|removal| removal.contains(id))
     }
 
@@ -122,17 +196,27 @@ impl History {
             .copied()
     }
 
+    /// The queue before the latest `clear`, if that was the command with this number.
+    pub fn before_clear(&self, number: u64) -> Option<&FormerQueue> {
+        let clear = self.clear.as_ref().filter(|clear| clear.number == number)?;
+        Some(&clear.former)
+    }
+
+    /// The latest edit, if that is a replacement, and the queue before it.
+    pub fn latest_replacement(&self) -> Option<&(Replacement, FormerQueue)> {
+        self.latest_level()?.replaced.as_ref()
+    }
+
     /// The songs of the latest edit that `can_restore` accepts, in the order in which to add them to `queue`, and the number that it
-    /// rejects.
+    /// rejects. `None` if there is no edit, or it is a replacement.
     pub fn latest(
         &self,
         queue: &Queue,
         can_restore: impl Fn(&SharedEntry) -> bool,
     ) -> Option<(Vec<Restoration>, usize)> {
         let level = self
-            .levels
-            .iter()
-            .rfind(|level| level.undone_at.is_none())?;
+            .latest_level()
+            .filter(|level| level.replaced.is_none())?;
         let mut songs = Vec::new();
         let mut returning = BTreeSet::new();
         // Restore the newest removal first, because each one refers to the neighbours that remained after the earlier ones.
@@ -172,10 +256,10 @@ impl History {
     /// Records a removal.
     pub fn push(&mut self, removal: Removal, now: Instant) {
         self.clears += usize::from(removal.is_clear);
-        let whole = removal.entries().filter(|entry| entry.is_whole());
-        let encodings: Vec<TrackId> = whole.map(|entry| entry.encoding).collect();
+        let encodings = whole_encodings(&removal);
         let continues = |level: &&mut Level| {
             !removal.is_clear
+                && level.replaced.is_none()
                 && level.undone_at.is_none()
                 && now.since(level.removed_at) < SAME_EDIT
         };
@@ -187,11 +271,60 @@ impl History {
             }
             None => self.levels.push_back(Level {
                 removals: vec![removal],
+                clear: None,
+                replaced: None,
                 encodings,
                 removed_at: now,
                 undone_at: None,
             }),
         }
+        self.trim();
+    }
+
+    fn push_clear(&mut self, removal: Option<Removal>, clear: Clear) {
+        if let Some(removal) = removal {
+            self.push(removal, clear.at);
+            if let Some(level) = self.levels.back_mut() {
+                level.clear = Some(clear.number);
+            }
+        }
+        self.clear = Some(clear);
+    }
+
+    /// Records a replacement, in place of its `clear`. One that has started the station had no `clear`, and its former queue is empty.
+    fn push_replacement(&mut self, replacement: Replacement, queue: &Queue, now: Instant) {
+        // A new leader that lacks the mark is sent it again.
+        let mut known = self.levels.iter().filter_map(Level::replacement);
+        if known.any(|other| other.seed == replacement.seed) {
+            return;
+        }
+        let is_of_this_station =
+            |clear: &Clear| queue.receipt(RequestId::Command(clear.number)).is_some();
+        let mut former = FormerQueue::default();
+        if let Some(clear) = self.clear.take().filter(is_of_this_station) {
+            let is_clear = |level: &Level| level.clear == Some(clear.number);
+            self.mark_undone(is_clear, now);
+            self.levels.retain(|level| !is_clear(level));
+            former = clear.former;
+        }
+        self.clears += usize::from(former.songs.is_clear);
+        self.levels.push_back(Level {
+            removals: Vec::new(),
+            clear: None,
+            encodings: whole_encodings(&former.songs),
+            replaced: Some((replacement, former)),
+            removed_at: now,
+            undone_at: None,
+        });
+        self.trim();
+    }
+
+    fn latest_level(&self) -> Option<&Level> {
+        self.levels.iter().rfind(|level| level.undone_at.is_none())
+    }
+
+    /// Drops the oldest edits that exceed the limits.
+    fn trim(&mut self) {
         while self.levels.len() > MAX_LEVELS
             || self.levels.iter().map(Level::count).sum::<usize>() > MAX_ENTRIES
         {
@@ -199,9 +332,9 @@ impl History {
         }
     }
 
-    fn mark_undone(&mut self, is_restored: impl Fn(&Removal) -> bool, now: Instant) {
+    fn mark_undone(&mut self, is_undone: impl Fn(&Level) -> bool, now: Instant) {
         for level in &mut self.levels {
-            if level.undone_at.is_none() && level.removals.iter().any(&is_restored) {
+            if level.undone_at.is_none() && is_undone(level) {
                 self.clears -= level.mark_undone(now);
             }
         }
@@ -212,15 +345,29 @@ impl Level {
     /// Marks the level as undone, and returns the number of `clear` commands in it.
     fn mark_undone(&mut self, now: Instant) -> usize {
         self.undone_at = Some(now);
-        self.removals
-            .iter()
+        self.all_removals()
             .filter(|removal| removal.is_clear)
             .count()
     }
 
     fn count(&self) -> usize {
-        self.removals.iter().map(Removal::count).sum()
+        self.all_removals().map(Removal::count).sum()
     }
+
+    fn replacement(&self) -> Option<Replacement> {
+        self.replaced.as_ref().map(|(replacement, _)| *replacement)
+    }
+
+    /// The removals, or the songs that were replaced.
+    fn all_removals(&self) -> impl Iterator<Item = &Removal> {
+        let replaced = self.replaced.iter().map(|(_, former)| &former.songs);
+        self.removals.iter().chain(replaced)
+    }
+}
+
+fn whole_encodings(removal: &Removal) -> Vec<TrackId> {
+    let whole = removal.entries().filter(|entry| entry.is_whole());
+    whole.map(|entry| entry.encoding).collect()
 }
 
 /// The place to restore a run to: next to a former neighbour, which may itself have been removed and restored since.

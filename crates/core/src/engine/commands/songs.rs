@@ -22,6 +22,16 @@ impl Engine {
         self.node.restore_song(entry, place);
     }
 
+    /// Removes songs of any owner, without a trace in the undo history.
+    pub fn remove_songs(&mut self, songs: impl IntoIterator<Item = EntryId>) {
+        self.node.remove_songs(songs);
+    }
+
+    /// Makes this node keep a copy of its station's queue, even if it is not a standby.
+    pub fn follow_queue(&mut self) {
+        self.node.follow_queue();
+    }
+
     /// Removes the latest edit from the undo history, because this node is restoring the songs that it removed.
     pub fn begin_undo(&mut self) {
         self.node.begin_undo();

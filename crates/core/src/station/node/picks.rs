@@ -95,10 +95,23 @@ impl Node {
         self.timers.is_due = true;
     }
 
+    /// Removes entries of any owner; see [`Supplier::remove_songs`](crate::station::supplier::Supplier::remove_songs).
+    pub(crate) fn remove_songs(&mut self, ids: impl IntoIterator<Item = EntryId>) {
+        self.supplier.remove_songs(ids);
+        self.timers.is_due = true;
+    }
+
+    /// Makes this node keep a copy of its station's queue, even if it is not a standby.
+    pub(crate) fn follow_queue(&mut self) {
+        self.timers.is_due |= self.supplier.follow_queue();
+    }
+
     /// Moves the removals that the plan has seen into the history.
     pub(super) fn record_edits(&mut self) {
         let edits = self.session.plan.take_edits();
+        let plan = &self.session.plan;
+        let heard = plan.music_at(self.heard());
         self.history
-            .handle_edits(edits, self.session.plan.queue(), self.latest);
+            .handle_edits(edits, plan.queue(), heard, self.latest);
     }
 }

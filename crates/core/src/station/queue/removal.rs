@@ -3,7 +3,7 @@
 use super::{Entry, EntryId, Op, Queue, SharedEntry, Turn};
 
 /// The entries that one edit has removed.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Removal {
     /// The runs of adjacent entries, in list order.
     pub runs: Vec<Run>,
@@ -24,6 +24,35 @@ pub struct Run {
     pub next: Option<EntryId>,
     /// They had already been played.
     pub was_played: bool,
+}
+
+/// The queue as a `clear` found it. An undo returns to this if the `clear` was the first step of a replacement.
+#[derive(Clone, Debug, Default)]
+pub struct FormerQueue {
+    /// The current song and the upcoming ones.
+    pub songs: Removal,
+    /// The current song, unless that belonged to the fallback.
+    pub current: Option<EntryId>,
+    /// How many frames of the current song had been heard.
+    pub frame: u64,
+    /// How many of the songs came before the current or next one in the list. Only a loop has such songs.
+    pub behind: usize,
+    /// The current song was repeating.
+    pub repeats_one: bool,
+    /// A user had paused the music.
+    pub is_paused: bool,
+}
+
+impl FormerQueue {
+    /// The songs in list order, each with the turn to restore it with.
+    pub fn songs(&self) -> impl Iterator<Item = &(SharedEntry, Turn)> {
+        self.songs.runs.iter().flat_map(|run| &run.entries)
+    }
+
+    /// Whether one of the songs was a wish that had yet to play.
+    pub fn is_waiting_wish(&self, (entry, turn): &(SharedEntry, Turn)) -> bool {
+        entry.id.wisher().is_some() && *turn == Turn::Once && Some(entry.id) != self.current
+    }
 }
 
 impl Removal {
@@ -77,6 +106,24 @@ impl Queue {
                 Removal::of(vec![run], false)
             }
             _ => None,
+        }
+    }
+
+    /// This queue, before a `clear` that leaves the song `kept`. Only the timeline has the frame of a song that is not cued.
+    pub fn before_clear(&self, kept: Option<EntryId>) -> FormerQueue {
+        let current = kept.filter(|id| self.main.get(*id).is_some());
+        let is_to_come = |entry: &Entry| Some(entry.id) == current || self.is_upcoming(entry.id);
+        let songs = Removal::of(self.runs(is_to_come), true).unwrap_or_default();
+        let first = current.or_else(|| Some(self.upcoming().next()?.id));
+        let behind = songs.entries().position(|entry| Some(entry.id) == first);
+        let cued = self.cued().filter(|(id, _)| Some(*id) == current);
+        FormerQueue {
+            songs,
+            current,
+            frame: cued.map_or(0, |(_, frame)| frame),
+            behind: behind.unwrap_or(0),
+            repeats_one: self.state.repeats_one,
+            is_paused: self.is_paused() && self.idle_pause().is_none(),
         }
     }
 

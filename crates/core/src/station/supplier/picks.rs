@@ -2,6 +2,8 @@
 //!
 //! A pick names its file only by its source, which any node can look up in the site's library. Its owner is therefore replaceable.
 
+use std::collections::VecDeque;
+
 use super::Supplier;
 use super::proposing::Situation;
 use super::resuming::adopted;
@@ -28,8 +30,24 @@ impl Supplier {
             self.keep_own(entry.clone());
         }
         self.station.is_active |= entry.owner == self.me;
+        // Its place may be next to a pick that has just been added, which must be proposed first. No earlier run can have had a pick.
+        let undecided = std::mem::take(&mut self.undecided).into_iter();
+        let (picks, others): (VecDeque<_>, _) = undecided.partition(|(song, _)| song.is_pick());
+        self.undecided = others;
+        self.station.additions.extend(picks);
         self.station.additions.push_back((entry, place));
         self.station.settled = None;
+    }
+
+    /// Removes these entries, whoever owns them. This does not enter the undo history.
+    pub fn remove_songs(&mut self, ids: impl IntoIterator<Item = EntryId>) {
+        self.station.removals.extend(ids);
+        self.station.settled = None;
+    }
+
+    /// Makes this node keep a copy of its station's queue, like one that has brought songs. Returns whether that is new.
+    pub fn follow_queue(&mut self) -> bool {
+        !std::mem::replace(&mut self.station.is_active, true)
     }
 
     /// Stops encoding further picks, because this node is leaving and another will adopt them.
