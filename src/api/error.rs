@@ -79,9 +79,28 @@ pub enum RequestError {
     NothingToUndo,
     #[error("you already have the most wishes that can wait ({0}); try again after one has played")]
     TooManyWishes(u16),
+    #[error("the staff have stopped the music; try again once they have started it")]
+    MusicStopped,
+    #[error(
+        "a radio is playing or comes first, so your song would never play; try again when the staff play other music"
+    )]
+    BehindRadio,
+    #[error("live sound is on air, so your song cannot play; try again when it is over")]
+    BehindLive,
+    #[error("somebody has already wished for this song; choose another one")]
+    AlreadyWished,
+    #[error("this wish is not waiting in the queue; it may have played already")]
+    WishNotWaiting,
+    #[error(
+        "the song to start at is not part of this music; list its songs again, or leave out start_at"
+    )]
+    NotInChoice,
     /// The request can never succeed.
     #[error("{0}")]
     Invalid(String),
+    /// A node of an older release has refused a forwarded request as invalid, perhaps for a field that it does not know.
+    #[error("{0}")]
+    InvalidAtOlderNode(String),
     /// An error that is worded where it arises: in one route, or on another node.
     #[error("{why}")]
     Other { code: ErrorCode, why: String },
@@ -124,6 +143,9 @@ impl RequestError {
 
     /// The refusal of a request that this node has passed on. Older releases send no `code`.
     pub fn forwarded(status: u16, code: Option<ErrorCode>, why: String) -> RequestError {
+        if status == 400 && code.is_none() {
+            return RequestError::InvalidAtOlderNode(why);
+        }
         // The client has not sent the request that the other node saw, so statuses about its form or its password would mislead.
         let general = match status {
             400 | 404 | 429 => ErrorCode::of_status(status),
@@ -169,7 +191,13 @@ impl RequestError {
             Self::TooManyStations(_) => ErrorCode::LimitReached,
             Self::NothingToUndo => ErrorCode::NothingToUndo,
             Self::TooManyWishes(_) => ErrorCode::TooManyWishes,
-            Self::Invalid(_) => ErrorCode::InvalidRequest,
+            Self::MusicStopped => ErrorCode::MusicStopped,
+            Self::BehindRadio => ErrorCode::RadioOnAir,
+            Self::BehindLive => ErrorCode::LiveOnAir,
+            Self::AlreadyWished => ErrorCode::AlreadyWished,
+            Self::WishNotWaiting => ErrorCode::SongNotQueued,
+            Self::NotInChoice => ErrorCode::NotFound,
+            Self::Invalid(_) | Self::InvalidAtOlderNode(_) => ErrorCode::InvalidRequest,
             Self::Other { code, .. } => *code,
             Self::TooManyRequests | Self::TooManyCommands => ErrorCode::Busy,
             Self::Timeout => ErrorCode::Timeout,
@@ -246,6 +274,7 @@ mod tests {
         for (status, code, expected) in [
             (409, Some(ErrorCode::LiveOnAir), ErrorCode::LiveOnAir),
             (409, None, ErrorCode::Conflict),
+            (400, None, ErrorCode::InvalidRequest),
             (429, None, ErrorCode::TooManyWishes),
             (401, Some(ErrorCode::PasswordRequired), ErrorCode::Forbidden),
             (500, Some(ErrorCode::Internal), ErrorCode::Unavailable),

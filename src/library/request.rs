@@ -7,15 +7,23 @@ use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
 use crate::api::endpoint::set_fields;
 use crate::api::error::RequestError;
-use crate::api::request::Request;
+use crate::api::request::{Done, Request};
 use lanradio_catalog::{AlbumId, Catalog, Song, SongId, fold};
 use lanradio_core::site::Saved;
 use lanradio_core::station::queue::EntryId;
 
 calls! {
-    /// A request to add songs from the library to this node's station.
-    PickCall { Enqueue, Undo }
+    /// A request to add songs from the library to this node's station, or to take a wish back.
+    PickCall { Enqueue, Undo, Withdraw }
 }
+
+calls! {
+    /// A request to take a wish back at a station that the client names. Once it is authorised, it is forwarded like a command.
+    WithdrawalCall { WithdrawAt }
+}
+
+/// The route of [`Withdraw`].
+pub(crate) const WITHDRAW_PATH: &str = "/api/v1/withdraw";
 
 /// What is to be played.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,8 +75,12 @@ pub struct Enqueue {
     pub number: u64,
     /// What to add.
     pub choice: Choice,
+    /// The song of that choice to begin with.
+    pub start_at: Option<SongId>,
     /// Where to add it.
     pub when: When,
+    /// If it replaces the queue, the waiting wishes stay.
+    pub keep_wishes: bool,
     /// The songs go in random order.
     pub shuffle: bool,
     /// The songs repeat as a loop.
@@ -109,11 +121,17 @@ pub(crate) struct EnqueueBody {
     pub(crate) radio: Option<String>,
     /// A stream or a file on the internet.
     pub(crate) address: Option<String>,
+    /// With `songs`, `album`, `artist`, `folder` or `playlist`: add only this song and those after it. With `repeat`, the earlier ones follow.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
+    pub(crate) start_at: Option<SongId>,
     /// Where the songs go; by default, at the end.
     pub(crate) when: Option<When>,
     /// Instead of `when`: the song in the queue to put them in front of.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) before: Option<String>,
+    /// If `when` is `replace`: whether the waiting wishes stay, and play after the first new song.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) keep_wishes: bool,
     /// Whether to add the songs in random order.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) shuffle: bool,
@@ -139,7 +157,7 @@ impl Request for EnqueueAt {
     const SCOPE: Scope = Scope::Site;
 }
 
-/// Puts back the songs that were removed last.
+/// Puts back the songs that were removed or replaced last.
 #[derive(Clone, Copy, Debug)]
 pub struct Undo {
     /// Identifies the command across retries.
@@ -149,6 +167,51 @@ pub struct Undo {
 impl Request for Undo {
     type Response = Enqueued;
     const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Removes a wish that is still waiting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Withdraw {
+    /// The wish's id in the queue.
+    pub song: EntryId,
+    /// The tag of the requesting guest, whose own wish it must be.
+    pub guest: Option<u32>,
+}
+
+impl Request for Withdraw {
+    type Response = Done;
+    const PERMISSION: Permission = Permission::AddSongs;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The body of `withdraw`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct WithdrawBody {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
+    pub(crate) id: Option<String>,
+    /// The wish's id in the queue.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
+    pub(crate) song: Option<String>,
+    /// Set by a node that passes on a guest's request. A guest's own value is replaced.
+    pub(crate) guest: Option<u32>,
+}
+
+/// Removes a waiting wish from the queue of any station. The response is the JSON document of that station's node.
+#[derive(Clone, Debug)]
+pub struct WithdrawAt {
+    /// The station's name; empty for the unnamed one.
+    pub station: String,
+    /// The request for a node of that station.
+    pub withdraw: Withdraw,
+}
+
+impl Request for WithdrawAt {
+    type Response = Vec<u8>;
+    const PERMISSION: Permission = Permission::AddSongs;
     const SCOPE: Scope = Scope::Site;
 }
 
@@ -248,17 +311,60 @@ impl Enqueue {
         Enqueue {
             number,
             choice,
+            start_at: None,
             when: When::End,
+            keep_wishes: false,
             shuffle: false,
             repeat: false,
             guest: None,
         }
     }
 
+    /// The songs of its choice from `start_at` on, whether or not they are available. In a loop, the earlier songs come after the last.
+    ///
+    /// # Errors
+    /// If there are none, or `start_at` is not among them.
+    pub fn songs(&self, catalog: &Catalog, saved: &Saved) -> Result<Vec<SongId>, RequestError> {
+        let mut songs = self.choice.songs(catalog, saved)?;
+        if let Some(start) = self.start_at {
+            let at = songs
+                .iter()
+                .position(|song| *song == start)
+                .ok_or(RequestError::NotInChoice)?;
+            songs.rotate_left(at);
+            if !self.repeat {
+                songs.truncate(songs.len() - at);
+            }
+        }
+        Ok(songs)
+    }
+
+    /// The closest request without the fields that older releases refuse; `None` if it has no such fields. It does not keep wishes.
+    ///
+    /// # Errors
+    /// If `start_at` cannot be resolved.
+    pub(crate) fn for_older_node(
+        &self,
+        catalog: &Catalog,
+        saved: &Saved,
+    ) -> Result<Option<Enqueue>, RequestError> {
+        let mut older = Enqueue {
+            start_at: None,
+            keep_wishes: false,
+            ..self.clone()
+        };
+        if self.start_at.is_some() {
+            older.choice = Choice::Songs(self.songs(catalog, saved)?);
+        }
+        Ok((older != *self).then_some(older))
+    }
+
     /// The JSON body with which this request is forwarded to a node of the station.
     pub(crate) fn to_json(&self) -> Value {
         let mut body = EnqueueBody {
             id: Some(format!("{:x}", self.number)),
+            start_at: self.start_at,
+            keep_wishes: self.keep_wishes,
             shuffle: self.shuffle,
             repeat: self.repeat,
             guest: self.guest,
@@ -268,6 +374,18 @@ impl Enqueue {
             When::Before(entry) => body.before = Some(entry.to_string()),
             when => body.when = Some(when),
         }
+        set_fields(&body).into()
+    }
+}
+
+impl Withdraw {
+    /// The JSON body with which this request is forwarded to a node of the station.
+    pub(crate) fn to_json(self) -> Value {
+        let body = WithdrawBody {
+            id: None,
+            song: Some(self.song.to_string()),
+            guest: self.guest,
+        };
         set_fields(&body).into()
     }
 }

@@ -2,12 +2,13 @@
 
 use std::net::IpAddr;
 
-use super::request::{ForwardCall, SiteCall};
+use super::request::{ForwardCall, ForwardCommand, SiteCall};
 use crate::api::access::Role;
 use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
+use crate::api::request::Call;
 use crate::api::role::Me;
-use crate::library::request::{Choice, Enqueue, PickCall, When};
+use crate::library::request::{Choice, Enqueue, PickCall, WITHDRAW_PATH, When, WithdrawalCall};
 use crate::library::service::SiteLibrary;
 use lanradio_core::site::{Edit, SavedEdit, Site};
 
@@ -38,7 +39,7 @@ pub(crate) fn refuse_addresses(call: &mut AnyCall) -> Result<(), RequestError> {
     }
 }
 
-/// Turns a choice of music into a wish, if the client at `from` is a guest.
+/// Turns a choice of music into a wish, and limits a withdrawal to own wishes, if the client at `from` is a guest.
 ///
 /// # Errors
 /// If a guest asks for more than a song, or for a new station.
@@ -64,10 +65,38 @@ pub(crate) fn restrict_guest(
             ));
         }
     }
+    if let Some(PickCall::Withdraw(call)) = call.as_mut_of()
+        && role() == Role::Guest
+    {
+        call.request.guest = Some(tag_of(from));
+    }
+    if let Some(WithdrawalCall::WithdrawAt(call)) = call.as_mut_of()
+        && role() == Role::Guest
+    {
+        call.request.withdraw.guest = Some(tag_of(from));
+    }
     Ok(())
 }
 
-/// Restricts a guest's request to a single song, and tags it with a hash of the guest's address.
+/// A withdrawal is the only command that is forwarded for a guest. Convert it after [`restrict_guest`], which adds the guest's tag.
+impl From<WithdrawalCall> for ForwardCall {
+    fn from(WithdrawalCall::WithdrawAt(Call { request, reply }): WithdrawalCall) -> ForwardCall {
+        let request = ForwardCommand {
+            station: request.station,
+            path: WITHDRAW_PATH.into(),
+            body: request.withdraw.to_json().to_string().into_bytes(),
+        };
+        ForwardCall::ForwardCommand(Call { request, reply })
+    }
+}
+
+/// The tag by which a guest's wishes are recognised: a hash of the guest's address.
+fn tag_of(guest: IpAddr) -> u32 {
+    let hash = blake3::hash(guest.to_string().as_bytes());
+    u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+}
+
+/// Restricts a guest's request to a single song, and tags it.
 fn make_wish(
     enqueue: &mut Enqueue,
     guest: IpAddr,
@@ -86,11 +115,10 @@ fn make_wish(
         }
         _ => return Err(ONE_SONG),
     }
-    let hash = blake3::hash(guest.to_string().as_bytes());
-    let tag = u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]));
     enqueue.when = When::Wish;
+    enqueue.keep_wishes = false;
     enqueue.repeat = false;
-    enqueue.guest = Some(tag);
+    enqueue.guest = Some(tag_of(guest));
     Ok(())
 }
 

@@ -5,9 +5,9 @@
 //! * `listing`: queues the command's files
 //! * `uploads`: queues songs that arrive by HTTP
 //! * `folders`: keeps a loop in step with its folders
-//! * `requests`: handles users' requests to add songs or `streams`, or to `undo` an edit
-//! * `batches`: adds the songs of those requests to the queue
-//! * `replacing`: replaces the whole queue with the songs of a request
+//! * `requests`: accepts users' requests to add `choices` of songs or `streams`, or to `undo` an edit; `wishes`: the rules for guests
+//! * `batches`: adds the songs of those requests to the queue; `pending`: answers the requests once it shows them
+//! * `replacing`: replaces the whole queue with the songs of a request; `reverting`: undoes that
 //! * `review`: adopts picks whose owner has gone, and marks picks as missing or available
 //! * `scheduling`: decides which song is encoded next, and how fast
 //! * `encoded`: stores the encoders' packets in the library
@@ -15,19 +15,23 @@
 //! * `missing`: watches files that have gone away until they return
 
 mod batches;
+mod choices;
 mod encoded;
 mod folders;
 mod listing;
 mod missing;
 mod pace;
+mod pending;
 mod radio;
 mod replacing;
 mod requests;
+mod reverting;
 mod review;
 mod scheduling;
 mod streams;
 mod undo;
 mod uploads;
+pub(crate) mod wishes;
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -48,6 +52,7 @@ use lanradio_wire::time::Instant;
 use listing::Listing;
 use missing::MissingFiles;
 use pace::BackgroundPace;
+use pending::Pending;
 pub(crate) use replacing::has_replaced;
 use requests::Requests;
 pub(crate) use requests::Terms;
@@ -66,6 +71,7 @@ pub(crate) struct MusicSource {
     listing: Option<Listing>,
     uploads: Uploads,
     requests: Requests,
+    pending: Pending,
     batches: Batches,
     review: Review,
     missing: MissingFiles,
@@ -101,6 +107,7 @@ impl MusicSource {
             listing: None,
             uploads: Uploads::default(),
             requests: Requests::default(),
+            pending: Pending::default(),
             batches: Batches::default(),
             review: Review::default(),
             missing: MissingFiles::default(),
@@ -144,8 +151,9 @@ impl MusicSource {
         self.skipped += self.missing.probe(member, &*self.workers, now)?;
         self.queue_files(member)?;
         self.follow_folders(member);
+        self.accept_requests(member, now);
         self.batches.advance(member, self.encoding);
-        self.requests.advance(member, &mut self.batches, now);
+        self.pending.advance(member, &mut self.batches, now);
         self.uploads.advance(member, now);
         member.drop_truncated();
         self.take_encoded(member, now);
@@ -154,7 +162,7 @@ impl MusicSource {
         // The station waits for the rest of the list, and briefly for files that may return. A loop does not wait: it never ends, so
         // waiting would only silence it.
         let waits = (self.missing.may_return() && !self.is_stopped
-            || self.requests.may_fail() && !self.is_leaving)
+            || self.pending.may_fail() && !self.is_leaving)
             && !member.engine.node().plan().queue().is_looped();
         let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning)
             || self.batches.has_more()
@@ -258,7 +266,7 @@ impl MusicSource {
     }
 
     fn is_picking(&self) -> bool {
-        !self.requests.is_empty() || !self.batches.is_empty()
+        !self.requests.is_empty() || !self.pending.is_empty() || !self.batches.is_empty()
     }
 
     fn is_scanning(&self) -> bool {

@@ -1,8 +1,9 @@
-//! Playing from the library: this gives the participant the site's playlists, radios and wish limit.
+//! Playing from the library: this gives the participant the site's playlists, radios and rules for guests.
 
 use std::sync::Arc;
 
 use super::music_source::Terms;
+use super::music_source::wishes::recorded_stop;
 use super::participant::Participant;
 use crate::api::error::RequestError;
 use crate::library::request::PickCall;
@@ -45,7 +46,7 @@ impl Picks {
         }
     }
 
-    /// Takes a request to enqueue or to undo at this node's station.
+    /// Takes a request to enqueue, undo or withdraw at this node's station.
     pub(crate) fn handle_call(
         &self,
         call: PickCall,
@@ -57,10 +58,11 @@ impl Picks {
             return call.refuse(RequestError::NoLibrary);
         }
         let terms = Terms {
-            saved: &site.saved(),
+            saved: site.saved(),
             wish_limit: site.guests().wish_limit,
+            stop: recorded_stop(site),
             reach: self.reach,
         };
-        participant.handle_pick_request(call, &terms, now);
+        participant.handle_pick_request(call, terms, now);
     }
 }

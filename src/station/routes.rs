@@ -8,6 +8,7 @@ pub(crate) mod reading;
 pub(crate) mod remote;
 mod tracks;
 pub(crate) mod upload;
+mod withdraw;
 
 use axum::Router;
 
@@ -25,6 +26,7 @@ pub(crate) fn routes() -> Router {
         .merge(remote::routes())
         .merge(tracks::routes())
         .merge(upload::routes())
+        .merge(withdraw::routes())
 }
 
 /// Adds the routes to the OpenAPI description.
@@ -38,4 +40,5 @@ pub(crate) fn describe(api: &mut Description) {
     remote::describe(api);
     tracks::describe(api);
     upload::describe(api);
+    withdraw::describe(api);
 }

@@ -3,6 +3,7 @@
 mod adoption;
 mod folders;
 mod replace;
+mod stopped;
 mod undo;
 mod wishes;
 
@@ -13,7 +14,7 @@ use crate::api::error::RequestError;
 use crate::library::request::{Choice, Enqueue, When};
 use crate::station::participant::Role;
 use crate::station::request::Stop;
-use lanradio_core::site::{Edit, SavedEdit};
+use lanradio_core::site::{Edit, Saved, SavedEdit};
 use lanradio_wire::command::Change;
 
 const SONGS: [&str; 6] = ["a", "b", "c", "x", "y", "z"];
@@ -191,6 +192,43 @@ fn repeat_makes_a_loop() {
     world.enqueue(bar, enqueue).unwrap();
     world.run(23.0);
     assert_eq!(world[hall].songs(), ["x", "y", "x", "y", "x"]);
+}
+
+#[test]
+fn list_begins_at_the_chosen_song_and_a_loop_keeps_the_earlier_ones() {
+    for (repeat, titles) in [
+        (false, &["y*", "z"][..]),
+        (true, &["y*", "z", "a", "b", "c", "x"][..]),
+    ] {
+        let (mut world, hall, bar) = rooms(60);
+        let catalog = world[bar].member().site_library.catalog();
+        let songs = everything(1).songs(&catalog, &Saved::default()).unwrap();
+        let enqueue = Enqueue {
+            start_at: Some(songs[4]),
+            when: When::Replace,
+            keep_wishes: true,
+            repeat,
+            ..everything(1)
+        };
+        let older = enqueue
+            .for_older_node(&catalog, &Saved::default())
+            .unwrap()
+            .unwrap();
+        assert_eq!(older.for_older_node(&catalog, &Saved::default()), Ok(None));
+        let added = world.enqueue(bar, enqueue).unwrap();
+        world.run(2.0);
+        assert_eq!(world.titles(hall), titles);
+        assert_eq!(world.enqueue(hall, older), Ok(added));
+
+        let elsewhere = Enqueue {
+            start_at: Some(songs[0]),
+            ..world.choose(&["x", "y"], When::End)
+        };
+        assert_eq!(
+            world.enqueue(bar, elsewhere),
+            Err(RequestError::NotInChoice)
+        );
+    }
 }
 
 #[test]

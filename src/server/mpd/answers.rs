@@ -11,10 +11,10 @@ use crate::station::songs::SongState;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
 
-/// The commands with which a guest can wish for a song.
-const FOR_GUESTS: &str = "add addid findadd searchadd";
+/// The commands with which a guest can wish for a song, or withdraw a wish.
+const FOR_GUESTS: &str = "add addid delete deleteid findadd searchadd";
 /// The commands that only staff may use.
-const FOR_STAFF: &str = "clear delete deleteid disableoutput enableoutput load move moveid next pause play playid playlistadd \
+const FOR_STAFF: &str = "clear disableoutput enableoutput load move moveid next pause play playid playlistadd \
     playlistclear playlistdelete playlistmove previous random rename repeat rescan rm save searchaddpl seek seekcur seekid setvol shuffle \
     single stop swap swapid toggleoutput update volume";
 

@@ -17,12 +17,13 @@ use crate::api::error::{ErrorClass, RequestError};
 use crate::api::handle::NodeHandle;
 use crate::api::request::{Call, Request};
 use crate::api::role::GetRole;
-use crate::library::request::{Choice, Enqueue, When};
+use crate::library::request::{Choice, Enqueue, When, Withdraw};
 use crate::site::request::{EditSite, GetSaved};
 use crate::station::news::Watcher;
 use crate::station::request::{ChangeQueue, ChangeVolume};
 use crate::station::volumes;
 use lanradio_core::site::{Edit, Saved};
+use lanradio_core::station::queue::EntryId;
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
@@ -191,6 +192,14 @@ impl Link {
                 .await
             {
                 Err(RequestError::NothingOnAir) if is_accepted_while_stopped(change) => {}
+                Err(error @ RequestError::Forbidden(_)) => {
+                    let Change::Remove(song) = change else {
+                        return Err(error.into());
+                    };
+                    // A guest may remove an own wish.
+                    let song = EntryId(song.0);
+                    self.call(Withdraw { song, guest: None }).await?;
+                }
                 Err(error) => return Err(error.into()),
                 Ok(_) => {}
             },
@@ -240,8 +249,16 @@ fn number() -> Result<u64, Ack> {
 
 impl From<RequestError> for Ack {
     fn from(error: RequestError) -> Ack {
+        let is_refused_wish = matches!(
+            error,
+            RequestError::TooManyWishes(_)
+                | RequestError::AlreadyWished
+                | RequestError::MusicStopped
+                | RequestError::BehindRadio
+                | RequestError::BehindLive
+        );
         let code = match error.class() {
-            _ if matches!(error, RequestError::TooManyWishes(_)) => AckCode::Permission,
+            _ if is_refused_wish => AckCode::Permission,
             ErrorClass::Invalid => AckCode::Argument,
             ErrorClass::Forbidden => AckCode::Permission,
             ErrorClass::NotFound => AckCode::NotThere,

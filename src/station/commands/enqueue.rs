@@ -75,6 +75,7 @@ fn song_at(client: &mut Client<'_>, number: usize) -> Option<String> {
 fn report(client: &mut Client<'_>, verb: &str, added: &Added) {
     let first = sanitize(&title_of(&added.title, &added.artist));
     client.console.note(&match added.added {
+        0 => "the station had no music before, so its new songs are removed".into(),
         1 => format!("{verb} {first}"),
         count => format!("{verb} {count} songs, starting with {first}"),
     });

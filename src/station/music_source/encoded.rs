@@ -275,7 +275,7 @@ impl MusicSource {
                 match active.next.take_if(has_file) {
                     Some(song) if member.given_item(song).is_none() => {
                         self.missing.mark(song, &text, member);
-                        self.requests.handle_failure(song, &text);
+                        self.pending.handle_failure(song, &text);
                         self.review.handle_missing();
                     }
                     Some(song) => self.missing.insert(song, &text, member),
@@ -326,7 +326,7 @@ impl MusicSource {
                 .song(song)
                 .is_some_and(|song| song.is_pick());
             self.withdraw(song, member);
-            self.requests.handle_failure(song, &text);
+            self.pending.handle_failure(song, &text);
             if self.uploads.handle_failure(song, &text) {
                 return;
             }

@@ -1,111 +1,111 @@
-//! Requests to play from the library and to undo, from their arrival until their songs appear in the queue.
+//! The acceptance of requests to play from the library, to undo and to withdraw a wish.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::MusicSource;
-use super::batches::{Addition, Batches, Origin, label_of};
+use super::batches::{Addition, Origin, label_of};
+use super::choices::{additions, first_place, origins_of};
+use super::pending::{Accepted, Step, Swap};
 use super::replacing::Replacing;
-use super::streams::Stream;
+use super::reverting::Reverting;
 use super::undo;
+use super::wishes::{self, Wish, admit_guest, guest_tag, is_on_air};
 use crate::api::error::RequestError;
-use crate::api::request::{Call, Reply};
-use crate::library::request::PickCall;
-use crate::library::request::{Choice, Enqueue, Enqueued, When};
+use crate::api::request::{Call, Done};
+use crate::library::request::{Enqueue, Enqueued, PickCall, When, Withdraw};
 use crate::sources::radio::Reach;
-use crate::station::member::{Member, Output};
+use crate::station::member::Member;
+use lanradio_core::resume::Stop;
 use lanradio_core::site::Saved;
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{EntryId, Label, MAX_ENTRIES, Place, RequestId, Turn};
+use lanradio_core::station::queue::{
+    EntryId, Label, MAX_ENTRIES, Place, Replacement, SourceId, Turn,
+};
 use lanradio_core::station::random::Random;
-use lanradio_wire::command::Change;
+use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::time::Instant;
 
 /// The maximum number of pending requests.
 const MAX_WAITING: usize = 64;
-/// How long the songs of a request may take to appear in the queue.
-const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long the answer is delayed to find out whether a song that should play now can be opened.
-const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a request is held back while the node is not ready for it. After that it is handled with what the node knows.
+const MAX_HOLD: Duration = Duration::from_secs(3);
 
 /// The site's settings and this node's flags that apply to a request.
-pub(crate) struct Terms<'a> {
-    pub(crate) saved: &'a Saved,
+pub(crate) struct Terms {
+    pub(crate) saved: Arc<Saved>,
     /// How many songs one guest may have waiting in the queue.
     pub(crate) wish_limit: u16,
+    /// The site's record of how the station's music was stopped.
+    pub(crate) stop: Option<Stop>,
     pub(crate) reach: Reach,
 }
 
-/// The requests that have not been answered.
+/// The state of the requests before they are accepted.
 #[derive(Default)]
 pub(super) struct Requests {
-    waiting: Vec<Waiting>,
+    /// The requests for which the node is not ready, each with the time of its arrival.
+    held: Vec<(PickCall, Terms, Instant)>,
     /// The number and the result of the latest undo, so that a repetition does not undo another edit.
     last_undo: Option<(u64, Enqueued)>,
 }
 
-struct Waiting {
-    /// `None` once it is answered.
-    reply: Option<Reply<Enqueued>>,
-    is_undo: bool,
-    result: Enqueued,
-    step: Step,
-    since: Instant,
-    /// Why its only song cannot be played.
-    failure: Option<String>,
-    /// The song that it has interrupted, and the position in that song unless it is a radio.
-    interrupted: Option<(EntryId, Option<u64>)>,
-    /// `None` unless its songs replace the queue.
-    replacing: Option<Replacing>,
-}
-
-/// What remains to be done once the first song appears in the queue.
-#[derive(Clone, Copy)]
-enum Step {
-    Answer,
-    /// Check that its guest has no more than this many wishes. Other nodes may have accepted some at the same time.
-    CountWishes(u16),
-    /// Play the song, using a command with this number.
-    Play(u64),
-    /// Wait for that command, and then for the song's first packets.
-    AwaitPlay(u64),
+impl Requests {
+    pub(super) fn is_empty(&self) -> bool {
+        self.held.is_empty()
+    }
 }
 
 impl MusicSource {
-    /// Takes a request to enqueue or to undo, and responds once the queue shows its songs.
+    /// Takes a request, and responds once the queue shows its effect.
     pub(crate) fn handle_request(
         &mut self,
         call: PickCall,
-        terms: &Terms<'_>,
+        terms: Terms,
         member: &mut Member,
         now: Instant,
     ) {
-        if self.requests.waiting.len() >= MAX_WAITING {
+        if self.requests.held.len() + self.pending.len() >= MAX_WAITING {
             return call.refuse(RequestError::TooManyCommands);
         }
-        let is_undo = matches!(call, PickCall::Undo(_));
+        self.requests.held.push((call, terms, now));
+        self.accept_requests(member, now);
+    }
+
+    /// Accepts or refuses the requests for which the node is ready.
+    pub(super) fn accept_requests(&mut self, member: &mut Member, now: Instant) {
+        for (call, terms, since) in std::mem::take(&mut self.requests.held) {
+            let node = member.engine.node();
+            let needs_queue = needs_queue(&call) && is_on_air(node);
+            // A leader that is announcing a stop would drop the new songs together with the old ones.
+            let is_ready = node.state() != Some(State::Over(EndReason::Stopped))
+                && (!needs_queue || node.plan().has_whole_queue());
+            if needs_queue && !node.config().standby {
+                member.engine.follow_queue();
+            }
+            if is_ready || now >= since + MAX_HOLD {
+                self.accept(call, &terms, member, now);
+            } else {
+                self.requests.held.push((call, terms, since));
+            }
+        }
+        self.is_open |= self.is_picking();
+    }
+
+    fn accept(&mut self, call: PickCall, terms: &Terms, member: &mut Member, now: Instant) {
         let (accepted, reply) = match call {
             PickCall::Enqueue(Call { request, reply }) => {
                 (self.enqueue(&request, terms, member, now), reply)
             }
-            PickCall::Undo(Call { request, reply }) => {
-                let restored = self.undo(request.number, member);
-                (restored.map(|result| (result, Step::Answer, None)), reply)
+            PickCall::Undo(Call { request, reply }) => (self.undo(request.number, member), reply),
+            PickCall::Withdraw(Call { request, reply }) => {
+                (withdraw(request, member), reply.map(|_| Done::PLAIN))
             }
         };
         match accepted {
-            Ok((result, step, replacing)) => {
-                self.requests.waiting.push(Waiting {
-                    reply: Some(reply),
-                    is_undo,
-                    result,
-                    step,
-                    since: now,
-                    failure: None,
-                    interrupted: None,
-                    replacing,
-                });
+            Ok(accepted) => {
+                self.pending.push(accepted, reply, now);
                 self.batches.advance(member, self.encoding);
-                self.is_open = true;
             }
             Err(error) => reply.refuse(error),
         }
@@ -114,105 +114,129 @@ impl MusicSource {
     fn enqueue(
         &mut self,
         enqueue: &Enqueue,
-        terms: &Terms<'_>,
+        terms: &Terms,
         member: &mut Member,
         now: Instant,
-    ) -> Result<(Enqueued, Step, Option<Replacing>), RequestError> {
+    ) -> Result<Accepted, RequestError> {
         let node = member.engine.node();
-        let guest = enqueue.guest.map(|tag| tag.max(1));
-        let when = guest.map_or(enqueue.when, |_| When::Wish);
+        let when = enqueue.guest.map_or(enqueue.when, |_| When::Wish);
         // Everything derives from the number, so that a repetition at any node gives the same entries.
         let mut random = Random::new(Random::new(enqueue.number).bits());
         let command = random.bits();
-        let (mut origins, mut skipped) = origins_of(&enqueue.choice, terms, member)?;
+        let (mut origins, mut skipped) = origins_of(enqueue, &terms.saved, terms.reach, member)?;
         if enqueue.shuffle {
             Random::new(random.bits()).shuffle(&mut origins);
         }
-        origins.truncate(guest.map_or(MAX_ENTRIES, |_| 1));
-        let mut new_id = || {
-            let id = EntryId(
-                (u128::from(random.bits()) << 64 | u128::from(random.bits())).to_be_bytes(),
-            );
-            match when {
-                When::Wish => id.wished_by(guest.unwrap_or(0)),
-                _ => id,
-            }
+        origins.truncate(enqueue.guest.map_or(MAX_ENTRIES, |_| 1));
+        let marked = |id: EntryId| match when {
+            When::Wish => id.wished_by(enqueue.guest.map_or(0, guest_tag)),
+            _ => id,
         };
-        let mut ids: Vec<EntryId> = origins.iter().map(|_| new_id()).collect();
+        let mut ids = Vec::from_iter(
+            EntryId::sequence(random.seed())
+                .take(origins.len())
+                .map(marked),
+        );
         let first = *ids.first().ok_or(RequestError::Unavailable)?;
-        if guest.is_some() && earlier_wishes(first, node) >= usize::from(terms.wish_limit) {
-            return Err(RequestError::TooManyWishes(terms.wish_limit));
-        }
+        let (source, label) = describe(&origins[0], member);
+        let step = match (enqueue.guest, when) {
+            (Some(_), _) => {
+                let wish = Wish {
+                    id: first,
+                    source,
+                    limit: terms.wish_limit,
+                };
+                if !node.plan().queue().knows(first) {
+                    admit_guest(Place::Next, terms.stop, member, now)?;
+                }
+                wish.check(node)?;
+                Step::CheckWish(wish)
+            }
+            (None, When::Now | When::Replace) => Step::Play(command),
+            (None, _) => Step::Answer,
+        };
         if !node.plan().queue().knows(first) {
             let cleared = (when == When::Replace).then(|| node.plan().queue().upcoming().skip(1));
             ids.truncate(self.room(node, cleared.map_or(0, Iterator::count))?);
             skipped += origins.len() - ids.len();
         }
-        let label = match origins.first() {
-            Some(Origin::Picked(song)) => member.site_library.catalog().song(*song).map(label_of),
-            Some(Origin::Address(stream)) => Some(stream.label.clone()),
-            _ => None,
-        };
         let turn = if enqueue.repeat && when != When::Wish {
             Turn::Looped
         } else {
             Turn::Once
         };
         let songs = additions(&ids, origins, first_place(when, node), turn, node);
-        let mut replacing = None;
-        match when {
-            When::Replace => {
-                replacing = Some(Replacing::start(
-                    enqueue.number,
-                    songs,
-                    &mut member.engine,
-                    now,
-                ));
-            }
-            _ => self.batches.push(songs),
+        let mut accepted = Accepted::new(enqueued(ids, skipped, &label), step);
+        if when == When::Replace {
+            let replacement = Replacement {
+                seed: random.seed(),
+                songs: songs.len(),
+                keeps_wishes: enqueue.keep_wishes,
+            };
+            let replacing =
+                Replacing::start(enqueue.number, replacement, songs, &mut member.engine, now);
+            accepted.swap = Some(Swap::Replacing(replacing));
+        } else {
+            self.batches.push(songs);
         }
-        let step = match (guest, when) {
-            (Some(_), _) => Step::CountWishes(terms.wish_limit),
-            (None, When::Now | When::Replace) => Step::Play(command),
-            (None, _) => Step::Answer,
-        };
-        Ok((
-            enqueued(ids, skipped, &label.unwrap_or_default()),
-            step,
-            replacing,
-        ))
+        Ok(accepted)
     }
 
-    fn undo(&mut self, number: u64, member: &mut Member) -> Result<Enqueued, RequestError> {
-        let is_undo = |other: &Waiting| other.is_undo && other.reply.is_some();
-        let is_under_way = self.requests.waiting.iter().any(is_undo);
-        if let Some((last, result)) = &self.requests.last_undo
-            && (*last == number || is_under_way)
-        {
-            return Ok(result.clone());
-        }
+    fn undo(&mut self, number: u64, member: &mut Member) -> Result<Accepted, RequestError> {
+        let accepted = match &self.requests.last_undo {
+            Some((last, result)) if *last == number || self.pending.has_undo() => {
+                Accepted::new(result.clone(), Step::Answer)
+            }
+            _ => {
+                let accepted = self.undo_latest(member)?;
+                self.requests.last_undo = Some((number, accepted.result.clone()));
+                accepted
+            }
+        };
+        Ok(Accepted {
+            is_undo: true,
+            ..accepted
+        })
+    }
+
+    fn undo_latest(&mut self, member: &mut Member) -> Result<Accepted, RequestError> {
         let node = member.engine.node();
-        let catalog = member.site_library.catalog();
-        let (mut songs, skipped) = node
-            .history()
-            .latest(node.plan().queue(), |entry| {
-                undo::can_restore(entry, &catalog, member)
-            })
-            .ok_or(RequestError::NothingToUndo)?;
-        let left_out = songs.split_off(self.room(node, 0)?.min(songs.len())).len();
+        let (reverting, mut songs, mut skipped, leaving) = match node.history().latest_replacement()
+        {
+            Some((replacement, former)) => {
+                let (reverting, songs, skipped) = Reverting::new(*replacement, former, member);
+                (
+                    Some(reverting),
+                    songs,
+                    skipped,
+                    replacement.songs_in(node.plan().queue()).len(),
+                )
+            }
+            None => {
+                let (songs, skipped) = removed_songs(member).ok_or(RequestError::NothingToUndo)?;
+                (None, songs, skipped, 0)
+            }
+        };
+        // The songs that leave make room only after the first one has returned.
+        let room = self.room(node, 0)? + leaving;
+        skipped += songs.split_off(room.min(songs.len())).len();
         // Consume the edit even if none of its songs can be restored, so that it does not block the earlier edits.
         member.engine.begin_undo();
-        let first = songs.first().ok_or(RequestError::Unavailable)?;
-        let ids = songs.iter().map(|song| song.entry.id.restored()).collect();
-        let result = enqueued(ids, skipped + left_out, &first.entry.label);
-        self.batches.push(songs.into_iter().map(|song| Addition {
-            id: song.entry.id.restored(),
-            place: song.place,
-            turn: song.turn,
-            origin: Origin::Restored(song.entry),
-        }));
-        self.requests.last_undo = Some((number, result.clone()));
-        Ok(result)
+        if songs.is_empty() && skipped > 0 {
+            return Err(RequestError::Unavailable);
+        }
+        let first = songs.first().map(|song| describe(&song.origin, member).1);
+        let ids = songs.iter().map(|song| song.id).collect();
+        let mut accepted = Accepted::new(
+            enqueued(ids, skipped, &first.unwrap_or_default()),
+            Step::Answer,
+        );
+        self.batches.push(songs);
+        if let Some(mut reverting) = reverting {
+            accepted.step = Step::Play(reverting.command_number());
+            accepted.swap = Some(Swap::Reverting(reverting));
+        }
+        Ok(accepted)
     }
 
     /// How many more songs fit in the queue once `cleared` songs have left it. Fails if none do.
@@ -224,256 +248,50 @@ impl MusicSource {
     }
 }
 
-impl Requests {
-    pub(super) fn is_empty(&self) -> bool {
-        self.waiting.is_empty()
-    }
-
-    /// Whether a song that is to play now may yet fail. The station must not end then, because the interrupted song continues.
-    pub(super) fn may_fail(&self) -> bool {
-        self.waiting
-            .iter()
-            .any(|waiting| matches!(waiting.step, Step::Play(_) | Step::AwaitPlay(_)))
-    }
-
-    /// Records that a song cannot be played, for the reason `why`.
-    pub(super) fn handle_failure(&mut self, song: EntryId, why: &str) {
-        for waiting in self
-            .waiting
-            .iter_mut()
-            .filter(|waiting| waiting.result.ids == [song])
-        {
-            waiting.failure = Some(why.into());
-        }
-    }
-
-    /// Answers the requests whose songs have appeared in the queue.
-    pub(super) fn advance(&mut self, member: &mut Member, batches: &mut Batches, now: Instant) {
-        self.waiting.retain_mut(|waiting| {
-            let progress = waiting.advance(member, batches, now);
-            let waited = now.since(waiting.since);
-            let continues = matches!(progress, Ok(Progress::Waiting | Progress::Opening))
-                && waited < QUEUE_TIMEOUT;
-            let answer = match progress {
-                Ok(Progress::Waiting) if continues => return true,
-                Ok(Progress::Opening) if waited < OPEN_TIMEOUT => return true,
-                Ok(Progress::Waiting) => Err(RequestError::Timeout),
-                Ok(Progress::Opening | Progress::Done) => Ok(()),
-                Err(error) => Err(error),
-            };
-            if let Some(reply) = waiting.reply.take() {
-                let result = answer.map(|()| waiting.result.clone());
-                member.emit(Output::Respond(reply.prepare(result)));
-            }
-            continues
-        });
-    }
+fn withdraw(request: Withdraw, member: &mut Member) -> Result<Accepted, RequestError> {
+    let wish = wishes::withdrawn(request, member.engine.node())?;
+    member.engine.withdraw_song(wish);
+    Ok(Accepted::new(Enqueued::default(), Step::AwaitRemoval(wish)))
 }
 
-/// How far a request has come.
-#[derive(Clone, Copy)]
-enum Progress {
-    Waiting,
-    /// Its song has been chosen, and its file or address is being opened.
-    Opening,
-    Done,
-}
-
-impl Waiting {
-    fn advance(
-        &mut self,
-        member: &mut Member,
-        batches: &mut Batches,
-        now: Instant,
-    ) -> Result<Progress, RequestError> {
-        let node = member.engine.node();
-        if self
-            .replacing
-            .as_mut()
-            .is_some_and(|replacing| !replacing.add(node, batches))
-        {
-            return Ok(Progress::Waiting);
-        }
-        let progress = self.take_step(member, now)?;
-        if let (Some(replacing), Progress::Opening | Progress::Done) =
-            (&mut self.replacing, progress)
-        {
-            self.interrupted = None;
-            if !replacing.finish(&self.result.ids, &mut member.engine, now) {
-                return Ok(Progress::Waiting);
-            }
-        }
-        Ok(progress)
-    }
-
-    fn take_step(&mut self, member: &mut Member, now: Instant) -> Result<Progress, RequestError> {
-        if let Some(why) = self.failure.take() {
-            self.resume_interrupted(member, now);
-            return Err(RequestError::Invalid(why));
-        }
-        let engine = &mut member.engine;
-        let queue = engine.node().plan().queue();
-        let Some(&first) = self.result.ids.first() else {
-            return Ok(Progress::Done);
-        };
-        if !queue.knows(first) {
-            // The station may have been stopped, or have ended since an undo that is now repeated.
-            return engine
-                .node()
-                .supplies(first)
-                .then_some(Progress::Waiting)
-                .ok_or(RequestError::NothingOnAir);
-        }
-        let is_to_come = engine
-            .node()
-            .plan()
-            .is_to_come(first, engine.node().play_position());
-        Ok(match self.step {
-            Step::Answer => Progress::Done,
-            _ if engine.node().is_placing() => Progress::Waiting,
-            Step::CountWishes(limit)
-                if earlier_wishes(first, engine.node()) >= usize::from(limit) =>
-            {
-                engine.withdraw_song(first);
-                return Err(RequestError::TooManyWishes(limit));
-            }
-            Step::CountWishes(_) => Progress::Done,
-            Step::Play(_)
-                if !is_to_come
-                    || current_song(engine.node()) == Some(first) && !queue.is_paused() =>
-            {
-                Progress::Done
-            }
-            Step::Play(command) => {
-                self.interrupted = engine.node().current_song().and_then(|(on_air, frame)| {
-                    let song = queue
-                        .get(on_air.song()?)
-                        .filter(|song| song.turn != Turn::Fallback)?;
-                    Some((song.id, (!song.is_radio()).then_some(frame)))
-                });
-                if engine.handle_command(command, Change::Play(first.into()), now) {
-                    self.step = Step::AwaitPlay(command);
-                }
-                Progress::Waiting
-            }
-            Step::AwaitPlay(command)
-                if engine.node().is_asking()
-                    && queue.receipt(RequestId::Command(command)).is_none() =>
-            {
-                Progress::Waiting
-            }
-            Step::AwaitPlay(_) => match queue.cued().and_then(|(cued, _)| queue.get(cued)) {
-                Some(cued) if cued.id == first && cued.packets.is_none() && !cued.is_missing => {
-                    Progress::Opening
-                }
-                _ => Progress::Done,
-            },
-        })
-    }
-
-    fn resume_interrupted(&self, member: &mut Member, now: Instant) {
-        let Some((song, frame)) = self.interrupted else {
-            return;
-        };
-        for change in [Change::Play(song.into())]
-            .into_iter()
-            .chain(frame.map(Change::Seek))
-        {
-            let number = member.command_number();
-            member.engine.handle_command(number, change, now);
-        }
-    }
-}
-
-/// The playable songs of a choice, and the number of songs that are unavailable.
-fn origins_of(
-    choice: &Choice,
-    terms: &Terms<'_>,
-    member: &Member,
-) -> Result<(Vec<Origin>, usize), RequestError> {
-    let stream = match choice {
-        Choice::Address(address) => Stream::new(address, None, terms.reach)?,
-        Choice::Radio(name) => {
-            let radio = terms
-                .saved
-                .radio(name)
-                .ok_or_else(|| RequestError::NoSuchRadio(name.clone()))?;
-            Stream::new(&radio.address, Some(&radio.name), terms.reach)?
-        }
-        _ => {
-            let catalog = member.site_library.catalog();
-            let songs = choice.songs(&catalog, terms.saved)?;
-            let available = songs.iter().copied();
-            let available = available
-                .filter(|song| catalog.song(*song).is_some_and(|song| song.is_available()));
-            let origins: Vec<Origin> = available.map(Origin::Picked).collect();
-            let skipped = songs.len() - origins.len();
-            return Ok((origins, skipped));
-        }
-    };
-    Ok((vec![Origin::Address(stream.into())], 0))
-}
-
-/// Pairs the songs with their ids, and places them one after another starting at `place`.
-fn additions(
-    ids: &[EntryId],
-    origins: Vec<Origin>,
-    mut place: Place,
-    turn: Turn,
-    node: &Node,
-) -> Vec<Addition> {
-    let addition = |(&id, origin)| {
-        // With a leader of an earlier release, any place but the end costs a command for each song.
-        let is_appended = place == Place::End && node.plan().is_released();
-        let next = if is_appended { place } else { Place::After(id) };
-        let place = std::mem::replace(&mut place, next);
-        Addition {
-            id,
-            place,
-            turn,
-            origin,
-        }
-    };
-    ids.iter().zip(origins).map(addition).collect()
-}
-
-fn first_place(when: When, node: &Node) -> Place {
-    match when {
-        When::End => Place::End,
-        When::Before(entry) => Place::Before(entry),
-        // A leader of an earlier release does not support wishes.
-        When::Wish if node.plan().is_released() => waiting_wishes(node)
-            .last()
-            .map_or(Place::Next, Place::After),
-        When::Now | When::Next | When::Wish | When::Replace => Place::Next,
-    }
-}
-
-/// How many waiting wishes of the same guest come before this one. If it is not in the queue yet, all of them do.
-fn earlier_wishes(wish: EntryId, node: &Node) -> usize {
-    let is_waiting = waiting_wishes(node).any(|other| other == wish);
-    if !is_waiting && node.plan().queue().knows(wish) {
-        return 0;
-    }
-    let earlier = waiting_wishes(node).take_while(|other| *other != wish);
-    earlier
-        .filter(|other| other.wisher() == wish.wisher())
-        .count()
-}
-
-fn waiting_wishes(node: &Node) -> impl Iterator<Item = EntryId> {
-    let plan = node.plan();
-    let current = current_song(node);
-    let wishes = plan.queue().wishes().filter(move |wish| {
-        Some(wish.id) != current
-            && !plan.queue().repeats(wish)
-            && plan.is_to_come(wish.id, node.play_position())
+/// The songs of the latest `clear` or `remove`, and the number of those that cannot return.
+fn removed_songs(member: &Member) -> Option<(Vec<Addition>, usize)> {
+    let node = member.engine.node();
+    let catalog = member.site_library.catalog();
+    let (songs, skipped) = node.history().latest(node.plan().queue(), |entry| {
+        undo::can_restore(entry, &catalog, member)
+    })?;
+    let songs = songs.into_iter().map(|song| Addition {
+        id: song.entry.id.restored(),
+        place: song.place,
+        turn: song.turn,
+        origin: Origin::Restored(song.entry),
     });
-    wishes.map(|wish| wish.id)
+    Some((songs.collect(), skipped))
 }
 
-fn current_song(node: &Node) -> Option<EntryId> {
-    node.current_song()?.0.song()
+/// Whether a request depends on what is in the queue. A node that is not a standby has to fetch that first.
+fn needs_queue(call: &PickCall) -> bool {
+    match call {
+        PickCall::Enqueue(call) => {
+            call.request.guest.is_some() || call.request.when == When::Replace
+        }
+        PickCall::Undo(_) | PickCall::Withdraw(_) => true,
+    }
+}
+
+/// The source and the label that a song will have in the queue.
+fn describe(origin: &Origin, member: &Member) -> (Option<SourceId>, Label) {
+    match origin {
+        Origin::Picked(song) | Origin::Listed(song) => {
+            let catalog = member.site_library.catalog();
+            let song = catalog.song(*song);
+            let source = song.map(|song| SourceId(song.source()));
+            (source, song.map(label_of).unwrap_or_default())
+        }
+        Origin::Address(stream) => (Some(stream.source), stream.label.clone()),
+        Origin::Restored(entry) => (entry.source, entry.label.clone()),
+    }
 }
 
 fn enqueued(ids: Vec<EntryId>, skipped: usize, first: &Label) -> Enqueued {

@@ -215,7 +215,7 @@ impl MusicSource {
                         sanitize(&song.label.title)
                     );
                     self.missing.mark(entry, &why, member);
-                    self.requests.handle_failure(entry, &why);
+                    self.pending.handle_failure(entry, &why);
                     self.review.handle_missing();
                 }
                 // A pipe cannot be encoded again.

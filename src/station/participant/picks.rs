@@ -10,8 +10,8 @@ use lanradio_core::site::Saved;
 use lanradio_wire::time::Instant;
 
 impl Participant {
-    /// Takes an authorised request to enqueue or to undo, and answers it once the queue shows the songs.
-    pub(crate) fn handle_pick_request(&mut self, call: PickCall, terms: &Terms<'_>, now: Instant) {
+    /// Takes an authorised request to enqueue, undo or withdraw, and answers it once the queue shows the effect.
+    pub(crate) fn handle_pick_request(&mut self, call: PickCall, terms: Terms, now: Instant) {
         if !matches!(self.phase, Phase::Running) || matches!(self.role, Role::Bridge(_)) {
             let why = "this computer cannot add songs at the moment; try again, or ask another one";
             return call.refuse(RequestError::System(why.into()));

@@ -1,10 +1,10 @@
 //! The routes that play from the library, and undo removals.
 
-use axum::Router;
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::HeaderMap;
 use axum::routing::post;
+use axum::{Extension, Router};
 use serde::{Deserialize, Serialize};
 
 use super::remote::forward_command;
@@ -18,6 +18,8 @@ use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
 use crate::library::request::EnqueueBody;
 use crate::library::request::{Added, Choice, Enqueue, EnqueueAt, Undo, When};
+use crate::library::service::SiteLibrary;
+use crate::site::request::GetSaved;
 use crate::site::routes::station_name;
 use crate::station::songs::track_id;
 use lanradio_core::station::queue::EntryId;
@@ -28,7 +30,7 @@ pub(crate) const ENQUEUE_AT: Endpoint<EnqueueBody, Added> = Endpoint::new(
     "/api/v1/stations/{station}/enqueue",
     Timeout::Ordinary,
 );
-/// Puts back the songs that any station removed last.
+/// Puts back the songs that any station removed or replaced last.
 pub(crate) const UNDO_AT: Endpoint<UndoBody, Added> = Endpoint::new(
     Form::Command,
     "/api/v1/stations/{station}/undo",
@@ -50,12 +52,18 @@ pub(super) fn describe(api: &mut Description) {
         .details(choice)
         .body::<EnqueueBody>()
         .json::<Added>();
-    api.post("/api/v1/undo", "Put back the songs that were removed last")
-        .body::<UndoBody>()
-        .json::<Added>();
+    api.post(
+        "/api/v1/undo",
+        "Put back the songs that were removed or replaced last",
+    )
+    .body::<UndoBody>()
+    .json::<Added>();
     api.endpoint(&ENQUEUE_AT, "Add music to any station's queue")
         .details(choice);
-    api.endpoint(&UNDO_AT, "Put back the songs that any station removed last");
+    api.endpoint(
+        &UNDO_AT,
+        "Put back the songs that any station removed or replaced last",
+    );
 }
 
 /// The body of `undo`.
@@ -77,6 +85,7 @@ async fn here(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
 /// `POST /api/v1/stations/{station}/enqueue`.
 async fn at_station(
     client: Client,
+    Extension(library): Extension<SiteLibrary>,
     Path(station): Path<String>,
     headers: HeaderMap,
     body: Body,
@@ -86,7 +95,14 @@ async fn at_station(
         station: station_name(station),
         enqueue: to_request(given)?,
     };
-    client.call_for_json(request).await
+    let response = client.call_for_json(request.clone()).await;
+    if let Err(RequestError::InvalidAtOlderNode(_)) = response {
+        let saved = client.call(GetSaved).await?;
+        if let Some(enqueue) = request.enqueue.for_older_node(&library.catalog(), &saved)? {
+            return client.call_for_json(EnqueueAt { enqueue, ..request }).await;
+        }
+    }
+    response
 }
 
 /// `POST /api/v1/undo`.
@@ -130,8 +146,21 @@ fn to_request(given: EnqueueBody) -> HttpResult<Enqueue> {
         (None, Some(None)) => return invalid("before must be a song id from GET /api/v1/queue"),
         (Some(_), Some(_)) => return invalid("give either when or before, not both"),
     };
+    if given.start_at.is_some() {
+        if matches!(
+            choice,
+            Choice::Find(_) | Choice::Radio(_) | Choice::Address(_)
+        ) {
+            return invalid("start_at needs one of songs, album, artist, folder and playlist");
+        }
+        if given.shuffle {
+            return invalid("give either start_at or shuffle, not both");
+        }
+    }
     Ok(Enqueue {
+        start_at: given.start_at,
         when,
+        keep_wishes: given.keep_wishes && when == When::Replace,
         shuffle: given.shuffle,
         repeat: given.repeat,
         guest: given.guest,
@@ -177,6 +206,24 @@ mod tests {
     }
 
     #[test]
+    fn new_fields_are_forwarded_only_if_they_are_used() {
+        let plain = Enqueue {
+            when: When::Replace,
+            ..Enqueue::new(1, Choice::Folder(String::new()))
+        };
+        let body = serde_json::json!({ "id": "1", "folder": "", "when": "replace" });
+        assert_eq!(plain.to_json(), body);
+        let enqueue = Enqueue {
+            start_at: Some(SongId(7)),
+            keep_wishes: true,
+            ..plain
+        };
+        assert_eq!(parse(enqueue.to_json().to_string().as_bytes()), Ok(enqueue));
+        let appended = parse(br#"{"find":"a","keep_wishes":true}"#).unwrap();
+        assert!(!appended.keep_wishes);
+    }
+
+    #[test]
     fn unclear_requests_are_refused() {
         for (body, why) in [
             ("{}", "exactly one"),
@@ -184,6 +231,14 @@ mod tests {
             (r#"{"find":"a","when":"soon"}"#, "unknown variant"),
             (r#"{"find":"a","before":"x"}"#, "a song id"),
             (r#"{"find":"a","when":"now","before":"x"}"#, "not both"),
+            (
+                r#"{"radio":"a","start_at":"0000000000000007"}"#,
+                "start_at needs",
+            ),
+            (
+                r#"{"folder":"","start_at":"0000000000000007","shuffle":true}"#,
+                "not both",
+            ),
         ] {
             assert!(parse(body.as_bytes()).unwrap_err().contains(why), "{body}");
         }

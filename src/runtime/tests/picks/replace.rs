@@ -1,9 +1,11 @@
 //! Tests of requests that replace the queue, as the timetable's requests do.
 
 use super::super::{World, flags, looped, no_standby};
+use super::wishes::ask;
 use super::{everything, is_playing, offer_many, on_air, rooms, save_radio};
 use crate::library::request::{Enqueue, When};
 use crate::station::participant::Role;
+use crate::station::request::Stop;
 use lanradio_wire::command::{Change, Repeat};
 
 fn loop_of(world: &mut World, songs: &[&str]) -> Enqueue {
@@ -147,4 +149,60 @@ fn explicit_pause_outlasts_an_automatic_pause_without_listeners() {
     assert!(world[hall].songs().is_empty());
     world.change(hall, Change::Resume);
     world.until("the song", |world| is_playing(world, hall, "a"));
+}
+
+#[test]
+fn waiting_wishes_play_after_the_first_new_song_only_if_they_are_kept() {
+    for keep_wishes in [true, false] {
+        for (sender_flags, porch_flags) in [(flags(), no_standby()), (looped(), flags())] {
+            let (mut world, hall, bar, _) = on_air(20, &sender_flags);
+            let porch = world.listen("porch", &porch_flags);
+            world.run(1.0);
+            ask(&mut world, bar, 1, "z").unwrap();
+            ask(&mut world, hall, 2, "c").unwrap();
+            let enqueue = Enqueue {
+                keep_wishes,
+                ..world.choose(&["x", "y"], When::Replace)
+            };
+            assert_eq!(world.enqueue(porch, enqueue).unwrap().ids.len(), 2);
+            world.run(2.0);
+            assert_eq!(world.queue(hall)["songs"][1]["wish"], keep_wishes);
+            world.run(85.0);
+            let expected: &[&str] = if keep_wishes {
+                &["a", "x", "z", "c", "y"]
+            } else {
+                &["a", "x", "y"]
+            };
+            assert_eq!(world[hall].songs(), expected);
+        }
+    }
+}
+
+#[test]
+fn two_nodes_with_one_request_keep_a_wish_once() {
+    for after_s in [0.0, 0.05, 2.0] {
+        let (mut world, hall, bar, _) = on_air(60, &looped());
+        ask(&mut world, bar, 1, "z").unwrap();
+        let enqueue = Enqueue {
+            keep_wishes: true,
+            ..loop_of(&mut world, &["x", "y"])
+        };
+        let first = world.submit(hall, enqueue.clone());
+        world.run(after_s);
+        assert_eq!(world.enqueue(bar, enqueue), world.wait_response(first));
+        world.run(3.0);
+        assert_eq!(world.titles(hall), ["x*", "z", "y"], "{after_s}");
+    }
+}
+
+#[test]
+fn replacement_plays_right_after_a_stop() {
+    for at_leader in [true, false] {
+        let (mut world, hall, bar) = rooms(60);
+        world.pick(hall, &["a"], When::End);
+        world.run(3.0);
+        world.ask(hall, Stop).unwrap();
+        world.pick(if at_leader { hall } else { bar }, &["x"], When::Replace);
+        world.until("the song", |world| is_playing(world, hall, "x"));
+    }
 }

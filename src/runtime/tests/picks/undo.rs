@@ -1,9 +1,10 @@
-//! Undoing `clear` and `remove`.
+//! Undoing `clear`, `remove` and replacements.
 
 use super::super::{Id, World, flags, looped};
-use super::{everything, offer_many, on_air, rooms};
+use super::wishes::ask;
+use super::{JAZZ, everything, offer_many, on_air, rooms, save_radio};
 use crate::api::error::RequestError;
-use crate::library::request::{Undo, When};
+use crate::library::request::{Enqueue, Undo, When};
 use crate::station::participant::Place;
 use lanradio_wire::command::Change;
 
@@ -116,4 +117,124 @@ fn withdrawal_by_a_songs_owner_cannot_be_undone() {
     world.change(hall, Change::Pause);
     assert_eq!(world.titles(hall), ["a*"]);
     assert_eq!(world.undo(hall), Err(RequestError::NothingToUndo));
+}
+
+#[test]
+fn replaced_loop_returns_where_it_was_even_after_a_takeover() {
+    for is_killed in [false, true] {
+        let (mut world, hall, bar) = rooms(20);
+        let enqueue = Enqueue {
+            repeat: true,
+            ..world.choose(&["a", "b", "c"], When::End)
+        };
+        world.enqueue(bar, enqueue).unwrap();
+        world.run(30.0);
+        let (_, first, count) = *world[hall].runs().last().unwrap();
+        world.pick(bar, &["x", "y"], When::Replace);
+        world.run(3.0);
+        if is_killed {
+            world.kill(bar);
+            world.run(5.0);
+        }
+        let restored = world.undo(hall).unwrap();
+        assert_eq!((restored.ids.len(), &*restored.title), (3, "b"));
+        world.run(3.0);
+        assert_eq!(world.titles(hall), ["a", "b*", "c"]);
+        let runs = world[hall].runs();
+        let (song, frame, _) = *runs.last().unwrap();
+        assert!(
+            song == "b" && frame.abs_diff(first + count) < 50,
+            "{runs:?}"
+        );
+        world.run(55.0);
+        let songs = world[hall].songs();
+        assert!(songs.ends_with(&["b", "c", "a", "b"]), "{songs:?}");
+    }
+}
+
+#[test]
+fn undo_of_a_replacement_keeps_each_wish_once_and_the_songs_that_were_added_since() {
+    for keep_wishes in [true, false] {
+        let (mut world, hall, bar, _) = on_air(60, &flags());
+        ask(&mut world, bar, 1, "z").unwrap();
+        let enqueue = Enqueue {
+            keep_wishes,
+            repeat: true,
+            ..world.choose(&["x", "y"], When::Replace)
+        };
+        world.enqueue(bar, enqueue).unwrap();
+        world.run(5.0);
+        let added = Enqueue {
+            repeat: true,
+            ..world.choose(&["y"], When::End)
+        };
+        world.enqueue(hall, added).unwrap();
+        let answers =
+            [(hall, 1), (bar, 2)].map(|(node, number)| world.submit(node, Undo { number }));
+        let [first, second] = answers.map(|answer| world.wait_response(answer).unwrap());
+        assert_eq!(first, second);
+        world.run(2.0);
+        assert_eq!(
+            world.titles(bar),
+            ["a*", "z", "b", "c", "y"],
+            "{keep_wishes}"
+        );
+        assert_eq!(world.queue(bar)["repeat"], "off");
+        assert_eq!(world.undo(bar), Err(RequestError::NothingToUndo));
+    }
+}
+
+#[test]
+fn replacements_are_undone_in_turn_back_to_a_pause_and_to_silence() {
+    let (mut world, hall, bar) = rooms(60);
+    world.pick(bar, &["a", "b"], When::Replace);
+    world.run(3.0);
+    world.change(bar, Change::Pause);
+    for song in ["x", "y"] {
+        world.pick(bar, &[song], When::Replace);
+        world.run(3.0);
+    }
+    for (node, titles, is_paused) in [(hall, &["x*"][..], false), (bar, &["a*", "b"][..], true)] {
+        world.undo(node).unwrap();
+        world.run(2.0);
+        assert_eq!(world.titles(hall), titles);
+        assert_eq!(world.queue(hall)["paused"], is_paused);
+    }
+    world.change(bar, Change::Resume);
+    assert!(world.undo(bar).unwrap().ids.is_empty());
+    world.run(5.0);
+    assert!(!world[hall].participant().has_music_to_come());
+}
+
+#[test]
+fn replaced_radio_returns_live() {
+    let (mut world, hall, bar) = rooms(60);
+    let radio = save_radio(&mut world);
+    world.enqueue(bar, radio).unwrap();
+    world.run(10.0);
+    world.pick(hall, &["x"], When::Replace);
+    world.run(10.0);
+    world.undo(hall).unwrap();
+    world.run(10.0);
+    assert_eq!(world[hall].songs(), [JAZZ, "x", JAZZ]);
+    assert_eq!(world.titles(hall), ["Jazz*"]);
+}
+
+#[test]
+fn long_replacement_gives_way_to_a_long_queue() {
+    let (mut world, hall, bar) = rooms(60);
+    offer_many(&mut world, hall, 1_200);
+    world.enqueue(bar, everything(1)).unwrap();
+    world.run(5.0);
+    let before = world.titles(hall);
+    let enqueue = Enqueue {
+        when: When::Replace,
+        shuffle: true,
+        ..everything(2)
+    };
+    world.enqueue(bar, enqueue).unwrap();
+    world.run(3.0);
+    world.undo(hall).unwrap();
+    world.run(5.0);
+    assert!(world.titles(hall) == before);
 }
