@@ -45,7 +45,7 @@ macro_rules! id {
 }
 
 id! {
-    /// A hash of a song's computer, its real path, and its start within the file.
+    /// A hash of a song's computer, its real path, and its start within the file; for a lasting upload, a hash of its content.
     SongId
 }
 id! {

@@ -11,7 +11,7 @@ pub struct Record {
     pub source: u64,
     /// Its path relative to the offered folder, with `/` as the separator.
     pub path: String,
-    /// What the offering node needs to open the song, if `path` is not enough. Other nodes ignore it.
+    /// What the offering node needs to open the song, if `path` is not enough. Other nodes only look for [`Record::UPLOADED`].
     pub locator: String,
     /// Its title.
     pub title: String,
@@ -37,4 +37,10 @@ pub struct Record {
     pub has_embedded_cover: bool,
     /// True if there is a picture file for it, such as `cover.jpg`.
     pub has_cover_file: bool,
+}
+
+impl Record {
+    /// The first character in the locator of an upload that its computer keeps on disk. No other locator begins with it, because no
+    /// relative path does. The mark is there because every release passes a locator on unchanged.
+    pub const UPLOADED: char = '/';
 }

@@ -158,6 +158,12 @@ impl Volume {
         self.row_of(song).is_some()
     }
 
+    /// True if it has this song as an upload that its computer keeps on disk.
+    pub fn is_uploaded(&self, song: SongId) -> bool {
+        self.row_of(song)
+            .is_some_and(|row| self.table.locators.get(row).starts_with(Record::UPLOADED))
+    }
+
     /// A copy of a song's record.
     pub fn record(&self, song: SongId) -> Option<Record> {
         self.row_of(song).map(|row| self.table.record(row))

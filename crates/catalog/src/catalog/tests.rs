@@ -157,6 +157,21 @@ fn file_in_two_volumes_is_one_song() {
 }
 
 #[test]
+fn song_is_uploaded_if_any_of_its_volumes_says_so() {
+    let kept = Record {
+        locator: format!("{}file", Record::UPLOADED),
+        ..record(1, "Uploads/a")
+    };
+    let volumes = vec![
+        (on(1, &["Uploads/a", "Uploads/b"]), true),
+        (volume(2, [kept]), false),
+    ];
+    let catalog = Catalog::new(volumes, &BTreeSet::new());
+    let marks = catalog.songs().map(|song| song.is_uploaded());
+    assert!(marks.eq([true, false]));
+}
+
+#[test]
 fn copy_keeps_a_song_available() {
     let copies = BTreeSet::from([record(1, "b").id.location()]);
     let catalog = Catalog::new(vec![(on(1, &["a", "b"]), false)], &copies);

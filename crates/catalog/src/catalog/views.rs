@@ -133,6 +133,12 @@ impl<'a> Song<'a> {
         self.catalog.union.entry(self.index).is_available
     }
 
+    /// True if some computer keeps it on disk as an upload.
+    pub fn is_uploaded(&self) -> bool {
+        let mut volumes = self.catalog.union.volumes.iter();
+        volumes.any(|(volume, _)| volume.is_uploaded(self.id()))
+    }
+
     fn row(&self) -> &'a Row {
         self.catalog.union.row(self.index)
     }
