@@ -10,3 +10,4 @@ pub mod request;
 pub(crate) mod routes;
 pub mod scan;
 pub mod service;
+pub mod upload_folder;

@@ -27,7 +27,7 @@ pub(crate) use threads::SharedFolder;
 /// Jobs that a lane holds, including those whose results have not been polled.
 const MAX_JOBS: usize = 16;
 /// A disk that takes this long for one job counts as hung.
-const HANGS_AFTER: Duration = Duration::from_secs(10);
+pub(crate) const HANGS_AFTER: Duration = Duration::from_secs(10);
 /// A kind of error is reported again only after it has not occurred for this long.
 const QUIET_FOR: Duration = Duration::from_secs(24 * 3_600);
 /// The disk counts as failing for this long after an error. A write that has failed is retried sooner.

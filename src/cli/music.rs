@@ -96,6 +96,7 @@ pub(super) fn offer<'a>(
         folders: library_folders(&args.offer.library, console)?,
         sent_files: items.filter(|item| is_loose(&item.path)).cloned().collect(),
         sent_folders,
+        upload_quota_bytes: args.residence.upload_quota,
     })
 }
 

@@ -146,6 +146,7 @@ pub(super) fn listen(
         room: args.room.0.clone(),
         library: LibraryOptions::Own(Offer {
             folders: music::library_folders(&args.offer.library, console)?,
+            upload_quota_bytes: args.residence.upload_quota,
             ..Offer::default()
         }),
         allows_private_addresses: args.offer.allow_private_addresses,

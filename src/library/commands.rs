@@ -104,8 +104,9 @@ impl Summary {
 
 impl Source {
     fn line(&self) -> String {
+        // Single files have no folder, and guests are shown none.
         let folder = if self.folder.is_empty() {
-            "single files"
+            "files"
         } else {
             &self.folder
         };

@@ -112,6 +112,7 @@ pub(crate) struct Song {
     pub(crate) path: String,
     pub(crate) title: String,
     pub(crate) track: Option<u16>,
+    pub(crate) uploaded: bool,
 }
 
 /// An album, with the number of its songs.
@@ -166,6 +167,7 @@ impl From<catalog::Song<'_>> for Song {
             path: song.path(),
             title: song.title().into(),
             track: song.track(),
+            uploaded: song.is_uploaded(),
         }
     }
 }

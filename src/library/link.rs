@@ -73,6 +73,7 @@ impl LibraryLink {
             name: session.name.clone(),
             roots: offer.roots(),
             folder: folder.clone(),
+            upload_quota_bytes: offer.upload_quota_bytes,
             passphrase: session.target.passphrase.clone(),
             home: session.home(),
             waker: session.system.waiter.waker(),

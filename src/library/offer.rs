@@ -27,6 +27,8 @@ pub struct Offer {
     pub sent_folders: Vec<PathBuf>,
     /// The files of `send` that are outside all of these folders.
     pub sent_files: Vec<Item>,
+    /// `--upload-quota`, which limits the uploads that a resident keeps.
+    pub upload_quota_bytes: Option<u64>,
 }
 
 impl Offer {

@@ -1,6 +1,9 @@
-//! The routes that browse the library. They read its latest catalog, and never ask the node's thread.
+//! The routes that browse the library. They read its latest catalog, and ask the node's thread only for a client's role.
 
 mod nodes;
+#[cfg(test)]
+mod tests;
+mod uploads;
 
 use std::time::Duration;
 
@@ -94,6 +97,7 @@ pub(crate) fn routes() -> Router {
         .route("/api/v1/library/folders", get(folders))
         .route(&RESCAN.path, post(rescan))
         .merge(nodes::routes())
+        .merge(uploads::routes())
 }
 
 /// Adds the routes to the OpenAPI description.
@@ -130,6 +134,7 @@ pub(crate) fn describe(api: &mut Description) {
         .without(&["artist"])
         .json::<FolderContents>();
     api.endpoint(&RESCAN, "Make every computer check its folders");
+    uploads::describe(api);
 }
 
 impl Paging {
@@ -181,14 +186,20 @@ pub(crate) struct Rescan {
     pub(crate) forget: bool,
 }
 
-async fn summary(LocalLibrary(library): LocalLibrary) -> Response {
+/// Only staff see where the folders are on their computers.
+async fn summary(LocalLibrary(library): LocalLibrary, client: Client) -> Response {
+    let is_staff = client.is_staff().await.unwrap_or(false);
     let snapshot = library.snapshot();
     let mut volumes: Vec<_> = snapshot.volumes.values().collect();
     volumes.sort_by_key(|(listing, _)| (&listing.computer, &listing.folder));
     let sources = volumes.into_iter().map(|(listing, volume)| Source {
         available: listing.is_offered(),
         computer: listing.computer.clone(),
-        folder: listing.folder.clone(),
+        folder: if is_staff {
+            listing.folder.clone()
+        } else {
+            String::new()
+        },
         scanning: listing.state == VolumeState::Scanning,
         songs: volume.len(),
     });

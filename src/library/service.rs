@@ -3,7 +3,8 @@
 //! One thread, the keeper, owns the volumes and publishes each new state as an immutable snapshot. It starts with the first input that
 //! concerns it, so a site without a library costs nothing. The library belongs to the process, and outlasts a room's moves.
 //!
-//! * `keeper`: the thread, with the scanners and the `uploads`; `writer` and `files`: a resident's disk
+//! * `keeper`: the thread, with the scanners and the temporary `uploads`; `writer` and `files`: a resident's index on disk
+//! * `lasting`: the uploads that residents keep
 //! * `replica`: what to fetch, keep and drop; `manifest`: what each node lists for the others
 //! * `serving`: this node's files and copies, for other nodes; `finding`: a song's file, wherever it is
 //! * `client`: requests to other nodes
@@ -12,6 +13,7 @@ mod client;
 mod files;
 mod finding;
 mod keeper;
+pub(crate) mod lasting;
 pub(crate) mod manifest;
 pub(crate) mod replica;
 pub(crate) mod serving;
@@ -29,6 +31,7 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use tokio::sync::{Semaphore, oneshot, watch};
 
 use super::scan::{Root, Scan};
+use super::upload_folder::UploadFolder;
 use crate::key::passphrase::Passphrase;
 use crate::network::http_client::Home;
 use crate::resident::holdings::ReadCopy;
@@ -41,6 +44,7 @@ use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::NodeId;
+use lasting::Store;
 use manifest::{Listing, Manifest};
 use replica::{Beacon, Fetch, Fetched, Stored};
 
@@ -67,6 +71,8 @@ pub(crate) struct Config {
     pub(crate) roots: Vec<(Root, bool)>,
     /// `None` unless it is resident.
     pub(crate) folder: Option<SharedFolder>,
+    /// `--upload-quota`.
+    pub(crate) upload_quota_bytes: Option<u64>,
     pub(crate) passphrase: Option<Passphrase>,
     pub(crate) home: Home,
     pub(crate) waker: Waker,
@@ -89,10 +95,14 @@ pub(crate) enum Input {
     Spread,
     Scan(VolumeId, Scan),
     Fetched(Box<Fetch>, Option<Box<Fetched<Arc<Volume>>>>),
-    /// A new upload and the name of its file.
+    /// A new upload that does not last, and the name of its file.
     Upload(SongId, String, Arc<Spool>),
     /// The tags of an upload; `None` if they cannot be read.
     Described(SongId, Option<Box<Record>>),
+    /// An upload is now on the resident's disk, so its temporary file is no longer needed.
+    Superseded(SongId),
+    /// The resident's folder of uploads has songs, or has changed.
+    Lasting(UploadFolder),
     /// The volumes that were read from a resident's disk.
     Loaded(Stored<Arc<Volume>>),
     /// The number of bytes that were written to that disk; `None` after a failure.
@@ -149,6 +159,10 @@ struct Offered {
 }
 
 struct Shared {
+    /// The name of this computer.
+    name: String,
+    /// `None` unless the process is resident.
+    store: Option<Arc<Store>>,
     snapshot: watch::Sender<Arc<Snapshot>>,
     network: watch::Sender<Network>,
     inputs: Sender<Input>,
@@ -241,7 +255,10 @@ impl SiteLibrary {
             manifest: Manifest::default().encode(),
             ..Snapshot::default()
         };
+        let store = |folder| Arc::new(Store::new(folder, config.upload_quota_bytes));
         let shared = Arc::new(Shared {
+            name: config.name.clone(),
+            store: config.folder.clone().map(store),
             snapshot: watch::Sender::new(Arc::new(snapshot)),
             network: watch::Sender::new(Network {
                 home: config.home,
@@ -263,6 +280,11 @@ impl SiteLibrary {
     /// False for a command that holds no library.
     pub(crate) fn exists(&self) -> bool {
         self.shared.is_some()
+    }
+
+    /// The name under which this process's volumes are listed.
+    pub(crate) fn computer(&self) -> &str {
+        self.shared.as_ref().map_or("", |shared| &shared.name)
     }
 
     /// Whether the keeper has had anything to do.
@@ -346,6 +368,12 @@ impl Shared {
         let _ = self.inputs.send(input);
     }
 
+    /// Has the keeper scan the resident's uploads. It blocks like [`Shared::report`].
+    fn follow_uploads(&self, folder: UploadFolder) {
+        self.need_keeper();
+        self.report(Input::Lasting(folder));
+    }
+
     fn emit(&self, output: Output) {
         // The output is dropped if the node is far behind.
         let _ = self.outputs.try_send(output);
@@ -369,22 +397,30 @@ async fn off_thread<T: Send + 'static>(
 }
 
 #[cfg(test)]
-impl SiteLibrary {
-    /// An empty library without threads, whose content a test sets.
-    pub(crate) fn for_test() -> SiteLibrary {
-        let config = Config {
+impl Config {
+    /// A process that is not resident, and offers nothing.
+    pub(crate) fn for_test() -> Config {
+        Config {
             process: NodeId(1),
             name: String::new(),
             roots: Vec::new(),
             folder: None,
+            upload_quota_bytes: None,
             passphrase: None,
             home: Home {
                 addr: ([127, 0, 0, 1], 0).into(),
                 media_port: 0,
             },
             waker: lanradio_sys::wait::Waiter::new().unwrap().waker(),
-        };
-        SiteLibrary::new(config).0
+        }
+    }
+}
+
+#[cfg(test)]
+impl SiteLibrary {
+    /// An empty library without threads, whose content a test sets.
+    pub(crate) fn for_test() -> SiteLibrary {
+        SiteLibrary::new(Config::for_test()).0
     }
 
     /// Replaces the content. `offered_here` has this process's folders, and whether each is available.

@@ -13,6 +13,7 @@ use super::view::NodeView;
 use crate::api::fields::ms_of;
 use crate::api::json_list::JsonList;
 use crate::monitor::status::{Reason, SongSummary, Unavailable};
+use crate::sources::upload::uploads::has_guest_mark;
 use crate::station::news::Queue;
 use lanradio_catalog::Catalog;
 use lanradio_core::station::Node;
@@ -193,6 +194,7 @@ fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
             state,
             unavailable: *unavailable,
             wish: entry.id.wisher().is_some(),
+            guest_upload: has_guest_mark(entry.id),
             library_id: entry
                 .source
                 .and_then(|source| Some(catalog.by_location(source.location())?.id())),

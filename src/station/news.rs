@@ -294,6 +294,7 @@ mod tests {
             state: SongState::Playing,
             unavailable: Some(Reason::SenderGone),
             wish: true,
+            guest_upload: false,
             library_id: Some(lanradio_catalog::SongId(0x2a)),
             source: None,
         };
@@ -304,7 +305,7 @@ mod tests {
         };
         let id = "ab".repeat(16);
         let songs = format!(
-            r#"[{{"id":"{id}","title":"<b>\"","artist":"","album":null,"cover":null,"duration_ms":61000,"state":"playing","unavailable":"sender_gone","wish":true,"library_id":"000000000000002a"}}]"#
+            r#"[{{"id":"{id}","title":"<b>\"","artist":"","album":null,"cover":null,"duration_ms":61000,"state":"playing","unavailable":"sender_gone","wish":true,"guest_upload":false,"library_id":"000000000000002a"}}]"#
         );
         let unavailable = r#"{"songs":0,"sender_gone":0,"file_missing":0,"no_copy":0}"#;
         let all = format!(

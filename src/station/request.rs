@@ -257,6 +257,7 @@ pub struct MayUpload;
 impl Request for MayUpload {
     type Response = ();
     const PERMISSION: Permission = Permission::AddSongs;
+    const SCOPE: Scope = Scope::Site;
 }
 
 /// Checks whether the client may announce, before the recording is received.
@@ -277,6 +278,7 @@ pub struct AddUpload(pub Box<Upload>);
 impl Request for AddUpload {
     type Response = ();
     const PERMISSION: Permission = Permission::Read;
+    const SCOPE: Scope = Scope::Site;
 }
 
 /// Removes the named listener from the list of missing ones, or all of them. The response is their names.

@@ -38,6 +38,9 @@ pub struct Song {
     /// Whether it was added as a wish.
     #[serde(default)]
     pub wish: bool,
+    /// Whether a guest has uploaded it.
+    #[serde(default)]
+    pub guest_upload: bool,
     /// Its id in the library, if it is there.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub library_id: Option<SongId>,
@@ -233,6 +236,7 @@ pub(crate) mod tests {
             state,
             unavailable: None,
             wish: false,
+            guest_upload: false,
             library_id: None,
             source: None,
         }

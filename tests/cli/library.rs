@@ -46,6 +46,17 @@ impl Node {
         assert_eq!(status, 200, "{}", String::from_utf8_lossy(&answer));
     }
 
+    /// Sends a file of the studio, and returns the status and the last line of the response.
+    fn upload(&self, studio: &Studio, path: &str, file: &str) -> (u16, Value) {
+        let file = fs::read(studio.path(file)).unwrap();
+        let (status, answer) = request(self.at, &format!("/api/v1/{path}"), Some(&file));
+        let answer = String::from_utf8(answer).unwrap();
+        (
+            status,
+            serde_json::from_str(answer.lines().last().unwrap()).unwrap(),
+        )
+    }
+
     #[track_caller]
     fn wait_songs(&self, songs: u64, unavailable: u64) {
         wait_until(&format!("{songs} songs, {unavailable} unavailable"), || {
@@ -224,4 +235,88 @@ fn upload_stays_in_the_library_after_it_has_played_until_its_node_exits() {
     assert_eq!(hall.process.wait_event("track")["title"], "Loose");
     bar.stop();
     hall.wait_songs(0, 0);
+}
+
+#[test]
+fn uploads_to_a_resident_survive_a_kill_and_are_played_and_deleted_from_another_node() {
+    let studio = studio_with_music();
+    let bar = Node::room(&studio, "bar", "--resident --station bar");
+    let (status, last) = bar.upload(&studio, "songs?name=one.wav", "music/live/1.wav");
+    assert!(status == 200 && last["lasting"] == true, "{last}");
+    let (status, two) = bar.upload(
+        &studio,
+        "library/uploads/add?name=../two",
+        "music/live/2.wav",
+    );
+    assert!(status == 200 && two["title"] == "Two", "{two}");
+    let (_, again) = bar.upload(
+        &studio,
+        "library/uploads/add?name=again.wav",
+        "music/live/2.wav",
+    );
+    assert_eq!(again["id"], two["id"]);
+    let (status, refusal) = bar.upload(
+        &studio,
+        "library/uploads/add?name=a.mp3",
+        "music/live/cover.jpg",
+    );
+    assert_eq!(status, 422, "{refusal}");
+    bar.wait_songs(2, 0);
+    let before = bar.get("/uploads");
+    assert_eq!(
+        column(&before, "songs", "path"),
+        json!(["Uploads/one.wav", "Uploads/two"])
+    );
+    assert_eq!(column(&before, "songs", "uploaded"), json!([true, true]));
+    bar.process.signal(Signal::SIGKILL);
+    bar.process.wait();
+
+    let bar = Node::room(&studio, "bar", "--resident --station bar");
+    let hall = Node::room(&studio, "hall", "--station hall");
+    hall.wait_songs(2, 0);
+    assert_eq!(hall.get("/uploads")["songs"], before["songs"]);
+    assert_eq!(bar.get("/uploads")["used_bytes"], before["used_bytes"]);
+    hall.post("enqueue", &json!({ "songs": [two["id"]] }));
+    assert_eq!(hall.process.wait_event("track")["title"], "Two");
+    hall.post("library/uploads/remove", &json!({ "song": two["id"] }));
+    hall.wait_songs(1, 0);
+    assert_eq!(hall.process.wait_event("off_air")["reason"], "ended");
+    let files = fs::read_dir(studio.path("bar/resident/1/uploads")).unwrap();
+    assert_eq!(files.count(), 1);
+
+    bar.stop();
+    hall.wait_songs(1, 1);
+    let body = json!({ "song": before["songs"][0]["id"] }).to_string();
+    let (status, why) = request(
+        hall.at,
+        "/api/v1/library/uploads/remove",
+        Some(body.as_bytes()),
+    );
+    let why = String::from_utf8_lossy(&why);
+    assert!(status == 409 && why.contains("bar has this song"), "{why}");
+}
+
+#[test]
+fn upload_over_the_quota_is_refused_but_plays_from_the_queue() {
+    let studio = Studio::new();
+    let long = wav(48_000, &tone(1_000, 440.0).repeat(12), &[]);
+    fs::write(studio.path("long.wav"), long).unwrap();
+    let bar = Node::room(&studio, "bar", "--resident --upload-quota 1MiB");
+    let (status, refusal) = bar.upload(&studio, "library/uploads/add?name=long.wav", "long.wav");
+    let why = refusal["error"].as_str().unwrap();
+    assert!(status == 507 && why.contains("quota of 1 MiB"), "{why}");
+
+    let (status, last) = bar.upload(&studio, "songs?name=long.wav", "long.wav");
+    let warning = last["warning"].as_str().unwrap();
+    assert!(
+        status == 200 && last["lasting"] == false && warning.ends_with(why),
+        "{last}"
+    );
+    assert_eq!(bar.process.wait_event("track")["title"], "long");
+    bar.wait_songs(1, 0);
+    let uploads = bar.get("/uploads");
+    assert!(
+        uploads["total"] == 0 && uploads["free_bytes"] == 1 << 20,
+        "{uploads}"
+    );
 }

@@ -12,8 +12,11 @@ pub struct ResidentArgs {
     #[arg(long, env = "LANRADIO_RESIDENT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub resident: bool,
     /// Disk space for a resident's songs (default: 2GiB, and at most a quarter of the free space).
-    #[arg(long, env = "LANRADIO_DISK_CACHE", value_name = "SIZE", value_parser = disk_cache, hide_short_help = true)]
+    #[arg(long, env = "LANRADIO_DISK_CACHE", value_name = "SIZE", value_parser = size_or_off, hide_short_help = true)]
     pub disk_cache: Option<u64>,
+    /// Disk space for the songs that staff upload to a resident (default: 4GiB, and at most half of the free space).
+    #[arg(long, env = "LANRADIO_UPLOAD_QUOTA", value_name = "SIZE", value_parser = size_or_off, hide_short_help = true)]
+    pub upload_quota: Option<u64>,
     /// Whether the timetable may use this computer's clock; auto trusts network time, a battery clock and a virtual machine.
     #[arg(
         long,
@@ -48,7 +51,7 @@ impl ClockTrust {
     }
 }
 
-fn disk_cache(text: &str) -> Result<u64, String> {
+fn size_or_off(text: &str) -> Result<u64, String> {
     match text {
         "0" | "off" => Ok(0),
         size => values::size(size),

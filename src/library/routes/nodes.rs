@@ -14,10 +14,13 @@ use super::{LocalLibrary, READ_TIMEOUT, start_rescan};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::client::Client;
-use crate::api::http::response::{BLOCKS, HttpResult, JSON, content, refused};
-use crate::library::service::SiteLibrary;
+use crate::api::http::response::{BLOCKS, HttpResult, JSON, content, json, refused};
+use crate::api::request::Done;
 use crate::library::service::serving::{self, Piece};
+use crate::library::service::{SiteLibrary, lasting};
 use lanradio_catalog::{SongId, VolumeId};
+
+const MEMBERS_ONLY: &str = "only the site's computers can use this path; see GET /api/v1/library";
 
 /// Extracts the library, and refuses the request unless the client is a node of the site.
 struct ForMember(SiteLibrary);
@@ -31,6 +34,7 @@ pub(super) fn routes() -> Router {
         .route("/library/songs/{id}/survey", get(survey))
         .route("/library/songs/{id}/cover", get(cover))
         .route("/library/songs/{id}/copy", get(copy))
+        .route("/library/songs/{id}/remove", post(remove))
         .route(
             "/library/rescan",
             post(async |ForMember(library)| start_rescan(&library, false, false)),
@@ -47,21 +51,28 @@ impl FromRequestParts<()> for ForMember {
     async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<ForMember> {
         let client = Client::from_request_parts(parts, &()).await?;
         let LocalLibrary(library) = LocalLibrary::from_request_parts(parts, &()).await?;
-        let why = "only the site's computers can use this path; see GET /api/v1/library";
-        if client.has_key || library.is_member(client.from.ip()) {
+        if is_member(&client, &library) {
             Ok(ForMember(library))
         } else {
-            Err(RequestError::Forbidden(why))
+            Err(RequestError::Forbidden(MEMBERS_ONLY))
         }
     }
 }
 
-/// Open to all clients, because a new node may ask before its beacon has arrived. Manifests and volumes reveal no more than the public
-/// routes do.
-async fn manifest(LocalLibrary(library): LocalLibrary) -> Response {
-    content(JSON, library.snapshot().manifest.0.clone())
+fn is_member(client: &Client, library: &SiteLibrary) -> bool {
+    client.has_key || library.is_member(client.from.ip())
 }
 
+/// A manifest has the paths of the folders, which only staff may see. A new node that asks before its beacon has arrived is staff unless
+/// the site has guests, and otherwise asks again.
+async fn manifest(LocalLibrary(library): LocalLibrary, client: Client) -> HttpResult {
+    if !is_member(&client, &library) {
+        client.require_staff(MEMBERS_ONLY).await?;
+    }
+    Ok(content(JSON, library.snapshot().manifest.0.clone()))
+}
+
+/// Open to all clients, because a volume reveals no more than the public routes do.
 async fn volume(LocalLibrary(library): LocalLibrary, Path(id): Path<VolumeId>) -> Response {
     serve(library, BLOCKS, move |library| {
         let bytes = library
@@ -105,6 +116,11 @@ async fn copy(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response
         serving::copy(library, id)
     })
     .await
+}
+
+async fn remove(ForMember(library): ForMember, Path(id): Path<SongId>) -> HttpResult {
+    lasting::remove_here(&library, id).await?;
+    Ok(json(&Done::PLAIN))
 }
 
 /// Responds with what `read` returns on a thread that may block.

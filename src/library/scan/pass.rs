@@ -117,9 +117,11 @@ impl<'a> Pass<'a> {
     /// Whether the root's disk is absent. An empty mount point differs from a folder whose songs were all deleted only in that it has never
     /// been seen with songs.
     fn is_away(&self) -> bool {
-        let Root::Folder(_) = self.root else {
-            return self.builder.is_empty();
-        };
+        match self.root {
+            Root::Folder(_) => {}
+            Root::Files(_) => return self.builder.is_empty(),
+            Root::Uploads(_) => return !self.walk.unreadable.is_empty(),
+        }
         let folder = folder_identity(self.root);
         let is_familiar = folder == self.remembered.folder && self.walk.unreadable.is_empty();
         folder.is_none()

@@ -8,6 +8,7 @@ use std::time::Duration;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, percent_encode};
 
 use super::reading;
+use crate::library::upload_folder::UploadFolder;
 use crate::sources::files::artwork;
 use crate::sources::files::origin::Origins;
 use crate::sources::item::{Item, Part};
@@ -25,6 +26,8 @@ pub enum Root {
     Folder(PathBuf),
     /// Files that the user has named, wherever they are.
     Files(Vec<Item>),
+    /// The uploads that a resident keeps.
+    Uploads(UploadFolder),
 }
 
 impl Root {
@@ -33,6 +36,7 @@ impl Root {
         let origins = Origins::new();
         VolumeId(match self {
             Root::Folder(folder) => origins.of_paths([folder.as_path()]),
+            Root::Uploads(folder) => origins.of_paths([folder.path()]),
             // The extra empty path keeps a list with one path from having the same id as a folder at that path.
             Root::Files(items) => {
                 let paths = items.iter().map(|item| item.path.as_path());
@@ -47,6 +51,10 @@ impl Root {
         match self {
             Root::Folder(folder) => item_in(folder, &record),
             Root::Files(items) => items.get(record.locator.parse::<usize>().ok()?).cloned(),
+            Root::Uploads(folder) => {
+                let file_name = record.locator.strip_prefix(Record::UPLOADED)?;
+                Some(Item::of_upload(&folder.path().join(file_name)))
+            }
         }
     }
 
@@ -59,6 +67,7 @@ impl Root {
         let is_offered = match self {
             Root::Folder(folder) => real.starts_with(fs::canonicalize(folder)?),
             Root::Files(items) => items.iter().any(|named| named.path == item.path),
+            Root::Uploads(folder) => real.starts_with(fs::canonicalize(folder.path())?),
         };
         if !is_offered || !real.is_file() {
             let why = "it is not a file inside the library's folder; replace the link with the file itself";
@@ -82,6 +91,7 @@ impl Root {
         match self {
             Root::Folder(folder) => fs::read_dir(folder).is_ok_and(|mut all| all.next().is_some()),
             Root::Files(items) => items.iter().any(|item| item.path.is_file()),
+            Root::Uploads(folder) => folder.path().is_dir(),
         }
     }
 }

@@ -15,6 +15,7 @@ pub(super) fn of(root: &Root) -> u64 {
     let mut hasher = DefaultHasher::new();
     match root {
         Root::Folder(folder) => add_folder(folder, MAX_DEPTH, &mut hasher),
+        Root::Uploads(folder) => add_folder(folder.path(), 1, &mut hasher),
         Root::Files(items) => {
             for item in items {
                 add_file(item.path.as_os_str(), fs::metadata(&item.path), &mut hasher);

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use super::reading::identify;
 use super::root::{Root, locator};
+use crate::library::upload_folder::{LISTED_IN, StoredUpload, library_path};
 use crate::sources::files::artwork::Pictures;
 use crate::sources::files::music_files::{Contents, MAX_DEPTH};
 use crate::sources::files::origin::Origins;
@@ -35,6 +36,8 @@ pub(super) struct Walk<'a> {
     songs: VecDeque<(Item, usize)>,
     /// Songs that are links. They come last, so that a file is listed under its own name if possible.
     links: VecDeque<(Item, usize)>,
+    /// The uploads still to be found.
+    uploads: Vec<StoredUpload>,
     /// The pictures of the latest song's folder.
     pictures: Option<Pictures>,
     root: &'a Root,
@@ -44,6 +47,8 @@ pub(super) struct Walk<'a> {
 
 impl<'a> Walk<'a> {
     pub(super) fn new(root: &'a Root) -> Walk<'a> {
+        let mut uploads = Vec::new();
+        let mut unreadable = Vec::new();
         let (top, folders, songs) = match root {
             Root::Folder(folder) => {
                 let real = fs::canonicalize(folder).unwrap_or_else(|_| folder.clone());
@@ -53,6 +58,13 @@ impl<'a> Walk<'a> {
                 let songs = items.iter().cloned().zip(0..).collect();
                 (common_folder(items), Vec::new(), songs)
             }
+            Root::Uploads(folder) => {
+                match folder.list() {
+                    Ok(listed) => uploads = listed,
+                    Err(_) => unreadable.push(format!("{LISTED_IN}/")),
+                }
+                (folder.path().into(), Vec::new(), VecDeque::new())
+            }
         };
         Walk {
             origins: Origins::new(),
@@ -60,9 +72,10 @@ impl<'a> Walk<'a> {
             folders,
             songs,
             links: VecDeque::new(),
+            uploads,
             pictures: None,
             root,
-            unreadable: Vec::new(),
+            unreadable,
         }
     }
 
@@ -100,6 +113,23 @@ impl<'a> Walk<'a> {
         self.found(real, &file, item, number)
     }
 
+    /// An upload has its id and its path in the library from the name of its file, and has no artwork beside it.
+    fn examine_upload(&self, upload: StoredUpload) -> Option<Found> {
+        let item = Item::of_upload(&self.top.join(&upload.file_name));
+        let record = Record {
+            id: upload.song,
+            source: upload.song.0,
+            path: library_path(&upload.name),
+            locator: format!("{}{}", Record::UPLOADED, upload.file_name),
+            ..identify(&self.origins, &item, &item.path, &upload.metadata)?
+        };
+        Some(Found {
+            item,
+            record,
+            change_time: change_time(&upload.metadata),
+        })
+    }
+
     fn found(
         &mut self,
         real: PathBuf,
@@ -111,7 +141,7 @@ impl<'a> Walk<'a> {
         let path = self.relative(&item.path);
         record.path = String::from_utf8_lossy(&path).into_owned();
         let (number, within) = match self.root {
-            Root::Folder(_) => {
+            Root::Folder(_) | Root::Uploads(_) => {
                 record.locator = locator(&path, item.part.as_deref());
                 (number, Some(self.top.as_path()))
             }
@@ -185,14 +215,15 @@ impl Iterator for Walk<'_> {
                 let path = item.path.clone();
                 match self.root {
                     Root::Files(_) => self.examine_resolved(item, number),
-                    Root::Folder(_) => {
-                        self.examine_in_folder(item, number)
-                            .unwrap_or_else(|error| {
-                                self.note_unreadable(&path, &error);
-                                None
-                            })
-                    }
+                    Root::Folder(_) | Root::Uploads(_) => self
+                        .examine_in_folder(item, number)
+                        .unwrap_or_else(|error| {
+                            self.note_unreadable(&path, &error);
+                            None
+                        }),
                 }
+            } else if let Some(upload) = self.uploads.pop() {
+                self.examine_upload(upload)
             } else if let Some(folder) = self.folders.pop() {
                 self.enter(&folder);
                 None

@@ -8,11 +8,13 @@ use super::Shared;
 use super::manifest::{Listing, MAX_MANIFEST_BYTES, Manifest};
 use super::replica::{Fetch, Fetched, Version};
 use crate::network::http_client::{Client, FetchError, Job};
-use lanradio_catalog::{MAX_VOLUME_BYTES, Volume};
+use lanradio_catalog::{MAX_VOLUME_BYTES, SongId, Volume};
 use lanradio_sys::random;
 
 /// The timeout of a request that needs no disk access.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+/// The timeout for deleting an upload. It exceeds the time in which the holder finds that its disk hangs.
+const REMOVE_TIMEOUT: Duration = Duration::from_secs(25);
 /// A volume is read no faster than this, so that the music has priority.
 const VOLUME_BYTES_PER_SECOND: u32 = 8 << 20;
 /// The lowest throughput at which a volume still arrives before its timeout.
@@ -56,6 +58,13 @@ impl Holder {
     pub(super) fn rescan(&mut self, forgets: bool) {
         let path = if forgets { "forget" } else { "rescan" };
         let _ = self.request(path, Some(Vec::new()), 1_024, REQUEST_TIMEOUT);
+    }
+
+    /// Asks the node to delete its file of an upload.
+    pub(super) fn remove(&mut self, song: SongId) -> Result<(), FetchError> {
+        let path = format!("songs/{song}/remove");
+        self.request(&path, Some(Vec::new()), 1_024, REMOVE_TIMEOUT)
+            .map(drop)
     }
 
     /// Performs a fetch that the replica has requested; `None` if it fails.

@@ -11,10 +11,11 @@ use crossbeam_channel::{Receiver, Sender};
 use super::client::Holder;
 use super::manifest::{Listing, MAX_COPIES, MAX_LABEL_BYTES, Manifest, State};
 use super::replica::{Replica, Version};
-use super::uploads::{self, Uploads};
+use super::uploads::Uploads;
 use super::writer::Writer;
 use super::{Config, Input, Offered, Output, Shared, Snapshot};
 use crate::library::scan::{self, Root, Scan, Scanner};
+use crate::library::upload_folder::{LISTED_IN, UploadFolder, library_path};
 use crate::sources::files::mirror;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
@@ -35,10 +36,9 @@ pub(crate) struct Keeper {
     shared: Arc<Shared>,
     inbox: Receiver<Input>,
     clock: Clock,
-    name: String,
     replica: Replica<Arc<Volume>>,
     roots: BTreeMap<VolumeId, Followed>,
-    /// When to start the scanners at the latest; `None` once they run.
+    /// When to start the scanners at the latest; `None` while all of them run.
     scans_at: Option<Instant>,
     uploads: Uploads,
     uploads_id: VolumeId,
@@ -69,17 +69,25 @@ struct Followed {
 /// The digest and availability of each volume, and the locations of the copies.
 type CatalogInputs = (Vec<(u64, bool)>, BTreeSet<u64>);
 
+impl Followed {
+    fn new(root: Root, is_lasting: bool) -> Followed {
+        Followed {
+            root: Arc::new(root),
+            is_lasting,
+            scanner: None,
+            offered: None,
+            is_starting: true,
+        }
+    }
+}
+
 impl Keeper {
     pub(super) fn new(config: Config, shared: Arc<Shared>, inbox: Receiver<Input>) -> Keeper {
         let mut roots = BTreeMap::new();
         for (root, is_lasting) in config.roots {
-            let followed = roots.entry(root.volume_id()).or_insert_with(|| Followed {
-                root: Arc::new(root),
-                is_lasting,
-                scanner: None,
-                offered: None,
-                is_starting: true,
-            });
+            let followed = roots
+                .entry(root.volume_id())
+                .or_insert_with(|| Followed::new(root, is_lasting));
             followed.is_lasting |= is_lasting;
         }
         let clock = Clock::new();
@@ -88,7 +96,6 @@ impl Keeper {
             shared,
             inbox,
             clock,
-            name: config.name,
             replica: Replica::new(config.process),
             roots,
             scans_at: Some(clock.now() + waits.unwrap_or_default()),
@@ -149,12 +156,9 @@ impl Keeper {
                     .handle_fetched(&fetch, result.map(|boxed| *boxed), now)
             }
             Input::Upload(id, name, file) => self.handle_upload(id, name, file),
-            Input::Described(id, record) => {
-                let record = record.map(|record| *record);
-                self.uploads.describe(id, record);
-                let volume = Arc::new(self.uploads.volume(self.uploads_id));
-                self.offer(volume, uploads::FOLDER, false, State::Ready);
-            }
+            Input::Described(id, record) => self.list_upload(id, record.map(|record| *record)),
+            Input::Superseded(id) => self.list_upload(id, None),
+            Input::Lasting(folder) => self.handle_lasting(folder, now),
             Input::Loaded(stored) => {
                 if let Some(writer) = &mut self.writer {
                     writer.handle_loaded(&stored);
@@ -206,7 +210,8 @@ impl Keeper {
     }
 
     fn start_scanners(&mut self) {
-        for (&id, followed) in &mut self.roots {
+        let roots = self.roots.iter_mut();
+        for (&id, followed) in roots.filter(|(_, root)| root.scanner.is_none()) {
             let stored = self.replica.versions().find(|one| one.listing.id == id);
             let stored = stored.map(|version| Arc::clone(&version.volume));
             let shared = Arc::clone(&self.shared);
@@ -245,6 +250,7 @@ impl Keeper {
                 mirror::original(&std::path::absolute(path).unwrap_or_else(|_| path.clone()))
             }
             Root::Files(_) => "".into(),
+            Root::Uploads(_) => LISTED_IN.into(),
         };
         if scan.is_full && !scan.is_scanning {
             let folder = sanitize(&folder.to_string_lossy());
@@ -267,7 +273,7 @@ impl Keeper {
                 State::Away => 0,
                 State::Scanning | State::Ready => self.clock.wall_seconds(),
             },
-            computer: clip(&self.name, MAX_LABEL_BYTES).into(),
+            computer: clip(&self.shared.name, MAX_LABEL_BYTES).into(),
             folder: clip(folder, MAX_LABEL_BYTES).into(),
             is_lasting,
             state,
@@ -278,7 +284,7 @@ impl Keeper {
     fn handle_upload(&mut self, id: SongId, name: String, file: Arc<Spool>) {
         self.uploads.insert(id, Arc::clone(&file));
         let describe = move || {
-            let path = uploads::path_of(&name);
+            let path = library_path(&name);
             let record = scan::record_of(&Item::of_upload(file.path()), &path);
             let record = record.map(|record| Record {
                 id,
@@ -291,6 +297,26 @@ impl Keeper {
         };
         if !self.spawn("library upload", describe) {
             self.uploads.describe(id, None);
+        }
+    }
+
+    /// Lists an upload that does not last. Without a `record`, it leaves the library.
+    fn list_upload(&mut self, id: SongId, record: Option<Record>) {
+        self.uploads.describe(id, record);
+        let volume = Arc::new(self.uploads.volume(self.uploads_id));
+        self.offer(volume, LISTED_IN, false, State::Ready);
+    }
+
+    /// Scans the resident's uploads. Their folder becomes a root only now, so that a resident without any offers nothing.
+    fn handle_lasting(&mut self, folder: UploadFolder, now: Instant) {
+        let root = Root::Uploads(folder);
+        let followed = self
+            .roots
+            .entry(root.volume_id())
+            .or_insert_with(|| Followed::new(root, true));
+        match &followed.scanner {
+            Some(scanner) => scanner.rescan(),
+            None => self.scans_at = self.scans_at.or(Some(now)),
         }
     }
 

@@ -34,7 +34,7 @@ pub(crate) struct Listing {
     pub(crate) changed_s: u64,
     pub(crate) computer: String,
     pub(crate) folder: String,
-    /// True for a `--library` folder, which stays in the library when its process exits.
+    /// True for a `--library` folder and for a resident's uploads, which stay in the library when their process exits.
     pub(crate) is_lasting: bool,
     pub(crate) state: State,
 }

@@ -25,7 +25,7 @@ const MAX_FETCHES: usize = 4;
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 /// The longest such pause.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(30);
-/// How long the volumes of a `send` or of uploads stay listed after their process has vanished.
+/// How long the volumes of a `send` or of temporary uploads stay listed after their process has vanished.
 const KEPT_AWAY: Duration = Duration::from_secs(21_600);
 
 /// Another node, as its beacon describes it.
@@ -157,7 +157,7 @@ impl<V: Clone> Replica<V> {
         }
     }
 
-    /// Handles the orderly exit of a process. Its volumes leave the library, except for its `--library` folders.
+    /// Handles the orderly exit of a process. Its volumes leave the library, except for the lasting ones.
     pub(crate) fn handle_goodbye(&mut self, process: NodeId) {
         self.peers.remove(&process);
         self.tombstone_all(|entry| {

@@ -1,16 +1,10 @@
-//! The uploads that this process keeps in the library, in the folder "Uploads".
+//! The uploads that do not last. They are in the library for as long as this process keeps their temporary files.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use crate::sources::upload::spool::{MAX_SPOOL_BYTES, MAX_SPOOLS, Spool};
 use lanradio_catalog::{Record, SongId, Volume, VolumeBuilder, VolumeId};
-use lanradio_wire::clip;
-
-/// The folder in which they are listed.
-pub(super) const FOLDER: &str = "Uploads";
-/// The longest name of a file.
-const MAX_NAME_BYTES: usize = 200;
 
 /// The uploads, oldest first.
 #[derive(Default)]
@@ -28,6 +22,7 @@ struct Upload {
 impl Uploads {
     /// Adds a file. If there are too many or the disk is getting full, it first evicts the oldest ones that no queue needs.
     pub(super) fn insert(&mut self, id: SongId, file: Arc<Spool>) {
+        self.songs.retain(|song| song.id != id);
         let is_disk_low = || file.is_disk_low();
         loop {
             let bytes: u64 = self.songs.iter().map(|song| song.file.size_bytes()).sum();
@@ -50,7 +45,7 @@ impl Uploads {
         });
     }
 
-    /// Stores the record of an upload. An upload without one is not music, and is removed.
+    /// Stores the record of an upload. An upload without one is removed.
     pub(super) fn describe(&mut self, id: SongId, record: Option<Record>) {
         self.songs.retain(|song| song.id != id || record.is_some());
         if let Some(song) = self.songs.iter_mut().find(|song| song.id == id) {
@@ -76,15 +71,6 @@ impl Uploads {
     }
 }
 
-/// The path in the library of an upload with this name.
-pub(super) fn path_of(name: &str) -> String {
-    let name = clip(name, MAX_NAME_BYTES).replace('/', "_");
-    match name.trim_matches('.') {
-        "" => format!("{FOLDER}/upload"),
-        _ => format!("{FOLDER}/{name}"),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -102,14 +88,5 @@ mod tests {
         let has = [0, 1, MAX_SPOOLS as u64].map(|id| kept.contains_key(&SongId(id)));
         assert_eq!(has, [true, false, true]);
         assert!(kept.len() <= MAX_SPOOLS);
-    }
-
-    #[test]
-    fn any_name_gives_a_path_in_the_folder() {
-        let paths = ["a.mp3", "../b", "..", ""].map(path_of);
-        let names = paths
-            .iter()
-            .map(|path| path.strip_prefix("Uploads/").unwrap());
-        assert!(names.eq(["a.mp3", ".._b", "upload", "upload"]));
     }
 }

@@ -44,6 +44,10 @@ impl Writer {
         let folder = self.folder.clone();
         let shared = Arc::clone(shared);
         let load = move || {
+            // The uploads come first, because the keeper drops a stored volume of its own for which it has no root.
+            if let Some(uploads) = shared.store.as_ref().and_then(|store| store.resume()) {
+                shared.follow_uploads(uploads);
+            }
             let report = |error| shared.emit(Output::Trouble(error));
             let stored = files::load(folder.wait(), report);
             if !stored.volumes.is_empty() {

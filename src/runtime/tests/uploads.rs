@@ -1,16 +1,73 @@
 //! Songs that are uploaded to a running node.
 
-use serde_json::{Value, json};
+use std::net::SocketAddr;
+use std::sync::Arc;
 
-use super::{Flags, World, flags, no_standby};
+use serde_json::{Value, json};
+use tokio::sync::{Semaphore, oneshot};
+
+use super::{Flags, Id, World, flags, no_standby};
+use crate::api::remotes::Control;
 use crate::sources::encoder::Encoding;
-use crate::sources::upload::uploads::Place;
+use crate::sources::upload::spool::Spool;
+use crate::sources::upload::uploads::{Accepted, Kind, Place, Upload};
+use crate::station::request::{AddUpload, GetQueue};
 use lanradio_core::station::queue::{self, EntryId};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_wire::command::Change;
 
 const END: Place = Place::Queue(queue::Place::End);
 const MINUTE: u64 = 60 * 50;
+
+/// Uploads a song as the route of a resident does. Returns what the node has handed over to be stored.
+fn upload_to_keep(world: &mut World, from: SocketAddr, node: Id, name: &str) -> Option<Accepted> {
+    let mut file = Spool::new(None, 100).unwrap();
+    file.write(name.as_bytes()).unwrap();
+    world.disk.put_at(file.path(), name, Some(5));
+    let permit = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
+    let (mut upload, response) = Upload::new(file, (name.into(), END), permit);
+    let (hand_over, mut accepted) = oneshot::channel();
+    upload.kind = Kind::Lasting(hand_over);
+    world
+        .ask_from(from, node, AddUpload(upload.into()))
+        .unwrap();
+    world.until("the end of a response", |_| response.is_closed());
+    accepted.try_recv().ok()
+}
+
+#[test]
+fn upload_of_a_guest_is_marked_on_every_node_and_only_that_of_staff_is_kept() {
+    let mut world = World::with(&["a"]);
+    let room = world.listen("room", &flags());
+    let with_guests = Flags {
+        control: Control::Guests,
+        ..flags()
+    };
+    let sender = world.send("kitchen", &["a"], &with_guests);
+    world.wait_event(room, "tuned_in");
+    world.run(1.0);
+    let guest = SocketAddr::from(([10, 0, 0, 99], 40_000));
+    assert!(upload_to_keep(&mut world, guest, sender, "guest").is_none());
+    let staff = world[room].addr;
+    let kept = upload_to_keep(&mut world, staff, sender, "staff").unwrap();
+    world.run(2.0);
+    for node in [room, sender] {
+        let songs = world.ask(node, GetQueue).unwrap().songs;
+        let marks = songs
+            .iter()
+            .map(|song| (&*song.title, song.guest_upload, song.wish));
+        assert_eq!(
+            Vec::from_iter(marks),
+            [
+                ("a", false, false),
+                ("guest", true, false),
+                ("staff", false, false)
+            ]
+        );
+        let in_library = lanradio_catalog::SongId(kept.file.digest());
+        assert_eq!(songs[2].source.unwrap().location(), in_library.location());
+    }
+}
 
 #[test]
 fn long_upload_plays_to_its_end_on_a_lone_listener_without_standby() {

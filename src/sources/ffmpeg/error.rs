@@ -130,10 +130,11 @@ pub(super) fn format_of(refusal: &SourceError, head: &[u8]) -> Result<Option<Str
     })
 }
 
+/// It names no folder, because a guest who has wished for the song is told too.
 fn spool_problem(error: &SpoolError) -> String {
     match error {
         SpoolError::TooLong(bytes) => format!("it is larger than {} MiB", bytes >> 20),
-        SpoolError::Full(folder) => format!("{} is full", folder.display()),
-        SpoolError::Os { folder, source } => format!("{}: {source}", folder.display()),
+        SpoolError::Full(_) => "the disk is full".into(),
+        SpoolError::Os { source, .. } => source.to_string(),
     }
 }

@@ -25,6 +25,8 @@ pub struct Spool {
     folder: PathBuf,
     length: u64,
     max_bytes: u64,
+    /// Boxed, because it takes 2 KiB.
+    hasher: Box<blake3::Hasher>,
 }
 
 /// Why data cannot be stored in a spool.
@@ -69,6 +71,7 @@ impl Spool {
             folder,
             length: 0,
             max_bytes,
+            hasher: Box::default(),
         };
         spool.check_room(length.unwrap_or(0))?;
         Ok(spool)
@@ -93,6 +96,7 @@ impl Spool {
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), SpoolError> {
         self.check_room(bytes.len() as u64)?;
         self.length += bytes.len() as u64;
+        self.hasher.update(bytes);
         self.file
             .write_all(bytes)
             .map_err(|source| match source.kind() {
@@ -114,6 +118,12 @@ impl Spool {
     /// The number of bytes written so far.
     pub fn size_bytes(&self) -> u64 {
         self.length
+    }
+
+    /// The first 64 bits of the BLAKE3 hash of the bytes written so far.
+    pub(crate) fn digest(&self) -> u64 {
+        let hash = self.hasher.finalize();
+        u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
     }
 
     /// The path at which the file can be read, until this is dropped.

@@ -1,15 +1,20 @@
 //! A received upload, and the lines of its response.
 
+use std::sync::Arc;
+
 use serde::Serialize;
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
 use super::spool::Spool;
 use crate::api::fields::as_text;
-use lanradio_core::station::queue;
+use lanradio_core::station::queue::{self, EntryId};
 use lanradio_wire::TrackId;
 
 /// The capacity of the reply channel, which exceeds the number of lines in any response.
 const MAX_LINES: usize = 8;
+/// The second half of the entry id of a guest's upload. As with a wish, the mark is part of the id because every release, every stored queue
+/// and an undo preserve it there.
+const GUEST_MARK: [u8; 8] = *b"upld\0\0\0\0";
 
 /// A song or an announcement on its way to the node. It counts against the server's limit of uploads until it is dropped.
 #[derive(Debug)]
@@ -22,7 +27,28 @@ pub struct Upload {
     pub place: Place,
     /// The channel for the response to the uploader.
     pub reply: Reply,
-    _permit: OwnedSemaphorePermit,
+    /// What becomes of a song, besides being queued.
+    pub(crate) kind: Kind,
+    pub(crate) permit: OwnedSemaphorePermit,
+}
+
+/// What becomes of an uploaded song, besides being queued.
+#[derive(Debug)]
+pub(crate) enum Kind {
+    /// It is in the library for as long as the node keeps its temporary file.
+    Temporary,
+    /// The same, and the queue marks it as a guest's.
+    FromGuest,
+    /// Once it has proved to be audio, the node hands it to this channel to be stored.
+    Lasting(oneshot::Sender<Accepted>),
+}
+
+/// A song that is to be stored. It still counts against the server's limit of uploads.
+#[derive(Debug)]
+pub(crate) struct Accepted {
+    pub(crate) file: Arc<Spool>,
+    pub(crate) name: String,
+    pub(crate) permit: OwnedSemaphorePermit,
 }
 
 /// Where an upload plays.
@@ -81,6 +107,15 @@ pub enum Progress {
         /// How many other nodes hold all of it, and can play it if this one drops out.
         safe_on: usize,
     },
+    /// The last line for a song that staff have uploaded to a resident.
+    Stored {
+        /// How many other nodes hold all of it, and can play it if this one drops out.
+        safe_on: usize,
+        /// Whether it is on the resident's disk, and so stays in the library.
+        lasting: bool,
+        /// Why it is not, and the remedy.
+        warning: Option<String>,
+    },
     /// It will not play.
     Failed {
         /// The reason and the remedy.
@@ -93,6 +128,12 @@ pub enum Progress {
 pub struct Reply(mpsc::Sender<Progress>);
 
 impl Reply {
+    /// Creates a reply, and the receiver of its lines.
+    pub(crate) fn channel() -> (Reply, mpsc::Receiver<Progress>) {
+        let (sender, lines) = mpsc::channel(MAX_LINES);
+        (Reply(sender), lines)
+    }
+
     pub(crate) fn send(&self, line: Progress) {
         drop(self.0.try_send(line));
     }
@@ -111,16 +152,28 @@ impl Upload {
         (name, place): (String, Place),
         permit: OwnedSemaphorePermit,
     ) -> (Upload, mpsc::Receiver<Progress>) {
-        let (reply, lines) = mpsc::channel(MAX_LINES);
+        let (reply, lines) = Reply::channel();
         (
             Upload {
                 file,
                 name,
                 place,
-                reply: Reply(reply),
-                _permit: permit,
+                reply,
+                kind: Kind::Temporary,
+                permit,
             },
             lines,
         )
     }
+}
+
+/// This id, marked as that of a guest's upload.
+pub(crate) fn with_guest_mark(mut id: EntryId) -> EntryId {
+    id.0[8..].copy_from_slice(&GUEST_MARK);
+    id
+}
+
+/// Whether this is the id of a guest's upload.
+pub(crate) fn has_guest_mark(id: EntryId) -> bool {
+    id.0.ends_with(&GUEST_MARK)
 }

@@ -5,7 +5,7 @@ use crate::api::access::Caller;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Done, Reply};
 use crate::monitor::metrics;
-use crate::sources::upload::uploads::Place;
+use crate::sources::upload::uploads::{Kind, Place};
 use crate::station::answers;
 use crate::station::request::StationCall;
 use crate::station::request::{AddUpload, ChangeQueue, ChangeVolume, GetStatus, Propose};
@@ -106,6 +106,7 @@ impl Member {
     fn add_upload(&mut self, AddUpload(mut upload): AddUpload, caller: Caller) {
         if self.is_guest(caller) {
             upload.place = Place::Queue(queue::Place::End);
+            upload.kind = Kind::FromGuest;
         }
         self.emit(Output::Upload(upload));
     }

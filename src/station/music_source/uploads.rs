@@ -13,9 +13,9 @@ use super::scheduling::MINUTE;
 use crate::api::fields::ms_of;
 use crate::library::service::Input;
 use crate::sources::item::Item;
-use crate::sources::song_list::{Found, Songs};
+use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::upload::spool::{MAX_SPOOL_BYTES, MAX_SPOOLS, Spool};
-use crate::sources::upload::uploads::{Progress, Reply, Upload};
+use crate::sources::upload::uploads::{Accepted, Kind, Progress, Reply, Upload, with_guest_mark};
 use crate::station::member::Member;
 use lanradio_catalog::SongId;
 use lanradio_core::station::Frames;
@@ -137,35 +137,7 @@ impl Uploads {
     pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
         for (upload, place, found) in std::mem::take(&mut self.scanning) {
             match found.try_recv() {
-                Ok(Found::Song(song)) => {
-                    let Upload {
-                        file, name, reply, ..
-                    } = upload;
-                    let id = song.id;
-                    let label = song.label;
-                    // A temporary file has no stable path, so its source id comes from its random entry id.
-                    let file = Arc::new(file);
-                    let source = u128::from_be_bytes(id.0) as u64;
-                    let offer = Input::Upload(SongId(source), name.clone(), Arc::clone(&file));
-                    member.site_library.send(offer);
-                    member.files.insert(id, song.item);
-                    member.engine.add_song(&NewSong {
-                        id,
-                        source: Some(SourceId(source)),
-                        is_listed: false,
-                        turn: Turn::Once,
-                        place,
-                        label,
-                    });
-                    let waiting = Some((reply, Stage::Queueing { since: now }));
-                    self.songs.push(Uploaded {
-                        id,
-                        name,
-                        file,
-                        waiting,
-                        has_begun: false,
-                    });
-                }
+                Ok(Found::Song(song)) => self.queue(upload, song, place, member, now),
                 Ok(Found::Nothing(why)) => upload.reply.fail(why),
                 Err(TryRecvError::Empty) => self.scanning.push((upload, place, found)),
                 Ok(Found::Pipe(_)) | Err(TryRecvError::Disconnected) => {
@@ -182,6 +154,65 @@ impl Uploads {
                 member.files.remove(&upload.id);
             }
             stays
+        });
+    }
+
+    /// Adds a scanned song to the queue, and passes its file to the library.
+    fn queue(
+        &mut self,
+        upload: Upload,
+        song: Song,
+        place: Place,
+        member: &mut Member,
+        now: Instant,
+    ) {
+        let Upload {
+            file,
+            name,
+            reply,
+            kind,
+            permit,
+            ..
+        } = upload;
+        let file = Arc::new(file);
+        let random = u128::from_be_bytes(song.id.0) as u64;
+        let id = match kind {
+            Kind::FromGuest => with_guest_mark(song.id),
+            Kind::Temporary | Kind::Lasting(_) => song.id,
+        };
+        let source = match kind {
+            Kind::Lasting(hand_over) => {
+                // This fails only if the server has ended.
+                let _ = hand_over.send(Accepted {
+                    file: Arc::clone(&file),
+                    name: name.clone(),
+                    permit,
+                });
+                // The location names the song in the library. The rest is random, so that no cached copy competes with the encoder.
+                SourceId::new(file.digest(), random)
+            }
+            // A temporary file has no stable path, so its source id is random.
+            Kind::Temporary | Kind::FromGuest => {
+                let offer = Input::Upload(SongId(random), name.clone(), Arc::clone(&file));
+                member.site_library.send(offer);
+                SourceId(random)
+            }
+        };
+        member.files.insert(id, song.item);
+        member.engine.add_song(&NewSong {
+            id,
+            source: Some(source),
+            is_listed: false,
+            turn: Turn::Once,
+            place,
+            label: song.label,
+        });
+        self.songs.push(Uploaded {
+            id,
+            name,
+            file,
+            waiting: Some((reply, Stage::Queueing { since: now })),
+            has_begun: false,
         });
     }
 

@@ -1,49 +1,36 @@
-//! Upload of songs and other sounds: the request body is written to a file as it arrives.
+//! Upload of songs to the queue.
 //!
-//! A client that lacks permission or sends too much is refused before it has sent everything. Disk writes can be slow and this thread
-//! serves other clients too, so they run on the runtime's blocking threads.
+//! A resident also keeps the songs of its staff. It stores a song only once the queue has it, so the music never waits for the disk.
 
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::Duration;
 
-use axum::Router;
 use axum::body::{Body, BodyDataStream, Bytes};
 use axum::extract::{Path, Query};
-use axum::http::{HeaderMap, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::HeaderMap;
+use axum::response::Response;
 use axum::routing::{post, put};
-use futures_util::{StreamExt, stream};
+use axum::{Extension, Router};
+use futures_util::stream;
 use serde::Deserialize;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::mpsc::Receiver;
+use tokio::sync::oneshot;
 
 use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::error::RequestError;
-use crate::api::http::body::check_upload;
 use crate::api::http::client::Client;
-use crate::api::http::limits::Limits;
 use crate::api::http::response::no_such_path;
 use crate::api::http::response::{HttpResult, content, refused};
-use crate::sources::upload::spool::{Spool, SpoolError};
-use crate::sources::upload::uploads::{Place, Progress, Upload};
+use crate::library::service::{Input, SiteLibrary, lasting};
+pub(crate) use crate::sources::upload::receiving::{name_of, refuse};
+use crate::sources::upload::uploads::{Accepted, Kind, Place, Progress, Reply, Upload};
 use crate::station::request::{AddUpload, MayUpload};
 use crate::station::songs::track_id;
+use lanradio_catalog::SongId;
 use lanradio_core::station::queue::{self, EntryId};
-use lanradio_sys::terminal::sanitize;
-use lanradio_wire::clip;
 
-/// The number of bytes that are buffered for one disk write.
-const PIECE_BYTES: usize = 256 << 10;
-/// The longest name that is kept. It serves as the title of a song that has none.
-const MAX_NAME_BYTES: usize = 256;
-/// The timeout for receiving a whole file.
-const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3_600);
-/// How long, and for how many bytes, a refused upload is drained.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
-const DRAIN_BYTES: usize = 64 << 20;
 /// The media type of the response.
 const JSON_LINES: &str = "application/x-ndjson";
 
@@ -57,7 +44,7 @@ pub(super) fn routes() -> Router {
 #[cfg(test)]
 pub(super) fn describe(api: &mut Description) {
     let summary = "Upload a song to the queue";
-    let details = "The response has one JSON object per line: first the song, and then the number of its copies or an error.";
+    let details = "The response has one JSON object per line: first the song, and then the number of its copies and whether it lasts, or an error.";
     api.post("/api/v1/songs", summary)
         .details(details)
         .query::<UploadQuery>()
@@ -91,6 +78,7 @@ struct UploadQuery {
 /// `POST /api/v1/songs?name=NAME`, or `PUT` with the name at the end of the path.
 async fn upload(
     client: Client,
+    Extension(library): Extension<SiteLibrary>,
     name: Option<Path<String>>,
     Query(query): Query<UploadQuery>,
     headers: HeaderMap,
@@ -99,7 +87,7 @@ async fn upload(
     let name = name.map_or_else(|| query.name.clone(), |Path(name)| name);
     let mut pieces = body.into_data_stream();
     let progress = match place_of(&query) {
-        Ok(place) => accept(&client, &name, place, &headers, &mut pieces).await,
+        Ok(place) => accept(&client, library, &name, place, &headers, &mut pieces).await,
         Err(error) => Err(error),
     };
     match progress {
@@ -111,6 +99,7 @@ async fn upload(
 /// Receives a song, and hands it to the node. Returns the receiver of its progress.
 async fn accept(
     client: &Client,
+    library: SiteLibrary,
     name: &str,
     place: Place,
     headers: &HeaderMap,
@@ -119,32 +108,60 @@ async fn accept(
     let (file, permit) = client
         .spool(client.call(MayUpload), u64::MAX, headers, pieces)
         .await?;
-    let (upload, progress) = Upload::new(file, (name_of(name), place), permit);
+    let (mut upload, mut progress) = Upload::new(file, (name_of(name), place), permit);
+    if lasting::check(&library).is_ok() {
+        let (hand_over, accepted) = oneshot::channel();
+        upload.kind = Kind::Lasting(hand_over);
+        let (reply, relayed) = Reply::channel();
+        let from_node = std::mem::replace(&mut progress, relayed);
+        // A task of its own stores the song even if the client leaves.
+        tokio::spawn(relay(library, accepted, from_node, reply));
+    }
     client.call(AddUpload(Box::new(upload))).await?;
     Ok(progress)
 }
 
-/// Responds with a refusal, after draining what the client is still sending.
-pub(crate) async fn refuse(
-    error: RequestError,
-    headers: &HeaderMap,
-    mut pieces: BodyDataStream,
-) -> Response {
-    // A client that sent `Expect` waits for permission, and sends no body after a refusal.
-    if !headers.contains_key(header::EXPECT) {
-        let _ = tokio::time::timeout(DRAIN_TIMEOUT, drain(&mut pieces)).await;
+/// Passes the node's lines on to the client. It stores the song after the first, and adds the result to the last.
+async fn relay(
+    library: SiteLibrary,
+    accepted: oneshot::Receiver<Accepted>,
+    mut from_node: Receiver<Progress>,
+    reply: Reply,
+) {
+    let Some(first) = from_node.recv().await else {
+        return;
+    };
+    let is_queued = matches!(first, Progress::Queued { .. });
+    reply.send(first);
+    // The node does not hand over the file of a guest.
+    let kept = match accepted.await {
+        Ok(accepted) if is_queued => Some(keep(&library, accepted).await),
+        _ => None,
+    };
+    while let Some(line) = from_node.recv().await {
+        reply.send(match (line, &kept) {
+            (Progress::Safe { safe_on }, Some(kept)) => Progress::Stored {
+                safe_on,
+                lasting: kept.is_ok(),
+                warning: kept
+                    .as_ref()
+                    .err()
+                    .map(|why| format!("the song plays, but will not last: {why}")),
+            },
+            (line, _) => line,
+        });
     }
-    error.into_response()
 }
 
-/// Discards up to `DRAIN_BYTES` of the body, because a browser reads no response until it has sent the whole file.
-async fn drain(pieces: &mut BodyDataStream) {
-    let mut length = 0;
-    while length < DRAIN_BYTES
-        && let Some(Ok(piece)) = pieces.next().await
-    {
-        length += piece.len();
+/// Stores a song. If that fails, the song is in the library as long as on a computer that is not resident.
+async fn keep(library: &SiteLibrary, accepted: Accepted) -> Result<(), RequestError> {
+    let Accepted { file, name, permit } = accepted;
+    let result = lasting::add(library, Arc::clone(&file), name.clone()).await;
+    if result.is_err() {
+        library.send(Input::Upload(SongId(file.digest()), name, file));
     }
+    drop(permit);
+    result
 }
 
 /// Whether a switch is present, and not set to a word for off.
@@ -164,109 +181,6 @@ fn place_of(query: &UploadQuery) -> HttpResult<Place> {
             Err(RequestError::Invalid(why.into()))
         }
     }
-}
-
-/// Reduces an untrusted name, which may be a path, to a printable file name of limited length.
-pub(crate) fn name_of(name: &str) -> String {
-    let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
-    clip(sanitize(last).trim(), MAX_NAME_BYTES).to_owned()
-}
-
-impl Client {
-    /// Receives a file of up to `max_bytes`, if `may_upload` succeeds. It counts as an upload until the permit is dropped.
-    pub(crate) async fn spool(
-        &self,
-        may_upload: impl Future<Output = HttpResult<()>>,
-        max_bytes: u64,
-        headers: &HeaderMap,
-        pieces: &mut BodyDataStream,
-    ) -> HttpResult<(Spool, OwnedSemaphorePermit)> {
-        check_upload(headers)?;
-        let may_upload = may_upload.await;
-        let uploads = Arc::clone(&self.shared.uploads);
-        let Ok(permit) = uploads.try_acquire_owned() else {
-            let why = "too many uploads are in progress; try again when one has finished";
-            return Err(RequestError::new(ErrorCode::Busy, why));
-        };
-        may_upload?;
-        let length = headers.get(header::CONTENT_LENGTH);
-        let length = length.and_then(|length| length.to_str().ok()?.parse().ok());
-        let limits = Limits {
-            file_bytes: self.shared.limits.file_bytes.min(max_bytes),
-            ..self.shared.limits
-        };
-        let file = tokio::time::timeout(UPLOAD_TIMEOUT, receive(pieces, length, limits)).await;
-        let file = file.unwrap_or_else(|_| {
-            Err(RequestError::new(
-                ErrorCode::RequestTimeout,
-                "the upload took too long; try again",
-            ))
-        })?;
-        Ok((file, permit))
-    }
-}
-
-/// Writes a body to a file as it arrives.
-async fn receive(
-    pieces: &mut BodyDataStream,
-    length: Option<u64>,
-    limits: Limits,
-) -> HttpResult<Spool> {
-    let max_bytes = limits.file_bytes;
-    let mut spool = off_thread(move || Spool::new(length, max_bytes)).await?;
-    let mut buffer = Vec::new();
-    let mut is_empty = true;
-    loop {
-        let piece = tokio::time::timeout(limits.idle, pieces.next()).await;
-        let piece = match piece {
-            Ok(Some(Ok(piece))) => piece,
-            Ok(None) => Bytes::new(),
-            Ok(Some(Err(_))) => {
-                return Err(RequestError::Invalid(
-                    "the upload is incomplete; send the file again".into(),
-                ));
-            }
-            Err(_) => {
-                return Err(RequestError::new(
-                    ErrorCode::RequestTimeout,
-                    "timed out waiting for the rest of the file; send it again",
-                ));
-            }
-        };
-        let is_over = piece.is_empty();
-        is_empty &= is_over;
-        buffer.extend_from_slice(&piece);
-        if is_over || buffer.len() >= PIECE_BYTES {
-            let bytes = std::mem::take(&mut buffer);
-            spool = off_thread(move || spool.write(&bytes).map(|()| spool)).await?;
-        }
-        match (is_over, is_empty) {
-            (true, true) => {
-                return Err(RequestError::Invalid(
-                    "the upload is empty; send a music file".into(),
-                ));
-            }
-            (true, false) => return Ok(spool),
-            (false, _) => {}
-        }
-    }
-}
-
-/// Runs disk I/O on a blocking thread, so that it does not stall other clients.
-async fn off_thread<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, SpoolError> + Send + 'static,
-) -> HttpResult<T> {
-    let done = tokio::task::spawn_blocking(work).await;
-    let done = done
-        .map_err(|_| RequestError::new(ErrorCode::Internal, "cannot store the file; try again"))?;
-    done.map_err(|error| {
-        let code = match error {
-            SpoolError::TooLong(_) => ErrorCode::TooLarge,
-            SpoolError::Full(_) => ErrorCode::DiskFull,
-            SpoolError::Os { .. } => ErrorCode::Internal,
-        };
-        RequestError::new(code, error.to_string())
-    })
 }
 
 /// Streams the upload's progress as one JSON object per line. An upload that fails at once gets an error status instead.
@@ -290,20 +204,6 @@ async fn stream_progress(mut progress: Receiver<Progress>) -> Response {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn upload_path_is_reduced_to_a_clean_file_name() {
-        for (path, name) in [
-            ("song.mp3", "song.mp3"),
-            ("../../etc/passwd", "passwd"),
-            ("C:\\Music\\a song.flac", "a song.flac"),
-            ("bell\u{7}.wav ", "bell.wav"),
-            ("", ""),
-        ] {
-            assert_eq!(name_of(path), name);
-        }
-        assert_eq!(name_of(&"ü".repeat(500)).len(), MAX_NAME_BYTES);
-    }
 
     #[test]
     fn upload_accepts_next_or_before_but_not_both() {

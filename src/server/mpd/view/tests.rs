@@ -34,6 +34,7 @@ pub(in crate::server::mpd) fn queue(letters: &str) -> Queue {
         unavailable: None,
         source: letter.eq_ignore_ascii_case(&'z').then_some(SourceId(3)),
         wish: false,
+        guest_upload: false,
         library_id: None,
         duration_ms: (!letter.eq_ignore_ascii_case(&'x')).then_some(203_402),
         state: match playing {

@@ -39,6 +39,7 @@ const UNDESCRIBED: &[(&str, &str)] = &[
     ("get", "/library/songs/{id}/survey"),
     ("get", "/library/songs/{id}/cover"),
     ("get", "/library/songs/{id}/copy"),
+    ("post", "/library/songs/{id}/remove"),
     ("post", "/library/rescan"),
     ("post", "/library/forget"),
 ];
