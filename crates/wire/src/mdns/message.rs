@@ -1,11 +1,13 @@
 //! Received mDNS packets, and what they mean for this computer's records.
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
 use simple_dns::rdata::RData;
 use simple_dns::{
     CLASS, Name, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, ResourceRecord, TYPE,
 };
 
-use super::records::{HOST_PREFIX, Records, TTL_S, UniqueName, write_plain_response};
+use super::records::{HOST_PREFIX, Records, UniqueName, write_plain_response};
 
 const HEADER_BYTES: usize = 12;
 /// The fields before the data of a record that has the root name: name, type, class, TTL and length.
@@ -106,6 +108,17 @@ impl Query {
         Some(write_plain_response(packet))
     }
 
+    /// True if the sender asks for a unicast response about a name in `ours` (RFC 6762 section 5.4).
+    pub fn wants_unicast(&self, ours: &Records) -> bool {
+        let mut questions = self.questions.iter();
+        questions.any(|asked| asked.unicast_response && ours.has_name(&asked.qname))
+    }
+
+    /// True if the sender has cached a record of a name in `ours`, from whichever computer.
+    pub fn has_cached(&self, ours: &Records) -> bool {
+        self.known.iter().any(|record| ours.has_name(&record.name))
+    }
+
     /// True if this is a simultaneous probe that wins the tie-break against `ours` (RFC 6762 section 8.2).
     ///
     /// The first contested name decides for all. Otherwise each of two nodes could win one service, and both would be renamed.
@@ -132,7 +145,7 @@ impl Query {
                 let is_known = self
                     .known
                     .iter()
-                    .any(|record| *record == answer && !is_expiring(record));
+                    .any(|record| *record == answer && !is_expiring(record, &answer));
                 if !is_known && !answers.contains(&answer) {
                     answers.push(answer);
                 }
@@ -164,8 +177,20 @@ impl Response {
 
     /// True if the response would make caches drop one of `ours` early, as a goodbye does (RFC 6762 section 6.6).
     pub fn expires(&self, ours: &Records) -> bool {
-        let mut expiring = self.0.iter().filter(|record| is_expiring(record));
-        expiring.any(|theirs| ours.all().any(|record| record == theirs))
+        self.0.iter().any(|theirs| {
+            ours.all()
+                .any(|record| record == theirs && is_expiring(theirs, record))
+        })
+    }
+
+    /// The first address that the response gives for a name in `ours`, with its TTL in seconds. A goodbye has the TTL 0.
+    pub fn address_of(&self, ours: &Records) -> Option<(IpAddr, u32)> {
+        let mut named = self.0.iter().filter(|record| ours.has_name(&record.name));
+        named.find_map(|record| match &record.rdata {
+            RData::A(data) => Some((Ipv4Addr::from(data.address).into(), record.ttl)),
+            RData::AAAA(data) => Some((Ipv6Addr::from(data.address).into(), record.ttl)),
+            _ => None,
+        })
     }
 
     /// True if the sender may be a node of the release b316df9 that renames itself once it hears the announcement of `ours`.
@@ -197,9 +222,9 @@ pub(super) fn place(record: &ResourceRecord<'_>) -> Option<(String, u16)> {
     }
 }
 
-/// True if a copy of one of our records has less than half of its lifetime left.
-pub(super) fn is_expiring(record: &ResourceRecord<'_>) -> bool {
-    record.ttl < TTL_S / 2
+/// True if `copy` has less than half of the lifetime of our `original` left.
+pub(super) fn is_expiring(copy: &ResourceRecord<'_>, original: &ResourceRecord<'_>) -> bool {
+    copy.ttl < original.ttl.div_ceil(2)
 }
 
 fn kind(record: &ResourceRecord<'_>) -> TYPE {
@@ -265,11 +290,9 @@ fn mask_unknown_types(datagram: &mut [u8]) -> Option<Vec<Option<QTYPE>>> {
 
 #[cfg(test)]
 mod tests {
-    use std::net::{IpAddr, Ipv4Addr};
-
     use proptest::prelude::*;
 
-    use super::super::records::{Offer, Service};
+    use super::super::records::{Offer, Service, TTL_S};
     use super::*;
 
     const HOST: &str = "lanradio-10-0-0-1.local";
@@ -401,6 +424,38 @@ mod tests {
         let unknown = TYPE::Unknown(65_280);
         let question = &ask(&[(HOST, unknown)], &[])[HEADER_BYTES..];
         assert!(respond(unknown).unwrap()[HEADER_BYTES..].starts_with(question));
+    }
+
+    #[test]
+    fn an_alias_keeps_its_short_lifetime_in_every_record() {
+        let alias = Records::of_alias("cafe.local", [10, 0, 0, 1].into(), 5);
+        let plain = query(&ask(&[("Cafe.local", TYPE::A)], &[])).plain_response(&alias);
+        for (bytes, flushes) in [(alias.announcement(), true), (plain.unwrap(), false)] {
+            let packet = Packet::parse(&bytes).unwrap();
+            assert_eq!(denials(&packet.additional_records), ["cafe.local [A]"]);
+            let mut records = packet.answers.iter().chain(&packet.additional_records);
+            assert!(records.all(|record| record.ttl == 5 && record.cache_flush == flushes));
+        }
+        let mut known = response(&alias.announcement()).0;
+        for (ttl, is_answered) in [(3, false), (2, true)] {
+            known[0].ttl = ttl;
+            let asked = query(&ask(&[("cafe.local", TYPE::A)], &known));
+            assert_eq!(asked.request(&alias).is_some(), is_answered);
+            assert!(asked.has_cached(&alias) && !asked.has_cached(&page(1)));
+        }
+    }
+
+    #[test]
+    fn a_response_gives_the_address_of_an_alias_and_a_withdrawal_flushes_nothing() {
+        let ours = Records::of_alias("cafe.local", [10, 0, 0, 1].into(), 5);
+        for address in ["10.0.0.2", "fd00::2"].map(|text| text.parse().unwrap()) {
+            let theirs = Records::of_alias("cafe.local", address, 3);
+            let (announced, withdrawn) = (theirs.announcement(), theirs.withdrawal());
+            assert_eq!(response(&announced).address_of(&ours), Some((address, 3)));
+            assert_eq!(response(&withdrawn).address_of(&ours), Some((address, 0)));
+            assert!(!response(&withdrawn).0[0].cache_flush);
+        }
+        assert_eq!(response(&page(2).announcement()).address_of(&ours), None);
     }
 
     #[test]

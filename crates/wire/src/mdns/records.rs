@@ -88,6 +88,15 @@ impl Records {
         Records([host].into_iter().chain(services).collect())
     }
 
+    /// The address record of `name`, a further host name such as `cafe.local`, which caches may keep for `ttl_s`.
+    pub fn of_alias(name: &str, address: IpAddr, ttl_s: u32) -> Records {
+        let mut entry = Entry::host(&Name::new_unchecked(name).into_owned(), address);
+        for record in &mut entry.unique {
+            record.ttl = ttl_s;
+        }
+        Records(vec![entry])
+    }
+
     /// The unique names: the host first, then the services in the order of the offer.
     pub fn names(&self) -> impl Iterator<Item = &UniqueName> {
         self.0.iter().map(|entry| &entry.name)
@@ -146,10 +155,26 @@ impl Records {
         (!packet.answers.is_empty()).then(|| write_response(packet))
     }
 
+    /// The response that withdraws the records themselves (RFC 6762 section 10.1). It flushes no other computer's records from caches.
+    pub fn withdrawal(&self) -> Vec<u8> {
+        let withdrawn = self.all().map(|record| ResourceRecord {
+            ttl: 0,
+            cache_flush: false,
+            ..record.clone()
+        });
+        let mut packet = Packet::new_reply(0);
+        packet.answers.extend(withdrawn);
+        write_response(packet)
+    }
+
     pub(super) fn all(&self) -> impl Iterator<Item = &ResourceRecord<'static>> {
         self.0
             .iter()
             .flat_map(|entry| entry.unique.iter().chain(&entry.shared))
+    }
+
+    pub(super) fn has_name(&self, name: &Name<'static>) -> bool {
+        self.names().any(|own| own.0 == *name)
     }
 
     /// The NSEC record that lists the types which `name` has. Only the owner of a unique name knows that the list is complete.
@@ -157,7 +182,10 @@ impl Records {
         let Entry { name, unique, .. } = self.0.iter().find(|entry| entry.name.0 == *name)?;
         let types: Vec<_> = unique.iter().map(|one| one.rdata.type_code()).collect();
         let types = NSEC::from_types(name.0.clone(), &types);
-        Some(record(&name.0, RData::NSEC(types)))
+        Some(ResourceRecord {
+            ttl: unique.first()?.ttl,
+            ..record(&name.0, RData::NSEC(types))
+        })
     }
 
     /// If `packet` answers with an address, adds a denial of the other IP version's address type (RFC 6762 section 6.2).
@@ -241,7 +269,7 @@ pub(super) fn write_plain_response(mut packet: Packet<'_>) -> Vec<u8> {
         .iter_mut()
         .chain(&mut packet.additional_records)
     {
-        record.ttl = PLAIN_TTL_S;
+        record.ttl = record.ttl.min(PLAIN_TTL_S);
         record.cache_flush = false;
     }
     write_response(packet)

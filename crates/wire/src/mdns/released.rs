@@ -33,7 +33,7 @@ impl Records {
             let is_known = packet
                 .answers
                 .iter()
-                .any(|one| one == *ours && !is_expiring(one));
+                .any(|one| one == *ours && !is_expiring(one, ours));
             let is_asked = packet
                 .questions
                 .iter()
