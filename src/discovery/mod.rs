@@ -3,4 +3,5 @@
 pub(crate) mod advertiser;
 pub mod describe;
 pub mod mdns;
+pub(crate) mod site_id;
 pub mod stations;
