@@ -1,7 +1,10 @@
 //! Multicast DNS, through which phones and apps find this computer.
 //!
-//! This file has the sockets and the task on the servers' thread. The rules are in `responder`.
+//! This file has the sockets and the task on the servers' thread. The rules are in `responder` for the computer's own names, and in `alias`
+//! for those of its site.
 
+mod alias;
+mod names;
 mod probing;
 mod responder;
 
@@ -19,20 +22,20 @@ use lanradio_sys::random;
 use lanradio_sys::sockets::MAX_DATAGRAM;
 use lanradio_sys::sockets::setup::{self, scoped};
 use lanradio_sys::system::sockets::bind_to_group;
-use lanradio_wire::mdns::{PORT, Service};
+use lanradio_wire::mdns::PORT;
+pub use names::Advertised;
+use names::Names;
 use responder::Output;
 
 /// Shows receivers that the packet has crossed no router (RFC 6762 section 11).
 const HOP_LIMIT: u32 = 255;
 
-/// The instance name and the services. `None` before the first offer, and when the task must stop.
-type Offered = Option<(String, Vec<Service>)>;
-
 /// A running responder for the services at one address. Dropping it withdraws them.
 pub struct Responder {
-    offer: watch::Sender<Offered>,
-    /// The task keeps this packet ready, because the process may exit before the task runs again.
-    goodbye: watch::Receiver<Option<Vec<u8>>>,
+    /// `None` before the first offer, and when the task must stop.
+    offer: watch::Sender<Option<Advertised>>,
+    /// The task keeps these packets ready, because the process may exit before the task runs again.
+    goodbye: watch::Receiver<Vec<Vec<u8>>>,
     link: Link,
     _running: Running,
 }
@@ -65,7 +68,7 @@ impl Responder {
             group,
         };
         let (offer, offers) = watch::channel(None);
-        let (goodbyes, goodbye) = watch::channel(None);
+        let (goodbyes, goodbye) = watch::channel(Vec::new());
         let task_link = link.clone();
         let running = event_loop.run(|| async move {
             if let Ok(socket) = UdpSocket::from_std(socket.into()) {
@@ -80,9 +83,9 @@ impl Responder {
         })
     }
 
-    /// Offers these services from now on, and no others. A service that keeps its name is updated, not withdrawn.
-    pub fn offer(&self, instance: String, services: Vec<Service>) {
-        let offer = Some((instance, services));
+    /// Offers these services and aliases from now on, and no others. A service that keeps its name is updated, not withdrawn.
+    pub fn offer(&self, advertised: Advertised) {
+        let offer = Some(advertised);
         if *self.offer.borrow() != offer {
             self.offer.send_replace(offer);
         }
@@ -92,7 +95,7 @@ impl Responder {
 impl Drop for Responder {
     fn drop(&mut self) {
         self.offer.send_replace(None);
-        if let Some(goodbye) = &*self.goodbye.borrow() {
+        for goodbye in &*self.goodbye.borrow() {
             self.link.send(self.link.group, goodbye);
         }
     }
@@ -101,31 +104,30 @@ impl Drop for Responder {
 async fn respond(
     socket: &UdpSocket,
     link: &Link,
-    mut offers: watch::Receiver<Offered>,
-    goodbyes: &watch::Sender<Option<Vec<u8>>>,
+    mut offers: watch::Receiver<Option<Advertised>>,
+    goodbyes: &watch::Sender<Vec<Vec<u8>>>,
 ) {
     let clock = Clock::new();
     let mut buffer = [0; MAX_DATAGRAM];
-    let seed = random::seed().unwrap_or_default();
-    let mut responder = responder::Responder::new(link.own.ip(), seed);
+    let mut names = Names::new(link.own.ip(), random::seed().unwrap_or_default());
     loop {
-        let wait = responder.poll_timeout().map(|at| at.since(clock.now()));
+        let wait = names.poll_timeout().map(|at| at.since(clock.now()));
         tokio::select! {
             biased;
             _ = offers.changed() => {
-                let Some((instance, services)) = offers.borrow_and_update().clone() else { return };
-                responder.handle_offer(instance, services, clock.now());
+                let Some(advertised) = offers.borrow_and_update().clone() else { return };
+                names.handle_offer(advertised, clock.now());
             }
             received = socket.recv_from(&mut buffer) => {
                 if let Ok((length, from)) = received {
-                    responder.handle_datagram(&buffer[..length], from, clock.now());
+                    names.handle_datagram(&buffer[..length], from, clock.now());
                 }
             }
             () = sleep(wait.unwrap_or_default()), if wait.is_some() => {}
         }
-        responder.handle_timeout(clock.now());
-        goodbyes.send_replace(responder.goodbye());
-        while let Some(output) = responder.poll_output() {
+        names.handle_timeout(clock.now());
+        goodbyes.send_replace(names.goodbye());
+        while let Some(output) = names.poll_output() {
             match output {
                 Output::Multicast(packet) => link.send(link.group, &packet),
                 Output::Unicast(to, packet) => link.send(to, &packet),

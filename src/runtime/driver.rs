@@ -267,12 +267,12 @@ impl<'a> Driver<'a> {
     }
 
     fn tick(&mut self) {
+        self.services.session.tick(self.console);
+        self.advertisement
+            .handle_tick(&self.services, &self.servers, self.console);
         let session = &mut self.services.session;
         let participant = &mut self.services.participant;
         let node = participant.member.engine.node();
-        session.tick(self.console);
-        self.advertisement
-            .handle_tick(session, &self.servers, node, self.console);
         let members = node.roster().peers().map(|(_, peer)| peer.addr.ip());
         session.update_hosts(members.collect(), self.console);
         participant.show_status(|status| self.console.status(status));

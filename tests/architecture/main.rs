@@ -49,6 +49,8 @@ const PURE: &[&str] = &[
     "src/server/mpd/protocol",
     "src/library/service/manifest",
     "src/library/service/replica",
+    "src/discovery/mdns/alias",
+    "src/discovery/mdns/names",
     "src/discovery/mdns/probing",
     "src/discovery/mdns/responder",
     "src/output/device/clock",

@@ -18,13 +18,13 @@ use lanradio_wire::mdns::{Message, Offer, PORT, Query, Records, Response, Servic
 use lanradio_wire::time::Instant;
 
 /// The minimum time between two multicast responses (section 6), and the time between the two announcements of a change (section 8.3).
-const RESPONSE_GAP: Duration = Duration::from_secs(1);
+pub(super) const RESPONSE_GAP: Duration = Duration::from_secs(1);
 /// A probe is answered sooner, because the prober waits for only 750 ms.
-const PROBE_RESPONSE_GAP: Duration = Duration::from_millis(250);
+pub(super) const PROBE_RESPONSE_GAP: Duration = Duration::from_millis(250);
 /// The random delay of a response that other computers send too.
 const SHARED_DELAY_MS: std::ops::RangeInclusive<u64> = 20..=120;
 /// The limit for responses to plain resolvers. It allows bursts, because they ask for A and AAAA at the same time.
-const PLAIN_PER_SECOND: u32 = 50;
+pub(super) const PLAIN_PER_SECOND: u32 = 50;
 /// The number of sent packets that are remembered. They loop back to us, and would look like a conflict if the records have changed since.
 const ECHOES: usize = 4;
 

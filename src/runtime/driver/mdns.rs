@@ -1,13 +1,16 @@
-//! mDNS advertisement of this node's services, so that phones can find them.
+//! mDNS advertisement of this node's services and its site's name, so that phones can find them.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use super::servers::{Servers, port_for_others};
 use crate::console::Console;
 use crate::discovery::advertiser::station_name;
-use crate::discovery::mdns::Responder;
-use crate::network::session::Session;
+use crate::discovery::mdns::{Advertised, Responder};
+use crate::discovery::site_id::Membership;
+use crate::network::session::{Session, System};
+use crate::runtime::services::Services;
 use lanradio_core::station::Node;
+use lanradio_sys::sockets::ports;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::mdns::Service;
 
@@ -27,11 +30,11 @@ impl Advertisement {
     /// Advertises the current services on the current interface. Call it once a second.
     pub(super) fn handle_tick(
         &mut self,
-        session: &Session,
+        node: &Services<System>,
         servers: &Servers,
-        node: &Node,
         console: &mut dyn Console,
     ) {
+        let session = &node.session;
         let interface = session.system.sockets.interface();
         let address = session.system.sockets.local_addr().ip();
         if !servers.has_remote_controls() || interface.loopback {
@@ -54,10 +57,31 @@ impl Advertisement {
             }
         });
         if let Some(responder) = &mut binding.responder {
-            let (instance, services) = services(session, servers, node);
-            responder.offer(instance, services);
+            responder.offer(advertised(node, servers));
         }
     }
+}
+
+fn advertised(node: &Services<System>, servers: &Servers) -> Advertised {
+    let (session, site) = (&node.session, node.site());
+    let (instance, services) = services(session, servers, node.participant.member.engine.node());
+    let own_ip = session.system.sockets.local_addr().ip();
+    let aliases = if serves_bookmarks(servers.page().local_addr(), own_ip) {
+        Membership::of(session).host_names(site)
+    } else {
+        Vec::new()
+    };
+    Advertised {
+        instance,
+        services,
+        aliases,
+        is_resident: site.presence().is_resident,
+    }
+}
+
+/// Whether a web page that listens at `page` can be opened at `own` on the usual port. An address record cannot name another port.
+fn serves_bookmarks(page: SocketAddr, own: IpAddr) -> bool {
+    port_for_others(page, own) == *ports::OF_PEOPLE.start() && (page.is_ipv6() || own.is_ipv4())
 }
 
 /// The name of this node's mDNS instance, and its services.
@@ -101,4 +125,26 @@ fn services(session: &Session, servers: &Servers, node: &Node) -> (String, Vec<S
         (port != 0).then_some(Service { kind, port, text })
     });
     (instance, reachable.collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_page_on_the_usual_port_of_the_own_address_serves_bookmarks() {
+        for (page, own, serves) in [
+            ("[::]:7777", "10.0.0.1", true),
+            ("[::]:7777", "fd00::1", true),
+            ("0.0.0.0:7777", "10.0.0.1", true),
+            ("10.0.0.1:7777", "10.0.0.1", true),
+            ("[::]:7778", "10.0.0.1", false),
+            ("127.0.0.1:7777", "10.0.0.1", false),
+            ("10.1.0.1:7777", "10.0.0.1", false),
+            ("0.0.0.0:7777", "fd00::1", false),
+        ] {
+            let found = serves_bookmarks(page.parse().unwrap(), own.parse().unwrap());
+            assert_eq!(found, serves, "{page} at {own}");
+        }
+    }
 }

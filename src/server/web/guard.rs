@@ -117,6 +117,7 @@ mod tests {
             "kitchen",
             "Kitchen.local:7777",
             "kitchen.local.",
+            "lanradio-1a2b3c4d.local:7777",
             "kitchen.lan:7777",
             "Radio.Example.org:80",
             "",

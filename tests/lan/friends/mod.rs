@@ -5,6 +5,7 @@ mod discovery;
 mod doctor;
 mod passphrase;
 mod searching;
+mod site_name;
 mod stations;
 mod watching;
 
