@@ -67,5 +67,6 @@ mod notice;
 mod problems;
 mod resident;
 mod saved;
+mod settings_text;
 mod storage;
 mod version;

@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
+use crate::settings_text::{Line, flag_name};
 use crate::sources::files::names::in_home;
 use lanradio_sys::terminal::{cut, sanitize};
 
@@ -52,21 +53,21 @@ impl Settings {
         let mut settings = Vec::new();
         for (path, text) in files {
             let mut section = None;
-            for (line, number) in text.lines().map(without_comment).zip(1..) {
+            for (line, number) in text.lines().map(Line::parse).zip(1..) {
                 let place = format!("{}, line {number}", path.display());
                 let wrong = |what| sanitize(&format!("{place}: {what}"));
-                if let Some(name) = line.strip_prefix('[') {
-                    section =
-                        Some(command_named(name.trim_end_matches(']').trim(), cli).map_err(wrong)?);
-                } else if !line.is_empty() {
-                    let (key, value) = split(line);
-                    let flag = flag_named(key, section, cli).map_err(wrong)?;
-                    settings.push(Setting {
-                        command: section.map(|command| command.get_name().to_owned()),
-                        flag: flag.get_id().clone(),
-                        value: with_home(flag, checked(flag, key, value).map_err(wrong)?),
-                        place,
-                    });
+                match line {
+                    Line::Empty => {}
+                    Line::Section(name) => section = Some(command_named(name, cli).map_err(wrong)?),
+                    Line::Setting(key, value) => {
+                        let flag = flag_named(key, section, cli).map_err(wrong)?;
+                        settings.push(Setting {
+                            command: section.map(|command| command.get_name().to_owned()),
+                            flag: flag.get_id().clone(),
+                            value: with_home(flag, checked(flag, key, value).map_err(wrong)?),
+                            place,
+                        });
+                    }
                 }
             }
         }
@@ -124,35 +125,6 @@ impl Settings {
     }
 }
 
-/// Strips a comment. After a value, the comment's `#` or `;` must follow a space, lie outside quotes, and not precede a digit: `Room #2` is
-/// a name.
-fn without_comment(line: &str) -> &str {
-    let line = line.trim();
-    let begins_comment = |at: &usize| {
-        let before = &line[..*at];
-        let after = &line[at + 1..];
-        let stands_alone = before.ends_with(char::is_whitespace)
-            && !after.starts_with(|c: char| c.is_ascii_digit());
-        before.is_empty() || stands_alone && before.matches('"').count().is_multiple_of(2)
-    };
-    let mut marks = line.match_indices(['#', ';']).map(|(at, _)| at);
-    marks
-        .find(begins_comment)
-        .map_or(line, |at| line[..at].trim_end())
-}
-
-/// Splits a line into key and value. `name = "Bar"`, `name: Bar` and `--name Bar` are equivalent, and the value is optional.
-fn split(line: &str) -> (&str, Option<&str>) {
-    let Some(end) = line.find(|c: char| matches!(c, '=' | ':') || c.is_whitespace()) else {
-        return (line, None);
-    };
-    let rest = line[end..].trim_start();
-    let value = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start();
-    let within = |(open, close)| value.strip_prefix(open)?.strip_suffix(close);
-    let mut quotes = [('"', '"'), ('\'', '\''), ('“', '”')].into_iter();
-    (&line[..end], Some(quotes.find_map(within).unwrap_or(value)))
-}
-
 fn command_named<'a>(name: &str, cli: &'a Command) -> Result<&'a Command, String> {
     cli.find_subcommand(name.to_lowercase()).ok_or_else(|| {
         let remedy = suggestion(name, cli.get_subcommands().map(Command::get_name));
@@ -170,8 +142,8 @@ fn flag_named<'a>(
     section: Option<&'a Command>,
     cli: &'a Command,
 ) -> Result<&'a Arg, String> {
-    let name = key.to_lowercase().replace('_', "-");
-    let name = name.trim_start_matches('-').trim_start_matches("lanradio-");
+    let name = flag_name(key);
+    let name = name.as_str();
     let all = || cli.get_subcommands().flat_map(Command::get_arguments);
     let has_name = |flag: &&Arg| flag.get_long() == Some(name);
     let Some(flag) = all().find(has_name) else {

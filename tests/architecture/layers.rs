@@ -9,6 +9,7 @@ use crate::{Source, sources};
 const ORDER: &[&str] = &[
     "version",
     "atomic_file",
+    "settings_text",
     "console",
     "debug",
     "address",
