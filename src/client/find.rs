@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use crate::console::Console;
@@ -11,7 +11,7 @@ use lanradio_wire::at_port;
 use lanradio_wire::control::{Heartbeat, Hello, Message, State};
 use lanradio_wire::directory::Notice;
 use lanradio_wire::election::TakeoverReadiness;
-use lanradio_wire::site::Body;
+use lanradio_wire::site::{Beacon, Body};
 
 /// The interval at which the query is repeated, in case it was lost.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
@@ -25,7 +25,7 @@ const QUERY_INTERVAL: Duration = Duration::from_millis(100);
 /// How long to wait for other nodes after the first answer.
 const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
 /// A node that has been running this long knows all the others, and its document is up to date.
-const SETTLED_MS: u64 = 2_000;
+pub(crate) const SETTLED_MS: u64 = 2_000;
 /// The most nodes that a request is tried on.
 const MAX_TRIED: usize = 4;
 
@@ -89,9 +89,39 @@ pub(crate) fn find_leader(
 /// The HTTP addresses of some running nodes of the site, the best first.
 pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
     let own = session.system.sockets.local_addr().ip();
+    // A host cannot answer everything, and the node that started it is about to reply too.
+    let is_enough = |_, beacon: &Beacon| beacon.presence.http_port != 0 && !beacon.presence.is_host;
+    let mut nodes = Vec::from_iter(find_beacons(session, MAX_QUERIES, is_enough));
+    // A node on this computer trusts its clients, and release 16134ff4 has no version and no list of problems. A speaker is less
+    // likely to exit than `add`.
+    nodes.sort_by_key(|(at, beacon)| {
+        Reverse((
+            !beacon.presence.is_host,
+            beacon.age_ms >= SETTLED_MS,
+            at.ip() == own,
+            !beacon.presence.version.is_empty(),
+            beacon.presence.speaker.is_some(),
+            beacon.age_ms,
+        ))
+    });
+    nodes
+        .into_iter()
+        .map(|(addr, _)| addr)
+        .filter(|addr| addr.port() != 0)
+        .take(MAX_TRIED)
+        .collect()
+}
+
+/// Queries the site up to `queries` times, and returns the beacons by their nodes' HTTP addresses. The search ends soon after a beacon
+/// that `is_enough`, which also gets its sender's IP address.
+pub(crate) fn find_beacons(
+    session: &mut Session,
+    queries: u32,
+    is_enough: impl Fn(IpAddr, &Beacon) -> bool,
+) -> BTreeMap<SocketAddr, Beacon> {
     let mut found = BTreeMap::new();
     let mut has_enough = false;
-    for _ in 0..MAX_QUERIES {
+    for _ in 0..queries {
         // A node on this computer can answer before the call that sends the query has returned.
         let asked_at = session.now();
         session.query_site();
@@ -105,27 +135,13 @@ pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
             while let Some(message) = session.site.poll() {
                 // Beacons that arrived before the query may come from nodes that have exited since.
                 if let Body::Beacon(beacon) = message.body
-                    && beacon.presence.http_port != 0
                     && message.arrived >= asked_at
                 {
-                    let presence = beacon.presence;
-                    let at = message.from;
-                    // A node on this computer trusts its clients, and release 16134ff4 has no version and no list of problems.
-                    // A speaker is less likely to exit than `add`.
-                    let rank = (
-                        !presence.is_host,
-                        beacon.age_ms >= SETTLED_MS,
-                        at.ip() == own,
-                        !presence.version.is_empty(),
-                        presence.speaker.is_some(),
-                        beacon.age_ms,
-                    );
-                    found.insert(at_port(at, presence.http_port), rank);
-                    // A host cannot answer everything, and the node that started it is about to reply too.
-                    if !presence.is_host {
+                    if is_enough(message.from.ip(), &beacon) {
                         has_enough = true;
                         until = until.min(message.arrived + STRAGGLER_TIMEOUT);
                     }
+                    found.insert(at_port(message.from, beacon.presence.http_port), beacon);
                 }
             }
         }
@@ -133,11 +149,5 @@ pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
             break;
         }
     }
-    let mut nodes: Vec<_> = found.into_iter().collect();
-    nodes.sort_by_key(|(_, rank)| Reverse(*rank));
-    nodes
-        .into_iter()
-        .map(|(addr, _)| addr)
-        .take(MAX_TRIED)
-        .collect()
+    found
 }

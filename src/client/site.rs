@@ -1,5 +1,7 @@
 //! Requests to the site, through whichever node answers.
 
+use std::net::SocketAddr;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -33,6 +35,24 @@ impl Client<'_> {
         input: &I,
     ) -> Result<R, AppError> {
         self.ask_site(endpoint, input)?.parse()
+    }
+
+    /// Asks the node at `addr` and no other, and parses its response.
+    ///
+    /// # Errors
+    /// If that node refuses the request or does not answer, or the response cannot be parsed.
+    pub(crate) fn call_node<I: Serialize, R: DeserializeOwned>(
+        &self,
+        addr: SocketAddr,
+        endpoint: Endpoint<I, R>,
+        input: &I,
+    ) -> Result<R, AppError> {
+        let request = Request::new(&endpoint, input, Vec::new())?;
+        match self.send(&request, addr, Recipient::AnyNode) {
+            Ok(response) => response.parse(),
+            Err(FetchError::Refused { why, .. }) => Err(ClientError::refused(&why).into()),
+            Err(error) => Err(ClientError::refused(&error.to_string()).into()),
+        }
     }
 
     /// Sends a file to any node of the site, and parses its response.

@@ -45,6 +45,11 @@ pub enum Mismatch {
 }
 
 impl Stranger {
+    /// Whether it has a passphrase, whichever that is.
+    pub fn has_passphrase(self) -> bool {
+        self.mismatch != Mismatch::HasNoKey
+    }
+
     /// Describes the problem.
     pub fn trouble(self) -> String {
         let at = self.at;
