@@ -8,6 +8,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use lanradio_sys::system::files::private;
+use lanradio_sys::system::users::inherit_access;
 
 /// Replaces a file that other processes may replace at the same time.
 pub(crate) fn replace(path: &Path, contents: &[u8]) -> io::Result<()> {
@@ -17,6 +18,17 @@ pub(crate) fn replace(path: &Path, contents: &[u8]) -> io::Result<()> {
 /// Like [`replace`], but only this user can access the new file.
 pub(crate) fn replace_private(path: &Path, contents: &[u8]) -> io::Result<()> {
     let create = |path: &Path| private().open(path);
+    write_and_rename(create, &own_temporary(path), path, &[contents])
+}
+
+/// Like [`replace`], for a file that other users read. It keeps its owner and permissions, and a link to it stays a link.
+pub(crate) fn replace_shared(path: &Path, contents: &[u8]) -> io::Result<()> {
+    let path = &fs::canonicalize(path).unwrap_or_else(|_| path.into());
+    let create = |temporary: &Path| {
+        let file = File::create(temporary)?;
+        inherit_access(&file, fs::metadata(path).ok().as_ref())?;
+        Ok(file)
+    };
     write_and_rename(create, &own_temporary(path), path, &[contents])
 }
 

@@ -8,6 +8,7 @@ pub mod process;
 pub(crate) mod signal_mask;
 pub(crate) mod signals;
 pub mod sockets;
+pub mod users;
 pub mod wait;
 
 use std::io;
