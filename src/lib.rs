@@ -68,5 +68,6 @@ mod problems;
 mod resident;
 mod saved;
 mod settings_text;
+mod setup;
 mod storage;
 mod version;

@@ -9,6 +9,7 @@ mod maintenance;
 mod queue;
 mod remotes;
 mod resident;
+mod setup;
 pub(super) mod sounds;
 
 use std::path::PathBuf;
@@ -28,6 +29,7 @@ pub use maintenance::{DismissArgs, DoctorArgs, KeyArgs, KeyCommand};
 pub use queue::{MoveArgs, PlayArgs, RemoveArgs, RepeatArgs, RepeatMode, SeekArgs, VolumeArgs};
 pub use remotes::RemoteArgs;
 pub use resident::ResidentArgs;
+pub use setup::SetupArgs;
 pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
 
 /// `lanradio send`.

@@ -7,8 +7,8 @@ use clap::{Parser, Subcommand};
 use super::args::{
     AddArgs, AnnounceArgs, BridgeArgs, CommonArgs, DevicesArgs, DismissArgs, DoctorArgs, KeyArgs,
     LibraryArgs, LibraryCommand, ListArgs, ListenArgs, MoveArgs, PlainArgs, PlayArgs, RelayArgs,
-    RemoveArgs, RepeatArgs, RepeatMode, SdpArgs, SearchArgs, SeekArgs, SendArgs, StatusArgs,
-    VolumeArgs, examples, sounds,
+    RemoveArgs, RepeatArgs, RepeatMode, SdpArgs, SearchArgs, SeekArgs, SendArgs, SetupArgs,
+    StatusArgs, VolumeArgs, examples, sounds,
 };
 use super::node::{self, common_config};
 use super::saved::{PlaylistArgs, RadioArgs};
@@ -159,6 +159,8 @@ pub enum Command {
     Devices(DevicesArgs),
     /// List the stations that are on air on this network.
     Stations(ListArgs),
+    /// Make this computer a room that plays whenever it is switched on.
+    Setup(SetupArgs),
     /// Create, show or enter the passphrase that keeps strangers out.
     ///
     /// Every command then uses the passphrase. Computers without it can only listen. The words come from the Electronic Frontier
@@ -186,6 +188,7 @@ impl Command {
             Command::Status(args) => &args.common,
             Command::Queue(args) | Command::Stations(args) => &args.common,
             Command::Key(args) => &args.common,
+            Command::Setup(args) => &args.common,
             Command::Doctor(args) => &args.common,
             Command::Dismiss(args) => &args.common,
             Command::Volume(args) => &args.common,
@@ -464,7 +467,7 @@ fn target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, 
 }
 
 /// Writes to standard output. A closed pipe is not an error, but a full disk is.
-fn print(text: &str) -> Result<(), AppError> {
+pub(super) fn print(text: &str) -> Result<(), AppError> {
     let mut out = std::io::stdout();
     let ascii = (out.is_terminal() && !standard_error::knows_utf8())
         .then(|| standard_error::in_ascii(text));

@@ -50,6 +50,7 @@ fn usual_flags(command: &str) -> Option<&'static [&'static str]> {
         "devices" => &["group", "interface"],
         "status" => &["station", "verbose"],
         "key" => &["key_file", "quiet"],
+        "setup" => &["name", "key_file", "no_key"],
         _ => &["station", "quiet"],
     })
 }
@@ -58,6 +59,7 @@ fn has_no_effect(command: &str, flag: &str) -> bool {
     match (command, flag) {
         ("send" | "add" | "listen" | "announce", _) | ("relay", "http") => false,
         ("key", _) => !matches!(flag, "key_file" | "quiet" | "color"),
+        ("setup", _) => !matches!(flag, "name" | "key_file" | "no_key"),
         ("stations" | "devices", "station" | "key_file" | "ask_key" | "no_key") => true,
         ("devices", "peer") => true,
         _ => matches!(flag, "buffer" | "quorum" | "http"),

@@ -16,6 +16,7 @@ mod saved;
 mod screen;
 mod settings;
 mod settings_files;
+mod setup;
 mod site;
 mod timetable;
 mod typed;
@@ -114,7 +115,11 @@ pub fn main() -> ExitCode {
         Err(error) => return fail(error, FAILED),
     };
     let source = |flag: &str| settings.source(&matches, flag);
-    let outcome = commands::run(&cli.command, &source, verbose, &mut console);
+    let outcome = match &cli.command {
+        // It works with the service's settings instead of this user's.
+        Command::Setup(args) => setup::run(args, &source),
+        command => commands::run(command, &source, verbose, &mut console),
+    };
     console.finish();
     match outcome {
         Ok(()) => ExitCode::SUCCESS,

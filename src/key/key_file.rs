@@ -14,7 +14,7 @@ use lanradio_sys::system::files::settings_folders;
 use lanradio_sys::terminal;
 
 /// The key file's name, in the settings folder.
-const NAME: &str = "lanradio.key";
+pub(crate) const NAME: &str = "lanradio.key";
 /// A larger file cannot be a key file.
 const MAX_BYTES: u64 = 4_096;
 /// The placeholder credential that systemd passes to the services if the system has no key file.
@@ -140,7 +140,7 @@ pub fn ask(may_be_piped: bool) -> Result<String, KeyError> {
 
 /// Normalises case and separators, so that a passphrase that was read aloud can be typed in any style. Returns `None` for a comment or an
 /// empty line.
-fn normalize(line: &str) -> Option<String> {
+pub(crate) fn normalize(line: &str) -> Option<String> {
     let words =
         line.split(|c: char| c.is_whitespace() || matches!(c, '-' | ',' | '"' | '\u{feff}'));
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();

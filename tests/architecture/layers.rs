@@ -39,6 +39,7 @@ const ORDER: &[&str] = &[
     "server",
     "runtime",
     "doctor",
+    "setup",
     "cli",
     "compat",
     "main",

@@ -2,7 +2,7 @@
 
 use testkit::{Process, Studio};
 
-const COMMANDS: [&str; 6] = ["", "send", "listen", "sdp", "schedule", "alarm"];
+const COMMANDS: [&str; 7] = ["", "send", "listen", "sdp", "schedule", "alarm", "setup"];
 
 /// Stdout of `line`, which must succeed and be silent on stderr.
 fn text(studio: &Studio, line: &str) -> String {

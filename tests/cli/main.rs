@@ -39,6 +39,7 @@ mod saved;
 mod scene;
 mod sdp;
 mod settings;
+mod setup;
 mod signals;
 mod site;
 mod smoke;

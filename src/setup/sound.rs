@@ -1,0 +1,127 @@
+//! The step that chooses the sound device, by playing a chime on one card after the other.
+
+use super::dialogue::{Answers, Dialogue, yes_or_no};
+use super::locks::{DEVICE, Lock};
+use super::machine::{Devices, Machine};
+use crate::device_names::{self, OutputDevice};
+use crate::error::AppError;
+
+/// Chooses the device in the site. If the user hears no chime or stops, the box returns to the device that it had.
+///
+/// # Errors
+/// If no chime was heard, or a flag asks for a device that is not listed or that a lock forbids.
+pub(super) fn choose(
+    answers: &Answers,
+    machine: &mut dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<(), AppError> {
+    let wanted = answers.device.as_deref();
+    if let Some(lock) = DEVICE.lock(machine)?
+        && !hand_over(&lock, machine, user)?
+    {
+        return DEVICE.leave_locked(&lock, wanted, machine, user);
+    }
+    let devices = machine.devices()?;
+    if let Some(name) = wanted {
+        return machine.choose_device(id_of(name, &devices)?);
+    }
+    if !user.is_attended() || keeps_device(&devices, user)? {
+        return Ok(());
+    }
+    let result = find_by_ear(machine, user);
+    if result.is_err() {
+        // A device that is unplugged cannot be chosen again.
+        let before = chosen(&devices).map(|device| device.id.as_str());
+        machine.choose_device(before)?;
+    }
+    result
+}
+
+/// Offers to move the device from the settings file into the site, and returns whether that was done. A file or a pipe cannot be moved.
+fn hand_over(
+    lock: &Lock,
+    machine: &mut dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<bool, AppError> {
+    let Lock::Setting(name) = lock else {
+        return Ok(false);
+    };
+    let devices = machine.devices()?;
+    match id_of(name, &devices) {
+        Ok(id) if DEVICE.offer_to_unlock(name, machine, user)? => {
+            machine.choose_device(id).map(|()| true)
+        }
+        _ => Ok(false),
+    }
+}
+
+/// The id of the listed device that `name` means, as it would for `listen --output`; `None` for the default device.
+fn id_of<'a>(name: &str, devices: &'a Devices) -> Result<Option<&'a str>, AppError> {
+    if name == DEVICE.default {
+        return Ok(None);
+    }
+    match device_names::find(&devices.listed, name) {
+        Ok(device) => Ok(Some(&device.id)),
+        Err(error) => Err(AppError::Refused(error.to_string())),
+    }
+}
+
+fn chosen(devices: &Devices) -> Option<&OutputDevice> {
+    let id = devices.chosen.as_ref()?;
+    devices.listed.iter().find(|device| device.id == *id)
+}
+
+fn keeps_device(devices: &Devices, user: &mut dyn Dialogue) -> Result<bool, AppError> {
+    let present = match (chosen(devices), &devices.chosen) {
+        (Some(device), _) => device.description.clone(),
+        (None, Some(id)) => format!("{id}, which is not connected"),
+        (None, None) => return Ok(false),
+    };
+    user.confirm(
+        &format!("The sound device is {present}. Keep it?"),
+        Some(true),
+    )
+}
+
+/// Tries the devices until the user has heard one, which stays chosen. Each round lists them again, because one may have been plugged in.
+fn find_by_ear(machine: &mut dyn Machine, user: &mut dyn Dialogue) -> Result<(), AppError> {
+    loop {
+        let listed = machine.devices()?.listed;
+        for device in &listed {
+            if is_heard(device, machine, user)? {
+                return Ok(());
+            }
+        }
+        user.say(if listed.is_empty() {
+            "This box has no sound card. Plug one in."
+        } else {
+            "That was the last device. Check the loudspeaker's cable, power and volume."
+        });
+        if !user.confirm("Try again?", Some(true))? {
+            return Err(AppError::Refused(
+                "no chime was heard; run `sudo lanradio doctor`, and then choose the device on the web page".into(),
+            ));
+        }
+    }
+}
+
+fn is_heard(
+    device: &OutputDevice,
+    machine: &mut dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<bool, AppError> {
+    let name = &device.description;
+    let mut played = machine.choose_device(Some(&device.id));
+    loop {
+        user.check_stop()?;
+        played = played.and_then(|()| machine.play_chime());
+        if let Err(error) = &played {
+            user.say(&format!("Skipping {name}: {error}"));
+            return Ok(false);
+        }
+        let question = format!("Do you hear a chime on {name}? [y/n, or Enter to repeat it]");
+        if let Some(is_heard) = yes_or_no(&user.ask(&question)?) {
+            return Ok(is_heard);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! Control of the packaged services through `systemctl`.
+
+use std::io;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use crate::error::AppError;
+use lanradio_sys::process::{Child, Limits};
+
+/// The service that makes a box a room.
+const LISTENER: &str = "lanradio-listen.service";
+/// The services that send a folder, which get the same passphrase.
+const SENDERS: &str = "lanradio-send@*.service";
+
+/// A restart may take 20 s to hand the music over, and 10 s to mount the folders.
+const TIMEOUT: Duration = Duration::from_secs(90);
+const LIMITS: Limits = Limits {
+    memory_bytes: 256 << 20,
+    cpu: None,
+};
+
+/// Checks that systemd runs, and knows the service. Systems without systemd, such as Windows and macOS, have no `systemctl`.
+///
+/// # Errors
+/// If the service cannot be started here.
+pub(super) fn check_unit() -> Result<(), AppError> {
+    // In a chroot, systemctl succeeds without an answer.
+    let state = property("LoadState").unwrap_or_default();
+    let why = match state.as_str() {
+        "loaded" => return Ok(()),
+        "" => "setup cannot reach systemd: it needs Linux with systemd, and sudo. On other computers, start a room with `lanradio listen --resident`".into(),
+        "not-found" => format!(
+            "{LISTENER} is not installed; install the package with `sudo apt install ./lanradio_*.deb`, or start a room with `lanradio listen --resident`"
+        ),
+        "masked" => format!("{LISTENER} is masked; run `sudo systemctl unmask {LISTENER}` first"),
+        state => format!("systemd cannot load {LISTENER} ({state}); `systemctl status {LISTENER}` shows why"),
+    };
+    Err(AppError::Refused(why))
+}
+
+/// Whether the service starts at boot.
+pub(super) fn is_enabled() -> Result<bool, AppError> {
+    Ok(property("UnitFileState")? == "enabled")
+}
+
+/// Makes the service start at boot, and starts it unless it is running.
+pub(super) fn enable() -> Result<(), AppError> {
+    systemctl(&["enable", "--now", LISTENER]).map(drop)
+}
+
+/// Restarts the service, and with it the helper that mounts its private folders.
+pub(super) fn restart() -> Result<(), AppError> {
+    systemctl(&["restart", LISTENER]).map(drop)
+}
+
+/// Restarts those of lanradio's services that are running.
+pub(super) fn restart_running() -> Result<(), AppError> {
+    systemctl(&["try-restart", LISTENER, SENDERS]).map(drop)
+}
+
+fn property(name: &str) -> Result<String, AppError> {
+    systemctl(&["show", "--value", "--property", name, LISTENER])
+}
+
+/// Runs `systemctl`, and returns its output.
+fn systemctl(words: &[&str]) -> Result<String, AppError> {
+    run(words).map_err(|error| {
+        AppError::Refused(format!(
+            "`systemctl {}` has failed: {error}; see `systemctl status {LISTENER}`",
+            words.join(" ")
+        ))
+    })
+}
+
+/// The child is detached from the terminal, so Ctrl-C cannot end it halfway. Its few lines fit into the pipes.
+fn run(words: &[&str]) -> io::Result<String> {
+    let mut command = Command::new("systemctl");
+    command.args(words).stdin(Stdio::null());
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = Child::spawn(command, LIMITS)?;
+    let (output, errors) = child.take_outputs().ok_or(io::ErrorKind::BrokenPipe)?;
+    let status = child.wait(TIMEOUT)?.ok_or(io::ErrorKind::TimedOut)?;
+    if status.success() {
+        Ok(io::read_to_string(output)?.trim().into())
+    } else {
+        Err(io::Error::other(io::read_to_string(errors)?.trim()))
+    }
+}

@@ -1,0 +1,332 @@
+//! The decisions of `setup`, on a box and with a user in memory.
+
+mod fakes;
+
+use std::fs;
+
+use super::dialogue::Answers;
+use super::take_steps;
+use crate::key::key_file::is_drawn;
+use crate::storage::folder::tests::Scratch;
+use fakes::{DAC, FakeBox, FakeUser, JACK, phrases};
+
+const WORDS: &str = "one two three four five six";
+/// The answers that keep the name, take the first card, and offer no music.
+const REST: [&str; 3] = ["", "y", ""];
+
+/// What a run has shown, and all its errors.
+struct Run {
+    screen: String,
+    errors: String,
+}
+
+impl Run {
+    #[track_caller]
+    fn succeeds(self) -> Run {
+        assert_eq!(self.errors, "", "{}", self.screen);
+        self
+    }
+
+    #[track_caller]
+    fn fails(self, text: &str) -> Run {
+        assert!(self.errors.contains(text), "{}{}", self.screen, self.errors);
+        self
+    }
+
+    #[track_caller]
+    fn shows(self, text: &str) -> Run {
+        assert!(self.screen.contains(text), "{}", self.screen);
+        self
+    }
+}
+
+#[track_caller]
+fn run(machine: &mut FakeBox, answers: &Answers, mut user: FakeUser) -> Run {
+    let errors = match take_steps(answers, machine, &mut user) {
+        Ok(failures) => failures.join("\n"),
+        Err(error) => error.to_string(),
+    };
+    let unused = user.answers.unwrap_or_default();
+    assert!(unused.is_empty(), "{unused:?} after:\n{}", user.screen);
+    Run {
+        screen: user.screen,
+        errors,
+    }
+}
+
+#[track_caller]
+fn attended(machine: &mut FakeBox, typed: &[&str]) -> Run {
+    run(machine, &Answers::default(), FakeUser::typing(typed))
+}
+
+#[track_caller]
+fn unattended(machine: &mut FakeBox, answers: Answers) -> Run {
+    run(machine, &answers, FakeUser::absent())
+}
+
+fn further_box(words: Option<&str>) -> Answers {
+    Answers {
+        is_first_box: Some(false),
+        phrases: words.map(phrases),
+        ..Answers::default()
+    }
+}
+
+fn beside(others: &[Option<&'static str>]) -> FakeBox {
+    FakeBox {
+        others: others.to_vec(),
+        ..FakeBox::fresh()
+    }
+}
+
+/// A folder with a song, and its path.
+fn music(name: &str) -> (Scratch, String) {
+    let folder = Scratch::new(&format!("setup-{name}"));
+    fs::create_dir_all(&folder.0).unwrap();
+    fs::write(folder.0.join("song.mp3"), "").unwrap();
+    let path = folder.0.to_str().unwrap().into();
+    (folder, path)
+}
+
+#[test]
+fn first_box_has_its_passphrase_before_it_starts_and_gets_name_and_device_through_the_service() {
+    let (_folder, path) = music("first");
+    let mut machine = FakeBox::fresh();
+    let run = attended(&mut machine, &["y", "", "Counter", "n", "y", &path]).succeeds();
+    let words = machine.key.unwrap().first;
+    assert!(is_drawn(&words));
+    run.shows(&words)
+        .shows("Skipping vc4-hdmi-0")
+        .shows("Songs found so far: 12");
+    let log = format!("key, start, name Counter, chime {DAC}, chime {JACK}, settings, restart");
+    assert_eq!(machine.log.join(", "), log);
+    assert_eq!(machine.device.unwrap(), JACK);
+    assert_eq!(machine.file, format!("library = {path}\n"));
+}
+
+#[test]
+fn silence_of_the_user_or_of_the_network_does_not_make_a_first_box() {
+    let mut machine = FakeBox::fresh();
+    attended(&mut machine, &["", "perhaps"]).fails("stopped");
+    unattended(&mut machine, Answers::default()).fails("--first-box");
+    attended(&mut machine, &["n", "", "n"]).fails("no other box answers");
+    assert_eq!(machine.log, [""; 0]);
+}
+
+#[test]
+fn unattended_first_box_gets_a_new_passphrase_the_given_one_or_none() {
+    let key_with = |words: Option<&str>, declines_passphrase| {
+        let mut machine = FakeBox::fresh();
+        let answers = Answers {
+            is_first_box: Some(true),
+            phrases: words.map(phrases),
+            declines_passphrase,
+            ..Answers::default()
+        };
+        unattended(&mut machine, answers).succeeds();
+        machine.key.map(|key| key.first)
+    };
+    assert!(is_drawn(&key_with(None, false).unwrap()));
+    assert_eq!(key_with(Some(WORDS), false).unwrap(), WORDS);
+    assert_eq!(key_with(None, true), None);
+}
+
+#[test]
+fn open_box_in_use_stays_open_by_default() {
+    let mut machine = FakeBox {
+        key: None,
+        ..FakeBox::in_use("")
+    };
+    attended(&mut machine, &["y", "", "", "", ""]).succeeds();
+    assert_eq!(machine.log, [""; 0]);
+}
+
+#[test]
+fn further_box_saves_the_words_once_they_are_accepted_and_only_then_starts() {
+    let mut machine = beside(&[Some(WORDS)]);
+    let typed = ["n", "one two", "y", "", "One-Two three four five six"];
+    attended(&mut machine, &[&typed[..], &REST].concat())
+        .succeeds()
+        .shows("not the passphrase of the box at 10.0.0.1");
+    assert_eq!(machine.key.unwrap().first, WORDS);
+    assert_eq!(machine.log[..2], ["key", "start"]);
+}
+
+#[test]
+fn further_box_that_cannot_join_says_why_and_changes_nothing() {
+    for (others, words, why) in [
+        (&[][..], Some(WORDS), "no other box answers"),
+        (&[], None, "no other box answers"),
+        (&[Some(WORDS)], Some("wrong words"), "not the passphrase"),
+        (&[Some(WORDS)], None, "--key-file"),
+        (&[Some(WORDS), None], None, "--key-file"),
+        (&[None], Some(WORDS), "has no passphrase"),
+    ] {
+        let mut machine = beside(others);
+        unattended(&mut machine, further_box(words)).fails(why);
+        assert_eq!(machine.log, [""; 0]);
+    }
+}
+
+#[test]
+fn further_box_joins_an_open_site_as_it_is() {
+    let mut machine = beside(&[None]);
+    unattended(&mut machine, further_box(None)).succeeds();
+    assert_eq!(machine.log, ["start"]);
+}
+
+#[test]
+fn user_decides_between_an_open_and_a_locked_site() {
+    for (typed, has_key) in [(&["n", "n"][..], false), (&["n", "y", WORDS], true)] {
+        let mut machine = beside(&[None, Some("a neighbour's words"), Some(WORDS)]);
+        attended(&mut machine, &[typed, &REST].concat()).succeeds();
+        assert_eq!(machine.key.is_some(), has_key);
+    }
+}
+
+#[test]
+fn existing_passphrase_is_never_replaced() {
+    let mut machine = FakeBox::in_use("");
+    machine.others = vec![Some(WORDS)];
+    let first_box = Answers {
+        is_first_box: Some(true),
+        ..Answers::default()
+    };
+    unattended(&mut machine, first_box).succeeds();
+    unattended(&mut machine, further_box(Some(WORDS))).fails("lanradio key enter");
+    assert_eq!(machine.log, [""; 0]);
+}
+
+#[test]
+fn second_run_shows_the_present_values_and_keeps_them_without_a_restart() {
+    let (_folder, path) = music("again");
+    let mut machine = FakeBox::in_use(&format!("output = default\nlibrary = {path}\n"));
+    machine.name = Some("Bar".into());
+    attended(&mut machine, &["", "", ""])
+        .succeeds()
+        .shows("[Bar]")
+        .shows("bcm2835 Headphones. Keep it?")
+        .shows(&format!("[{path}]"));
+    assert_eq!(machine.log, [""; 0]);
+    assert_eq!(machine.device.unwrap(), JACK);
+}
+
+#[test]
+fn host_name_is_not_stored_and_a_long_name_is_asked_again() {
+    let mut machine = FakeBox::in_use("");
+    attended(&mut machine, &[&"a".repeat(65), "", "", ""])
+        .succeeds()
+        .shows("at most 64 bytes");
+    assert_eq!(machine.name, None);
+}
+
+#[test]
+fn stopping_at_any_question_keeps_the_name_and_a_confirmed_device() {
+    let typed = ["y", "Hall", "y", "n", "n", "y"];
+    for count in 0..=typed.len() {
+        let mut machine = FakeBox::in_use("name = Bar\noutput = Headphones\n");
+        machine.device = None;
+        attended(&mut machine, &typed[..count]).fails("stopped");
+        assert_eq!(machine.running_with.as_ref(), Some(&machine.file));
+        let name = [None, Some("Bar"), Some("Hall")][count.min(2)];
+        assert_eq!(machine.name.as_deref(), name, "after {count}");
+        assert_eq!(machine.file.contains("# name"), name.is_some());
+        let device = (count >= 3).then_some(JACK);
+        assert_eq!(machine.device.as_deref(), device, "after {count}");
+        assert_eq!(machine.file.contains("# output"), device.is_some());
+    }
+}
+
+#[test]
+fn chime_repeats_until_it_is_heard_or_the_user_gives_up() {
+    let mut machine = FakeBox::in_use("");
+    let round = ["n", "n"];
+    let typed = [&["", "n", ""][..], &round, &["y"], &round, &["n", ""]].concat();
+    attended(&mut machine, &typed).fails("no chime was heard");
+    let played = [DAC, DAC, JACK, DAC, JACK];
+    assert_eq!(machine.log, played.map(|id| format!("chime {id}")));
+    assert_eq!(machine.device.unwrap(), JACK);
+}
+
+#[test]
+fn handing_over_keeps_other_settings_and_passes_through_the_old_name() {
+    let mut machine = FakeBox::in_use("# ours\nname = Bar\nttl = 2 # router\noutput = usb\n");
+    attended(&mut machine, &["", "Hall", "", "", ""]).succeeds();
+    let file = "# ours\n# name = Bar\nttl = 2 # router\n# output = usb\n";
+    assert_eq!(machine.file, file);
+    let log = "settings, restart, name Bar, name Hall, settings, restart";
+    assert_eq!(machine.log.join(", "), log);
+    assert_eq!(machine.device.unwrap(), DAC);
+}
+
+#[test]
+fn lock_stays_if_the_user_declines_is_absent_or_plays_into_a_file() {
+    let mut machine = FakeBox::in_use("name = Bar\noutput = file:heard.wav\n");
+    attended(&mut machine, &["n", ""])
+        .succeeds()
+        .shows("`output = file:heard.wav` in lanradio.conf locks the sound device");
+    let named = |name: &str| Answers {
+        name: Some(name.into()),
+        ..Answers::default()
+    };
+    unattended(&mut machine, named("Bar")).succeeds();
+    unattended(&mut machine, named("Hall")).fails("`name = Bar` in lanradio.conf locks");
+    assert_eq!(machine.log, [""; 0]);
+}
+
+#[test]
+fn lock_that_is_not_in_the_file_ends_with_a_restart_or_is_the_units() {
+    let mut machine = FakeBox::in_use("name = Bar\n");
+    machine.file.clear();
+    machine.unit_fixes = vec!["device".into()];
+    attended(&mut machine, &["Hall", ""])
+        .succeeds()
+        .shows("--output in `systemctl cat lanradio-listen` locks");
+    assert_eq!(machine.name.unwrap(), "Hall");
+}
+
+#[test]
+fn wrong_flag_fails_its_own_step_only() {
+    let mut machine = FakeBox::in_use("");
+    let answers = Answers {
+        name: Some("Hall".into()),
+        device: Some("Bluetooth".into()),
+        music: Some("/no/such/folder".into()),
+        ..Answers::default()
+    };
+    unattended(&mut machine, answers)
+        .fails("no sound device matches `Bluetooth`")
+        .fails("/no/such/folder is not a folder");
+    assert_eq!(machine.log, ["name Hall"]);
+}
+
+#[test]
+fn folder_is_stored_by_its_plain_path_and_none_removes_it() {
+    let (_folder, path) = music("plain");
+    let mut machine = FakeBox::in_use("library = /away # stick\n");
+    attended(&mut machine, &["", "", ""])
+        .succeeds()
+        .shows("/away is empty or not there now");
+    let typed = ["", "", "/no/such/folder", &format!("{path}/./")];
+    attended(&mut machine, &typed).succeeds();
+    assert_eq!(machine.file, format!("library = {path} # stick\n"));
+    attended(&mut machine, &["", "", "None"]).succeeds();
+    assert_eq!(machine.file, format!("# library = {path} # stick\n"));
+}
+
+#[test]
+fn folder_that_the_service_cannot_read_is_an_error_with_a_remedy() {
+    let (_folder, path) = music("unreadable");
+    let mut machine = FakeBox::in_use("");
+    machine.can_read_music = false;
+    attended(&mut machine, &["", "", &path]).fails("chmod -R a+rX");
+}
+
+#[test]
+fn folder_that_was_added_by_hand_is_offered_after_a_restart() {
+    let (_folder, path) = music("by-hand");
+    let mut machine = FakeBox::in_use("");
+    machine.file = format!("library = {path}\n");
+    attended(&mut machine, &["", "", ""]).succeeds();
+    assert_eq!(machine.log, ["restart"]);
+}
