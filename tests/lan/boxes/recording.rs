@@ -60,6 +60,20 @@ impl Recording {
         spans
     }
 
+    /// The times, in ms, at which any sound begins after at least half a second of silence.
+    pub(super) fn onsets_ms(&self) -> Vec<usize> {
+        let audible = self.samples.iter().enumerate();
+        let audible = audible.filter(|(_, sample)| sample.unsigned_abs() > 100);
+        let mut onsets = Vec::new();
+        let mut latest_ms = None;
+        for ms in audible.map(|(n, _)| n * 1_000 / self.rate_hz) {
+            if latest_ms.replace(ms).is_none_or(|latest| ms - latest > 500) {
+                onsets.push(ms);
+            }
+        }
+        onsets
+    }
+
     /// Asserts that the signal played without a hole for at least `seconds`, and at its pitch. Returns that span.
     #[track_caller]
     pub(super) fn assert_clean(&self, card: &str, seconds: usize) -> Range<usize> {
@@ -115,4 +129,7 @@ fn short_hole_and_small_offset_are_measured() {
     assert!((second.offset_us(&first, 1_000) - 500.0).abs() < 10.0);
     second.samples[50_000..50_048].fill(0);
     assert_eq!(second.spans_ms().len(), 2);
+    assert_eq!(second.onsets_ms(), [100]);
+    second.samples[48_000..96_000].fill(0);
+    assert_eq!(second.onsets_ms(), [100, 2_000]);
 }

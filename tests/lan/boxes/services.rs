@@ -1,4 +1,4 @@
-//! The packaged services: their disks, folders and clocks, and their removal.
+//! The packaged services: their setup, their disks, folders and clocks, and their removal.
 
 use super::machine::Machine;
 
@@ -10,6 +10,27 @@ fn run(debian: u32, script: &str) {
         song_s: 3,
     };
     machine.run(script);
+}
+
+#[test]
+#[ignore = "run by make test-box"]
+fn setup_makes_a_room_that_the_page_can_change_and_checks_the_words_of_a_further_box() {
+    let machine = Machine {
+        debian: 12,
+        cards: &["vc4hdmi0", "Dongle", "Headphones"],
+        has_screen: false,
+        song_s: 3,
+    };
+    let cards = machine.run("setup.sh");
+    let mut chimes = Vec::new();
+    for (name, card) in &cards {
+        chimes.extend(card.onsets_ms().into_iter().map(|ms| (ms, name.as_str())));
+    }
+    chimes.sort_unstable();
+    // `setup.sh` numbers them.
+    let expected = ["Dongle", "Headphones", "Headphones", "Dongle", "Dongle"];
+    let heard: Vec<_> = chimes.iter().map(|(_, name)| *name).collect();
+    assert_eq!(heard, expected, "{chimes:?}");
 }
 
 #[test]
