@@ -22,6 +22,7 @@ use std::collections::VecDeque;
 use super::config::NodeConfig;
 use crate::announce::service::AnnounceService;
 use crate::discovery::advertiser::{self, Advertiser};
+use crate::discovery::site_id::{self, Membership, PublicId};
 use crate::library::link::LibraryLink;
 use crate::library::service::SiteLibrary;
 use crate::network::http_client::Fetched;
@@ -198,6 +199,7 @@ impl<P: Platform> Services<P> {
         self.check_health();
         self.update_activity();
         self.site_service.handle_tick(&mut self.site, now);
+        site_id::record_origin(&mut self.site, now);
         self.end_unused_stations();
         if self.problems.is_review_due(self.site_revision(), now) {
             self.review_problems();
@@ -253,6 +255,9 @@ impl<P: Platform> Services<P> {
         let mut report = report.with_music(&self.site, library);
         report.timetable = self.timetable.summary();
         report.problems = self.problems.list();
+        let id = Membership::of(&self.session).id(&self.site, self.now());
+        report.id = id.map(|id| id.to_string());
+        report.host_name = id.map(PublicId::host_name);
         report.mark_temporary(&view, |home| {
             self.timetable.has_opening_hours(home, self.now())
         });

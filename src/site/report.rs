@@ -23,6 +23,10 @@ use timetable::Summary;
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Site"))]
 #[serde(default)]
 pub struct Report {
+    /// The site's id. `None` while the node starts, and if the site has a passphrase but no resident.
+    pub id: Option<String>,
+    /// The `.local` name under which a running computer serves the web page on port 7777; `None` without an id.
+    pub host_name: Option<String>,
     /// The site's name.
     pub name: Option<String>,
     /// The limit for rooms that have none of their own.
