@@ -29,7 +29,11 @@ async fn ask(library: &SiteLibrary, role: Role, method: &str, path: &str) -> (u1
                 panic!("the route has asked for more than the role")
             };
             let wish_limit = 1;
-            call.reply.send(Ok(Me { role, wish_limit }));
+            call.reply.send(Ok(Me {
+                role,
+                may_upload: true,
+                wish_limit,
+            }));
         }
     };
     thread::spawn("node", node).unwrap();

@@ -7,13 +7,15 @@ use crate::api::calls::{AnyCall, Envelope, ServiceCall};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::api::request::Call;
-use crate::library::request::PickCall;
+use crate::library::request::{PickCall, WithdrawalCall};
 use crate::network::session::Platform;
 use crate::site::access;
 use crate::site::request::{ForwardCall, SiteCall};
+use crate::station::music_source::wishes;
 use crate::station::request::{StationCall, VolumePlan};
 use crate::station::room;
 use crate::timetable::request::TimetableCall;
+use lanradio_core::station::queue::Place;
 
 impl<P: Platform> Services<P> {
     /// Handles a client's request.
@@ -65,6 +67,7 @@ impl<P: Platform> Services<P> {
             .and_then(|call| self.offer(call, |this, call| this.handle_site_call(call, caller)))
             .and_then(|call| self.offer(call, Self::handle_pick_call))
             .and_then(|call| self.offer(call, Self::handle_forward_call))
+            .and_then(|call| self.offer(call, Self::handle_withdrawal_call))
             .and_then(|call| self.offer(call, Self::handle_room_call))
             .and_then(|call| self.offer(call, Self::handle_clip_call))
             .and_then(|call| self.offer(call, Self::handle_timetable_call));
@@ -125,17 +128,12 @@ impl<P: Platform> Services<P> {
                 self.site_service
                     .handle_edit(request.number, edit, reply, &mut self.site, now);
             }
-            (_, call @ (StationCall::MayUpload(_) | StationCall::AddUpload(_)))
-                if self.tuner.is_off() =>
-            {
-                call.refuse(RequestError::RoomIsOff);
-            }
-            (_, call @ StationCall::MayUpload(_))
-                if !access::rights(self.role(caller), &self.site).may_upload =>
-            {
-                call.refuse(RequestError::Forbidden(
-                    "guests cannot upload songs here; wish for a song from the library",
-                ));
+            // Both are checked, because staff may stop the music during a long upload.
+            (_, call @ (StationCall::MayUpload(_) | StationCall::AddUpload(_))) => {
+                match self.check_upload(caller) {
+                    Ok(()) => self.participant.member.handle_request(call, caller, now),
+                    Err(error) => call.refuse(error),
+                }
             }
             (_, call) => {
                 if let StationCall::GetOnAir(_) = call {
@@ -143,6 +141,21 @@ impl<P: Platform> Services<P> {
                 }
                 self.participant.member.handle_request(call, caller, now);
             }
+        }
+    }
+
+    fn check_upload(&self, caller: Caller) -> Result<(), RequestError> {
+        if self.tuner.is_off() {
+            Err(RequestError::RoomIsOff)
+        } else if self.role(caller) != Role::Guest {
+            Ok(())
+        } else if self.site.guests().may_upload {
+            let stop = wishes::recorded_stop(&self.site);
+            wishes::admit_guest(Place::End, stop, &self.participant.member, self.now())
+        } else {
+            Err(RequestError::Forbidden(
+                "guests cannot upload songs here; wish for a song from the library",
+            ))
         }
     }
 
@@ -155,6 +168,10 @@ impl<P: Platform> Services<P> {
     fn handle_forward_call(&mut self, call: ForwardCall) {
         let own = (!self.tuner.is_moving()).then(|| self.session.system.local_addr());
         self.forwarder.handle_call(call, &self.site, own);
+    }
+
+    fn handle_withdrawal_call(&mut self, call: WithdrawalCall) {
+        self.handle_forward_call(call.into());
     }
 
     fn handle_clip_call(&mut self, call: ClipCall) {

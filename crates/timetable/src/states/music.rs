@@ -14,6 +14,7 @@ use super::interface::{Failure, Output, Surroundings};
 use super::records::{Fate, Mark};
 use super::tracker::{Snapshot, Tracker, is_fresh};
 use crate::{Action, Rule, RuleId};
+use lanradio_core::resume::Stop;
 use lanradio_core::site::hash;
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
@@ -330,6 +331,11 @@ impl Station {
         let mark = self.tracker.handle_applied(state, Some(number), time);
         if earlier != Some(mark) {
             outputs.push_back(Output::Write(Mark::music_key(&self.name), mark.value()));
+            // A station that is off the air cannot be paused, and a guest's wish must not start it.
+            if state.action.is_none() {
+                let (key, value) = Stop::Closing.field(&self.name);
+                outputs.push_back(Output::Write(key, value));
+            }
         }
     }
 
