@@ -11,7 +11,6 @@
 
 mod boxes;
 mod computer;
-mod device_routes;
 mod dialogue;
 mod locks;
 mod machine;

@@ -84,7 +84,7 @@ fn with_heading(flag: Arg) -> Arg {
         | "http" => "Network",
         "key_file" | "ask_key" | "no_key" => "Passphrase",
         "library" | "allow_private_addresses" => "Library",
-        "resident" | "disk_cache" => "Storage",
+        "resident" | "disk_cache" | "upload_quota" => "Storage",
         "clock" => "Timetable",
         "events" | "verbose" | "quiet" | "color" => "Logging",
         _ => return flag,

@@ -142,8 +142,12 @@ pub(super) fn listen(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let room = room(&args.remotes, source("volume") > Source::Default);
+    let mut flags = args.room.0.clone();
+    if source("output") > Source::Default {
+        flags = listen::with_fixed_output(flags, &args.output);
+    }
     let site = SiteOptions {
-        room: args.room.0.clone(),
+        room: flags,
         library: LibraryOptions::Own(Offer {
             folders: music::library_folders(&args.offer.library, console)?,
             upload_quota_bytes: args.residence.upload_quota,

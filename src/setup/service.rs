@@ -11,7 +11,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::boxes::{NoConsole, open_session};
-use super::device_routes::{CHOOSE_DEVICE, DEVICES, DeviceChoice, OfSpeaker, TEST_SOUND};
 use super::machine::{Devices, Room};
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::client::Client;
@@ -22,6 +21,7 @@ use crate::library::routes::SUMMARY;
 use crate::library::service::manifest::{Listing, MAX_LABEL_BYTES, Manifest, State};
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
+use crate::site::routes::devices::{DEVICES, DevicesQuery};
 use crate::site::routes::{EDIT, SITE, SiteBody};
 use crate::storage::folder::Folder;
 use crate::storage::identity::Identity;
@@ -116,7 +116,7 @@ impl Service {
 
     pub(super) fn devices(&mut self) -> Result<Devices, AppError> {
         let room = self.speaker.clone();
-        let list = self.call(DEVICES, &OfSpeaker { room })?;
+        let list = self.call(DEVICES, &DevicesQuery { room })?;
         let (cards, _) = sound::with_messages(sound::cards);
         let listed = list.devices.iter();
         Ok(Devices {
@@ -128,16 +128,15 @@ impl Service {
     }
 
     pub(super) fn choose_device(&mut self, id: Option<&str>) -> Result<(), AppError> {
-        let choice = DeviceChoice {
-            room: self.speaker.clone(),
-            device: id.map(Into::into),
+        let body = SiteBody {
+            settings: serde_json::Map::from_iter([("device".into(), id.into())]),
+            ..SiteBody::default()
         };
-        self.call(CHOOSE_DEVICE, &choice).map(drop)
+        self.command("device", body)
     }
 
     pub(super) fn play_chime(&mut self) -> Result<(), AppError> {
-        let room = self.speaker.clone();
-        self.call(TEST_SOUND, &OfSpeaker { room }).map(drop)
+        self.command("test-sound", SiteBody::default())
     }
 
     /// The number of songs found in `folder` so far; `None` if the service does not offer it.
@@ -176,6 +175,13 @@ impl Service {
             }
             thread::rest(RETRY_AFTER);
         }
+    }
+
+    /// Sends a command of the site that concerns the service's own speaker.
+    fn command(&mut self, name: &str, body: SiteBody) -> Result<(), AppError> {
+        let room = Some(self.speaker.clone());
+        let endpoint = EDIT.command(name).within(Timeout::Slow);
+        self.call(endpoint, &SiteBody { room, ..body }).map(drop)
     }
 
     fn call<I: Serialize, R: DeserializeOwned>(

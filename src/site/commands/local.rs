@@ -63,7 +63,7 @@ pub(crate) fn reset(console: &mut dyn Console) -> Result<(), AppError> {
     console.note(if folders.is_empty() {
         "this computer has stored nothing about a site"
     } else {
-        "this computer has forgotten its site, its queue and its cached songs"
+        "this computer has forgotten its site, its queue, its cached songs and its uploads"
     });
     Ok(())
 }

@@ -24,7 +24,7 @@ use crate::api::http::client::Client;
 use crate::api::http::response::no_such_path;
 use crate::api::http::response::{HttpResult, content, refused};
 use crate::library::service::{Input, SiteLibrary, lasting};
-pub(crate) use crate::sources::upload::receiving::{name_of, refuse};
+use crate::sources::upload::receiving::{name_of, refuse};
 use crate::sources::upload::uploads::{Accepted, Kind, Place, Progress, Reply, Upload};
 use crate::station::request::{AddUpload, MayUpload};
 use crate::station::songs::track_id;

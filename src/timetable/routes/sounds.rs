@@ -19,7 +19,8 @@ use crate::api::http::client::Client;
 use crate::api::http::response::{BLOCKS, HttpResult, content, json};
 #[cfg(test)]
 use crate::api::schema::LongId;
-use crate::station::routes::upload::{is_on, name_of, refuse};
+use crate::sources::upload::receiving::{name_of, refuse};
+use crate::station::routes::upload::is_on;
 use crate::timetable::request::{
     AddSound, AddedSound, GetSound, MAX_SOUND_FILE_BYTES, MayAddSound,
 };
