@@ -180,14 +180,23 @@ impl LibraryLink {
         self.is_own && self.keeper.is_none()
     }
 
-    /// Sends the site's members and their library digests to the library, if they have changed.
+    /// Sends this node's name, the site's members and their library digests to the library, if they have changed.
     fn describe_site(&mut self, site: &Site, home: Home) {
         let state = (site.revision(), home);
         if self.sent_site.replace(state) == Some(state) {
             return;
         }
         let members = site.neighbours().map(|node| node.addr.ip()).collect();
-        self.library.set_network(Network { home, members });
+        let name = site.presence().name.clone();
+        let is_renamed = name != self.library.computer();
+        self.library.set_network(Network {
+            name,
+            home,
+            members,
+        });
+        if is_renamed && self.is_running() {
+            self.library.send(Input::Renamed);
+        }
         let holders = site
             .neighbours()
             .filter(|node| node.presence.library != 0 && node.presence.http_port != 0);

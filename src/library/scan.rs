@@ -4,6 +4,7 @@
 //! of the files (`stamp`). If that hash has changed, a pass finds the songs (`walk`), and reads the tags of the new ones (`reading`).
 
 mod pass;
+mod pulse;
 mod reading;
 mod root;
 mod stamp;
@@ -22,6 +23,7 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::system::trim_heap;
 use lanradio_sys::thread;
 use pass::{Memory, Outcome, Pass};
+pub(crate) use pulse::Pulse;
 pub use reading::{cover_of, record_of};
 pub use root::Root;
 
@@ -50,12 +52,14 @@ pub struct Scan {
 #[derive(Debug)]
 pub struct Scanner {
     rescans: Sender<()>,
+    pub(crate) pulse: Pulse,
 }
 
 /// The state of the thread.
 struct Follower<R> {
     root: Root,
     rescans: Receiver<()>,
+    pulse: Pulse,
     /// A rescan was requested since the latest pass began.
     is_forced: bool,
     report: R,
@@ -94,7 +98,13 @@ impl Scanner {
         interval: Duration,
     ) -> Result<Scanner, thread::ThreadError> {
         let (sender, rescans) = crossbeam_channel::bounded(1);
+        let pulse = Pulse::default();
+        let scanner = Scanner {
+            rescans: sender,
+            pulse: pulse.clone(),
+        };
         thread::spawn("library scan", move || {
+            pulse.beat();
             let id = root.volume_id();
             let stored = stored.filter(|stored| stored.id() == id);
             let scan = Scan {
@@ -106,6 +116,7 @@ impl Scanner {
             let follower = Follower {
                 root,
                 rescans,
+                pulse,
                 is_forced: false,
                 report,
                 scan,
@@ -114,7 +125,7 @@ impl Scanner {
             };
             follower.run(interval)
         })?;
-        Ok(Scanner { rescans: sender })
+        Ok(scanner)
     }
 }
 
@@ -131,6 +142,7 @@ impl<R: FnMut(Scan)> Follower<R> {
                 } else {
                     interval.min(AWAY_POLL_INTERVAL)
                 };
+                self.pulse.rest();
                 self.is_forced = match self.rescans.recv_timeout(interval) {
                     Ok(()) => true,
                     Err(RecvTimeoutError::Timeout) => false,
@@ -141,7 +153,7 @@ impl<R: FnMut(Scan)> Follower<R> {
                 self.memory.forget_refusals();
                 self.stamp = None;
             }
-            let stamp = Some(stamp::of(&self.root));
+            let stamp = Some(stamp::of(&self.root, &self.pulse));
             if stamp != self.stamp {
                 self.pass(stamp)?;
             }
@@ -155,6 +167,7 @@ impl<R: FnMut(Scan)> Follower<R> {
         let mut intervals = DoublingDelay::new(FIRST_REPORT, MAX_REPORT_INTERVAL);
         let mut report_at = clock.now() + intervals.advance();
         while pass.step() {
+            self.pulse.beat();
             match self.rescans.try_recv() {
                 Ok(()) => self.is_forced = true,
                 Err(TryRecvError::Empty) => {}

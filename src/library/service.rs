@@ -30,7 +30,7 @@ use std::sync::{Arc, Weak};
 use crossbeam_channel::{Receiver, Sender, bounded};
 use tokio::sync::{Semaphore, oneshot, watch};
 
-use super::scan::{Root, Scan};
+use super::scan::{Pulse, Root, Scan};
 use super::upload_folder::UploadFolder;
 use crate::key::passphrase::Passphrase;
 use crate::network::http_client::Home;
@@ -44,6 +44,7 @@ use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::NodeId;
+use lanradio_wire::time::Instant;
 use lasting::Store;
 use manifest::{Listing, Manifest};
 use replica::{Beacon, Fetch, Fetched, Stored};
@@ -82,6 +83,8 @@ pub(crate) struct Config {
 pub(crate) enum Input {
     /// The other nodes that have a manifest.
     Beacons(Vec<Beacon>),
+    /// The name in [`Network`] has changed.
+    Renamed,
     /// This process has exited in an orderly way.
     Goodbye(NodeId),
     /// The locations of the songs of which this node has a copy.
@@ -120,9 +123,10 @@ pub(crate) enum Output {
     Copy(u64, Sender<ReadCopy>),
 }
 
-/// This node's address, and those of its peers.
+/// This node's name and address, and the addresses of its peers.
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
+    pub(crate) name: String,
     pub(crate) home: Home,
     /// The addresses of the site's other nodes.
     pub(crate) members: BTreeSet<IpAddr>,
@@ -146,6 +150,8 @@ pub(crate) struct Snapshot {
     /// This node's roots whose disks are present.
     offers: Vec<Offered>,
     uploads: BTreeMap<SongId, Weak<Spool>>,
+    /// This node's roots whose scanners run.
+    scanned: Vec<(Arc<Root>, Pulse)>,
 }
 
 #[derive(Clone)]
@@ -159,8 +165,6 @@ struct Offered {
 }
 
 struct Shared {
-    /// The name of this computer.
-    name: String,
     /// `None` unless the process is resident.
     store: Option<Arc<Store>>,
     snapshot: watch::Sender<Arc<Snapshot>>,
@@ -257,10 +261,10 @@ impl SiteLibrary {
         };
         let store = |folder| Arc::new(Store::new(folder, config.upload_quota_bytes));
         let shared = Arc::new(Shared {
-            name: config.name.clone(),
             store: config.folder.clone().map(store),
             snapshot: watch::Sender::new(Arc::new(snapshot)),
             network: watch::Sender::new(Network {
+                name: config.name.clone(),
                 home: config.home,
                 members: BTreeSet::new(),
             }),
@@ -283,8 +287,24 @@ impl SiteLibrary {
     }
 
     /// The name under which this process's volumes are listed.
-    pub(crate) fn computer(&self) -> &str {
-        self.shared.as_ref().map_or("", |shared| &shared.name)
+    pub(crate) fn computer(&self) -> String {
+        let shared = self.shared.as_ref();
+        shared.map_or_else(String::new, |shared| shared.network.borrow().name.clone())
+    }
+
+    /// The names of this process's folders that do not respond.
+    pub(crate) fn hanging_folders(&self, now: Instant) -> Vec<String> {
+        self.read(|snapshot| {
+            let hanging = snapshot
+                .scanned
+                .iter()
+                .filter(|(_, pulse)| pulse.hangs(now));
+            let names = hanging.filter_map(|(root, _)| match &**root {
+                Root::Folder(path) => Some(path.file_name()?.to_string_lossy().into()),
+                Root::Files(_) | Root::Uploads(_) => None,
+            });
+            names.collect()
+        })
     }
 
     /// Whether the keeper has had anything to do.

@@ -6,18 +6,21 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::Path;
 
+use super::pulse::Pulse;
 use super::root::Root;
 use crate::sources::files::music_files::MAX_DEPTH;
 use crate::sources::files::names::is_clutter;
 use lanradio_sys::system::files::change_time;
 
-pub(super) fn of(root: &Root) -> u64 {
+pub(super) fn of(root: &Root, pulse: &Pulse) -> u64 {
+    pulse.beat();
     let mut hasher = DefaultHasher::new();
     match root {
-        Root::Folder(folder) => add_folder(folder, MAX_DEPTH, &mut hasher),
-        Root::Uploads(folder) => add_folder(folder.path(), 1, &mut hasher),
+        Root::Folder(folder) => add_folder(folder, MAX_DEPTH, pulse, &mut hasher),
+        Root::Uploads(folder) => add_folder(folder.path(), 1, pulse, &mut hasher),
         Root::Files(items) => {
             for item in items {
+                pulse.beat();
                 add_file(item.path.as_os_str(), fs::metadata(&item.path), &mut hasher);
             }
         }
@@ -27,16 +30,17 @@ pub(super) fn of(root: &Root) -> u64 {
 
 /// Hashes a folder's entries without sorting them. Their order is stable while the folder is unchanged, and a different order only costs an
 /// extra pass.
-fn add_folder(folder: &Path, depth_left: usize, hasher: &mut DefaultHasher) {
+fn add_folder(folder: &Path, depth_left: usize, pulse: &Pulse, hasher: &mut DefaultHasher) {
     let entries = fs::read_dir(folder);
     entries.is_ok().hash(hasher);
     for entry in entries.into_iter().flatten().map_while(Result::ok) {
+        pulse.beat();
         let name = entry.file_name();
         match entry.file_type() {
             _ if is_clutter(&name) => {}
             Ok(kind) if kind.is_dir() && depth_left > 1 => {
                 name.hash(hasher);
-                add_folder(&entry.path(), depth_left - 1, hasher);
+                add_folder(&entry.path(), depth_left - 1, pulse, hasher);
             }
             Ok(kind) if kind.is_symlink() => add_file(&name, fs::metadata(entry.path()), hasher),
             _ => add_file(&name, entry.metadata(), hasher),

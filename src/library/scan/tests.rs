@@ -29,8 +29,9 @@ fn poll_finds_a_new_song_and_the_thread_ends_with_its_handle() {
 fn stamp_changes_with_the_files_but_not_with_hidden_ones() {
     let folder = Folder::new();
     let root = Root::Folder(folder.path(""));
-    let mut stamp = stamp::of(&root);
-    let mut has_changed = || std::mem::replace(&mut stamp, stamp::of(&root)) != stamp;
+    let mut stamp = stamp::of(&root, &Pulse::default());
+    let mut has_changed =
+        || std::mem::replace(&mut stamp, stamp::of(&root, &Pulse::default())) != stamp;
     fs::create_dir(folder.path("album")).unwrap();
     for contents in ["new", "longer"] {
         fs::write(folder.path("album/a.mp3"), contents).unwrap();

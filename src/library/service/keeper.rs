@@ -14,7 +14,7 @@ use super::replica::{Replica, Version};
 use super::uploads::Uploads;
 use super::writer::Writer;
 use super::{Config, Input, Offered, Output, Shared, Snapshot};
-use crate::library::scan::{self, Root, Scan, Scanner};
+use crate::library::scan::{self, Pulse, Root, Scan, Scanner};
 use crate::library::upload_folder::{LISTED_IN, UploadFolder, library_path};
 use crate::sources::files::mirror;
 use crate::sources::item::Item;
@@ -78,6 +78,10 @@ impl Followed {
             offered: None,
             is_starting: true,
         }
+    }
+
+    fn pulse(&self) -> Option<(Arc<Root>, Pulse)> {
+        Some((Arc::clone(&self.root), self.scanner.as_ref()?.pulse.clone()))
     }
 }
 
@@ -146,6 +150,7 @@ impl Keeper {
         let now = self.clock.now();
         match input {
             Input::Beacons(beacons) => self.replica.handle_beacons(&beacons),
+            Input::Renamed => self.rename(),
             Input::Goodbye(process) => self.replica.handle_goodbye(process),
             Input::Copies(copies) => self.copies = copies,
             Input::Rescan { forgets, spreads } => self.rescan(forgets, spreads),
@@ -273,12 +278,27 @@ impl Keeper {
                 State::Away => 0,
                 State::Scanning | State::Ready => self.clock.wall_seconds(),
             },
-            computer: clip(&self.shared.name, MAX_LABEL_BYTES).into(),
+            computer: self.computer(),
             folder: clip(folder, MAX_LABEL_BYTES).into(),
             is_lasting,
             state,
         };
         self.replica.handle_scan(Version { listing, volume });
+    }
+
+    /// Lists this process's volumes under its new name.
+    fn rename(&mut self) {
+        let is_own =
+            |id| id == self.uploads_id || self.roots.get(&id).is_some_and(|root| !root.is_starting);
+        let own = self.replica.versions().filter(|one| is_own(one.listing.id));
+        for mut version in Vec::from_iter(own.cloned()) {
+            version.listing.computer = self.computer();
+            self.replica.handle_scan(version);
+        }
+    }
+
+    fn computer(&self) -> String {
+        clip(&self.shared.network.borrow().name, MAX_LABEL_BYTES).into()
     }
 
     fn handle_upload(&mut self, id: SongId, name: String, file: Arc<Spool>) {
@@ -393,6 +413,7 @@ impl Keeper {
                 .filter_map(|root| root.offered.clone())
                 .collect(),
             uploads: self.uploads.files(),
+            scanned: self.roots.values().filter_map(Followed::pulse).collect(),
         };
         let visible = |one: &Snapshot| (one.revision, one.is_scanning, one.manifest.1);
         let concerns_node = visible(&snapshot) != visible(&before);

@@ -9,6 +9,7 @@ use crate::problems::Inputs;
 use crate::site::problems::overruled_edit;
 use crate::station::room;
 use lanradio_core::site::Symptom;
+use lanradio_wire::site::Cause;
 
 impl<P: Platform> Services<P> {
     /// Collects this node's symptoms. Call it once a second.
@@ -18,6 +19,12 @@ impl<P: Platform> Services<P> {
         let mut symptoms = self.participant.symptoms(is_playing);
         let disk = self.storage.as_ref().and_then(|disk| disk.failure(now));
         symptoms.extend(disk.map(Symptom::from));
+        let folders = self.library.handle().hanging_folders(now);
+        symptoms.extend(
+            folders
+                .iter()
+                .map(|name| Symptom::about(Cause::FolderHangs, name)),
+        );
         symptoms.extend(self.timetable.symptoms());
         symptoms.extend(overruled_edit(&self.site));
         if !has_flaw(Flaw::FaultsStayUnreported) {
