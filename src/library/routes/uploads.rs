@@ -124,7 +124,7 @@ async fn list(
     let listed = listed.into_iter().flatten();
     let songs = Vec::from_iter(listed.filter(|song| song.is_uploaded()));
     Ok(json(&UploadPage {
-        computer: library.computer().into(),
+        computer: library.computer(),
         lasting: refusal.is_none(),
         warning: refusal.map(|refusal| refusal.to_string()),
         quota_bytes: space.quota_bytes,
