@@ -1,7 +1,7 @@
 //! The web page, where people browse the library and control the stations and rooms.
 //!
 //! The page is a set of ES modules that use only the HTTP API. It loads them at once, so it keeps working when its node is gone; only
-//! those of the Timetable tab wait until they are needed.
+//! those of the Timetable and Settings tabs wait until they are needed.
 //!
 //! Their folder is named after their digest, so browsers can cache them and never mix two releases. The content security policy allows no
 //! inline code, so HTML in a title cannot run even if a module fails to treat it as text.
@@ -27,8 +27,13 @@ use crate::server::qr_code;
 
 /// `connect-src http:` lets the page reach another node when its own is gone.
 const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; \
-                      connect-src 'self' http:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
+                      connect-src 'self' http:; manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; \
+                      form-action 'none'";
 const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
+/// The name and the content of the icon for a phone's home screen. iOS takes no SVG for that.
+const ICON: (&str, &[u8]) = ("icon.png", include_bytes!("page/icon.png"));
+/// The longest label of a domain name (RFC 1035, section 2.3.4).
+const MAX_LABEL_BYTES: usize = 63;
 /// zlib's default. The files are small, and a browser asks for each only once.
 const COMPRESSION_LEVEL: u8 = 6;
 
@@ -41,29 +46,38 @@ const FILES: &[(&str, &str)] = files![
     "blake3.js",
     "htm.min.js",
     "main.js",
+    "manifest.json",
+    "model/address.js",
     "model/announcements.js",
     "model/browser.js",
     "model/clocks.js",
     "model/commands.js",
     "model/covers.js",
     "model/events.js",
+    "model/files.js",
     "model/hand-over.js",
     "model/library.js",
     "model/listening.js",
     "model/node.js",
+    "model/play.js",
     "model/player.js",
+    "model/problems.js",
     "model/queue.js",
     "model/rooms.js",
     "model/route.js",
     "model/session.js",
+    "model/settings/site.js",
     "model/signing.js",
+    "model/starting.js",
     "model/stations.js",
     "model/store.js",
     "model/text.js",
     "model/timetable/dates.js",
     "model/timetable/schedule.js",
     "model/timetable/when.js",
+    "model/timetable/words.js",
     "model/uploads.js",
+    "model/wishes.js",
     "preact-hooks.min.js",
     "preact.min.js",
     "style.css",
@@ -72,37 +86,50 @@ const FILES: &[(&str, &str)] = files![
     "views/announce.js",
     "views/app.js",
     "views/browse.js",
+    "views/fields.js",
     "views/icons.js",
     "views/items.js",
+    "views/lazy.js",
     "views/library.js",
     "views/loading.js",
     "views/parts.js",
     "views/play-menu.js",
     "views/player.js",
     "views/playing.js",
+    "views/problems.js",
     "views/queue.js",
     "views/reorder.js",
     "views/rooms.js",
     "views/saved.js",
+    "views/settings/card.js",
+    "views/settings/music.js",
+    "views/settings/room.js",
+    "views/settings/rows.js",
+    "views/settings/tab.js",
+    "views/share.js",
     "views/sheet.js",
-    "views/timetable.js",
     "views/timetable/agenda.js",
+    "views/timetable/alarm.js",
     "views/timetable/days.js",
     "views/timetable/fields.js",
     "views/timetable/log.js",
+    "views/timetable/music.js",
     "views/timetable/rule-form.js",
     "views/timetable/rules.js",
     "views/timetable/setup.js",
     "views/timetable/tab.js",
+    "views/uploads.js",
     "views/volume.js",
+    "views/where.js",
 ];
 
-/// The path below which `FILES` are served.
+/// The path below which `FILES` and `ICON` are served.
 static FOLDER: LazyLock<String> = LazyLock::new(|| {
     let mut digest = blake3::Hasher::new();
     for (name, source) in FILES {
         digest.update(served(name, source).as_bytes());
     }
+    digest.update(ICON.1);
     format!("/page/{}", &digest.finalize().to_hex()[..12])
 });
 
@@ -146,29 +173,32 @@ fn html(has_passphrase: bool) -> String {
         .replace("{{key}}", if has_passphrase { "set" } else { "none" })
 }
 
-/// Whether the page imports this module only when it needs the Timetable tab.
+/// Whether the page imports this module only when it needs the Timetable or the Settings tab.
 fn is_loaded_later(name: &str) -> bool {
-    name.contains("/timetable/")
+    name.contains("/timetable/") || name.contains("/settings/")
 }
 
 /// `GET /page/{digest}/{name}`.
 async fn file(Path((digest, name)): Path<(String, String)>, headers: HeaderMap) -> Response {
     let is_current = FOLDER.strip_prefix("/page/") == Some(&digest);
+    let caching = [
+        (header::CACHE_CONTROL, "max-age=31536000, immutable"),
+        (header::VARY, "accept-encoding"),
+    ];
+    if is_current && name == ICON.0 {
+        return (caching, content("image/png", ICON.1)).into_response();
+    }
     let Some((_, source)) = FILES.iter().find(|(known, _)| is_current && *known == name) else {
         return refused(
             ErrorCode::NotFound,
             "this release has no such file; reload the web page",
         );
     };
-    let kind = if name.ends_with(".css") {
-        "text/css; charset=utf-8"
-    } else {
-        JAVASCRIPT
+    let kind = match name.rsplit('.').next() {
+        Some("css") => "text/css; charset=utf-8",
+        Some("json") => "application/manifest+json",
+        _ => JAVASCRIPT,
     };
-    let caching = [
-        (header::CACHE_CONTROL, "max-age=31536000, immutable"),
-        (header::VARY, "accept-encoding"),
-    ];
     let text = served(&name, source);
     if !accepts_deflate(&headers) {
         return (caching, content(kind, text)).into_response();
@@ -217,23 +247,34 @@ async fn decoder() -> Response {
 #[derive(Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct QrQuery {
-    /// An IP address and a port.
+    /// An IP address or a `.local` name, and a port.
     #[cfg_attr(test, schemars(example = &"192.0.2.7:7777"))]
-    address: SocketAddr,
+    address: String,
 }
 
 /// `GET /qr.svg?address=192.0.2.7:7777`: the address of a web page as a QR code.
 async fn qr_code(query: Result<Query<QrQuery>, QueryRejection>) -> Response {
     let svg = query
         .ok()
+        .filter(|Query(query)| is_page_address(&query.address))
         .and_then(|Query(query)| qr_code::svg(&format!("http://{}", query.address)));
     match svg {
         Some(svg) => content("image/svg+xml", svg),
         None => refused(
             ErrorCode::InvalidRequest,
-            "address must be an IP address and a port, as in ?address=192.0.2.7:7777",
+            "address must be an IP address or a .local name, and a port, as in ?address=192.0.2.7:7777",
         ),
     }
+}
+
+/// Whether `address` is an IP address or a `.local` name, with a port. The route is public, so it encodes no other text.
+fn is_page_address(address: &str) -> bool {
+    let is_label = |label: &str| {
+        (1..=MAX_LABEL_BYTES).contains(&label.len())
+            && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+    };
+    let is_named = |(label, port): (&str, &str)| is_label(label) && port.parse::<u16>().is_ok();
+    address.parse::<SocketAddr>().is_ok() || address.split_once(".local:").is_some_and(is_named)
 }
 
 #[cfg(test)]
@@ -279,14 +320,15 @@ mod tests {
     }
 
     #[test]
-    fn the_page_loads_nothing_from_elsewhere_and_only_the_timetable_later() {
+    fn the_page_loads_nothing_from_elsewhere_and_only_two_tabs_later() {
         let files = FILES.iter().map(|(name, source)| served(name, source));
         let all = html(false) + &files.collect::<String>();
         for elsewhere in ["src=\"http", "href=\"http", "@import", "url("] {
             assert!(!all.contains(elsewhere), "{elsewhere}");
         }
-        assert_eq!(all.matches("import(").count(), 1);
+        assert_eq!(all.matches("import(").count(), 2);
         assert!(!html(false).contains("/timetable/"));
+        assert!(!html(false).contains("/settings/"));
         assert!(!html(false).contains("{{"), "a placeholder is left");
     }
 
@@ -319,6 +361,39 @@ mod tests {
         assert_eq!(fetch(digest(), "model/node.js", "").0, 200);
         assert_eq!(fetch(digest(), "../page.rs", "").0, 404);
         assert_eq!(fetch("0123456789ab", "model/node.js", "").0, 404);
+    }
+
+    #[test]
+    fn the_manifest_and_its_icon_are_served() {
+        assert!(html(false).contains(&format!("{}/manifest.json", *FOLDER)));
+        let (_, manifest) = fetch(digest(), "manifest.json", "");
+        let manifest: serde_json::Value = serde_json::from_slice(&manifest).unwrap();
+        assert_eq!(manifest["start_url"], "/");
+        let icon = manifest["icons"][0]["src"].as_str().unwrap();
+        let (status, picture) = fetch(digest(), icon, "deflate");
+        assert!(status == 200 && picture.starts_with(b"\x89PNG"));
+    }
+
+    #[test]
+    fn qr_codes_are_only_for_ip_addresses_and_local_names() {
+        for address in [
+            "192.0.2.7:7777",
+            "[2001:db8::7]:80",
+            "lanradio-1a2b.local:7777",
+        ] {
+            assert!(is_page_address(address), "{address}");
+        }
+        for address in [
+            "",
+            "192.0.2.7",
+            "lanradio.local",
+            ".local:7777",
+            "example.org:7777",
+            "example.org/.local:7777",
+            "lanradio.local:7777@example.org",
+        ] {
+            assert!(!is_page_address(address), "{address}");
+        }
     }
 
     #[test]

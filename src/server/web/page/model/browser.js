@@ -11,13 +11,13 @@ export const hex = bytes => [...bytes].map(byte => byte.toString(16).padStart(2,
 export const randomId = () => hex(crypto.getRandomValues(new Uint8Array(8)));
 
 /**
- * Stores a value for the next visit, if the browser allows it.
+ * Stores a value for the next visit, if the browser allows it. A reloaded tab gets its own value back, and a new tab the latest one.
  * @param {string} key
  * @param {string} value
  */
 export function remember(key, value) {
   try {
-    localStorage.setItem(key, value);
+    for (const storage of [sessionStorage, localStorage]) storage.setItem(key, value);
   } catch {
     // The value lasts for this visit only.
   }
@@ -26,8 +26,17 @@ export function remember(key, value) {
 /** @param {string} key */
 export function recall(key) {
   try {
-    return localStorage.getItem(key) ?? '';
+    return sessionStorage.getItem(key) ?? localStorage.getItem(key) ?? '';
   } catch {
     return '';
+  }
+}
+
+/** @param {string} key */
+export function recallJson(key) {
+  try {
+    return JSON.parse(recall(key));
+  } catch {
+    return null;
   }
 }

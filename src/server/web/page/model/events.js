@@ -7,8 +7,8 @@ import { commands, settle } from './commands.js';
 import { call, findNode, Refusal, searches, urlOf } from './node.js';
 import { readRole } from './session.js';
 import { password, setPassword } from './signing.js';
-import { showsOwnStation, stationPath } from './stations.js';
-import { EMPTY_QUEUE, EMPTY_SITE, isStaff, state, update } from './store.js';
+import { choiceOf, shownStation, showsOwnStation, stationPath } from './stations.js';
+import { choose, EMPTY_QUEUE, EMPTY_SITE, isStaff, state, update } from './store.js';
 
 /** A node sends an event at least every 5 s. After this long without one, the page checks on it. */
 const SILENCE_MS = 8000;
@@ -75,17 +75,29 @@ const received = queue => ({ ...queue, at: now(), beyond: queue.waiting - queue.
 /** @param {Site} site */
 function handleSite(site) {
   const known = state.site;
-  // The site forgets a room that is not resident as soon as it drops out, which is when staff need to see it.
-  const isListed = (/** @type {Room} */ { id, name }) => site.rooms.some(room => room.name === name || room.speakers.some(speaker => speaker.id === id));
-  const gone = known.rooms.filter(room => (room.online || room.isGone) && !isListed(room));
-  update({ site: { ...EMPTY_SITE, ...site, rooms: [...site.rooms, ...gone.map(room => ({ ...room, online: false, isGone: true }))] } });
-  if (known !== EMPTY_SITE && known.guests !== state.site.guests) connect();
+  keepQueueCurrent(() => update({ site: { ...EMPTY_SITE, ...site } }));
+  const rightsOf = (/** @type {Site} */ { guests, guest_uploads, wish_limit }) => [guests, guest_uploads, wish_limit].join();
+  if (known !== EMPTY_SITE && rightsOf(known) !== rightsOf(state.site)) connect();
+}
+
+/**
+ * Makes a change after which the page may show another station, and drops what belongs to the previous one.
+ * @param {() => void} makeChange
+ */
+function keepQueueCurrent(makeChange) {
+  const before = stationPath('');
+  makeChange();
+  if (stationPath('') !== before) {
+    for (const change of state.pending) if (change.topic === 'otherQueue') change.apply = () => false;
+    polled = '';
+    update({ otherQueue: EMPTY_QUEUE });
+  }
   poll();
 }
 
 async function poll() {
   const path = stationPath(`queue?${windowQuery()}`);
-  if (document.hidden || state.lock || showsOwnStation() || polled === path) return;
+  if (document.hidden || state.lock || showsOwnStation() || !shownStation() || polled === path) return;
   polled = path;
   const queue = await call(path).then(received, error => error.status === 404 ? { ...EMPTY_QUEUE } : state.otherQueue);
   if (polled !== path) return;
@@ -97,13 +109,9 @@ async function poll() {
 /**
  * Shows and controls this station from now on.
  * @param {string | null} name
+ * @param {Room} [room] The room to follow, if it is only just moving there.
  */
-export function chooseStation(name) {
-  for (const change of state.pending) if (change.topic === 'otherQueue') change.apply = () => false;
-  polled = '';
-  update({ chosen: name ?? '', otherQueue: EMPTY_QUEUE });
-  poll();
-}
+export const chooseStation = (name, room) => keepQueueCurrent(() => choose(choiceOf(name, room)));
 
 export function listMore() {
   update({ listed: Math.min(state.listed * 4, MOST_LISTED) });

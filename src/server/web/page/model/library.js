@@ -1,15 +1,13 @@
-// Playing from the library, and editing playlists and radios.
+// Adding to the queue from the library, and editing playlists and radios.
 
 /** @import { Choice, Song } from './types.js' */
 
 import { command } from './commands.js';
 import { call } from './node.js';
 import { upcoming } from './queue.js';
-import { queueTopic, shownStation, showsOwnStation, stationLabel, stationPath } from './stations.js';
-import { notify, state } from './store.js';
+import { queueTopic, shownStation, showsOwnStation, stationLabel, stationPath, usedStations } from './stations.js';
+import { notify } from './store.js';
 import { count, titleOf } from './text.js';
-
-/** @typedef {'now' | 'next' | 'end' | 'wish'} When */
 
 /** The most songs of another station's queue that are saved as a playlist. */
 const MOST_SAVED = 1000;
@@ -18,17 +16,16 @@ const MOST_SAVED = 1000;
  * Adds to the queue of the shown station.
  * @param {Choice} choice
  * @param {string} name What the user calls the choice.
- * @param {When} when
- * @param {boolean} shuffle
+ * @param {'next' | 'end'} when
  */
-export async function enqueue(choice, name, when, shuffle = false) {
-  const where = state.site.stations.length > 1 ? ` on ${stationLabel(shownStation()?.name ?? null)}` : '';
+export async function enqueue(choice, name, when) {
+  const where = usedStations().length > 1 ? ` in ${stationLabel(shownStation()?.name ?? null)}` : '';
   notify(`Adding “${name}”…`);
-  const response = await command(stationPath('enqueue'), { ...choice, when, ...shuffle && { shuffle } }, { topic: queueTopic() });
+  const response = await command(stationPath('enqueue'), { ...choice, when }, { topic: queueTopic() });
   if (!response) return;
   const what = response.added > 1 ? `“${name}” (${count(response.added, 'song')})` : `“${name}”`;
-  const message = { now: `Playing ${what}`, next: `${what} plays next`, end: `Added ${what} to the queue`, wish: `Your wish ${what} is in the queue` };
-  notify(`${message[when]}${where}${response.skipped ? `. Left out ${count(response.skipped, 'unavailable song')}.` : ''}`);
+  const message = when === 'next' ? `${what} plays next` : `Added ${what} to the queue`;
+  notify(`${message}${where}${response.skipped ? `. Left out ${count(response.skipped, 'unavailable song')}.` : ''}`);
 }
 
 /**

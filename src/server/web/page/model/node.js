@@ -15,7 +15,7 @@ import { notify, state, update } from './store.js';
 export const PROBE_MS = 2000;
 /** How long any other request may take. A command takes up to 6 s during a takeover. */
 const TIMEOUT_MS = 10000;
-const USUAL_PORT = 7777;
+export const USUAL_PORT = 7777;
 
 /** A response with an error status. */
 export class Refusal extends Error {

@@ -4,6 +4,7 @@
 
 import { now } from './browser.js';
 import { command, expected, pendingIf } from './commands.js';
+import { reportStart } from './starting.js';
 import { queueTopic, shownStation, stationPath } from './stations.js';
 import { notify } from './store.js';
 import { count, titleOf } from './text.js';
@@ -73,7 +74,8 @@ export function previous() {
  */
 export async function playNow(song) {
   if (upcoming(shownQueue())[0]?.id !== song.id && playingOf(shownQueue())) move(song, 0);
-  if (await switchSong('play', { song: song.id }, song.id)) notify(`Playing “${titleOf(song)}”`);
+  const report = reportStart(shownStation(), `“${titleOf(song)}”`);
+  if (await switchSong('play', { song: song.id }, song.id)) await report(({ id }) => id === song.id);
 }
 
 /** @param {Entry} song */
@@ -150,7 +152,10 @@ async function discard(name, body, songs, message) {
   if (isDone) notify(message, { label: 'Undo', run: () => undo(station) });
 }
 
-/** Puts back the songs of the latest `clear` or `remove`. */
+/**
+ * Puts back the songs that were removed or replaced last.
+ * @param {{ name: string | null, is_here?: boolean } | undefined} station
+ */
 export async function undo(station = shownStation()) {
   const response = await command(stationPath('undo', station), {}, { topic: queueTopic() });
   if (response) notify(`Put back ${count(response.added, 'song')}`);

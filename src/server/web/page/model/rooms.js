@@ -3,23 +3,14 @@
 /** @import { Room, Site, Station } from './types.js' */
 
 import { command } from './commands.js';
-import { call } from './node.js';
-import { playingOf } from './queue.js';
-import { findStation, stationLabel, stationPath } from './stations.js';
+import { findStation, isOn, roomsLabel, roomsOn, stationName, stationPath } from './stations.js';
 import { notify } from './store.js';
-import { isSameName } from './text.js';
 
 /**
- * What a volume slider controls: one room, or all rooms of a station.
- * @typedef {{ name: string, lane: string, percent: number, muted: boolean, setPercent: (percent: number) => void,
+ * What a volume slider controls: one room, or all rooms of a station. It cannot be turned up beyond `limit`.
+ * @typedef {{ name: string, lane: string, percent: number, limit: number, muted: boolean, setPercent: (percent: number) => void,
  *   setMuted: (muted: boolean) => void }} Volume
  */
-
-/**
- * @param {Room} room
- * @param {string | null} station
- */
-export const isOn = (room, station) => !room.off && isSameName(room.station, station);
 
 /**
  * Returns a function that gives a room these fields, for `command`.
@@ -34,36 +25,39 @@ const setting = ({ id }, fields) => (/** @type {Site} */ site) => {
 };
 
 /**
+ * Resolves to whether it succeeded.
  * @param {Room} room
- * @param {{ name: string | null } | null} station Null turns the room off.
- * @param {boolean} offersUndo
+ * @param {string | null} station Empty for the unnamed one. Null turns the room off.
+ * @param {boolean} isLasting Otherwise the room returns at the next start or end of the opening hours that it leaves.
  */
-export async function tune(room, station, offersUndo = true) {
-  const apply = setting(room, { off: !station, station: station?.name ?? null });
-  if (!await command('site/tune', { room: room.id, ...station ? { station: station.name ?? '' } : { off: true } }, { lane: room.id, apply })) return;
-  const undo = { label: 'Undo', run: () => tune(room, room.off ? null : { name: room.station }, false) };
-  notify(station ? `${room.name} plays ${stationLabel(station.name)}` : `${room.name} is off`, offersUndo ? undo : undefined);
+export async function tune(room, station, isLasting) {
+  const apply = setting(room, { off: station === null, station: station || null });
+  const body = { room: room.id, ...station === null ? { off: true } : { station }, temporary: !isLasting };
+  return Boolean(await command('site/tune', body, { lane: room.id, apply }));
 }
 
+/** @param {Room} room As it was before a move. */
+export const sendBack = room => tune(room, room.off ? null : room.station ?? '', !room.temporary);
+
 /**
- * Tunes a room to a station that is named after the radio, and starts the radio there unless it is already playing.
+ * Tunes a room, and offers to undo that.
  * @param {Room} room
- * @param {string} radio
+ * @param {string | null} station
+ * @param {boolean} isLasting
  */
-export async function tuneToRadio(room, radio) {
-  notify(`Starting “${radio}”…`);
-  for (const name of [radio, `${radio} (radio)`]) {
-    const station = findStation(name);
-    const queue = station?.on_air && await call(stationPath('queue?around=0', station)).catch(() => null);
-    const song = queue && playingOf(queue);
-    // A station that happens to have the radio's name keeps its own music.
-    if (song && (song.duration_ms !== null || song.library_id)) continue;
-    const [request, body] = song ? ['resume', {}] : ['enqueue', { radio, when: 'now' }];
-    if (await command(stationPath(request, station ?? { name }), body, { lane: room.id })) await tune(room, station ?? { name });
-    return;
-  }
-  notify(`The station “${radio}” is playing other music. Choose that station, and play the radio from the library.`);
+export async function moveRoom(room, station, isLasting) {
+  const others = station === null ? [] : roomsOn(station).filter(other => other.id !== room.id);
+  const outcome = station === null ? 'is off' : others.length ? `plays with ${roomsLabel(others)}` : `plays ${stationName(station)}`;
+  if (await tune(room, station, isLasting)) notify(`${room.name} ${outcome}`, { label: 'Undo', run: () => sendBack(room) });
 }
+
+/** @param {Room} room */
+export async function keepRoom(room) {
+  if (await tune(room, room.off ? null : room.station ?? '', true)) notify(`${room.name} stays as it is`);
+}
+
+/** @param {Room[]} rooms */
+const limitOf = rooms => Math.max(...rooms.flatMap(room => room.speakers).map(speaker => speaker.max_volume_percent));
 
 /**
  * @param {Room} room
@@ -79,6 +73,7 @@ export function volumeOfRoom(room) {
     name: room.name,
     lane: room.id,
     percent: room.volume_percent ?? 0,
+    limit: limitOf([room]),
     muted: room.muted,
     setPercent: percent => send({ percent }, { volume_percent: percent, muted: false }),
     setMuted: muted => send({ muted }, { muted }),
@@ -115,5 +110,5 @@ export function volumeOfStation(site, station) {
     if (muted) send({ muted: false });
     send({ percent });
   };
-  return { name: 'All rooms', lane, percent, muted, setPercent, setMuted: muted => send({ muted }) };
+  return { name: 'All rooms', lane, percent, limit: limitOf(roomsOf(site)), muted, setPercent, setMuted: muted => send({ muted }) };
 }

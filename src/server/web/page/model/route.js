@@ -26,11 +26,16 @@ export function replace(...route) {
 
 /** Goes back, but never out of the page. */
 export function goBack() {
-  if (history.state?.isFirst) replace('library'); else history.back();
+  if (history.state?.isFirst) replace(state.route[0] === 'settings' ? 'settings' : 'library'); else history.back();
 }
 
 /** Shows the view that the address names. A view that the user comes back to gets its scroll position again. */
 export function followAddress() {
+  // Back closes an open sheet, and leaves the view as it is. Only an address that has been shown before has a state.
+  if (state.sheet && history.state) {
+    history.pushState({}, '', linkTo(...state.route));
+    return update({ sheet: null });
+  }
   const route = parse(location.hash);
   const top = history.state ? scrolled.get(linkTo(...route)) ?? 0 : 0;
   scrolled.set(linkTo(...state.route), scrollY);

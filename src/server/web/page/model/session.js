@@ -5,6 +5,6 @@ import { state, update } from './store.js';
 
 /** Asks the node. Throws if it does not let this browser in. */
 export async function readRole() {
-  const { role, wish_limit } = await call('me');
-  update({ role, wishLimit: wish_limit, lock: state.lock === 'wanted' ? 'wanted' : null });
+  const { role, wish_limit, may_upload } = await call('me');
+  update({ role, wishLimit: wish_limit, mayUpload: may_upload, lock: state.lock === 'wanted' ? 'wanted' : null });
 }

@@ -1,28 +1,75 @@
 // The station that the page shows and controls, and the way to each station in the API.
+//
+// People think in rooms, so the page calls a station after its rooms, and remembers the user's choice as a room.
 
-/** @import { Station } from './types.js' */
+/** @import { Room, Site, Station } from './types.js' */
 
-import { state } from './store.js';
+import { EMPTY_SITE, state } from './store.js';
 import { isSameName } from './text.js';
 
+/** More rooms than this are counted instead of named. */
+const MOST_NAMED = 3;
+
 /** @param {string | null} name */
-export const stationLabel = name => name || 'Main';
+export const stationName = name => name || 'Main';
 
 /** @param {string | null} name */
 export const findStation = name => state.site.stations.find(station => isSameName(station.name, name));
+
+/**
+ * @param {Room} room
+ * @param {string | null} station
+ */
+export const isOn = (room, station) => !room.off && isSameName(room.station, station);
+
+/**
+ * @param {string | null} station
+ * @param {Site} site
+ */
+export const roomsOn = (station, site = state.site) => site.rooms.filter(room => isOn(room, station));
+
+/**
+ * "Counter + Terrace", or "Bar + Counter + 3 more".
+ * @param {Room[]} rooms
+ */
+export function roomsLabel(rooms) {
+  const names = rooms.map(room => room.name);
+  return (names.length > MOST_NAMED ? [...names.slice(0, MOST_NAMED - 1), `${names.length - MOST_NAMED + 1} more`] : names).join(' + ');
+}
+
+/**
+ * What the page calls a station.
+ * @param {string | null} name
+ * @param {Site} site
+ */
+export const stationLabel = (name, site = state.site) => roomsLabel(roomsOn(name, site)) || `${stationName(name)} (no room)`;
+
+/**
+ * The stations that have a room or are on air.
+ * @param {Site} site
+ */
+export const usedStations = (site = state.site) => site.stations.filter(station => station.on_air || roomsOn(station.name, site).length > 0);
+
+/**
+ * The choice that shows this station.
+ * @param {string | null} name
+ * @param {Room | undefined} room The page follows this room from then on.
+ */
+export const choiceOf = (name, room = roomsOn(name).find(room => room.online)) => ({ station: name ?? '', room: room?.id ?? '' });
 
 /**
  * The station that the user chose, or else the node's own. A node whose room is off has none, and shows one that is on air.
  * @returns {Station | undefined}
  */
 export function shownStation() {
-  const { stations } = state.site;
-  const chosen = state.chosen === null ? undefined : findStation(state.chosen);
-  return chosen ?? stations.find(station => station.is_here) ?? stations.find(station => station.on_air);
+  const { chosen, site } = state;
+  const room = site.rooms.find(room => room.id === chosen?.room && room.online && !room.off);
+  const station = chosen ? findStation(room ? room.station : chosen.station) : undefined;
+  return station ?? site.stations.find(station => station.is_here) ?? site.stations.find(station => station.on_air);
 }
 
-/** Whether the shown station is the node's own, whose queue arrives as events. */
-export const showsOwnStation = () => shownStation()?.is_here ?? true;
+/** Whether the shown station is the node's own, whose queue arrives as events. After a reload, only the site's report can tell. */
+export const showsOwnStation = () => shownStation()?.is_here ?? !(state.chosen && state.site === EMPTY_SITE);
 
 export const queueTopic = () => showsOwnStation() ? 'queue' : 'otherQueue';
 

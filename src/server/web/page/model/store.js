@@ -3,14 +3,16 @@
 /** @import { View } from '../vendor.js' */
 /** @import { Peer, Queue, Site } from './types.js' */
 
-import { recall } from './browser.js';
+import { recall, recallJson, remember } from './browser.js';
 
 /**
  * @typedef {'queue' | 'otherQueue' | 'site'} Topic
  * @typedef {{ path: string, body: Record<string, unknown>, topic: Topic, lane: string, apply: (shown: any) => boolean,
  *   isSent: boolean, answeredAt: number | null }} Change A command whose effect the node has not reported yet.
- * @typedef {{ id: string, file: File, title: string, stage: 'waiting' | 'sending' | 'added' | 'done' | 'failed', note: string,
- *   share: number | null, request?: XMLHttpRequest }} Upload
+ * @typedef {{ id: string, file: File, title: string, isQueued: boolean, stage: 'waiting' | 'sending' | 'added' | 'done' | 'failed',
+ *   note: string, share: number | null, request?: XMLHttpRequest }} Upload Unless `isQueued`, it only joins the library.
+ * @typedef {{ station: string, room: string }} Chosen The page shows the station of the room with this id. `station` counts while
+ *   there is no such room, and is empty for the unnamed one.
  * @typedef {{ label: string, run: () => unknown }} Action
  */
 
@@ -25,13 +27,15 @@ export const EMPTY_QUEUE = {
 };
 /** @type {Site} */
 export const EMPTY_SITE = {
-  name: null, rooms: [], stations: [], playlists: [], radios: [], guests: false, library: { songs: 0, scanning: false, revision: 0 },
+  name: null, rooms: [], stations: [], playlists: [], radios: [], library: { songs: 0, scanning: false, revision: 0 }, problems: [],
+  key: false, guests: false, guest_uploads: false, wish_limit: 0, max_volume_percent: null, host_name: null,
 };
 
 export const state = {
   /** Null until the node has answered. */
   role: /** @type {'staff' | 'guest' | 'viewer' | null} */ (null),
   wishLimit: 0,
+  mayUpload: false,
   hasPassphrase: document.documentElement.dataset.key !== 'none',
   /** Why the password form is shown. `wanted` means that a guest has opened it. */
   lock: /** @type {'needed' | 'wanted' | 'wrong' | null} */ (null),
@@ -44,8 +48,8 @@ export const state = {
   /** The computers of the node's own station. */
   peers: /** @type {Peer[]} */ ([]),
   site: EMPTY_SITE,
-  /** The station that the user picked; empty for the unnamed one. */
-  chosen: /** @type {string | null} */ (null),
+  /** The rooms that the user picked. */
+  chosen: /** @type {Chosen | null} */ (recallJson('chosen')),
   pending: /** @type {Change[]} */ ([]),
   uploads: /** @type {Upload[]} */ ([]),
   listening: /** @type {{ isRunning: boolean, lagMs: number } | null} */ (null),
@@ -78,6 +82,12 @@ export function update(changes = {}) {
   });
 }
 
+/** @param {Chosen} chosen */
+export function choose(chosen) {
+  remember('chosen', JSON.stringify(chosen));
+  update({ chosen });
+}
+
 /**
  * Shows a message for a few seconds.
  * @param {string} text
@@ -91,4 +101,3 @@ export function notify(text, action) {
 
 export const isStaff = () => state.role === 'staff';
 export const isGuest = () => state.role === 'guest';
-export const mayAdd = () => isStaff() || isGuest();

@@ -19,6 +19,12 @@ export const digits = number => number.toLocaleString('en');
 export const count = (number, noun) => `${digits(number)} ${noun}${number === 1 ? '' : 's'}`;
 
 /**
+ * "340 MB" or "1.2 GB".
+ * @param {number} bytes
+ */
+export const size = bytes => bytes < 1e9 ? `${Math.ceil(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
+
+/**
  * Joins the parts that are not empty.
  * @param {unknown[]} parts
  */

@@ -12,11 +12,13 @@
  *   The empty queue lacks some fields. `at` is when the position was read. `beyond` counts the waiting songs that are not in `songs`.
  *
  * @typedef {Api.StationRoom} Peer
- * @typedef {Api.Room & { isGone?: boolean }} Room
+ * @typedef {Api.Room} Room
+ * @typedef {Api.Speaker} Speaker
+ * @typedef {Api.Problem} Problem
  * @typedef {Api.Station} Station
  * @typedef {Api.Radio} Radio
- * @typedef {Pick<Api.Site, 'name' | 'stations' | 'playlists' | 'radios' | 'guests' | 'library'> & Partial<Pick<Api.Site, 'timetable'>>
- *   & { rooms: Room[] }} Site
+ * @typedef {Pick<Api.Site, 'name' | 'stations' | 'playlists' | 'radios' | 'library' | 'rooms' | 'problems' | 'key' | 'guests'
+ *   | 'guest_uploads' | 'wish_limit' | 'max_volume_percent' | 'host_name'> & Partial<Pick<Api.Site, 'timetable'>>} Site
  *
  * @typedef {Api.MissingSong & Partial<Api.Song>} Song A song that has left the library has only `id` and `available`.
  * @typedef {Api.Album} Album

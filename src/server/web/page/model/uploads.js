@@ -1,4 +1,4 @@
-// Uploads of music files to the queue of the node's own station, one at a time.
+// Uploads of music files to the node, one at a time: into the queue of its own station, or only into its library.
 
 /** @import { Upload } from './store.js' */
 
@@ -7,17 +7,23 @@ import { findNode, isVisiting, urlOf } from './node.js';
 import { state, update } from './store.js';
 import { duration } from './text.js';
 
-/** @param {File[]} files */
-export function addFiles(files) {
+/**
+ * @param {File[]} files
+ * @param {boolean} isQueued
+ */
+export function addFiles(files, isQueued) {
   /** @type {Upload[]} */
-  const added = files.map(file => ({ id: randomId(), file, title: file.name, stage: 'waiting', note: 'waiting', share: null }));
+  const added = files.map(file => ({ id: randomId(), file, title: file.name, isQueued, stage: 'waiting', note: 'waiting', share: null }));
   update({ uploads: [...state.uploads.filter(({ stage }) => stage !== 'done'), ...added] });
   sendNext();
 }
 
-/** @param {DataTransfer} dropped */
-export async function addDropped(dropped) {
-  for (const entry of [...dropped.items].flatMap(item => item.webkitGetAsEntry() ?? [])) addFiles(await filesOf(entry));
+/**
+ * @param {DataTransfer} dropped
+ * @param {boolean} isQueued
+ */
+export async function addDropped(dropped, isQueued) {
+  for (const entry of [...dropped.items].flatMap(item => item.webkitGetAsEntry() ?? [])) addFiles(await filesOf(entry), isQueued);
 }
 
 /** @param {Upload} upload */
@@ -50,7 +56,8 @@ async function sendNext() {
     await findNode();
     change(upload, { stage: 'failed', note: 'The connection was lost.' });
   };
-  const url = await urlOf('POST', `/api/v1/songs?name=${encodeURIComponent(upload.file.name)}`).catch(fail);
+  const path = upload.isQueued ? 'songs' : 'library/uploads/add';
+  const url = await urlOf('POST', `/api/v1/${path}?name=${encodeURIComponent(upload.file.name)}`).catch(fail);
   if (!url || !state.uploads.includes(upload)) return;
   // Progress events would make a visitor's request need a preflight.
   if (!isVisiting()) {
@@ -65,15 +72,16 @@ async function sendNext() {
 }
 
 /**
- * The response has one line about the song, and later one about its copies.
+ * For a queued song, the response has one line about the song, and later one about its copies.
  * @param {Upload} upload
  * @param {string} text
  * @param {number} [status] Given once the response is complete.
  */
 function readResponse(upload, text, status) {
   const { id, title, duration_ms: length, safe_on: others, error } = merged(text);
+  if (!upload.isQueued && status === 200 && !error) return change(upload, { stage: 'done', note: 'in the library' });
   if (error || status && !id) return change(upload, { stage: 'failed', note: error ?? `The upload was rejected (HTTP ${status}).` });
-  if (!id) return;
+  if (!id || !upload.isQueued) return;
   const copies = others === 1 ? 'copied to one other computer' : `copied to ${others} other computers`;
   const safety = others === undefined ? 'copying to other computers…' : others ? copies : 'not copied to another computer yet';
   change(upload, { stage: status ? 'done' : 'added', title, note: `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}` });

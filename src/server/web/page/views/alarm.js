@@ -1,4 +1,4 @@
-// The banner that every tab shows while the alarm is on.
+// The banner that every tab shows while the emergency alarm is on.
 
 import { command } from '../model/commands.js';
 import { isStaff, notify, state } from '../model/store.js';
@@ -8,11 +8,11 @@ import { item, openSheet } from './sheet.js';
 
 async function clear() {
   const response = await command('alarm/clear', {}, { lane: 'alarm' });
-  if (response) notify(['Ended the alarm', ...response.warnings ?? []].join('. '));
+  if (response) notify(['Ended the emergency alarm', ...response.warnings ?? []].join('. '));
 }
 
-const askToClear = () => openSheet('End the alarm?', 'It stops in every room.', () => item('check', 'Yes, end the alarm', clear));
+export const askToClear = () => openSheet('End the emergency alarm?', 'It stops in every room.', () => item('check', 'Yes, end the alarm', clear));
 
 export const alarmBanner = () => state.site.timetable?.alarm && html`<p id="alarm" class="note banner danger" role="alert">
-  <b>The alarm is on.</b>${isStaff() && button(null, 'End the alarm', askToClear, { 'aria-haspopup': 'dialog' })}
+  <b>The emergency alarm is on.</b>${isStaff() && button(null, 'End the alarm', askToClear, { 'aria-haspopup': 'dialog' })}
 </p>`;

@@ -30,7 +30,7 @@ export function Announce() {
     <div class="words"><h2 id="announce-title">Announce</h2><small id="announced" aria-live="polite">${outcome}</small></div>
     <div class="tools">
       <select aria-label="Where to announce" value=${target} onChange=${withValue(setTarget)}>
-        <option value="">On ${stationLabel(stations.find(station => station.is_here)?.name ?? null)}</option>
+        <option value="">In ${stationLabel(stations.find(station => station.is_here)?.name ?? null)}</option>
         <option value="everywhere">Everywhere</option>
         ${rooms.filter(room => room.online).map(room => html`<option key=${room.id} value="room=${encodeURIComponent(room.name)}">Only in ${room.name}</option>`)}
       </select>

@@ -3,7 +3,7 @@
 /** @import { Album, Folder, Song } from '../model/types.js' */
 
 import { linkTo } from '../model/route.js';
-import { state } from '../model/store.js';
+import { isGuest, state } from '../model/store.js';
 import { count, dotted } from '../model/text.js';
 import { html } from '../vendor.js';
 import { albumGrid, artistList, songList, songRow } from './items.js';
@@ -18,11 +18,12 @@ import { heading, menuButton } from './play-menu.js';
  */
 const useLibrary = (path, ...fields) => useList(`library/${path}`, fields, state.site.library.revision);
 
-const untagged = html`These songs have no such tags. You can find them under <a href=${linkTo('library', 'folders')}>Folders</a>.`;
+const untagged = () => html`These songs have no such tags. You can find them
+  ${isGuest() ? ' with the search' : html` under <a href=${linkTo('library', 'folders')}>Folders</a>`}.`;
 
 export function Albums() {
   const { list, footer } = useLibrary('albums', 'albums');
-  return [list && (list.total ? albumGrid(list.albums) : empty('album', 'No albums', untagged)), footer];
+  return [list && (list.total ? albumGrid(list.albums) : empty('album', 'No albums', untagged())), footer];
 }
 
 /** @param {{ name: string }} props `name` is the album's id. */
@@ -32,17 +33,19 @@ export function AlbumView({ name: id }) {
   const { album, songs } = /** @type {{ album: Album, songs: Song[] }} */ (list);
   const hasDiscs = songs.some(song => (song.disc ?? 1) > 1);
   const number = (/** @type {Song} */ { disc, track }) => html`<small class="track number">${hasDiscs && track ? `${disc ?? 1}.` : ''}${track}</small>`;
+  const track = (/** @type {Song} */ song) =>
+    songRow(song, { within: { album: id }, leading: number(song), details: song.artist === album.artist ? '' : song.artist });
   const details = dotted(album.artist, album.date.slice(0, 4), count(album.songs, 'song'), !album.available && 'Unavailable');
   return [
     heading({ choice: { album: id }, name: album.title, details, art: cover('album', album.title, album.cover), isAvailable: album.available }),
-    html`<ol class="songs">${songs.map(song => songRow(song, { leading: number(song), details: song.artist === album.artist ? '' : song.artist }))}</ol>`,
+    html`<ol class="songs">${songs.map(track)}</ol>`,
     footer,
   ];
 }
 
 export function Artists() {
   const { list, footer } = useLibrary('artists', 'artists');
-  return [list && (list.total ? artistList(list.artists) : empty('artist', 'No artists', untagged)), footer];
+  return [list && (list.total ? artistList(list.artists) : empty('artist', 'No artists', untagged())), footer];
 }
 
 /** @param {{ name: string }} props */
@@ -52,7 +55,7 @@ export function ArtistView({ name }) {
   return [
     heading({ choice: { artist: name }, name, details: list ? count(list.total, 'song') : '', art: cover('artist', name) }),
     albums.list?.total > 0 && html`<h2>Albums</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
-    list && html`<h2>Songs</h2>${songList(list.songs)}`,
+    list && html`<h2>Songs</h2>${songList(list.songs, { artist: name })}`,
     footer,
   ];
 }
@@ -70,7 +73,7 @@ export function FolderView({ name: path = '' }) {
   const parts = path.split('/');
   return [
     path && heading({ choice: { folder: path }, name: parts[parts.length - 1], details: parts.slice(0, -1).join(' / '), art: cover('folder', parts[parts.length - 1]) }),
-    list && html`<ul class="columns">${list.folders.map(folderRow)}</ul>${songList(list.songs)}`,
+    list && html`<ul class="columns">${list.folders.map(folderRow)}</ul>${songList(list.songs, { folder: path })}`,
     footer,
   ];
 }

@@ -3,7 +3,6 @@
 import { html } from '../vendor.js';
 
 const SPEAKER = 'M4 9.5v5h3.5L12 18.5v-13L7.5 9.5z';
-const BELL = 'M4.5 17.5L6 15v-4.5a6 6 0 0 1 12 0V15l1.5 2.5zM10 20.5h4';
 const PATHS = {
   play: 'M8 5.5v13l10.5-6.5z',
   pause: 'M7 6h2.5v12H7zM14.5 6H17v12h-2.5z',
@@ -41,9 +40,8 @@ const PATHS = {
   download: 'M12 4v11M7.5 10.5L12 15l4.5-4.5M4 15v5h16v-5',
   calendar: 'M4 6h16v14H4zM4 10.5h16M8.5 3.5V7M15.5 3.5V7',
   clock: 'M21 12a9 9 0 1 1 0-.1M12 7v5l3 2',
-  bell: BELL,
-  silent: `${BELL}M4 4l16 16`,
   alarm: 'M12 4l9 16H3zM12 10.5v4M12 17.2v.1',
+  settings: 'M4 7h9M17 7h3M4 17h3M11 17h9M17 7a2 2 0 1 1 0-.1M11 17a2 2 0 1 1 0-.1',
   up: 'M6 15l6-6 6 6',
   down: 'M6 9l6 6 6-6',
   grip: 'M6 9.5h12M6 14.5h12',

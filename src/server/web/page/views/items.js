@@ -1,23 +1,28 @@
 // The library's songs, albums and artists as they appear in lists.
 
 /** @import { View } from '../vendor.js' */
-/** @import { Album, Artist, Song } from '../model/types.js' */
+/** @import { Album, Artist, Choice, Song } from '../model/types.js' */
 
 import { enqueue } from '../model/library.js';
+import { play } from '../model/play.js';
+import { playingOf } from '../model/queue.js';
 import { go, linkTo } from '../model/route.js';
-import { isGuest, isStaff } from '../model/store.js';
+import { queueTopic } from '../model/stations.js';
+import { isGuest, isStaff, state } from '../model/store.js';
 import { count, dotted, duration, titleOf } from '../model/text.js';
+import { wish } from '../model/wishes.js';
 import { html } from '../vendor.js';
 import { button, cover, iconButton, row, words } from './parts.js';
 import { menuButton, openPlayMenu } from './play-menu.js';
 import { item } from './sheet.js';
 
 /**
- * A tap opens the song's menu. The button beside it does the most common thing: staff play it next, and guests wish for it.
+ * In a list that can be played as a whole, which is `within`, a tap by staff plays on from the song, and a button opens its menu.
+ * Elsewhere a tap opens the menu, and the button does the most common thing: staff play the song next, and guests wish for it.
  * @param {Song} song
- * @param {{ key?: string, leading?: View, details?: string, trailing?: View, extras?: () => View }} options
+ * @param {{ within?: Choice, key?: string, leading?: View, details?: string, trailing?: View, extras?: () => View }} options
  */
-export function songRow(song, { key = song.id, leading, details = dotted(song.artist, song.album), trailing, extras } = {}) {
+export function songRow(song, { within, key = song.id, leading, details = dotted(song.artist, song.album), trailing, extras } = {}) {
   const { id, artist, album_id, available: isAvailable } = song;
   const name = song.title === undefined ? 'A song that has left the library' : titleOf(song);
   const choice = { songs: [id] };
@@ -27,21 +32,29 @@ export function songRow(song, { key = song.id, leading, details = dotted(song.ar
     artist && item('artist', 'Go to the artist', () => go('library', 'artists', artist)),
     extras?.(),
   ];
-  const shortcut = isStaff() ? iconButton('next', `Play next: ${name}`, () => enqueue(choice, name, 'next'), { class: 'shortcut' })
-    : isGuest() && button(null, 'Wish', () => enqueue(choice, name, 'wish'), { class: 'shortcut', 'aria-label': `Wish for ${name}` });
+  const playable = { choice, name, details: dotted(artist, song.album), art: art(), isAvailable, extras: links };
+  const playOn = within && isStaff() && isAvailable && (() => play(within, name, { startAt: id }));
+  const shortcut = playOn ? menuButton(playable)
+    : isStaff() ? iconButton('next', `Play next: ${name}`, () => enqueue(choice, name, 'next'))
+      : isGuest() && button(null, 'Wish', () => wish(choice, name), { 'aria-label': `Wish for ${name}` });
+  const isPlaying = playingOf(state[queueTopic()])?.library_id === id;
   return row({
     key,
-    class: isAvailable ? '' : 'unavailable',
-    open: () => openPlayMenu({ choice, name, details: dotted(artist, song.album), art: art(), isAvailable, extras: links }),
+    class: !isAvailable ? 'unavailable' : isPlaying ? 'current' : '',
+    open: playOn || (() => openPlayMenu(playable)),
+    acts: Boolean(playOn),
     leading: leading ?? art(),
     title: name,
-    details: dotted(!isAvailable && 'Unavailable', details),
-    trailing: [song.duration_ms ? html`<small class="number">${duration(song.duration_ms)}</small>` : null, trailing ?? (isAvailable && shortcut)],
+    details: [isPlaying && html`<mark>Current song</mark>`, dotted(!isAvailable && 'Unavailable', details)],
+    trailing: [song.duration_ms ? html`<small class="number">${duration(song.duration_ms)}</small>` : null, isAvailable && shortcut, trailing],
   });
 }
 
-/** @param {Song[]} songs */
-export const songList = songs => html`<ul class="songs">${songs.map(song => songRow(song))}</ul>`;
+/**
+ * @param {Song[]} songs
+ * @param {Choice} [within]
+ */
+export const songList = (songs, within) => html`<ul class="songs">${songs.map(song => songRow(song, { within }))}</ul>`;
 
 /** @param {Album[]} albums */
 export const albumGrid = albums => html`<ul class="albums">${albums.map(album => html`<li key=${album.id} class=${album.available ? '' : 'unavailable'}>

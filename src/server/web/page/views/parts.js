@@ -98,13 +98,14 @@ export const cover = (kind, name, path) => html`<${Cover} kind=${kind} name=${na
 export const words = (title, details) => html`<span class="words"><b>${title}</b><small>${details}</small></span>`;
 
 /**
- * A row of a list. Its body is a link or a button, and `trailing` holds further controls.
- * @param {{ key: string | number, open: string | (() => unknown), leading: View, title: string, details: View, trailing?: View, class?: string }} row
+ * A row of a list. Its body is a link or a button, and `trailing` holds further controls. The button opens a sheet unless it `acts` at once.
+ * @param {{ key: string | number, open: string | (() => unknown), acts?: boolean, leading: View, title: string, details: View, trailing?: View,
+ *   class?: string }} row
  */
-export const row = ({ key, open, leading, title, details, trailing, class: more = '' }) => html`<li key=${key} class="row ${more}">
+export const row = ({ key, open, acts, leading, title, details, trailing, class: more = '' }) => html`<li key=${key} class="row ${more}">
   ${typeof open === 'string'
     ? html`<a class="body" href=${open}>${leading}${words(title, details)}</a>`
-    : html`<button class="body" type="button" aria-haspopup="dialog" onClick=${open}>${leading}${words(title, details)}</button>`}
+    : html`<button class="body" type="button" aria-haspopup=${acts ? null : 'dialog'} onClick=${open}>${leading}${words(title, details)}</button>`}
   ${trailing}
 </li>`;
 

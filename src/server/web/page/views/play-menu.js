@@ -5,12 +5,15 @@
 
 import { chooseStation } from '../model/events.js';
 import { addToPlaylist, enqueue } from '../model/library.js';
-import { shownStation, stationLabel } from '../model/stations.js';
+import { play } from '../model/play.js';
+import { shownStation, stationLabel, usedStations } from '../model/stations.js';
 import { isGuest, isStaff, notify, state } from '../model/store.js';
 import { isSameName } from '../model/text.js';
+import { wish } from '../model/wishes.js';
 import { html } from '../vendor.js';
 import { button, iconButton } from './parts.js';
 import { item, openForm, openSheet } from './sheet.js';
+import { hasChoiceOfRooms, openWhere } from './where.js';
 
 /**
  * Something that can be played. `extras` are further items of its menu.
@@ -40,19 +43,20 @@ export const openPlaylists = (choice, name) => openSheet('Add to a playlist', na
   state.site.playlists.map(playlist => item('playlist', playlist.name, () => addToPlaylist(playlist.name, choice))),
 ]);
 
-const stationChoice = () => state.site.stations.length > 1 && html`<div class="chips" role="group" aria-label="Station">
-  <small>On</small>
-  ${state.site.stations.map(station =>
+const stationChoice = () => usedStations().length > 1 && html`<div class="chips" role="group" aria-label="Rooms">
+  <small>In</small>
+  ${usedStations().map(station =>
     button(null, stationLabel(station.name), () => chooseStation(station.name), { 'aria-pressed': String(station === shownStation()) }))}
 </div>`;
 
 /** @param {Playable} playable */
 export const openPlayMenu = ({ choice, name, details = '', art, isAvailable = true, extras }) => openSheet(name, details, () => [
   !isAvailable && html`<p class="note">This is unavailable while its computer or disk is away.</p>`,
-  isAvailable && isGuest() && 'songs' in choice && [stationChoice(), item('wish', 'Wish for this song', () => enqueue(choice, name, 'wish'))],
+  isAvailable && isGuest() && 'songs' in choice && [stationChoice(), item('wish', 'Wish for this song', () => wish(choice, name))],
   isAvailable && isStaff() && [
     stationChoice(),
-    item('play', 'Play now', () => enqueue(choice, name, 'now')),
+    item('play', 'Play now', () => play(choice, name)),
+    hasChoiceOfRooms() && item('room', 'Play in…', () => openWhere(choice, name)),
     item('next', 'Play next', () => enqueue(choice, name, 'next')),
     item('end', 'Add to the end of the queue', () => enqueue(choice, name, 'end')),
   ],
@@ -72,8 +76,9 @@ export function heading(playable) {
   return html`<header class="heading">
     <div class="hero">${art}<div><h1>${name}</h1><p>${details}</p></div></div>
     ${isStaff() && html`<div class="tools">
-      ${button('play', 'Play', () => enqueue(choice, name, 'now'), { id: 'play', class: 'filled', disabled: !isAvailable })}
-      ${button('shuffle', 'Shuffle', () => enqueue(choice, name, 'now', true), { disabled: !isAvailable })}
+      ${button('play', 'Play', () => play(choice, name), { id: 'play', class: 'filled', disabled: !isAvailable })}
+      ${hasChoiceOfRooms() && button('room', 'Play in…', () => openWhere(choice, name), { disabled: !isAvailable, 'aria-haspopup': 'dialog' })}
+      ${iconButton('shuffle', 'Shuffle', () => play(choice, name, { shuffle: true }), { disabled: !isAvailable })}
       ${menuButton(playable)}
     </div>`}
   </header>`;

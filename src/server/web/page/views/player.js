@@ -7,10 +7,11 @@ import { coverOf } from '../model/covers.js';
 import { cycleRepeat, pendingFor, playingOf, positionOf, previous, seek, shownQueue, shuffle, skip, togglePause, upcoming } from '../model/queue.js';
 import { volumeOfStation } from '../model/rooms.js';
 import { linkTo } from '../model/route.js';
-import { shownStation } from '../model/stations.js';
-import { EMPTY_QUEUE, isStaff, mayAdd, state } from '../model/store.js';
+import { shownStation, stationLabel } from '../model/stations.js';
+import { EMPTY_QUEUE, isStaff, state } from '../model/store.js';
 import { dotted, duration, titleOf } from '../model/text.js';
 import { html, useEffect, useRef, useState } from '../vendor.js';
+import { icon } from './icons.js';
 import { cover, iconButton, withValue, words } from './parts.js';
 import { VolumeSlider } from './volume.js';
 
@@ -20,9 +21,10 @@ const SEEK_DELAY_MS = 250;
 /** @param {Queue} queue */
 function describe(queue) {
   const song = playingOf(queue);
-  const idle = queue.at === EMPTY_QUEUE.at ? ['Loading…', ''] : ['Nothing is playing', mayAdd() ? 'Pick from the library.' : ''];
+  const idle = queue.at === EMPTY_QUEUE.at ? ['Loading…', ''] : ['Nothing is playing', isStaff() ? 'Pick from the library.' : ''];
   const [title, details] = song ? [titleOf(song), dotted(queue.paused && !isStaff() && 'Paused', song.artist, song.album)] : idle;
-  return { song, title, details, art: cover(song?.duration_ms ? 'song' : 'radio', song ? song.album ?? title : '', coverOf(song)) };
+  const station = shownStation();
+  return { song, title, details, rooms: station && stationLabel(station.name, expected('site')), art: cover(song?.duration_ms ? 'song' : 'radio', song ? song.album ?? title : '', coverOf(song)) };
 }
 
 /**
@@ -86,9 +88,10 @@ function stationVolume() {
 
 /** @param {Queue} queue */
 export function nowPlaying(queue) {
-  const { title, details, art } = describe(queue);
+  const { title, details, rooms, art } = describe(queue);
   const repeatLabel = { off: 'Repeat is off', all: 'Repeat all', one: 'Repeat one' }[queue.repeat];
   return html`<section id="now" class="card" aria-label="Now playing">
+    ${rooms && html`<p class="where">${icon('room')}<span>${rooms}</span></p>`}
     <div class="hero ${pendingFor('next', 'previous', 'play')}">${art}<div><h1 id="title">${title}</h1><p>${details}</p></div></div>
     <${Position} queue=${queue} />
     ${isStaff() && html`<div class="controls">
@@ -102,11 +105,11 @@ export function nowPlaying(queue) {
 
 export function MiniPlayer() {
   const queue = shownQueue();
-  const { song, title, details, art } = describe(queue);
+  const { song, title, details, rooms, art } = describe(queue);
   useEffect(() => { document.title = `${song ? `${title} – ` : ''}${state.site.name ?? 'lanradio'}`; }, [song && title, state.site.name]);
   return html`<section id="mini" aria-label="Mini player">
     <${Progress} queue=${queue} />
-    <a class="body" href=${linkTo('playing')} aria-live="polite">${art}${words(title, details)}</a>
+    <a class="body" href=${linkTo('playing')} aria-live="polite">${art}${words(title, [rooms && html`<span class="where">${rooms}</span>`, details])}</a>
     ${isStaff() && html`<div class="controls">${transport(queue)}</div>`}
     ${stationVolume()}
   </section>`;

@@ -10,6 +10,7 @@ import { clear, move, pendingFor, playingOf, playNext, playNow, remove, shownQue
 import { stationPath } from '../model/stations.js';
 import { isStaff, state } from '../model/store.js';
 import { digits, dotted, duration, titleOf } from '../model/text.js';
+import { isOwnWish, withdraw } from '../model/wishes.js';
 import { html, useState } from '../vendor.js';
 import { useJson } from './loading.js';
 import { button, cover, iconButton, More, row, withValue } from './parts.js';
@@ -22,7 +23,7 @@ const MANY = 15;
 /** For each reason why a song cannot play: its label, and how the summary counts it. @type {Record<Reason, string[]>} */
 const REASONS = {
   sender_gone: ['sender gone', 'whose sender is gone'],
-  file_missing: ['file missing', 'whose file is missing'],
+  file_missing: ['file missing', 'whose computer is offline or whose file is missing'],
   no_copy: ['no copy', 'that no computer has a copy of'],
 };
 
@@ -58,9 +59,13 @@ const entryRow = (song, isMovable) => row({
   open: () => openMenu(song),
   leading: artOf(song),
   title: titleOf(song),
-  details: [song.wish && html`<mark>Wish</mark>`, dotted(song.unavailable && `Unavailable: ${REASONS[song.unavailable]?.[0]}`, song.artist)],
+  details: [
+    song.guest_upload ? html`<mark>Guest’s upload</mark>` : song.wish && html`<mark>Wish</mark>`,
+    dotted(song.unavailable && `Unavailable: ${REASONS[song.unavailable]?.[0]}`, song.artist),
+  ],
   trailing: [
     song.duration_ms !== null && html`<small class="number">${duration(song.duration_ms)}</small>`,
+    !isStaff() && isOwnWish(song) && button(null, 'Withdraw', () => withdraw(song.id, titleOf(song)), { 'aria-label': `Withdraw ${titleOf(song)}` }),
     isMovable && handle(titleOf(song), place => move(song, place)),
   ],
 });
@@ -76,7 +81,7 @@ function unavailableNote({ songs = 0, ...counts }) {
 /** @param {Queue} queue */
 const openQueueMenu = queue => openSheet('Queue', '', () => [
   (playingOf(queue) || queue.waiting > 0) && item('playlist', 'Save as a playlist', () => askPlaylistName('Save the queue', 'Save', saveQueue)),
-  queue.can_undo && item('undo', 'Put back the songs removed last', undo),
+  queue.can_undo && item('undo', 'Put back the songs removed last', () => undo()),
 ]);
 
 /** @param {{ queue: Queue }} props */

@@ -2,11 +2,9 @@
 
 /** @import { Radio, Song } from '../model/types.js' */
 
-import { expected } from '../model/commands.js';
 import {
   createPlaylist, deletePlaylist, deleteRadio, moveInPlaylist, removeFromPlaylist, renamePlaylist, renameRadio, saveRadio,
 } from '../model/library.js';
-import { tuneToRadio } from '../model/rooms.js';
 import { linkTo, replace } from '../model/route.js';
 import { isStaff, notify, state } from '../model/store.js';
 import { count, isSameName, titleOf } from '../model/text.js';
@@ -64,6 +62,7 @@ export function PlaylistView({ name }) {
   /** A song can be in a playlist twice. @type {Record<string, number>} */
   const seen = {};
   const editableRow = (/** @type {Song} */ song, /** @type {number} */ at) => songRow(song, {
+    within: { playlist: name },
     key: `${song.id} ${seen[song.id] = (seen[song.id] ?? 0) + 1}`,
     ...isStaff() && {
       trailing: handle(titleOf(song), to => edit(at, to)),
@@ -86,7 +85,7 @@ export function PlaylistView({ name }) {
  * Opens the form for a new radio, or for changing one.
  * @param {Radio} [radio]
  */
-export function editRadio(radio) {
+function editRadio(radio) {
   /** @type {(name: string, address: string) => unknown} */
   const submit = (name, address) => {
     if (radio && isSameName(radio.name, name)) return saveRadio(name, address);
@@ -100,9 +99,7 @@ export function editRadio(radio) {
 /** @param {Radio} radio */
 function radioRow(radio) {
   const [{ name }, address] = [radio, radio.address ?? ''];
-  const rooms = () => expected('site').rooms.filter(room => room.movable && !room.isGone);
   const extras = () => [
-    rooms().length > 0 && item('room', 'Play in one room', () => openSheet('Play in one room', name, () => rooms().map(room => item('room', room.name, () => tuneToRadio(room, name))))),
     item('edit', 'Edit', () => editRadio(radio)),
     item('remove', 'Delete', () => deleteRadio(name, address)),
   ];

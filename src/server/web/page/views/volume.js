@@ -20,10 +20,11 @@ const THUMB = 20;
 /** @typedef {PointerEvent & { currentTarget: HTMLElement }} SliderEvent */
 
 /** @param {{ volume: Volume }} props */
-export function VolumeSlider({ volume: { name, lane, percent, muted, setPercent, setMuted } }) {
+export function VolumeSlider({ volume: { name, lane, percent, limit, muted, setPercent, setMuted } }) {
   const hold = useRef(/** @type {{ x: number, percent: number, hasMoved: boolean } | null} */ (null));
   const most = Math.max(MOST_PERCENT, percent);
-  const turnTo = (/** @type {number} */ value) => setPercent(Math.max(0, Math.min(Math.round(value), most)));
+  const isAtLimit = limit < most && percent >= limit;
+  const turnTo = (/** @type {number} */ value) => setPercent(Math.max(0, Math.min(Math.round(value), most, limit)));
 
   const onPointerDown = (/** @type {SliderEvent} */ event) => {
     if (event.button !== 0) return;
@@ -48,8 +49,9 @@ export function VolumeSlider({ volume: { name, lane, percent, muted, setPercent,
     ${iconButton(muted ? 'muted' : 'loud', `${muted ? 'Unmute' : 'Mute'}, ${name}`, () => setMuted(!muted))}
     <span class="slider" ...${{ onPointerDown, onPointerMove, onPointerUp, onPointerCancel }}>
       <input type="range" min="0" max=${most} value=${percent} style=${{ '--share': String(percent / most) }} aria-label="Volume, ${name}"
-        aria-valuetext="${percent} %${muted ? ', muted' : ''}" onInput=${withValue(value => turnTo(Number(value)))} />
+        aria-valuetext="${percent} %${isAtLimit ? ', the limit' : ''}${muted ? ', muted' : ''}" onInput=${withValue(value => turnTo(Number(value)))} />
+      ${limit < most && html`<span class="limit" style=${{ '--share': String(limit / most) }} />`}
     </span>
-    <small class="number ${pendingIf(change => change.lane === lane)}">${muted ? 'muted' : `${percent} %`}</small>
+    <small class="number ${pendingIf(change => change.lane === lane)}">${muted ? 'muted' : `${percent} %`}${isAtLimit && html`<br />limit`}</small>
   </div>`;
 }

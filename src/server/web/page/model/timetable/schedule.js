@@ -6,14 +6,16 @@
 
 import { randomId } from '../browser.js';
 import { command } from '../commands.js';
+import { download, upload } from '../files.js';
 import { call, Refusal, request } from '../node.js';
 import { notify } from '../store.js';
 import { count } from '../text.js';
 import { dayName, deviceZone } from './dates.js';
 import { daysInWords } from './when.js';
+import { wordsFor } from './words.js';
 
-/** Long enough for a minute of uncompressed sound over a poor connection. */
-const UPLOAD_MS = 300000;
+/** The music of a rule that plays the whole library: its top folder. */
+export const ALL_SONGS = '/';
 
 /**
  * The warnings that edits have brought up. Most are the same for every edit, so each is shown once. Trials and imports show all of theirs.
@@ -28,11 +30,21 @@ const shownWarnings = new Set();
 export async function readSchedule(query = '') {
   /** @type {ScheduleJson} */
   const json = await call(`schedule${query}`);
-  return { ...json, aheadMs: json.clock.unix_ms - Date.now(), byId: new Map(json.rules.map(rule => [rule.id, rule])) };
+  const byId = new Map(json.rules.map(rule => [rule.id, rule]));
+  return { ...json, aheadMs: json.clock.unix_ms - Date.now(), byId, words: wordsFor(json.rules) };
 }
 
 /** @param {Schedule} schedule */
 export const siteNow = schedule => Date.now() + schedule.aheadMs;
+
+/**
+ * The day types to offer. The built-in exam day is only for schools, and for sites that already use it.
+ * @param {Schedule} schedule
+ */
+export function dayTypesOf({ day_types, special_days, rules, words }) {
+  const hasExams = words.hasBells || special_days.some(day => day.type === 'exam') || rules.some(rule => rule.when.startsWith('exam '));
+  return day_types.filter(type => type !== 'exam' || hasExams);
+}
 
 /**
  * Confirms a change, with the node's warnings.
@@ -73,17 +85,19 @@ const submit = (name, body) => call(`schedule/${name}`, { ...body, id: randomId(
  * @param {Record<string, string>} parameters
  * @param {File} file
  */
-async function upload(name, parameters, file) {
+function sendFile(name, parameters, file) {
   const query = Object.entries(parameters).map(([key, value]) => value ? `${key}=${encodeURIComponent(value)}` : key).join('&');
-  try {
-    return await (await request(`/api/v1/schedule/${name}?${query}`, { body: file, timeoutMs: UPLOAD_MS })).json();
-  } catch (error) {
-    throw error instanceof Refusal ? error : new Error('The file could not be sent. Choose it again.');
-  }
+  return upload(`schedule/${name}?${query}`, file);
 }
 
+/**
+ * What a rule plays or sets.
+ * @param {Rule} rule
+ */
+export const actionOf = ({ announce, play, volume }) => announce ?? (play === ALL_SONGS ? 'All songs' : play) ?? `Volume ${volume} %`;
+
 /** @param {Rule} rule */
-export const nameOf = ({ label, announce, play, volume }) => label || (announce ?? play ?? `Volume ${volume} %`);
+export const nameOf = rule => rule.label || actionOf(rule);
 
 /**
  * @param {Rule} rule
@@ -119,12 +133,16 @@ export async function tryRule(rule) {
 }
 
 /**
+ * @param {Schedule} schedule
  * @param {string} date
  * @param {boolean} on
  * @returns {Promise<boolean>}
  */
-export const silence = (date, on) =>
-  press('silence', { date, on }, `${on ? 'No bells' : 'The bells ring'} on ${dayName(date)}`, on ? () => silence(date, false) : undefined);
+export function silence(schedule, date, on) {
+  const { none, one } = schedule.words;
+  const message = on ? `${none} on ${dayName(date)}` : `The ${one}s are back on for ${dayName(date)}`;
+  return press('silence', { date, on }, message, on ? () => silence(schedule, date, false) : undefined);
+}
 
 /**
  * @param {string[]} days
@@ -162,7 +180,7 @@ export async function setTime() {
  * @param {string} [replaced] The name of a sound.
  * @returns {Promise<string>}
  */
-export const addSound = async (file, replaced) => (await upload('sounds', replaced ? { name: replaced, replace: '' } : { name: file.name }, file)).name;
+export const addSound = async (file, replaced) => (await sendFile('sounds', replaced ? { name: replaced, replace: '' } : { name: file.name }, file)).name;
 
 /** @param {string} name */
 export const removeSound = name => press('remove-sound', { name }, `Removed “${name}”`);
@@ -172,7 +190,7 @@ export const removeSound = name => press('remove-sound', { name }, `Removed “$
  * @param {string} type
  */
 export async function importHolidays(file, type) {
-  const response = await upload('holidays', { type }, file);
+  const response = await sendFile('holidays', { type }, file);
   return confirmChange(`Added ${count(response.added, 'special day')}`, response);
 }
 
@@ -182,26 +200,16 @@ export async function importHolidays(file, type) {
  * @param {boolean} replaces
  */
 export async function importRules(file, defaults, replaces) {
-  const response = await upload('import', { ...defaults, zone: deviceZone(), ...replaces && { replace: '' } }, file);
+  const response = await sendFile('import', { ...defaults, zone: deviceZone(), ...replaces && { replace: '' } }, file);
   const existing = response.rules.length - response.added;
   const parts = [`Added ${count(response.added, 'rule')}`, existing > 0 && `${existing} already there`, response.removed > 0 && `${response.removed} removed`];
   return confirmChange(parts.filter(Boolean).join(', '), response);
 }
 
-/** A link would not do, because a signature is good for one request only. */
-export async function exportRules() {
-  try {
-    const href = URL.createObjectURL(await (await request('/api/v1/schedule/export')).blob());
-    Object.assign(document.createElement('a'), { href, download: 'timetable.csv' }).click();
-    setTimeout(URL.revokeObjectURL, UPLOAD_MS, href);
-    notify('Exported the rules as timetable.csv');
-  } catch (error) {
-    notify(error instanceof Refusal ? error.message : 'The connection was lost. Try again.');
-  }
-}
+export const exportRules = () => download('schedule/export', 'timetable.csv');
 
 /**
  * @param {string} sound
  * @param {number} volume
  */
-export const startAlarm = async (sound, volume) => confirmChange('Started the alarm', await call('alarm', { sound, volume, id: randomId() }));
+export const startAlarm = async (sound, volume) => confirmChange('Started the emergency alarm', await call('alarm', { sound, volume, id: randomId() }));

@@ -18,6 +18,8 @@ import { openDay } from './days.js';
 import { MissedToday } from './log.js';
 import { detailsOf, entry, LongList, noRules, openRuleMenu } from './rules.js';
 
+/** @typedef {Occurrence & { until?: string }} Block An event, with the end of its span if that is on the same day. */
+
 /** On a screen that is this wide, the days of the week stand side by side and start open. */
 const WIDE = '(min-width: 1200px)';
 /** Today's list starts with this many of the events that are over. */
@@ -29,24 +31,56 @@ const MOST_PAST = 2;
  */
 const titleOf = (rule, { edge }) => edge === 'end' ? `End of ${nameOf(rule)}` : nameOf(rule);
 
-/** @param {Day} day */
-const kindOf = ({ type, label, silent }) => dotted(label, type !== 'normal' && typeName(type), silent && 'No bells');
+/**
+ * @param {Schedule} schedule
+ * @param {Day} day
+ */
+function kindOf({ words }, { type, label, silent }) {
+  return dotted(label, type !== 'normal' && typeName(type), silent && words.none);
+}
+
+/**
+ * A day's events, with each span that starts and ends on that day as one.
+ * @param {Day} day
+ */
+function blocksOf({ events }) {
+  /** @type {Block[]} */
+  const blocks = [];
+  /** The latest start of each rule. @type {Map<string, Block>} */
+  const starts = new Map();
+  for (const event of events) {
+    const start = event.edge === 'end' ? starts.get(event.rule) : undefined;
+    if (start) {
+      start.until = event.at;
+    } else {
+      blocks.push({ ...event });
+      starts.set(event.rule, blocks[blocks.length - 1]);
+    }
+  }
+  return blocks;
+}
+
+/**
+ * @param {Schedule} schedule
+ * @param {Block} block
+ */
+const isOver = (schedule, { at, until = at }) => Date.parse(until) <= siteNow(schedule);
 
 /**
  * @param {Schedule} schedule
  * @param {Day} day
- * @param {Occurrence[]} events
+ * @param {Block[]} blocks
  */
-function eventList(schedule, day, events = day.events) {
-  const row = (/** @type {Occurrence} */ event) => {
-    const rule = schedule.byId.get(event.rule);
-    const isOver = Date.parse(event.at) <= siteNow(schedule);
+function eventList(schedule, day, blocks) {
+  const row = (/** @type {Block} */ block) => {
+    const rule = schedule.byId.get(block.rule);
     return rule && entry({
-      key: `${event.at} ${event.rule} ${event.edge}`, time: timeOf(event.at), title: titleOf(rule, event), details: detailsOf(rule),
-      open: () => openRuleMenu(schedule, rule), class: isOver ? 'over' : '',
+      key: `${block.at} ${block.rule} ${block.edge}`, time: timeOf(block.at), title: titleOf(rule, block),
+      details: dotted(block.until && `until ${timeOf(block.until)}`, detailsOf(rule)),
+      open: () => openRuleMenu(schedule, rule), class: isOver(schedule, block) ? 'over' : '',
     });
   };
-  return html`<${LongList} items=${events} row=${row} />${day.more > 0 && html`<p class="hint">${digits(day.more)} later events are not listed.</p>`}`;
+  return html`<${LongList} items=${blocks} row=${row} />${day.more > 0 && html`<p class="hint">${digits(day.more)} later events are not listed.</p>`}`;
 }
 
 /** @param {{ schedule: Schedule }} props */
@@ -70,20 +104,21 @@ export function Today({ schedule }) {
   const day = schedule.days.find(day => day.date === schedule.today);
   if (!schedule.rules.length) return noRules();
   if (!day) return html`<p class="hint">Today’s events appear once the site knows the time.</p>`;
-  const past = day.events.filter(event => Date.parse(event.at) <= siteNow(schedule)).length;
-  const hidden = showsPast ? 0 : Math.max(0, past - MOST_PAST);
-  const hasBells = schedule.rules.some(rule => rule.announce !== null);
+  const [blocks, { one, none }] = [blocksOf(day), schedule.words];
+  const hidden = new Set(showsPast ? [] : blocks.filter(block => isOver(schedule, block)).slice(0, -MOST_PAST));
+  const hasSounds = schedule.rules.some(rule => rule.announce !== null);
   const toggle = { id: 'silence', class: pendingIf(change => change.path === 'schedule/silence') };
-  return html`${isStaff() && hasBells && html`<${MissedToday} schedule=${schedule} />`}
+  return html`${isStaff() && hasSounds && html`<${MissedToday} schedule=${schedule} />`}
     <div class="card next">
       <${Next} schedule=${schedule} />
-      ${day.silent && html`<p class="note">The bells are off for today.</p>`}
-      ${isStaff() && (hasBells || day.silent) && button(day.silent ? 'bell' : 'silent', day.silent ? 'Turn the bells back on' : 'No bells today', () => silence(day.date, !day.silent), toggle)}
+      ${day.silent && html`<p class="note">The ${one}s are off for today.</p>`}
+      ${isStaff() && (hasSounds || day.silent)
+        && button(day.silent ? 'loud' : 'muted', day.silent ? `Turn the ${one}s back on` : `${none} today`, () => silence(schedule, day.date, !day.silent), toggle)}
     </div>
     <section id="today">
-      <h2>${dayName(day.date)} ${kindOf(day) && html`<mark>${kindOf(day)}</mark>`}</h2>
-      ${hidden > 0 && button(null, `Show ${count(hidden, 'earlier event')}`, () => setShowsPast(true), { class: 'plain' })}
-      ${eventList(schedule, day, day.events.slice(hidden))}
+      <h2>${dayName(day.date)} ${kindOf(schedule, day) && html`<mark>${kindOf(schedule, day)}</mark>`}</h2>
+      ${hidden.size > 0 && button(null, `Show ${count(hidden.size, 'earlier event')}`, () => setShowsPast(true), { class: 'plain' })}
+      ${eventList(schedule, day, blocks.filter(block => !hidden.has(block)))}
       ${!day.events.length && html`<p class="hint">Nothing ${day.silent && 'else '}is planned for today.</p>`}
     </section>`;
 }
@@ -92,26 +127,26 @@ export function Today({ schedule }) {
  * @param {Schedule} schedule
  * @param {Day} day
  */
-const openDayMenu = (schedule, day) => openSheet(dayName(day.date), kindOf(day), () => [
-  item(day.silent ? 'bell' : 'silent', day.silent ? 'Ring the bells after all' : 'No bells on this day', () => silence(day.date, !day.silent)),
+const openDayMenu = (schedule, day) => openSheet(dayName(day.date), kindOf(schedule, day), () => [
+  item(day.silent ? 'loud' : 'muted', day.silent ? schedule.words.playAgain : `${schedule.words.none} on this day`, () => silence(schedule, day.date, !day.silent)),
   item('calendar', 'Change the kind of day', () => openDay(schedule, day.date)),
 ]);
 
 /** @param {{ schedule: Schedule, day: Day }} props */
 function DayCard({ schedule, day }) {
   const [isOpen, setOpen] = useState(matchMedia(WIDE).matches);
-  const { date, events, more } = day;
+  const [{ date, events, more }, blocks] = [day, blocksOf(day)];
   const times = [...new Set([events[0], !more && events[events.length - 1]].flatMap(event => event ? timeOf(event.at) : []))];
-  const summary = events.length ? `${count(events.length + more, 'event')}, ${more ? 'from ' : ''}${times.join('–')}` : 'Nothing planned';
+  const summary = events.length ? `${count(blocks.length + more, 'event')}, ${more ? 'from ' : ''}${times.join('–')}` : 'Nothing planned';
   return html`<li class="card day" aria-current=${date === schedule.today ? 'date' : null}>
     <header>
       <button type="button" aria-expanded=${String(isOpen)} onClick=${() => setOpen(!isOpen)}>
-        <span class="words"><b>${shortDayName(date)} ${kindOf(day) && html`<mark>${kindOf(day)}</mark>`}</b><small>${summary}</small></span>
+        <span class="words"><b>${shortDayName(date)} ${kindOf(schedule, day) && html`<mark>${kindOf(schedule, day)}</mark>`}</b><small>${summary}</small></span>
         ${events.length > 0 && icon(isOpen ? 'up' : 'down')}
       </button>
       ${isStaff() && date >= (schedule.today ?? '') && iconButton('more', `More for ${dayName(date)}`, () => openDayMenu(schedule, day), { 'aria-haspopup': 'dialog' })}
     </header>
-    ${isOpen && eventList(schedule, day)}
+    ${isOpen && eventList(schedule, day, blocks)}
   </li>`;
 }
 

@@ -5,19 +5,20 @@
 import { isStaff } from '../../model/store.js';
 import { dotted } from '../../model/text.js';
 import { dayName, deviceDate, fullDate } from '../../model/timetable/dates.js';
-import { importHolidays, removeDays, saveDays, silence } from '../../model/timetable/schedule.js';
+import { dayTypesOf, importHolidays, removeDays, saveDays, silence } from '../../model/timetable/schedule.js';
 import { daysInWords, formatDates, parseDates, parseWeekdays, typeName } from '../../model/timetable/when.js';
 import { html } from '../../vendor.js';
+import { fileField, input, select, useFields } from '../fields.js';
 import { button, empty } from '../parts.js';
 import { Form, item, openSheet } from '../sheet.js';
-import { chip, chipGroup, dateRange, fileField, input, select, useFields, weekdayChips } from './fields.js';
+import { chip, chipGroup, dateRange, weekdayChips } from './fields.js';
 import { entry, LongList } from './rules.js';
 
 /** The choice in the list of types that is not a name. */
 const NEW_TYPE = '\tnew';
 
 /** @param {Schedule} schedule */
-const typeOptions = schedule => schedule.day_types.map(type => [type, typeName(type)]);
+const typeOptions = schedule => dayTypesOf(schedule).map(type => [type, typeName(type)]);
 
 /**
  * Says what a type does, since a type without rules is silent.
@@ -47,7 +48,7 @@ function DayForm({ schedule, days, special }) {
     ${select('Kind of day', type, type => set({ type }), 'type', [...typeOptions(schedule), [NEW_TYPE, 'Another kind…']])}
     ${type === NEW_TYPE && input('One word for it, such as “sports”', newType, newType => set({ newType }), { name: 'new-type', required: true, autocapitalize: 'off' })}
     <small>${effectOf(schedule, type)}</small>
-    ${input('Name (optional)', label, label => set({ label }), { name: 'label', placeholder: 'Spring break' })}
+    ${input('Name (optional)', label, label => set({ label }), { name: 'label', placeholder: schedule.words.dayExample })}
   <//>`;
 }
 
@@ -86,7 +87,8 @@ export function SpecialDays({ schedule }) {
     return entry({ key: days, title, details, open });
   };
   const silentRow = (/** @type {string} */ date) => entry({
-    key: date, title: 'No bells', details: fullDate(date), open: () => openSheet('No bells', dayName(date), () => item('bell', 'Ring the bells after all', () => silence(date, false))),
+    key: date, title: schedule.words.none, details: fullDate(date),
+    open: () => openSheet(schedule.words.none, dayName(date), () => item('loud', schedule.words.playAgain, () => silence(schedule, date, false))),
   });
   const [past, silent] = [schedule.special_days.filter(isPast).reverse(), schedule.silent_days.filter(date => date >= today)];
   return html`${isStaff() && html`<div class="tools">
@@ -95,5 +97,5 @@ export function SpecialDays({ schedule }) {
     <ul class="entries">${silent.map(silentRow)}</ul>
     <${LongList} id="special-days" items=${schedule.special_days.filter(special => !isPast(special))} row=${row} />
     ${past.length > 0 && html`<h2>Past</h2><${LongList} items=${past} row=${row} />`}
-    ${!schedule.special_days.length && !silent.length && empty('calendar', 'No special days', 'On a holiday, a short day or an exam day, the normal rules do not apply.')}`;
+    ${!schedule.special_days.length && !silent.length && empty('calendar', 'No special days', 'On a holiday or another special day, the normal rules do not apply.')}`;
 }

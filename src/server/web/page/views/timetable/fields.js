@@ -6,51 +6,10 @@
 import { addSound } from '../../model/timetable/schedule.js';
 import { capital, WEEKDAYS } from '../../model/timetable/when.js';
 import { html, useState } from '../../vendor.js';
-import { button, fileButton, withValue } from '../parts.js';
+import { input, select } from '../fields.js';
+import { button, fileButton } from '../parts.js';
 
 export const SOUND_FILES = 'audio/*,.m4a,.mp3,.wav,.ogg,.opus,.flac';
-
-/**
- * The values of a form, and a function that changes some of them.
- * @template T
- * @param {T} initial
- * @returns {[T, (changes: Partial<T>) => void]}
- */
-export function useFields(initial) {
-  const [values, setValues] = useState(initial);
-  return [values, changes => setValues(values => ({ ...values, ...changes }))];
-}
-
-/**
- * @param {string} label
- * @param {string} value
- * @param {(value: string) => unknown} set
- * @param {{ name: string } & Record<string, unknown>} attributes
- */
-export const input = (label, value, set, attributes) =>
-  html`<label key=${attributes.name}>${label}<input type="text" autocomplete="off" value=${value} onInput=${withValue(set)} ...${attributes} /></label>`;
-
-/**
- * A list to choose from. It includes `value` even if `options` does not, so that a form never changes a value silently.
- * @param {string} label
- * @param {string} value
- * @param {(value: string) => unknown} set
- * @param {string} name
- * @param {string[][]} options Each has a value, and perhaps another text.
- */
-export function select(label, value, set, name, options) {
-  const all = options.some(([known]) => known === value) ? options : [...options, [value]];
-  return html`<label key=${name}>${label}<select name=${name} value=${value} onChange=${withValue(set)}>
-    ${all.map(([value, text = value]) => html`<option key=${value} value=${value}>${text}</option>`)}
-  </select></label>`;
-}
-
-/**
- * @param {string} label
- * @param {boolean} isOn
- * @param {(isOn: boolean) => unknown} set
- */
-export const checkbox = (label, isOn, set) => html`<label class="check"><input type="checkbox" checked=${isOn} onChange=${() => set(!isOn)} />${label}</label>`;
 
 /**
  * @param {string} label
@@ -81,16 +40,6 @@ export const dateRange = ({ from, to }, set) => html`<div class="pair">
   ${input('Date', from, from => set({ from }), { name: 'from', type: 'date', required: true })}
   ${input('Last date (optional)', to, to => set({ to }), { name: 'to', type: 'date', min: from })}
 </div>`;
-
-/**
- * @param {string} label
- * @param {string} accept
- * @param {(file: File | null) => unknown} set
- */
-export function fileField(label, accept, set) {
-  const onChange = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => set(event.currentTarget.files?.[0] ?? null);
-  return html`<label>${label}<input name="file" type="file" accept=${accept} required onChange=${onChange} /></label>`;
-}
 
 /**
  * The choice of a sound, with a button that uploads a new one.

@@ -1,21 +1,22 @@
-// The log of the bells, which the node gathers from the rooms.
+// The log of the bells or announcements, which the node gathers from the rooms.
 
 /** @import { Bell, Outcome, Schedule } from '../../model/timetable/types.js' */
+/** @import { Words } from '../../model/timetable/words.js' */
 
 import { linkTo } from '../../model/route.js';
 import { count, dotted } from '../../model/text.js';
 import { dateOf, dayName, timeOf } from '../../model/timetable/dates.js';
 import { capital } from '../../model/timetable/when.js';
 import { html, useState } from '../../vendor.js';
+import { checkbox } from '../fields.js';
 import { useJson } from '../loading.js';
 import { button, empty } from '../parts.js';
-import { checkbox } from './fields.js';
 import { entry } from './rules.js';
 
 const [FEWEST, MOST] = [100, 1000];
 /** More rooms than this with the same outcome are counted instead of named, unless they missed the bell. */
 const MOST_NAMED = 4;
-const OUTCOMES = { missed: 'Missed in', unknown: 'No report from', muted: 'Muted in', rang: 'Rang in' };
+const OUTCOMES = { missed: 'Missed in', unknown: 'No report from', muted: 'Muted in' };
 
 /** @param {Bell} bell */
 const isMissed = bell => bell.rooms.some(room => room.outcome === 'missed');
@@ -23,8 +24,9 @@ const isMissed = bell => bell.rooms.some(room => room.outcome === 'missed');
 /**
  * A line for each outcome and reason, the worst first.
  * @param {Outcome[]} rooms
+ * @param {Words} words
  */
-const outcomeLines = rooms => Object.entries(OUTCOMES).flatMap(([outcome, verb]) => {
+const outcomeLines = (rooms, words) => Object.entries({ ...OUTCOMES, rang: words.played }).flatMap(([outcome, verb]) => {
   const alike = rooms.filter(room => room.outcome === outcome);
   return [...new Set(alike.map(room => room.reason))].map(reason => {
     const names = alike.filter(room => room.reason === reason).map(room => room.name);
@@ -36,9 +38,10 @@ const outcomeLines = rooms => Object.entries(OUTCOMES).flatMap(([outcome, verb])
 /**
  * @param {Bell} bell
  * @param {number} index
+ * @param {Words} words
  */
-const row = (bell, index) => entry({
-  key: `${bell.at} ${index}`, time: timeOf(bell.at), title: dotted(bell.label, bell.sound), details: outcomeLines(bell.rooms), class: isMissed(bell) ? 'alert' : '',
+const row = (bell, index, words) => entry({
+  key: `${bell.at} ${index}`, time: timeOf(bell.at), title: dotted(bell.label, bell.sound), details: outcomeLines(bell.rooms, words), class: isMissed(bell) ? 'alert' : '',
 });
 
 /**
@@ -51,16 +54,17 @@ export function Log({ schedule }) {
   const { value, error } = useJson(`schedule/log?limit=${limit}`, schedule);
   if (!value) return error ? html`<p class="hint" role="alert">${error}</p>` : html`<p class="hint pending">Asking the rooms…</p>`;
   const { bells, warnings } = /** @type {{ bells: Bell[], warnings: string[] }} */ (value);
-  const missed = bells.filter(isMissed);
+  const [missed, { words }] = [bells.filter(isMissed), schedule];
   const shown = onlyMissed && missed.length ? missed : bells;
   return html`<div id="log">
     ${warnings.map(warning => html`<p class="note">${capital(warning)}</p>`)}
-    ${missed.length > 0 && checkbox(`Only missed bells (${missed.length})`, onlyMissed, setOnlyMissed)}
+    ${missed.length > 0 && checkbox(`Only missed ${words.one}s (${missed.length})`, onlyMissed, setOnlyMissed)}
     ${[...new Set(shown.map(bell => dateOf(bell.at)))].map(date => html`<section key=${date}>
-      <h2>${dayName(date)}</h2><ul class="entries">${shown.filter(bell => dateOf(bell.at) === date).map(row)}</ul>
+      <h2>${dayName(date)}</h2>
+      <ul class="entries">${shown.filter(bell => dateOf(bell.at) === date).map((bell, index) => row(bell, index, words))}</ul>
     </section>`)}
-    ${!bells.length && empty('bell', 'No bells yet', 'The log shows in which rooms each bell rang, and where it was missed.')}
-    ${bells.length >= limit && limit < MOST && button(null, 'Show older bells', () => setLimit(MOST), { class: 'more' })}
+    ${!bells.length && empty('clock', `${words.none} yet`, `The log shows in which rooms each ${words.one} was heard, and where it was missed.`)}
+    ${bells.length >= limit && limit < MOST && button(null, `Show older ${words.one}s`, () => setLimit(MOST), { class: 'more' })}
   </div>`;
 }
 
@@ -72,8 +76,8 @@ export function MissedToday({ schedule }) {
   const missed = today.filter(isMissed).length;
   const unreported = new Set(today.flatMap(bell => bell.rooms).filter(room => room.outcome === 'unknown').map(room => room.name)).size;
   const warnings = [
-    missed > 0 && `${count(missed, 'bell')} ${missed === 1 ? 'was' : 'were'} missed today.`,
-    unreported > 0 && `${count(unreported, 'room')} did not report all of today’s bells.`,
+    missed > 0 && `${count(missed, schedule.words.one)} ${missed === 1 ? 'was' : 'were'} missed today.`,
+    unreported > 0 && `${count(unreported, 'room')} did not report all of today’s ${schedule.words.one}s.`,
   ].filter(Boolean);
   return warnings.length > 0 && html`<p id="missed" class="note alert">
     ${warnings.join(' ')} <a href=${linkTo('timetable', 'log')}>See the log</a>

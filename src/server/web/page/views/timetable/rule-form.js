@@ -3,43 +3,56 @@
 /** @import { Rule, RuleFields, Schedule } from '../../model/timetable/types.js' */
 /** @import { When } from '../../model/timetable/when.js' */
 
-import { stationLabel } from '../../model/stations.js';
+import { roomsOn, stationName } from '../../model/stations.js';
 import { state } from '../../model/store.js';
 import { isSameName } from '../../model/text.js';
-import { addRule, changeRule, fieldsOf } from '../../model/timetable/schedule.js';
-import { ANY, formatWhen, parseWhen, typeName } from '../../model/timetable/when.js';
+import { addRule, changeRule, dayTypesOf, fieldsOf } from '../../model/timetable/schedule.js';
+import { ANY, capital, formatWhen, parseWhen, typeName } from '../../model/timetable/when.js';
 import { html } from '../../vendor.js';
+import { checkbox, input, select, useFields } from '../fields.js';
 import { button } from '../parts.js';
 import { Form, openSheet } from '../sheet.js';
-import { checkbox, chip, chipGroup, dateRange, input, select, SoundField, useFields, weekdayChips } from './fields.js';
+import { chip, chipGroup, dateRange, SoundField, weekdayChips } from './fields.js';
+import { MusicField } from './music.js';
 
 /**
+ * @typedef {'play' | 'volume' | 'announce'} Kind
+ *
  * `text` takes the place of the fields of `When` unless it is null.
- * @typedef {When & { text: string | null, repeats: boolean, kind: keyof KINDS, sound: string, music: string, isTyped: boolean,
+ * @typedef {When & { text: string | null, repeats: boolean, kind: Kind, sound: string, music: string,
  *   shuffle: boolean, percent: string, rooms: string[], station: string | null, label: string }} Draft
  * @typedef {(changes: Partial<Draft>) => void} Setter
  */
 
-const KINDS = { announce: 'Bell', play: 'Music', volume: 'Volume' };
+/** @type {Kind[]} */
+const KINDS = ['play', 'volume', 'announce'];
 /** Choices in lists that are not names. No name has a control character. */
-const [DATES, TYPED, NO_STATION] = ['\tdates', '\ttyped', '\tnone'];
+const [DATES, NO_STATION] = ['\tdates', '\tnone'];
 
-/** A new rule starts as the last one that was added, because a school enters many that differ only in their time. @type {RuleFields} */
-let template = { when: 'mon-fri 08:00', announce: 'bell', play: null, volume: null, shuffle: false, rooms: [], station: null, label: '', enabled: true };
-
-const savedMusic = () => [...new Set([...state.site.playlists, ...state.site.radios].map(({ name }) => name))];
+/** A new rule starts as the last one that was added, because a school enters many that differ only in their time. @type {RuleFields | null} */
+let template = null;
 
 /**
+ * What a new rule starts as until one has been added: a bell on school days, or else opening hours.
+ * @param {Schedule} schedule
+ * @returns {RuleFields}
+ */
+const firstTemplate = ({ words }) => ({
+  volume: null, shuffle: false, rooms: [], station: null, label: '', enabled: true,
+  ...words.hasBells ? { when: 'mon-fri 08:00', announce: words.sound, play: null } : { when: 'daily 08:00-17:00', announce: null, play: '' },
+});
+
+/**
+ * @param {Schedule} schedule
  * @param {RuleFields} rule
  * @returns {Draft}
  */
-function draftOf({ when, announce, play, volume, shuffle, rooms, station, label }) {
+function draftOf({ words }, { when, announce, play, volume, shuffle, rooms, station, label }) {
   const fields = parseWhen(when);
-  const music = play ?? savedMusic()[0] ?? '';
   return {
     .../** @type {When} */ (fields ?? parseWhen('daily 08:00')), text: fields ? null : when, repeats: Boolean(fields?.every),
     kind: announce !== null ? 'announce' : play !== null ? 'play' : 'volume',
-    sound: announce ?? 'bell', music, isTyped: !savedMusic().includes(music), shuffle, percent: String(volume ?? 50), rooms, station, label,
+    sound: announce ?? words.sound, music: play ?? '', shuffle, percent: String(volume ?? 50), rooms, station, label,
   };
 }
 
@@ -63,7 +76,7 @@ function ruleOf(draft, enabled) {
   return {
     when: whenOf(draft), station, label: draft.label.trim(), enabled,
     announce: kind === 'announce' ? draft.sound : null,
-    play: kind === 'play' ? draft.music.trim() : null,
+    play: kind === 'play' ? draft.music : null,
     volume: kind === 'volume' ? Number(draft.percent) : null,
     shuffle: kind === 'play' && draft.shuffle,
     rooms: kind === 'play' ? [] : draft.rooms,
@@ -106,19 +119,6 @@ function dayFields(draft, set, types) {
 /**
  * @param {Draft} draft
  * @param {Setter} set
- */
-function musicFields({ music, isTyped, shuffle }, set) {
-  const choose = (/** @type {string} */ music) => set(music === TYPED ? { isTyped: true, music: '' } : { isTyped: false, music });
-  return [
-    savedMusic().length > 0 && select('Music', isTyped ? TYPED : music, choose, 'music', [...savedMusic().map(name => [name]), [TYPED, 'Something else…']]),
-    isTyped && input('Folder, artist, album or other words to find in the library', music, music => set({ music }), { name: 'words', required: true }),
-    checkbox('Shuffle', shuffle, shuffle => set({ shuffle })),
-  ];
-}
-
-/**
- * @param {Draft} draft
- * @param {Setter} set
  * @param {string[]} initialRooms They stay on offer even if the site has no such rooms.
  */
 function placeFields({ kind, rooms, station }, set, initialRooms) {
@@ -126,7 +126,10 @@ function placeFields({ kind, rooms, station }, set, initialRooms) {
   const offered = [...initialRooms, ...known.map(room => room.name).filter(name => !initialRooms.some(other => isSameName(other, name)))];
   const roomChip = (/** @type {string} */ room) => chip(roomName(room), rooms.includes(room), () =>
     set({ rooms: rooms.includes(room) ? rooms.filter(other => other !== room) : [...rooms, room], station: null }));
-  const names = [...new Set(['', ...state.site.stations.map(({ name }) => name ?? '')])].map(name => [name, stationLabel(name)]);
+  // A station whose rooms all go back later is no place for a rule.
+  const isPassing = (/** @type {string} */ name) => roomsOn(name).length > 0 && roomsOn(name).every(room => room.temporary);
+  const lasting = state.site.stations.flatMap(({ name }) => name && !isPassing(name) ? name : []);
+  const names = ['', ...lasting].map(name => [name, stationName(name)]);
   const hasChoice = names.length > 1 || station !== null;
   if (kind === 'play') return hasChoice && select('Station', station ?? '', station => set({ station }), 'station', names);
   const choose = (/** @type {string} */ name) => set({ station: name === NO_STATION ? null : name });
@@ -144,19 +147,22 @@ export const roomName = room => state.site.rooms.find(({ speakers }) => speakers
 
 /** @param {{ schedule: Schedule, initial: RuleFields, save: (fields: RuleFields) => unknown }} props */
 function RuleForm({ schedule, initial, save }) {
-  const [draft, set] = useFields(draftOf(initial));
+  const [draft, set] = useFields(draftOf(schedule, initial));
   const { kind, text } = draft;
-  const kinds = /** @type {(keyof KINDS)[]} */ (Object.keys(KINDS));
+  const labels = { play: 'Music', volume: 'Volume', announce: capital(schedule.words.one) };
+  // An end that was meant for the music must not carry over to a volume unnoticed.
+  const choose = (/** @type {Kind} */ other) => other === kind || set({ kind: other, end: '' });
   return html`<${Form} class="long" verb="Save" submit=${() => save(ruleOf(draft, initial.enabled))}>
-    ${chipGroup('What', kinds.map(other => chip(KINDS[other], kind === other, () => set({ kind: other }))), 'even')}
-    ${text === null ? [timeFields(draft, set, /:\d\d:/.test(initial.when)), dayFields(draft, set, schedule.day_types)]
+    ${chipGroup('What', KINDS.map(other => chip(labels[other], kind === other, () => choose(other))), 'even')}
+    ${text === null ? [timeFields(draft, set, /:\d\d:/.test(initial.when)), dayFields(draft, set, dayTypesOf(schedule))]
       : input('Days and times, such as “sat 10:00-18:00 every 90s”', text, text => set({ text }), { name: 'when', required: true, autocapitalize: 'off' })}
     ${kind === 'announce' && html`<${SoundField} sounds=${schedule.sounds} value=${draft.sound} set=${(/** @type {string} */ sound) => set({ sound })} />`}
-    ${kind === 'play' && musicFields(draft, set)}
+    ${kind === 'play' && html`<${MusicField} value=${draft.music} set=${(/** @type {string} */ music) => set({ music })} />
+      ${checkbox('Shuffle', draft.shuffle, shuffle => set({ shuffle }))}`}
     ${kind === 'volume' && input('Volume, in per cent', draft.percent, percent => set({ percent }),
       { name: 'volume', type: 'number', min: 0, max: Math.max(100, initial.volume ?? 0), required: true })}
     ${placeFields(draft, set, initial.rooms)}
-    ${input('Name (optional)', draft.label, label => set({ label }), { name: 'label', placeholder: kind === 'announce' ? 'Period 1' : '' })}
+    ${input('Name (optional)', draft.label, label => set({ label }), { name: 'label', placeholder: kind === 'announce' ? schedule.words.ruleExample : '' })}
     ${text === null && button(null, 'Type the days and times instead', () => set({ text: whenOf(draft) }), { class: 'plain' })}
   <//>`;
 }
@@ -166,7 +172,7 @@ function RuleForm({ schedule, initial, save }) {
  * @param {Rule} [original] A rule to copy.
  */
 export function openNewRule(schedule, original) {
-  const initial = original ? { ...fieldsOf(original), enabled: true } : template;
+  const initial = original ? { ...fieldsOf(original), enabled: true } : template ?? firstTemplate(schedule);
   const save = async (/** @type {RuleFields} */ fields) => {
     await addRule(fields);
     template = { ...fields, label: '' };

@@ -3,10 +3,10 @@
 /** @import { View } from '../../vendor.js' */
 /** @import { Rule, Schedule } from '../../model/timetable/types.js' */
 
-import { stationLabel } from '../../model/stations.js';
+import { stationName } from '../../model/stations.js';
 import { isStaff } from '../../model/store.js';
 import { count, dotted } from '../../model/text.js';
-import { nameOf, removeRule, toggleRule, tryRule } from '../../model/timetable/schedule.js';
+import { actionOf, nameOf, removeRule, toggleRule, tryRule } from '../../model/timetable/schedule.js';
 import { whenInWords } from '../../model/timetable/when.js';
 import { html, useState } from '../../vendor.js';
 import { empty, More, withValue, words } from '../parts.js';
@@ -21,9 +21,10 @@ const MANY = 12;
  * What a rule does and where, without what its name already says.
  * @param {Rule} rule
  */
-export function detailsOf({ label, announce, play, volume, shuffle, rooms, station }) {
-  const action = label ? announce ?? play ?? `Volume ${volume} %` : play !== null && 'Music';
-  return dotted(action, shuffle && 'shuffled', rooms.map(roomName).join(', ') || station !== null && `on ${stationLabel(station)}`);
+export function detailsOf(rule) {
+  const { label, play, shuffle, rooms, station } = rule;
+  const action = label ? actionOf(rule) : play !== null && 'Music';
+  return dotted(action, shuffle && 'shuffled', rooms.map(roomName).join(', ') || station !== null && `on ${stationName(station)}`);
 }
 
 /**
@@ -35,7 +36,7 @@ export function openRuleMenu(schedule, rule) {
   openSheet(nameOf(rule), dotted(`${start} ${rest}`.trim(), days, detailsOf(rule)), () => [
     item('edit', 'Edit', () => openRule(schedule, rule)),
     item('add', 'Copy to another time', () => openNewRule(schedule, rule)),
-    item('play', rule.announce === null ? 'Try it now' : 'Ring it now', () => tryRule(rule)),
+    item('play', rule.announce === null ? 'Try it now' : schedule.words.playNow, () => tryRule(rule)),
     item('off', rule.enabled ? 'Disable' : 'Enable', () => toggleRule(rule)),
     item('remove', 'Remove', () => removeRule(rule)),
   ]);
@@ -86,4 +87,5 @@ export function Rules({ schedule }) {
     ${!rules.length && html`<p class="hint">No rules found.</p>`}`;
 }
 
-export const noRules = () => empty('bell', 'No rules yet', isStaff() && 'A rule rings a bell, plays music or sets the volume at certain times. Add one, or import a spreadsheet from the ⋯ menu.');
+export const noRules = () => empty('calendar', 'No rules yet',
+  isStaff() && 'A rule plays music or an announcement, or sets the volume, at certain times. Add one, or import a spreadsheet from the ⋯ menu.');

@@ -1,4 +1,4 @@
-// The tab's menu: spreadsheets, sounds and the time zone.
+// The tab's menu: spreadsheets, sounds, the time zone and the emergency alarm.
 
 /** @import { Schedule, Sound } from '../../model/timetable/types.js' */
 
@@ -8,11 +8,13 @@ import { deviceZone } from '../../model/timetable/dates.js';
 import { addSound, exportRules, importRules, removeSound, setZone } from '../../model/timetable/schedule.js';
 import { WEEKDAYS } from '../../model/timetable/when.js';
 import { html, useState } from '../../vendor.js';
+import { checkbox, fileField, select, useFields } from '../fields.js';
 import { useJson } from '../loading.js';
 import { fileButton, iconButton, words } from '../parts.js';
 import { Form, item, openSheet } from '../sheet.js';
+import { openAlarm } from './alarm.js';
 import { openCalendarImport } from './days.js';
-import { checkbox, fileField, select, SOUND_FILES, SoundField, useFields, weekdayChips } from './fields.js';
+import { SOUND_FILES, SoundField, weekdayChips } from './fields.js';
 
 /** The node's own defaults. They are not sent, because a node that is given defaults accepts more empty cells. */
 const DEFAULTS = { weekdays: WEEKDAYS.slice(0, 5), announce: 'bell' };
@@ -71,14 +73,18 @@ function Sounds({ schedule }) {
   </div>`;
 }
 
-/** @param {Schedule} schedule */
+/** @param {Schedule | null} schedule Null while it is loading, for which the alarm does not wait. */
 export function openSetup(schedule) {
   const opener = (/** @type {string} */ title, /** @type {unknown} */ view) => () => openSheet(title, '', () => html`<${view} schedule=${schedule} />`);
   openSheet('Timetable', '', () => [
-    item('upload', 'Import rules from a spreadsheet', opener('Import rules', ImportForm)),
-    schedule.rules.length > 0 && item('download', 'Export the rules as a spreadsheet', exportRules),
-    item('calendar', 'Import holidays from a calendar', () => openCalendarImport(schedule)),
-    item('song', 'Sounds', opener('Sounds', Sounds)),
-    item('clock', 'Time zone', opener('Time zone', ZoneForm)),
+    schedule && [
+      item('upload', 'Import rules from a spreadsheet', opener('Import rules', ImportForm)),
+      schedule.rules.length > 0 && item('download', 'Export the rules as a spreadsheet', exportRules),
+      item('calendar', 'Import holidays from a calendar', () => openCalendarImport(schedule)),
+      item('song', 'Sounds', opener('Sounds', Sounds)),
+      item('clock', 'Time zone', opener('Time zone', ZoneForm)),
+      html`<hr />`,
+    ],
+    !state.site.timetable?.alarm && item('alarm', 'Emergency alarm', openAlarm),
   ]);
 }

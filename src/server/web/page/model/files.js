@@ -1,0 +1,36 @@
+// Files that travel between the device and the node in one request, such as backups, spreadsheets and sounds.
+
+import { Refusal, request } from './node.js';
+import { notify } from './store.js';
+
+/** Long enough for a minute of uncompressed sound over a poor connection. */
+const TRANSFER_MS = 300000;
+
+/**
+ * Resolves to the node's response, or throws an error that can be shown.
+ * @param {string} path The part after /api/v1/.
+ * @param {File} file
+ */
+export async function upload(path, file) {
+  try {
+    return await (await request(`/api/v1/${path}`, { body: file, timeoutMs: TRANSFER_MS })).json();
+  } catch (error) {
+    throw error instanceof Refusal ? error : new Error('The file could not be sent. Choose it again.');
+  }
+}
+
+/**
+ * Saves a response as a file. A link would not do, because a signature is good for one request only.
+ * @param {string} path The part after /api/v1/.
+ * @param {string} name
+ */
+export async function download(path, name) {
+  try {
+    const href = URL.createObjectURL(await (await request(`/api/v1/${path}`)).blob());
+    Object.assign(document.createElement('a'), { href, download: name }).click();
+    setTimeout(URL.revokeObjectURL, TRANSFER_MS, href);
+    notify(`Downloaded ${name}`);
+  } catch (error) {
+    notify(error instanceof Refusal ? error.message : 'The connection was lost. Try again.');
+  }
+}

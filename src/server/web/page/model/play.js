@@ -1,0 +1,93 @@
+// Playing music at once: in the rooms that the page controls, or in rooms that the user has ticked.
+//
+// The user never names a station. The page takes one that no other room would hear, or else starts one, which ends by itself once its
+// rooms have left.
+
+/** @import { Choice, Room } from './types.js' */
+
+import { command, expected } from './commands.js';
+import { chooseStation } from './events.js';
+import { playingOf, shownQueue, undo } from './queue.js';
+import { sendBack, tune } from './rooms.js';
+import { reportStart } from './starting.js';
+import { findStation, isOn, roomsLabel, roomsOn, shownStation, stationPath } from './stations.js';
+import { notify } from './store.js';
+import { count } from './text.js';
+
+/**
+ * `startAt` is the id of a song in the library. `isLasting` applies to moving the `rooms`.
+ * @typedef {{ shuffle?: boolean, startAt?: string, rooms?: Room[], isLasting?: boolean }} Options
+ */
+
+/** A station's name can have 64 bytes. The rest is for the ending that the page adds. */
+const NAME_BYTES = 48;
+
+/** @param {Choice} choice */
+export const isSingle = choice => 'songs' in choice || 'radio' in choice;
+
+/**
+ * Replaces the queue, except for guests' wishes. A single song or a radio only interrupts it, so that the old music continues after the song,
+ * or if the radio fails.
+ * @param {Choice} choice
+ * @param {string} name What the user calls the choice.
+ * @param {Options} options
+ */
+export async function play(choice, name, { shuffle = false, startAt, rooms, isLasting = false } = {}) {
+  // The room of the node itself may be among those that move, so their station is addressed by name.
+  const station = rooms ? { name: stationFor(rooms) } : shownStation();
+  const target = station?.name ?? null;
+  const keepsQueue = isSingle(choice);
+  const hasOldQueue = !keepsQueue && Boolean(findStation(target)?.on_air);
+  // Opening hours play on repeat. Keeping that mode spares a café the silence after the album.
+  const placement = keepsQueue ? { when: 'now' } : { when: 'replace', keep_wishes: true, repeat: shownQueue().repeat === 'all' };
+  const old = playingOf(shownQueue())?.id;
+  const report = reportStart(station, `“${name}”`);
+  const added = await command(stationPath('enqueue', station), { ...choice, ...placement, shuffle, start_at: startAt }, { lane: 'play' });
+  if (!added) return;
+
+  const moved = rooms?.filter(room => !isOn(room, target) || isLasting && room.temporary) ?? [];
+  const hasMoved = (await Promise.all(moved.map(room => tune(room, target ?? '', isLasting)))).every(Boolean);
+  if (rooms) chooseStation(target, rooms[0]);
+  // The node's reason is on the screen.
+  if (!hasMoved) return;
+
+  const run = async () => {
+    await Promise.all(moved.map(sendBack));
+    if (hasOldQueue) await undo(station); else notify(`Moved ${roomsLabel(moved)} back`);
+  };
+  // If the first new song cannot be read, the next one plays.
+  await report(song => song.id === added.first || !keepsQueue && !song.wish && song.id !== old, {
+    note: added.skipped ? `Left out ${count(added.skipped, 'unavailable song')}.` : '',
+    undo: hasOldQueue || moved.length ? { label: 'Undo', run } : undefined,
+  });
+}
+
+/**
+ * The name of the station on which these rooms can play without disturbing others; null for the unnamed one.
+ * @param {Room[]} rooms
+ */
+function stationFor(rooms) {
+  const site = expected('site');
+  const fixed = rooms.find(room => !room.movable);
+  if (fixed) return fixed.station;
+  const isTicked = (/** @type {Room} */ room) => rooms.some(({ id }) => id === room.id);
+  const isFree = (/** @type {string | null} */ name) => roomsOn(name, site).every(room => isTicked(room) || !room.online);
+  // Opening hours usually play on the unnamed station, so the whole building belongs there.
+  if (site.rooms.every(room => isTicked(room) || !room.online || room.off)) return null;
+  // A station without any of these rooms may be about to end, or may be somebody else's.
+  const own = rooms.filter(room => !room.off && isFree(room.station)).map(room => room.station);
+  return own.includes(null) ? null : own[0] ?? unusedName(rooms);
+}
+
+/**
+ * "Terrace music", or "Terrace music 2" if that is taken. The name shows only in a terminal, and while the station has no room.
+ * @param {Room[]} rooms
+ */
+function unusedName(rooms) {
+  const label = roomsLabel(rooms);
+  const { read } = new TextEncoder().encodeInto(label, new Uint8Array(NAME_BYTES));
+  const first = `${label.slice(0, read).trim()} music`;
+  let name = first;
+  for (let number = 2; findStation(name); number++) name = `${first} ${number}`;
+  return name;
+}

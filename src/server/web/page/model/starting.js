@@ -1,0 +1,88 @@
+// The message that follows a request to play. It says "Playing" only once the sound has started, and otherwise why it has not.
+//
+// A node confirms the request as soon as the song is in the queue, which is before it knows whether a radio answers or a disk wakes up.
+
+/** @import { Action } from './store.js' */
+/** @import { Entry, Problem, QueueJson, Room } from './types.js' */
+
+import { now, sleep } from './browser.js';
+import { expected } from './commands.js';
+import { call } from './node.js';
+import { problemsOfRoom, problemsOfStation } from './problems.js';
+import { roomsLabel, roomsOn, stationPath } from './stations.js';
+import { notify, state } from './store.js';
+
+/** @typedef {{ name: string | null, is_here?: boolean }} Target */
+
+const POLL_MS = 300;
+/** Long enough for a disk to spin up, and for a radio's server to time out. */
+const START_MS = 20000;
+/** The problems that keep music from starting. */
+const DELAYING = ['radio_unreachable', 'station_waiting', 'songs_unavailable'];
+/** The problems with which a room plays nothing. */
+const SILENCING = ['room_offline', 'no_device', 'no_signal'];
+
+/** Counts the requests, so that only the latest one gets a message. */
+let requests = 0;
+
+/**
+ * Shows that the music is on its way. Call the result once the node has taken the request, to report how that ends.
+ * @param {Target | undefined} station
+ * @param {string} what The music, in quotes.
+ * @returns {(isAwaited: (song: Entry) => boolean, more?: { note?: string, undo?: Action }) => Promise<void>}
+ */
+export function reportStart(station, what) {
+  const request = ++requests;
+  const name = station?.name ?? null;
+  // The station may still have the problem of an earlier request.
+  const earlier = problemsOfStation(name).map(identify);
+  notify(`Starting ${what}…`);
+
+  return async (isAwaited, { note = '', undo } = {}) => {
+    notify(`Starting ${what}…`, undo);
+    const { toast } = state;
+    const until = now() + START_MS;
+    for (;;) {
+      /** @type {QueueJson | null} */
+      const queue = await call(stationPath('queue?around=0', station)).catch(() => null);
+      if (request !== requests) return;
+      const isCurrent = queue?.songs.some(song => song.state === 'playing' && isAwaited(song));
+      if (isCurrent && (queue?.position_ms || queue?.paused)) {
+        const message = queue.position_ms ? outcome(name, what) : `${what} is paused`;
+        // The user may have done something else meanwhile, and have a message about that.
+        if (!state.toast || state.toast === toast) notify(note ? `${message.replace(/\.$/, '')}. ${note}` : message, undo);
+        return;
+      }
+      const isOverdue = now() > until;
+      const problem = problemsOfStation(name).find(problem => DELAYING.includes(problem.code) && (isOverdue || !earlier.includes(identify(problem))));
+      if (problem || isOverdue) return notify(problem ? `${problem.text} ${problem.remedy}` : `${what} has not started. Try again, or choose other music.`, undo);
+      await sleep(POLL_MS);
+    }
+  };
+}
+
+/** @param {Problem} problem */
+const identify = ({ code, since, text }) => `${code} ${since} ${text}`;
+
+/**
+ * Says in which rooms the music that has started can be heard.
+ * @param {string | null} station
+ * @param {string} what
+ */
+function outcome(station, what) {
+  const site = expected('site');
+  const rooms = roomsOn(station, site);
+  const sounding = rooms.filter(room => !silenceOf(room));
+  const reason = rooms.map(silenceOf).find(Boolean);
+  if (!sounding.length) return `${what} has started, but no room plays it.${reason ? ` ${reason}` : ''}`;
+  return `Playing ${what}${site.rooms.length > 1 ? ` in ${roomsLabel(sounding)}` : ''}${reason ? `. ${reason}` : ''}`;
+}
+
+/**
+ * Why a room is silent whatever its station plays; empty if it is not.
+ * @param {Room} room
+ */
+function silenceOf(room) {
+  const problem = problemsOfRoom(room).find(({ code }) => SILENCING.includes(code));
+  return problem?.text ?? (!room.online ? `${room.name} is offline.` : room.muted || room.volume_percent === 0 ? `${room.name} is muted.` : '');
+}

@@ -1,0 +1,31 @@
+// The tabs whose modules are loaded when they are first opened, which keeps them out of the first load.
+
+/** @import { View } from '../vendor.js' */
+
+import { handOver } from '../model/hand-over.js';
+import { isVisiting, nodeOrigin } from '../model/node.js';
+import { update } from '../model/store.js';
+import { html, useEffect } from '../vendor.js';
+import { button } from './parts.js';
+
+/** A browser does not try a failed import again, and the node may have another release by now. */
+const Failure = () => html`<p class="hint" role="alert">This tab could not be loaded.</p>
+  ${button(null, 'Reload the page', () => isVisiting() ? handOver(nodeOrigin()) : location.reload(), { class: 'more' })}`;
+
+/** @param {() => Promise<{ Tab: () => View }>} importModule */
+function lazyTab(importModule) {
+  /** @type {() => View} */
+  let Tab = () => html`<p class="hint pending">Loading…</p>`;
+  const load = async () => {
+    Tab = await importModule().then(module => module.Tab, () => Failure);
+    update();
+  };
+  const View = () => {
+    useEffect(() => { load(); }, []);
+    return html`<${Tab} />`;
+  };
+  return { load, View };
+}
+
+export const timetable = lazyTab(() => import('./timetable/tab.js'));
+export const settings = lazyTab(() => import('./settings/tab.js'));

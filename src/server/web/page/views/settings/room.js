@@ -1,0 +1,101 @@
+// The settings of one room: its name, and the device, channel and delay of each of its loudspeakers.
+
+/** @import { Room, Speaker } from '../../model/types.js' */
+
+import { expected } from '../../model/commands.js';
+import { call } from '../../model/node.js';
+import { problemsOfRoom } from '../../model/problems.js';
+import { replace } from '../../model/route.js';
+import { removeSpeaker, renameRoom, separate, setDelay, setOutput, testSound } from '../../model/settings/site.js';
+import { state } from '../../model/store.js';
+import { dotted } from '../../model/text.js';
+import { html, useEffect } from '../../vendor.js';
+import { select } from '../fields.js';
+import { useLoad } from '../loading.js';
+import { button, empty } from '../parts.js';
+import { problemNotes } from '../problems.js';
+import { item, openSheet } from '../sheet.js';
+import { ask, group, setting } from './rows.js';
+
+const CHANNELS = [['stereo', 'Stereo'], ['mono', 'Mono'], ['left', 'Left side only'], ['right', 'Right side only']];
+/** The site's report does not say when a device is plugged in, so the list is loaded this often. */
+const DEVICES_MS = 5000;
+
+/**
+ * The value of a setting that the box's own flag or settings file decides.
+ * @param {unknown} value
+ */
+const fixedAt = value => dotted(value, 'Set on the box itself');
+
+/** @param {{ speaker: Speaker }} props */
+function Device({ speaker }) {
+  const { value, error, reload } = useLoad(speaker.id, [speaker.device], () => call(`site/devices?room=${speaker.id}`));
+  useEffect(() => {
+    const timer = setInterval(() => document.hidden || reload(), DEVICES_MS);
+    return () => clearInterval(timer);
+  }, []);
+  /** @type {{ id: string, name: string }[]} */
+  const devices = value?.devices ?? [];
+  const options = [['', 'The box’s default'], ...devices.map(({ id, name }) => [id, name])];
+  const chosen = speaker.device ?? '';
+  if (!options.some(([id]) => id === chosen)) options.push([chosen, value ? `${chosen} (not plugged in)` : chosen]);
+  const name = options.find(([id]) => id && id === value?.chosen)?.[1];
+  return html`${speaker.fixed.includes('device') ? setting('Sound device', fixedAt(name ?? value?.chosen))
+      : select('Sound device', chosen, device => setOutput(speaker, 'device', device || null), 'device', options)}
+    ${error && html`<p class="problem" role="alert">${error}</p>`}
+    <div class="tools">${button('loud', 'Play a test sound', () => testSound(speaker))}</div>`;
+}
+
+/**
+ * @param {Room} room
+ * @param {Speaker} speaker
+ */
+function removal(room, speaker) {
+  const isPair = room.speakers.length > 1;
+  const [title, name] = isPair ? ['Remove this loudspeaker', `a loudspeaker of ${room.name}`] : ['Remove this room', room.name];
+  if (speaker.online) return setting(title, 'To remove it, first switch its box off.');
+  const remove = async () => await removeSpeaker(speaker, name) && replace('settings');
+  return setting(title, '', () => openSheet(`Remove ${name}?`, 'It comes back if its box is switched on again.', () => item('remove', 'Remove it', remove)));
+}
+
+/**
+ * @param {Room} room
+ * @param {Speaker} speaker
+ * @param {number} index
+ */
+function speakerGroup(room, speaker, index) {
+  const { channel, delay_ms: delayMs, fixed } = speaker;
+  const isPair = room.speakers.length > 1;
+  const askDelay = () => ask('Delay', {
+    label: 'Delay, in milliseconds', value: delayMs ?? 0, field: { type: 'number', min: -5000, max: 5000, step: 'any', required: true },
+    help: 'If this room is ahead of the others, raise the number. If it lags behind them, lower it, also below zero.',
+    save: text => setDelay(speaker, Number(text)),
+  });
+  const delivery = state.peers.find(peer => peer.name === room.name)?.delivery;
+  const box = speaker.online ? dotted(`lanradio ${speaker.version}`, speaker.address, !isPair && delivery && `gets its sound by ${delivery}`) : 'Offline';
+  return group(isPair ? `Loudspeaker ${index + 1}` : 'Loudspeaker', [
+    speaker.outdated ? html`<p class="note">Update lanradio on this box to change its settings here.</p>` : [
+      speaker.online && html`<${Device} key=${speaker.id} speaker=${speaker} />`,
+      fixed.includes('channel') ? setting('Stereo or mono', fixedAt(CHANNELS.find(([id]) => id === channel)?.[1]))
+        : select('Stereo or mono', channel ?? 'stereo', channel => setOutput(speaker, 'channel', channel), 'channel', CHANNELS),
+      fixed.includes('delay') ? setting('Delay', fixedAt(`${delayMs} ms`)) : setting('Delay', `${delayMs} ms`, askDelay),
+    ],
+    setting('Box', box),
+    isPair && !fixed.includes('name') && setting('Make it a room of its own', '', () => separate(speaker)),
+    removal(room, speaker),
+  ]);
+}
+
+export function RoomSettings() {
+  const room = expected('site').rooms.find(room => room.speakers.some(speaker => speaker.id === state.route[2]));
+  if (!room) return html`<h1 class="unseen">Room</h1>${empty('room', 'This room is gone', 'It has been removed, or its computer is off.')}`;
+  const askName = () => ask('Name', {
+    label: 'Name of the room', value: room.name, field: { required: true, pattern: '.*\\S.*' },
+    help: 'Two boxes with the same name form one room, such as a stereo pair.', save: name => renameRoom(room, name),
+  });
+  const isNameFixed = room.speakers.some(speaker => speaker.outdated || speaker.fixed.includes('name'));
+  return html`<header class="title"><h1>${room.name}</h1></header>
+    ${problemNotes(problemsOfRoom(room))}
+    ${group('Room', isNameFixed ? setting('Name', fixedAt(room.name)) : setting('Name', room.name, askName))}
+    ${room.speakers.map((speaker, index) => speakerGroup(room, speaker, index))}`;
+}

@@ -1,0 +1,105 @@
+// The Settings tab: the building, its guests, its rooms, the page's addresses and backups.
+
+/** @import { Room, Site } from '../../model/types.js' */
+
+import { namedOrigin, numericOrigin } from '../../model/address.js';
+import { expected } from '../../model/commands.js';
+import { problemsOfRoom } from '../../model/problems.js';
+import { linkTo } from '../../model/route.js';
+import { backUp, restore, setGuests, setName, setVolumeLimit, setWishLimit } from '../../model/settings/site.js';
+import { EMPTY_SITE, state } from '../../model/store.js';
+import { count, dotted } from '../../model/text.js';
+import { html, useState } from '../../vendor.js';
+import { fileField } from '../fields.js';
+import { pageLink } from '../share.js';
+import { Form, item, openSheet } from '../sheet.js';
+import { GuestCard } from './card.js';
+import { Music } from './music.js';
+import { RoomSettings } from './room.js';
+import { ask, group, setting, toggle } from './rows.js';
+
+/** The views below the tab, by the second part of their address. @type {Record<string, () => unknown>} */
+const VIEWS = { rooms: RoomSettings, music: Music, card: GuestCard };
+
+/** @param {Site} site */
+function building({ name, max_volume_percent: limit }) {
+  const askName = () => ask('Name', { label: 'Name of the building', value: name, help: 'Guests see it on the page and on their card.', save: setName });
+  const askLimit = () => ask('Volume limit', {
+    label: 'Highest volume, in per cent', value: limit, field: { type: 'number', min: 0, max: 200 },
+    help: 'No room gets louder than this, except for the emergency alarm. Leave it empty for no limit.',
+    save: text => setVolumeLimit(text ? Number(text) : null),
+  });
+  return group('Building', [
+    setting('Name', name ?? 'None', askName),
+    setting('Volume limit', limit === null ? 'None' : `${limit} %`, askLimit),
+    setting('Music from the phone', 'Add or delete songs, and see the free space', linkTo('settings', 'music')),
+  ]);
+}
+
+/** Without a passphrase, nothing tells the phones of staff from those of guests. */
+function confirmGuests() {
+  const warning = html`<p class="inset">
+    The building has no passphrase, so every phone becomes a guest, and so does this one. To keep control from a phone, first
+    run <code>sudo lanradio setup</code> on the boxes and set a passphrase.
+  </p>`;
+  openSheet('Make every phone a guest?', '', () => [warning, item('wish', 'Yes, make every phone a guest', () => setGuests(true, false))]);
+}
+
+/** @param {Site} site */
+function guests({ key: hasKey, guests: isOn, guest_uploads: mayUpload, wish_limit: limit }) {
+  const others = isOn ? 'They need no password, and cannot skip or change the volume'
+    : hasKey ? 'Only people with the password can open the page' : 'Everybody on the network can change everything';
+  const askLimit = () => ask('Wish limit', {
+    label: 'Songs that each guest can have waiting', value: limit, field: { type: 'number', min: 1, max: 100, required: true },
+    save: text => setWishLimit(Number(text)),
+  });
+  return group('Guests', [
+    toggle('Guests can wish for songs', others, isOn, on => on && !hasKey ? confirmGuests() : setGuests(on, false)),
+    isOn && [
+      toggle('Guests can upload songs', 'Their files play unchecked, and do not stay in the library', mayUpload, uploads => setGuests(true, uploads)),
+      setting('Wish limit', `${count(limit, 'song')} for each guest`, askLimit),
+      setting('Card for guests', 'A QR code to print', linkTo('settings', 'card')),
+    ],
+  ]);
+}
+
+/** @param {Room} room */
+function roomRow(room) {
+  const versions = new Set(room.speakers.map(speaker => speaker.version ? `lanradio ${speaker.version}` : 'offline'));
+  const [problem] = problemsOfRoom(room);
+  const details = [problem && html`<span class="problem">${problem.text}</span>`, dotted(...versions)];
+  return setting(room.name, details, linkTo('settings', 'rooms', room.id));
+}
+
+function addresses() {
+  const named = namedOrigin();
+  return group('Address of this page', [
+    named && setting('For bookmarks', [pageLink(named), 'It works whichever box is on, but some phones cannot open it.']),
+    setting('This box', [pageLink(numericOrigin()), 'It works on every phone, while this box is on and keeps its address.']),
+  ]);
+}
+
+function RestoreForm() {
+  const [file, setFile] = useState(/** @type {File | null} */ (null));
+  return html`<${Form} verb="Restore" submit=${() => file && restore(file)}>
+    ${fileField('Backup file', '.json,application/json', setFile)}
+    <small>The settings in the backup replace the current ones. Rooms, playlists, radios and rules that it does not have stay as they are.</small>
+  <//>`;
+}
+
+const backup = () => group('Backup', [
+  setting('Download a backup', 'Settings, rooms, playlists, radios and the timetable, but no songs or sounds', backUp),
+  setting('Restore a backup', '', () => openSheet('Restore a backup', '', () => html`<${RestoreForm} />`)),
+]);
+
+function Overview() {
+  const site = expected('site');
+  return html`<header class="title"><h1>Settings</h1></header>
+    ${building(site)}${guests(site)}${site.rooms.length > 0 && group('Rooms', site.rooms.map(roomRow))}${addresses()}${backup()}`;
+}
+
+export function Tab() {
+  if (state.site === EMPTY_SITE) return html`<p class="hint pending">Loading…</p>`;
+  const View = Object.hasOwn(VIEWS, state.route[1]) ? VIEWS[state.route[1]] : Overview;
+  return html`<div class="settings stack"><${View} /></div>`;
+}

@@ -1,0 +1,34 @@
+// The button that chooses music files, and the list of their uploads.
+
+/** @import { Upload } from '../model/store.js' */
+
+import { state } from '../model/store.js';
+import { addFiles, dismiss, retry } from '../model/uploads.js';
+import { html } from '../vendor.js';
+import { fileButton, iconButton } from './parts.js';
+
+const AUDIO = '.mp3,.m4a,.m4b,.aac,.flac,.ogg,.oga,.opus,.wav,.aif,.aiff,.wma,.ape,.wv,.mka,.webm,.mp4,audio/mpeg,audio/mp4,audio/flac,audio/ogg,audio/wav';
+
+/** @param {boolean} isQueued */
+export const uploadButton = isQueued =>
+  fileButton(isQueued ? 'Upload' : 'Choose files', files => addFiles(files, isQueued), { id: 'files', multiple: true, accept: AUDIO });
+
+/** @param {boolean} isQueued */
+export function uploadList(isQueued) {
+  const uploads = state.uploads.filter(upload => upload.isQueued === isQueued);
+  return uploads.length > 0 && html`<ul id="uploads" class="card" aria-label="Uploads">${uploads.map(uploadRow)}</ul>`;
+}
+
+/** @param {Upload} upload */
+function uploadRow(upload) {
+  const { id, title, stage, note, share } = upload;
+  // Screen readers should not announce every per cent.
+  return html`<li key=${id}>
+    <div class="words">
+      <b>${title}</b><small aria-live=${stage === 'sending' ? 'off' : 'polite'}>${note}</small>
+      ${stage === 'sending' && html`<span class="bar ${share === null ? 'pending' : ''}" style=${{ '--share': String(share ?? 1) }} />`}
+    </div>
+    ${stage === 'failed' && iconButton('repeat', `Try again: ${title}`, () => retry(upload))}
+    ${stage !== 'added' && iconButton('close', `${stage === 'waiting' || stage === 'sending' ? 'Cancel' : 'Dismiss'}: ${title}`, () => dismiss(upload))}
+  </li>`;
+}
