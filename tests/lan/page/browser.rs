@@ -192,11 +192,11 @@ impl Browser {
         self.click_on(&format!("$({css:?})"));
     }
 
-    /// Clicks the button or link with this label, text or title line. While a sheet is open, only its controls count.
+    /// Clicks the button, link or checkbox with this label, text or title line. While a sheet is open, only its controls count.
     #[track_caller]
     pub(crate) fn tap(&self, label: &str) {
         self.click_on(&format!(
-            "[...($('dialog[open]') ?? document).querySelectorAll('button, a')]\
+            "[...($('dialog[open]') ?? document).querySelectorAll('button, a, label:has([type=checkbox])')]\
              .find(control => [control.ariaLabel, control.textContent, control.querySelector('b')?.textContent].includes({label:?}))"
         ));
     }
@@ -229,6 +229,27 @@ impl Browser {
         ]);
         let source = json!({ "type": "pointer", "id": pointer, "parameters": { "pointerType": pointer }, "actions": steps });
         self.ask("/actions", &json!({ "actions": [source] }));
+    }
+
+    /// Sends the form of the open sheet, and waits until it has been accepted.
+    #[track_caller]
+    pub(crate) fn save(&self) {
+        self.click("dialog footer button");
+        self.wait("!$('dialog[open]')");
+    }
+
+    /// Opens the setting with this title, and saves a new value.
+    #[track_caller]
+    pub(crate) fn answer(&self, title: &str, value: &str) {
+        self.tap(title);
+        self.set("dialog [name=value]", value);
+        self.save();
+    }
+
+    /// Loads the page again, and waits until the old one is gone.
+    #[track_caller]
+    pub(crate) fn reload(&self) {
+        self.ask("/refresh", &json!({}));
     }
 
     /// Waits until the node has confirmed every command.

@@ -63,6 +63,17 @@ impl Station {
 
 const BAR: &str = "[aria-label='Volume, bar']";
 
+/// Waits until a room's settings say how it gets its sound. If a stall makes one of the rooms lead, only the other one has a delivery.
+fn wait_for_delivery(page: &Browser) {
+    let peers = "(await import(new URL('model/store.js', $('script').src))).state.peers";
+    let room = page.wait(&format!(
+        "{peers}.find(peer => peer.delivery && peer.listens).name"
+    ));
+    page.tap("Settings");
+    page.tap(room.as_str().unwrap());
+    page.wait("$$('.setting').some(row => /(multi|uni)cast$/.test(row.textContent))");
+}
+
 #[test]
 fn changes_on_one_page_appear_on_another() {
     let station = Station::on_air("first");
@@ -83,8 +94,8 @@ fn changes_on_one_page_appear_on_another() {
         page.tap("Rooms");
         page.wait(&format!("{volume} === 100"));
     }
-    // If a stall makes one of the rooms lead, only the other one has a delivery.
-    desk.wait("$$('.room .delivery').some(cell => /(multi|uni)cast$/.test(cell.textContent))");
+    wait_for_delivery(&desk);
+    desk.tap("Rooms");
     let slider = format!(".slider:has({BAR})");
     phone.drag(&slider, "mouse", (-60, 0));
     let turned = phone.wait(&volume).as_u64().unwrap();
@@ -120,8 +131,7 @@ fn changes_on_one_page_appear_on_another() {
 fn page_moves_to_another_node_when_its_own_dies() {
     let station = Station::on_air("first");
     let page = station.open(0);
-    page.tap("Rooms");
-    page.wait("$$('.delivery').some(cell => cell.textContent.includes('cast'))");
+    wait_for_delivery(&page);
     page.enter("#search", "second");
     page.shows(".songs b", &["second"]);
     let before = station.address(0);

@@ -84,7 +84,7 @@ fn qr_address_opens_the_page_and_its_blake3_matches() {
 }
 
 #[test]
-fn guest_wishes_up_to_the_limit_and_cannot_skip() {
+fn guest_wishes_up_to_the_limit_withdraws_a_wish_and_cannot_skip() {
     let station = locked();
     station.studio.run("site guests on").exits(0);
     station.studio.run("site wish-limit 1").exits(0);
@@ -102,13 +102,24 @@ fn guest_wishes_up_to_the_limit_and_cannot_skip() {
     phone.tap("first");
     phone.shows("dialog .item", &["Wish for this song"]);
     phone.tap("Wish for this song");
-    phone.shows(".toast p", &["Your wish “first” is in the queue"]);
-    phone.tap("Wish for first");
+    phone.shows(".toast span", &["Your wish “first” is in the queue"]);
+    phone.set("#search", "second");
+    phone.tap("Wish for second");
     phone.wait("/^(?!Adding|Your wish).*wish/i.test($('.toast').textContent)");
     phone.tap("Playing");
     phone.shows("#songs :is(b, mark)", &["first", "Wish", "second"]);
     let skip = "return fetch('/api/v1/next', { method: 'POST' }).then(response => response.status)";
     assert_eq!(phone.run(skip), 403);
+    phone.reload();
+    phone.tap("Withdraw first");
+    phone.shows("#songs b", &["second"]);
+
+    station.studio.tone("own.wav", 2_000, 880.0);
+    phone.enter("#files", station.studio.path("own.wav").to_str().unwrap());
+    phone.shows("#songs mark", &["Guest’s upload"]);
+    phone.tap("Library");
+    phone.shows(".sections a", &["Albums", "Artists", "Playlists"]);
+    phone.tap("Playing");
 
     phone.tap("Staff sign-in");
     phone.enter("#password", "let me in\n");
@@ -118,6 +129,30 @@ fn guest_wishes_up_to_the_limit_and_cannot_skip() {
     // An open page notices that guests are locked out.
     station.studio.run("site guests off").exits(0);
     phone.enter("#password", &format!("{}\n", printed(&station, "key page")));
-    phone.shows("#tabs a", &["Playing", "Library", "Rooms", "Timetable"]);
+    let tabs = ["Playing", "Library", "Rooms", "Timetable", "Settings"];
+    phone.shows("#tabs a", &tabs);
     phone.wait("$('#now .skip')");
+}
+
+#[test]
+fn guests_get_uploads_only_by_a_second_switch_and_a_link_keeps_the_password() {
+    let station = locked();
+    let password = printed(&station, "key page");
+    let address = format!("{}/#key={password}", station.rooms[0].page());
+    let owner = Browser::open(&station.studio.dir, &address);
+    owner.tap("Settings");
+    owner.tap("Guests can wish for songs");
+    owner.settle();
+    let guest = station.open(0);
+    guest.wait("$('.invitation') && $('#here') && !$('#files')");
+    owner.tap("Guests can upload songs");
+    guest.wait("$('#files')");
+
+    // The link leads to the station's port, for which the browser has stored nothing.
+    let before = owner.wait("location.origin");
+    owner.wait(&format!("!$('main').innerHTML.includes({password:?})"));
+    owner.click(".setting a[href^='http://127.']");
+    owner.wait(&format!(
+        "location.origin !== {before} && location.hash === '#/settings' && $('[role=switch]').checked"
+    ));
 }

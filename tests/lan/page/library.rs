@@ -27,20 +27,6 @@ impl Cafe {
         for folder in ["music/a", "music/fillers"] {
             fs::create_dir_all(studio.path(folder)).unwrap();
         }
-        let write = |file: &str, seconds: usize, [title, album, track]: [&str; 3]| {
-            let tags = [
-                (b"INAM", title),
-                (b"IART", "Trio"),
-                (b"IPRD", album),
-                (b"IPRT", track),
-            ];
-            let song = wav(
-                8_000,
-                &tone(500, 2_640.0).repeat(seconds / 3),
-                &tags.map(|(name, text)| (name, text.as_bytes())),
-            );
-            fs::write(studio.path(&format!("music/{file}.wav")), song).unwrap();
-        };
         // The order of the files is not that of the tracks.
         for (file, title, track) in [
             ("d", "One", "1"),
@@ -48,11 +34,12 @@ impl Cafe {
             ("b", "Three", "3"),
             ("a", "Four", "4"),
         ] {
-            write(&format!("a/{file}"), 120, [title, "Dawn", track]);
+            write_song(&studio, &format!("a/{file}"), 120, [title, "Dawn", track]);
         }
-        write("summer", 120, ["Été", "Seasons", "1"]);
+        write_song(&studio, "summer", 120, ["Été", "Seasons", "1"]);
         for number in 0..fillers {
-            write(
+            write_song(
+                &studio,
                 &format!("fillers/{number:03}"),
                 3,
                 [&format!("Filler {number}"), "Fillers", "1"],
@@ -92,6 +79,50 @@ impl Cafe {
         });
         self.phone.settle();
     }
+}
+
+/// Writes a song with these tags into the folder `music`.
+pub(super) fn write_song(
+    studio: &Studio,
+    file: &str,
+    seconds: usize,
+    [title, album, track]: [&str; 3],
+) {
+    let tags = [
+        (b"INAM", title),
+        (b"IART", "Trio"),
+        (b"IPRD", album),
+        (b"IPRT", track),
+    ];
+    let song = wav(
+        8_000,
+        &tone(500, 2_640.0).repeat(seconds / 3),
+        &tags.map(|(name, text)| (name, text.as_bytes())),
+    );
+    fs::write(studio.path(&format!("music/{file}.wav")), song).unwrap();
+}
+
+#[test]
+fn tapped_track_replaces_the_queue_but_for_wishes_and_undo_brings_it_back() {
+    let cafe = Cafe::open(0);
+    let phone = &cafe.phone;
+    cafe.play_album();
+    let wish = r#"{ method: 'POST', body: new Blob(['{"find": "ete", "when": "wish"}']) }"#;
+    let wish = format!("return fetch('/api/v1/enqueue', {wish}).then(response => response.status)");
+    assert_eq!(phone.run(&wish), 200);
+
+    phone.tap("Three");
+    phone.shows(".toast span", &["Playing “Three”"]);
+    phone.shows(".songs .current b", &["Three"]);
+    let waiting = "(await (await fetch('/api/v1/queue')).json()).songs.filter(song => song.state === 'waiting').map(song => song.title)";
+    phone.wait(&format!("{waiting}.join() === 'Été,Four'"));
+    phone.tap("Undo");
+    phone.shows("#mini b", &["One"]);
+    phone.tap("Playing");
+    cafe.has_waiting(&["Été", "Two", "Three", "Four"]);
+
+    phone.enter("main", " ");
+    phone.wait("$('#now .toggle').title === 'Play'");
 }
 
 #[test]
@@ -171,7 +202,7 @@ fn long_folder_is_paged_by_scrolling_and_a_playlist_is_edited() {
     phone.tap("<i>Lunch");
     phone.shows(".songs b", &["Four", "Three", "Two", "One"]);
     phone.drag("[aria-label^='Reorder Four,']", "touch", (0, ROW));
-    phone.tap("Two");
+    phone.tap("More for Two");
     phone.tap("Remove from the playlist");
     phone.shows(".heading p", &["3 songs"]);
     phone.run("location.reload()");

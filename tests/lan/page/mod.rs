@@ -4,11 +4,14 @@
 
 mod announcing;
 pub(crate) mod browser;
+mod cafe;
 mod control;
 mod figures;
 mod guard;
 mod key;
 mod library;
 mod long_queue;
+mod problems;
+mod settings;
 mod site;
 mod timetable;

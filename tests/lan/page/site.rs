@@ -1,4 +1,4 @@
-//! The Rooms tab: stations, the rooms that move between them, and radios.
+//! Rooms that play different music: choosing them, moving them, and radios.
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
@@ -8,7 +8,53 @@ use std::{fs, thread};
 use testkit::Studio;
 
 use super::browser::Browser;
+use super::library::write_song;
 use crate::sources::signal::Room;
+
+#[test]
+fn another_album_plays_in_one_room_after_five_taps_and_a_reload_keeps_the_room() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("music")).unwrap();
+    write_song(&studio, "one", 120, ["One", "Dawn", "1"]);
+    write_song(&studio, "lullaby", 120, ["Lullaby", "Dusk", "1"]);
+    let [bar, _hall, nursery] = ["bar --library music", "hall", "nursery"]
+        .map(|flags| studio.listener(&format!("listen --output null --events - --name {flags}")));
+    let phone = Browser::open(&studio.dir, &bar.page());
+    phone.shows("#now .where", &["bar + hall + nursery"]);
+    for label in ["Library", "Dawn", "Play", "Playing"] {
+        phone.tap(label);
+    }
+    phone.shows(".toast span", &["Playing “Dawn” in bar + hall + nursery"]);
+
+    phone.run("window.taps = 0; addEventListener('pointerup', () => taps++)");
+    for label in ["Library", "Dusk", "Play in…", "nursery", "Play in nursery"] {
+        phone.tap(label);
+    }
+    nursery.wait_event_that("track", |event| event["title"] == "Lullaby");
+    assert_eq!(phone.run("return taps"), 5);
+    phone.shows(".toast span", &["Playing “Dusk” in nursery"]);
+
+    phone.reload();
+    phone.shows("#mini :is(b, .where)", &["Lullaby", "nursery"]);
+    phone.tap("Pause");
+    phone.tap("Rooms");
+    phone.shows("[aria-label=nursery] header small", &["Paused · Trio"]);
+    phone.shows(
+        "[aria-label='bar + hall'] header :is(b, small)",
+        &["One", "Trio"],
+    );
+
+    // All rooms together play on the unnamed station.
+    for label in ["Library", "Dusk", "Play in…", "All rooms"] {
+        phone.tap(label);
+    }
+    phone.tap("Play in bar + hall + nursery");
+    bar.wait_event_that("track", |event| event["title"] == "Lullaby");
+    phone.wait(
+        "(await (await fetch('/api/v1/site')).json()).rooms.every(room => room.station === null)",
+    );
+    phone.shows("#mini .where", &["bar + hall + nursery"]);
+}
 
 #[test]
 fn one_page_moves_rooms_and_controls_another_station() {
@@ -19,7 +65,7 @@ fn one_page_moves_rooms_and_controls_another_station() {
     let phone = Browser::open(&studio.dir, &office.page());
     phone.tap("Rooms");
     phone.shows(
-        "[aria-label='Station silent'] .room :is(b, .fixed)",
+        "[aria-label='office'] .room :is(b, .fixed)",
         &["office", "cannot be moved"],
     );
     phone.click(".slider:has([aria-label='Volume, <i>bar'])");
@@ -31,21 +77,22 @@ fn one_page_moves_rooms_and_controls_another_station() {
 
     let _jazz = studio.start("send jazz.wav --loop --station jazz");
     phone.shows(
-        "[aria-label='Station jazz'] header small",
-        &["<b>Blue</b> · Trio"],
+        "[aria-label='jazz (no room)'] header :is(b, small)",
+        &["<b>Blue</b>", "Trio"],
     );
-    phone.tap("Move <i>bar to jazz");
+    phone.tap("Change what <i>bar plays");
+    phone.tap("Play the station jazz");
     phone.shows(".toast span", &["<i>bar plays jazz"]);
     bar.wait_event_that("track", |event| event["artist"] == "Trio");
-    phone.tap("Pause, jazz");
-    phone.wait("$(\"[aria-label='Resume, jazz']\")");
+    phone.tap("Pause, <i>bar");
+    phone.wait("$(\"[aria-label='Resume, <i>bar']\")");
 
     // Its queue opens without leaving this node.
-    phone.tap("jazz");
+    phone.tap("<b>Blue</b>");
     phone.shows("#title", &["<b>Blue</b>"]);
     phone.tap("Play");
     phone.tap("Rooms");
-    phone.wait("$(\"[aria-label='Pause, jazz']\")");
+    phone.wait("$(\"[aria-label='Pause, <i>bar']\")");
 }
 
 #[test]
@@ -74,9 +121,44 @@ fn terrace_is_tuned_to_a_new_radio_while_the_bar_keeps_its_music() {
     phone.tap("Rooms");
     phone.tap("Change what terrace plays");
     phone.tap("Night <b>FM");
-    phone.shows("[aria-label='Station Night <b>FM'] .room b", &["terrace"]);
+    phone.shows(".toast span", &["Playing “Night <b>FM” in terrace"]);
+    phone.shows("[aria-label=terrace] .room b", &["terrace"]);
     terrace.await_tone(440.0, true);
     bar.await_tone(1_500.0, true);
+
+    // A radio that fails only after the node has taken the request is never said to be playing.
+    phone.tap("Library");
+    phone.tap("Radios");
+    phone.tap("New radio");
+    phone.enter("dialog [type=text]", "Gone FM");
+    phone.enter("dialog [type=url]", &format!("{}\n", serve_late_refusal()));
+    phone.wait("!$('dialog[open]')");
+    phone.run(
+        "const toast = document.querySelector('.toast');
+         window.said = [];
+         new MutationObserver(() => said.push(toast.textContent)).observe(toast, { subtree: true, childList: true, characterData: true })",
+    );
+    phone.tap("Gone FM");
+    phone.tap("Play now");
+    phone.wait("said.some(text => text.includes('Gone FM') && !/^(Saved|Starting)|has not started/.test(text))");
+    assert_eq!(
+        phone.run("return said.some(text => text.startsWith('Playing'))"),
+        false
+    );
+}
+
+/// Starts a server that answers every request with 404, after two seconds. Returns its address.
+fn serve_late_refusal() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = format!("http://{}/stream", listener.local_addr().unwrap());
+    thread::spawn(move || {
+        for mut client in listener.incoming().map_while(Result::ok) {
+            let _ = client.read(&mut [0; 4_096]);
+            thread::sleep(Duration::from_secs(2));
+            let _ = client.write_all(b"HTTP/1.0 404 Not Found\r\n\r\n");
+        }
+    });
+    address
 }
 
 /// Starts a server that repeats this MP3 of two seconds a little faster than it plays. Returns its address.

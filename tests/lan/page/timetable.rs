@@ -33,11 +33,6 @@ fn add(studio: &Studio, when: &str, flags: &str) {
     Process::spawn(command).finish().exits(0);
 }
 
-fn save(phone: &Browser) {
-    phone.click("dialog footer button");
-    phone.wait("!$('dialog[open]')");
-}
-
 #[test]
 fn bell_is_added_with_its_sound_then_disabled_removed_and_put_back() {
     let studio = Studio::new();
@@ -45,13 +40,16 @@ fn bell_is_added_with_its_sound_then_disabled_removed_and_put_back() {
     let hall = room(&studio, "<i>hall", "--clock trusted");
     let phone = open(&studio, &hall, "today");
     phone.tap("Add a rule");
+    phone.tap("Announcement");
     phone.set("[name=start]", "08:05");
-    phone.tap("Fri");
+    for day in ["Fri", "Sat", "Sun"] {
+        phone.tap(day);
+    }
     phone.tap("<i>hall");
     phone.enter("[name=upload]", studio.path("ding.wav").to_str().unwrap());
     phone.wait("$('[name=sound]').value === 'ding.wav'");
     phone.enter("[name=label]", "<b>Period 1");
-    save(&phone);
+    phone.save();
     phone.tap("Rules");
     let shown = [
         "08:05",
@@ -109,7 +107,7 @@ fn editing_a_rule_changes_nothing_else_in_it() {
         phone.click(&format!("#rules li:nth-child({}) button", place + 1));
         phone.tap("Edit");
         phone.enter("[name=label]", "named");
-        save(&phone);
+        phone.save();
         phone.shows(&format!("#rules li:nth-child({}) b", place + 1), &["named"]);
         expected[place]["label"] = json!("named");
     }
@@ -136,18 +134,18 @@ fn files_are_imported_and_a_bad_row_is_named() {
     phone.tap("Import");
     phone.wait("/merged cells/.test($('dialog [role=alert]')?.textContent)");
     choose(&phone, "good.csv", "Time,Label\n8:05,First\n9:00,Second\n");
-    save(&phone);
+    phone.save();
     phone.shows("#rules b", &["First", "Second"]);
     phone.tap("More for the timetable");
     phone.tap("Import rules from a spreadsheet");
     choose(&phone, "again.csv", "Time,Label\n8:05,First\n");
-    save(&phone);
+    phone.save();
     phone.wait("document.body.textContent.includes('Added 0 rules, 1 already there')");
 
     phone.tap("Special days");
     phone.tap("Import holidays");
     choose(&phone, "holidays.ics", &calendar);
-    save(&phone);
+    phone.save();
     phone.shows("#special-days b", &["<u>Break"]);
     phone.visit(&format!("{}/#/timetable/week/2099-02-25", hall.page()));
     phone.tap("Next week");
@@ -164,7 +162,7 @@ fn phone_sets_the_time_silences_the_day_and_ends_the_alarm_at_another_node() {
     studio.tone("music.wav", 10_000, 440.0);
     let _music = studio.start("send music.wav --loop --complexity 0 --clock untrusted");
     let phone = open(&studio, &hall, "today");
-    phone.wait("$('#clock').textContent.includes('Nothing rings')");
+    phone.wait("$('#clock').textContent.includes('No rule applies')");
     phone.tap("Use this device’s time");
     phone.wait("!$('#clock')");
     // The site's zone is not the phone's.
@@ -180,7 +178,8 @@ fn phone_sets_the_time_silences_the_day_and_ends_the_alarm_at_another_node() {
     phone.tap("Turn the bells back on");
     phone.wait("!$('#today mark')");
 
-    phone.tap("Alarm");
+    phone.tap("More for the timetable");
+    phone.tap("Emergency alarm");
     phone.wait("$('dialog[open]') && !$('#alarm')");
     phone.tap("Yes, sound the alarm");
     phone.wait("$('#alarm') && $('#mini b').textContent === 'music'");

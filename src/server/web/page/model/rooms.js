@@ -32,7 +32,8 @@ const setting = ({ id }, fields) => (/** @type {Site} */ site) => {
  */
 export async function tune(room, station, isLasting) {
   const apply = setting(room, { off: station === null, station: station || null });
-  const body = { room: room.id, ...station === null ? { off: true } : { station }, temporary: !isLasting };
+  // However long the room stays, a station that the page has started should end once its rooms have left.
+  const body = { room: room.id, ...station === null ? { off: true } : { station, temporary_station: true }, temporary: !isLasting };
   return Boolean(await command('site/tune', body, { lane: room.id, apply }));
 }
 
