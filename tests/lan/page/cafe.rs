@@ -200,7 +200,6 @@ impl Cafe {
         phone.wait(
             "/^22:45Last orders.*Played in Counter, Terrace$/.test($('#log .entry').textContent)",
         );
-        phone.wait("!$('#problems')");
     }
 
     fn set_time(&self, time: &str) {

@@ -46,7 +46,7 @@ function RoomsForm({ choice, name }) {
     closeSheet();
     play(choice, name, { rooms, shuffle, isLasting });
   };
-  return html`<div id="where" class="inset long">
+  return html`<div id="where" class="inset">
     ${offered.length > 2 && offered.every(room => room.movable)
       && checkbox('All rooms', rooms.length === offered.length, isOn => set({ ticked: isOn ? offered.map(room => room.id) : [] }))}
     ${offered.map(tick)}

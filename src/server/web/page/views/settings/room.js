@@ -3,23 +3,20 @@
 /** @import { Room, Speaker } from '../../model/types.js' */
 
 import { expected } from '../../model/commands.js';
-import { call } from '../../model/node.js';
 import { problemsOfRoom } from '../../model/problems.js';
 import { replace } from '../../model/route.js';
 import { removeSpeaker, renameRoom, separate, setDelay, setOutput, testSound } from '../../model/settings/site.js';
 import { state } from '../../model/store.js';
 import { dotted } from '../../model/text.js';
-import { html, useEffect } from '../../vendor.js';
+import { html } from '../../vendor.js';
 import { select } from '../fields.js';
-import { useLoad } from '../loading.js';
-import { button, empty } from '../parts.js';
+import { useJson } from '../loading.js';
+import { button, empty, iconButton } from '../parts.js';
 import { problemNotes } from '../problems.js';
 import { item, openSheet } from '../sheet.js';
 import { ask, group, setting } from './rows.js';
 
 const CHANNELS = [['stereo', 'Stereo'], ['mono', 'Mono'], ['left', 'Left side only'], ['right', 'Right side only']];
-/** The site's report does not say when a device is plugged in, so the list is loaded this often. */
-const DEVICES_MS = 5000;
 
 /**
  * The value of a setting that the box's own flag or settings file decides.
@@ -29,21 +26,20 @@ const fixedAt = value => dotted(value, 'Set on the box itself');
 
 /** @param {{ speaker: Speaker }} props */
 function Device({ speaker }) {
-  const { value, error, reload } = useLoad(speaker.id, [speaker.device], () => call(`site/devices?room=${speaker.id}`));
-  useEffect(() => {
-    const timer = setInterval(() => document.hidden || reload(), DEVICES_MS);
-    return () => clearInterval(timer);
-  }, []);
+  const { value, error, reload } = useJson(`site/devices?room=${speaker.id}`, speaker.device);
+  const isFixed = speaker.fixed.includes('device');
   /** @type {{ id: string, name: string }[]} */
   const devices = value?.devices ?? [];
   const options = [['', 'The box’s default'], ...devices.map(({ id, name }) => [id, name])];
   const chosen = speaker.device ?? '';
   if (!options.some(([id]) => id === chosen)) options.push([chosen, value ? `${chosen} (not plugged in)` : chosen]);
   const name = options.find(([id]) => id && id === value?.chosen)?.[1];
-  return html`${speaker.fixed.includes('device') ? setting('Sound device', fixedAt(name ?? value?.chosen))
+  return html`${isFixed ? setting('Sound device', fixedAt(name ?? value?.chosen))
       : select('Sound device', chosen, device => setOutput(speaker, 'device', device || null), 'device', options)}
     ${error && html`<p class="problem" role="alert">${error}</p>`}
-    <div class="tools">${button('loud', 'Play a test sound', () => testSound(speaker))}</div>`;
+    <div class="tools">
+      ${button('loud', 'Play a test sound', () => testSound(speaker))}${!isFixed && iconButton('repeat', 'Look for devices again', reload)}
+    </div>`;
 }
 
 /**

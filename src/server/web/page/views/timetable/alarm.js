@@ -15,7 +15,7 @@ function AlarmForm() {
   const schedule = useLoad('schedule', [], readSchedule).value;
   const [{ sound, volume }, set] = useFields({ sound: 'siren', volume: '100' });
   return html`<${Form} class="alarming" verb="Yes, sound the alarm" submit=${() => startAlarm(sound, Number(volume))}>
-    <p>A siren repeats in every room, even those that are muted or off, until somebody ends it.</p>
+    <p>A loud sound repeats in every room, even those that are muted or off, until somebody ends it.</p>
     ${schedule?.alarm_warnings.map(warning => html`<p class="note alert">${capital(warning)}</p>`)}
     <div class="pair">
       ${select('Sound', sound, sound => set({ sound }), 'sound', schedule?.sounds.map(({ name }) => [name]) ?? [])}
