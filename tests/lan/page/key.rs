@@ -138,7 +138,8 @@ fn guest_wishes_up_to_the_limit_withdraws_a_wish_and_cannot_skip() {
 fn guests_get_uploads_only_by_a_second_switch_and_a_link_keeps_the_password() {
     let station = locked();
     let password = printed(&station, "key page");
-    let address = format!("{}/#key={password}", station.rooms[0].page());
+    let address =
+        format!("{}/#key={password}", station.address(0)).replace("127.0.0.1", "localhost");
     let owner = Browser::open(&station.studio.dir, &address);
     owner.tap("Settings");
     owner.tap("Guests can wish for songs");
@@ -148,11 +149,8 @@ fn guests_get_uploads_only_by_a_second_switch_and_a_link_keeps_the_password() {
     owner.tap("Guests can upload songs");
     guest.wait("$('#files')");
 
-    // The link leads to the station's port, for which the browser has stored nothing.
-    let before = owner.wait("location.origin");
+    // The link leads to the IP address, for which the browser has stored nothing.
     owner.wait(&format!("!$('main').innerHTML.includes({password:?})"));
     owner.click(".setting a[href^='http://127.']");
-    owner.wait(&format!(
-        "location.origin !== {before} && location.hash === '#/settings' && $('[role=switch]').checked"
-    ));
+    owner.wait("location.hostname === '127.0.0.1' && location.hash === '#/settings' && $('[role=switch]').checked");
 }

@@ -77,7 +77,7 @@ export function heading(playable) {
     <div class="hero">${art}<div><h1>${name}</h1><p>${details}</p></div></div>
     ${isStaff() && html`<div class="tools">
       ${button('play', 'Play', () => play(choice, name), { id: 'play', class: 'filled', disabled: !isAvailable })}
-      ${hasChoiceOfRooms() && button('room', 'Play in…', () => openWhere(choice, name), { disabled: !isAvailable, 'aria-haspopup': 'dialog' })}
+      ${hasChoiceOfRooms() && button(null, 'Play in…', () => openWhere(choice, name), { disabled: !isAvailable, 'aria-haspopup': 'dialog' })}
       ${iconButton('shuffle', 'Shuffle', () => play(choice, name, { shuffle: true }), { disabled: !isAvailable })}
       ${menuButton(playable)}
     </div>`}

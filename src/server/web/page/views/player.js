@@ -109,7 +109,7 @@ export function MiniPlayer() {
   useEffect(() => { document.title = `${song ? `${title} – ` : ''}${state.site.name ?? 'lanradio'}`; }, [song && title, state.site.name]);
   return html`<section id="mini" aria-label="Mini player">
     <${Progress} queue=${queue} />
-    <a class="body" href=${linkTo('playing')} aria-live="polite">${art}${words(title, [rooms && html`<span class="where">${rooms}</span>`, details])}</a>
+    <a class="body" href=${linkTo('playing')} aria-live="polite">${art}${words(title, [rooms && html`<span class="where">${rooms}</span>`, rooms && details && ' · ', details])}</a>
     ${isStaff() && html`<div class="controls">${transport(queue)}</div>`}
     ${stationVolume()}
   </section>`;

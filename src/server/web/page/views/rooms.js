@@ -31,7 +31,7 @@ function Tuner({ room }) {
     site.radios.map(({ name }) => item('radio', name, () => play({ radio: name }, name, { rooms: [room], isLasting }))),
     !room.off && item('off', 'Turn off', () => moveRoom(room, null, isLasting)),
     room.temporary && item('check', 'Stay like this, and do not go back', () => keepRoom(room)),
-    html`<div class="inset">
+    html`<hr /><div class="inset stack">
       ${lastingField(isLasting, setLasting)}
       <small>For other music, choose it in the library and tap “Play in…”.</small>
     </div>`,

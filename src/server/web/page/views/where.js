@@ -21,7 +21,7 @@ export const hasChoiceOfRooms = () => state.site.rooms.filter(room => room.onlin
  * @param {(isLasting: boolean) => unknown} set
  */
 export const lastingField = (isLasting, set) => Boolean(state.site.timetable?.rules)
-  && checkbox(words('Keep it this way', 'Otherwise, rooms go back when their opening hours next start or end.'), isLasting, set);
+  && checkbox(words('Make the move permanent', 'Otherwise, rooms go back when their opening hours next start or end.'), isLasting, set);
 
 /** @param {Room} room */
 function nowIn(room) {
