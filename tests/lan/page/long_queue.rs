@@ -38,6 +38,7 @@ fn song(number: u128) -> Song {
         unavailable: (number == 20_001).then_some(Reason::SenderGone),
         source: None,
         wish: false,
+        guest_upload: false,
         library_id: None,
     }
 }
@@ -68,6 +69,7 @@ fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
                 Ok(SiteCall::GetRole(call)) => {
                     call.reply.send(Ok(Me {
                         role: Role::Staff,
+                        may_upload: true,
                         wish_limit: 1,
                     }));
                     continue;
