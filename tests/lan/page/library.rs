@@ -107,6 +107,8 @@ fn tapped_track_replaces_the_queue_but_for_wishes_and_undo_brings_it_back() {
     let cafe = Cafe::open(0);
     let phone = &cafe.phone;
     cafe.play_album();
+    phone.enter("main", " ");
+    phone.wait("$('#mini .toggle').title === 'Pause'");
     let wish = r#"{ method: 'POST', body: new Blob(['{"find": "ete", "when": "wish"}']) }"#;
     let wish = format!("return fetch('/api/v1/enqueue', {wish}).then(response => response.status)");
     assert_eq!(phone.run(&wish), 200);
@@ -120,9 +122,6 @@ fn tapped_track_replaces_the_queue_but_for_wishes_and_undo_brings_it_back() {
     phone.shows("#mini b", &["One"]);
     phone.tap("Playing");
     cafe.has_waiting(&["Été", "Two", "Three", "Four"]);
-
-    phone.enter("main", " ");
-    phone.wait("$('#now .toggle').title === 'Play'");
 }
 
 #[test]
