@@ -60,8 +60,13 @@ export async function urlOf(method, path, { body, node = current, signal = Abort
  */
 export async function request(path, { body, node, timeoutMs = TIMEOUT_MS } = {}) {
   const [method, signal] = /** @type {const} */ ([body === undefined ? 'GET' : 'POST', AbortSignal.timeout(timeoutMs)]);
-  const url = await urlOf(method, path, { body: typeof body === 'string' ? body : undefined, node, signal });
-  const response = await fetch(url, { method, signal, body: body === undefined ? null : new Blob([body]) });
+  const send = async () => {
+    const url = await urlOf(method, path, { body: typeof body === 'string' ? body : undefined, node, signal });
+    return fetch(url, { method, signal, body: body === undefined ? null : new Blob([body]) });
+  };
+  let response = await send();
+  // The site's name can pass to another node between the nonce and the request.
+  if (response.status === 401 && location.hostname === state.site.host_name) response = await send();
   if (response.ok) return response;
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
   const reason = await response.json().then(({ error }) => error, () => null);

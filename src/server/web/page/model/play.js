@@ -37,7 +37,8 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
   const station = rooms ? { name: stationFor(rooms) } : shownStation();
   const target = station?.name ?? null;
   const keepsQueue = isSingle(choice);
-  const hasOldQueue = !keepsQueue && Boolean(findStation(target)?.on_air);
+  const isNew = target !== null && !findStation(target);
+  const isUndoable = !keepsQueue && !isNew;
   // Opening hours play on repeat. Keeping that mode spares a café the silence after the album.
   const placement = keepsQueue ? { when: 'now' } : { when: 'replace', keep_wishes: true, repeat: shownQueue().repeat === 'all' };
   const old = playingOf(shownQueue())?.id;
@@ -46,19 +47,19 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
   if (!added) return;
 
   const moved = rooms?.filter(room => !isOn(room, target) || isLasting && room.temporary) ?? [];
-  const hasMoved = (await Promise.all(moved.map(room => tune(room, target ?? '', isLasting)))).every(Boolean);
+  const hasMoved = (await Promise.all(moved.map(room => tune(room, target ?? '', isLasting, isNew)))).every(Boolean);
   if (rooms) chooseStation(target, rooms[0]);
   // The node's reason is on the screen.
   if (!hasMoved) return;
 
   const run = async () => {
     await Promise.all(moved.map(sendBack));
-    if (hasOldQueue) await undo(station); else notify(`Moved ${roomsLabel(moved)} back`);
+    if (isUndoable) await undo(station); else notify(`Moved ${roomsLabel(moved)} back`);
   };
   // If the first new song cannot be read, the next one plays.
   await report(song => song.id === added.first || !keepsQueue && !song.wish && song.id !== old, {
     note: added.skipped ? `Left out ${count(added.skipped, 'unavailable song')}.` : '',
-    undo: hasOldQueue || moved.length ? { label: 'Undo', run } : undefined,
+    undo: isUndoable || moved.length ? { label: 'Undo', run } : undefined,
   });
 }
 
@@ -76,15 +77,15 @@ function stationFor(rooms) {
   if (site.rooms.every(room => isTicked(room) || !room.online || room.off)) return null;
   // A station without any of these rooms may be about to end, or may be somebody else's.
   const own = rooms.filter(room => !room.off && isFree(room.station)).map(room => room.station);
-  return own.includes(null) ? null : own[0] ?? unusedName(rooms);
+  return own.includes(null) ? null : own[0] ?? unusedName(rooms[0]);
 }
 
 /**
  * "Terrace music", or "Terrace music 2" if that is taken. The name shows only in a terminal, and while the station has no room.
- * @param {Room[]} rooms
+ * The site remembers every name that was ever used, so it is that of one room, not of each combination.
+ * @param {Room} room
  */
-function unusedName(rooms) {
-  const label = roomsLabel(rooms);
+function unusedName({ name: label }) {
   const { read } = new TextEncoder().encodeInto(label, new Uint8Array(NAME_BYTES));
   const first = `${label.slice(0, read).trim()} music`;
   let name = first;

@@ -158,5 +158,5 @@ async function discard(name, body, songs, message) {
  */
 export async function undo(station = shownStation()) {
   const response = await command(stationPath('undo', station), {}, { topic: queueTopic() });
-  if (response) notify(`Put back ${count(response.added, 'song')}`);
+  if (response) notify(response.added ? `Put back ${count(response.added, 'song')}` : 'Stopped the music');
 }

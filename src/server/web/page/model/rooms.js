@@ -29,11 +29,11 @@ const setting = ({ id }, fields) => (/** @type {Site} */ site) => {
  * @param {Room} room
  * @param {string | null} station Empty for the unnamed one. Null turns the room off.
  * @param {boolean} isLasting Otherwise the room returns at the next start or end of the opening hours that it leaves.
+ * @param {boolean} isNew The station has been started for this move, and is to end once its rooms have left.
  */
-export async function tune(room, station, isLasting) {
+export async function tune(room, station, isLasting, isNew = false) {
   const apply = setting(room, { off: station === null, station: station || null });
-  // However long the room stays, a station that the page has started should end once its rooms have left.
-  const body = { room: room.id, ...station === null ? { off: true } : { station, temporary_station: true }, temporary: !isLasting };
+  const body = { room: room.id, ...station === null ? { off: true } : { station, temporary_station: isNew }, temporary: !isLasting };
   return Boolean(await command('site/tune', body, { lane: room.id, apply }));
 }
 

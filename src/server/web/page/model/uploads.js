@@ -78,13 +78,13 @@ async function sendNext() {
  * @param {number} [status] Given once the response is complete.
  */
 function readResponse(upload, text, status) {
-  const { id, title, duration_ms: length, safe_on: others, error } = merged(text);
+  const { id, title, duration_ms: length, safe_on: others, warning, error } = merged(text);
   if (!upload.isQueued && status === 200 && !error) return change(upload, { stage: 'done', note: 'in the library' });
   if (error || status && !id) return change(upload, { stage: 'failed', note: error ?? `The upload was rejected (HTTP ${status}).` });
   if (!id || !upload.isQueued) return;
   const copies = others === 1 ? 'copied to one other computer' : `copied to ${others} other computers`;
   const safety = others === undefined ? 'copying to other computers…' : others ? copies : 'not copied to another computer yet';
-  change(upload, { stage: status ? 'done' : 'added', title, note: `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}` });
+  change(upload, { stage: status ? 'done' : 'added', title, note: `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}${warning ? `; ${warning}` : ''}` });
 }
 
 /** @param {string} lines One JSON object on each. */

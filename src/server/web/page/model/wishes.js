@@ -1,4 +1,4 @@
-// A guest's wishes. The browser remembers which ones it has made, so that it can offer to withdraw them.
+// A guest's wishes. The browser remembers how to recognise them, so that it can offer to withdraw them.
 
 /** @import { Choice, Entry } from './types.js' */
 
@@ -7,14 +7,20 @@ import { command } from './commands.js';
 import { queueTopic, shownStation, stationPath } from './stations.js';
 import { notify } from './store.js';
 
-/** The highest limit that a site can set for the waiting wishes of one guest. */
-const MOST_REMEMBERED = 100;
+/** A guest gets another tag with each new IP address. */
+const MOST_TAGS = 10;
 
-/** The ids in the queue, oldest first. @type {string[]} */
-let own = recallJson('wishes') ?? [];
+/** The tags of this guest, oldest first. @type {string[]} */
+let tags = recallJson('wishes') ?? [];
+
+/**
+ * The second half of a wish's id stands for its guest. The first half changes when the queue is replaced around the wish.
+ * @param {string} id
+ */
+const tagOf = id => id.slice(16);
 
 /** @param {Entry} song */
-export const isOwnWish = song => song.state === 'waiting' && own.includes(song.id);
+export const isOwnWish = song => song.wish && song.state === 'waiting' && tags.includes(tagOf(song.id));
 
 /**
  * @param {Choice} choice
@@ -25,8 +31,8 @@ export async function wish(choice, name) {
   notify(`Adding “${name}”…`);
   const response = await command(stationPath('enqueue', station), { ...choice, when: 'wish' }, { topic: queueTopic() });
   if (!response) return;
-  own = [...own, response.first].slice(-MOST_REMEMBERED);
-  remember('wishes', JSON.stringify(own));
+  tags = [...new Set([...tags, tagOf(response.first)])].slice(-MOST_TAGS);
+  remember('wishes', JSON.stringify(tags));
   notify(`Your wish “${name}” is in the queue`, { label: 'Undo', run: () => withdraw(response.first, name, station) });
 }
 

@@ -27,7 +27,7 @@ const fixedAt = value => dotted(value, 'Set on the box itself');
 /** @param {{ speaker: Speaker }} props */
 function Device({ speaker }) {
   const { value, error, reload } = useJson(`site/devices?room=${speaker.id}`, speaker.device);
-  const isFixed = speaker.fixed.includes('device');
+  const isFixed = value?.fixed ?? speaker.fixed.includes('device');
   /** @type {{ id: string, name: string }[]} */
   const devices = value?.devices ?? [];
   const options = [['', 'The box’s default'], ...devices.map(({ id, name }) => [id, name])];
