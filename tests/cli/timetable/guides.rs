@@ -1,7 +1,7 @@
 //! Tests that run the commands in the guides `docs/school.md` and `docs/cafe.md`.
 //!
-//! Each box is a folder, which stands in for its `/etc` and `/srv`. The boxes have no clock that can be trusted, like a Raspberry Pi
-//! without a network. `apt` and `systemctl` cannot run here, so they are checked against the packaging instead.
+//! Each box is a folder, which stands in for its `/etc`. The boxes have no clock that can be trusted, like a Raspberry Pi
+//! without a network. `apt` and `setup` cannot run here, so `make test-box` runs them, and these tests leave the boxes as they would.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -102,7 +102,7 @@ impl Building {
     fn new(names: &[&'static str]) -> Building {
         let studio = Studio::new();
         for name in names {
-            for folder in ["etc", "srv", "config"] {
+            for folder in ["etc", "config"] {
                 fs::create_dir_all(studio.path(name).join(folder)).unwrap();
             }
             // Users read the system's settings, but cannot read its key.
@@ -134,11 +134,7 @@ impl Building {
         for line in text.lines() {
             match (line.strip_prefix("    # on "), line.strip_prefix("    ")) {
                 (Some("every box"), _) => boxes = 0..self.names.len(),
-                (Some("the other boxes"), _) => boxes = 1..self.names.len(),
-                (Some(name), _) => {
-                    let at = self.names.iter().position(|known| *known == name).unwrap();
-                    boxes = at..at + 1;
-                }
+                (Some(other), _) => panic!("which boxes are {other}?"),
                 (None, Some(command)) => {
                     for at in boxes.clone() {
                         self.carry_out(at, command);
@@ -157,8 +153,8 @@ impl Building {
                 source("docs/install.md").contains(&format!("    {line}\n")),
                 "{line}"
             );
-        } else if let Some(unit) = line.strip_prefix("sudo systemctl enable --now ") {
-            self.start_service(at, unit);
+        } else if line == "sudo lanradio setup" {
+            self.set_up(at);
         } else if line.contains("--expect") {
             wait_until(line, || self.run(at, line).code() == Some(0));
         } else if let Some(start) = line.strip_suffix(" ID") {
@@ -167,11 +163,26 @@ impl Building {
             let bell = rules.find(|rule| rule["announce"].is_string()).unwrap();
             self.run(at, &format!("{start} {}", bell["id"])).exits(0);
         } else {
-            let finished = self.run(at, line).exits(0);
-            if line.starts_with("sudo lanradio key --") {
-                self.passphrase = finished.stdout;
-            }
+            self.run(at, line).exits(0);
         }
+    }
+
+    /// Gives a box the passphrase and its name, and starts its service. The first box offers the folder `Music`, if there is one.
+    fn set_up(&mut self, at: usize) {
+        let mut settings = format!("name = {}\n", self.names[at]);
+        if at == 0 {
+            let created = self.run(at, "sudo lanradio key --key-file /etc/lanradio.key");
+            self.passphrase = created.exits(0).stdout;
+            let music = self.studio.path("Music");
+            if music.is_dir() {
+                settings += &format!("library = {}\n", music.display());
+            }
+        } else {
+            self.run(at, "sudo lanradio key enter --key-file /etc/lanradio.key")
+                .exits(0);
+        }
+        fs::write(self.folder(at, "etc").join("lanradio.conf"), settings).unwrap();
+        self.start_service(at, "lanradio-listen");
     }
 
     /// Runs what the packaged unit runs, without a sound device.
@@ -199,8 +210,7 @@ impl Building {
         };
         let line = line
             .replace("sudo ", "")
-            .replace(" /etc/", &format!(" {}/", self.folder(at, "etc").display()))
-            .replace(" /srv/", &format!(" {}/", self.folder(at, "srv").display()));
+            .replace(" /etc/", &format!(" {}/", self.folder(at, "etc").display()));
         shell
             .args([
                 "-ec",
