@@ -143,3 +143,10 @@ fn without_faults_in_the_beacons_silent_rooms_go_unnamed() {
         catches(Flaw::FaultsStayUnreported, Rule::Problems, mishap, 0);
     }
 }
+
+#[test]
+fn site_in_which_nothing_breaks_never_lists_a_problem() {
+    for seed in 0..2 {
+        assert_holds(seed, false, Some(&[Mishap::OrdinaryDay]));
+    }
+}

@@ -75,9 +75,9 @@ impl Building {
         }
         self.world.disk.set_stalled(true);
         let laptop = self.world.send("laptop", &SONGS, &flags());
-        self.is_music_due = true;
+        self.music_due.insert(whole.network);
         self.wait(LASTS_S);
-        self.is_music_due = false;
+        self.expect_music_of(whole);
         self.world.disk.set_stalled(false);
         self.wait(5.0);
         let stopped = self.world.ask(laptop, Stop);

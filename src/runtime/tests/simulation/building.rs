@@ -1,6 +1,6 @@
 //! The boxes of a simulated site, and what people do with them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::checks::{Rule, Violation, violated};
 use super::model::{Model, Music, Setting};
@@ -57,8 +57,10 @@ pub(super) struct Building {
     pub(super) whole: Side,
     pub(super) is_long: bool,
     pub(super) listeners: BTreeMap<Id, Listener>,
-    /// Somebody has started music, so all rooms should sound even if none does.
-    pub(super) is_music_due: bool,
+    /// The networks on which the model has music playing, so that all their rooms should sound even if none does.
+    pub(super) music_due: BTreeSet<usize>,
+    /// Nothing is broken, so the list of problems must be empty at every moment.
+    pub(super) is_intact: bool,
     /// How often a room was found silent for so long that a problem had to name it.
     pub(super) silent_rooms_checked: usize,
     /// A rule that was broken while time passed.
@@ -82,7 +84,8 @@ impl Building {
             whole: Side::default(),
             is_long,
             listeners: BTreeMap::new(),
-            is_music_due: false,
+            music_due: BTreeSet::new(),
+            is_intact: false,
             silent_rooms_checked: 0,
             violation: None,
             random,
@@ -189,6 +192,7 @@ impl Building {
         for process in self.processes(side) {
             self.world[process].network = side.network;
         }
+        self.expect_music_of(side);
     }
 
     pub(super) fn processes(&self, side: &Side) -> Vec<Id> {
@@ -225,6 +229,7 @@ impl Building {
         side.model.music = Music::Playing;
         side.model.stopped_at = None;
         side.model.resumed_at = None;
+        self.expect_music_of(side);
     }
 
     /// Somebody uses one of the side's rooms for something.
@@ -311,6 +316,7 @@ impl Building {
     pub(super) fn stop(&mut self, side: &mut Side) -> Result<(), Violation> {
         side.model.music = Music::Off;
         side.model.stopped_at = Some(self.world.now);
+        self.expect_music_of(side);
         self.note(format!("the music on network {} is stopped", side.network));
         // Only the leader accepts it.
         let mut processes = self.processes(side).into_iter();
@@ -341,6 +347,7 @@ impl Building {
     fn change(&mut self, side: &mut Side, change: Change, music: Music) -> Result<(), Violation> {
         side.model.music = music;
         side.model.resumed_at = None;
+        self.expect_music_of(side);
         self.command(side, Rule::Music, |number| ChangeQueue { number, change })
     }
 

@@ -43,6 +43,8 @@ pub(super) enum Mishap {
     Bell,
     /// The site grows to ten nodes, and something keeps one room or all of them silent for a while.
     Breakdown(Breakdown),
+    /// Nothing breaks. People use the site, which must never list a problem.
+    OrdinaryDay,
 }
 
 impl Mishap {
@@ -76,7 +78,9 @@ impl Mishap {
             Mishap::Neighbour => building.boot_beside_neighbour(&mut whole),
             Mishap::Bell => building.ring_bell(&whole),
             Mishap::Breakdown(breakdown) => building.break_down(&mut whole, breakdown),
+            Mishap::OrdinaryDay => building.use_intact_site(&mut whole),
         }?;
+        building.expect_music_of(&whole);
         building.check_edits(&whole)?;
         building.check_healthy()?;
         building.whole = whole;
@@ -159,6 +163,7 @@ impl Building {
         if is_open && self.observe_music(&whole, Rule::Music)? == Music::Off {
             self.note("the building has followed the stop");
             whole.model.music = Music::Off;
+            self.expect_music_of(&whole);
         }
         self.check_music(&whole, Rule::Music)?;
         Ok(whole)
@@ -179,6 +184,10 @@ impl Building {
         }
         whole.model = running.model;
         self.cut_power(&running.rooms);
+        if was_off {
+            // The rules leave open whose state goes on air.
+            self.music_due.clear();
+        }
         self.wait(10.0);
         if self.choose(&[false, true]) {
             order = self.shuffled(&order);
@@ -265,6 +274,21 @@ impl Building {
         self.world.kill(neighbour);
         self.wait(UNITES_WITHIN_S);
         self.check_music(whole, Rule::Neighbours)
+    }
+
+    fn use_intact_site(&mut self, whole: &mut Side) -> Result<(), Violation> {
+        self.check_healthy()?;
+        self.is_intact = true;
+        for _ in 0..12 {
+            if whole.model.music == Music::Off {
+                self.start_music(whole);
+            }
+            self.use_site(whole)?;
+            self.wait(5.0);
+        }
+        self.end_alarm(whole)?;
+        self.is_intact = false;
+        Ok(())
     }
 
     fn ring_bell(&mut self, whole: &Side) -> Result<(), Violation> {

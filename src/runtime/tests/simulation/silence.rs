@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
-use super::building::Building;
+use super::building::{Building, Side};
 use super::checks::{Rule, Violation, violated};
+use super::model::Music;
 use crate::monitor::problem::{Code, Problem};
 use crate::runtime::tests::Id;
 
@@ -14,6 +15,15 @@ const NAMED_WITHIN: Duration = Duration::from_secs(30);
 const CLEARS_WITHIN_S: usize = 45;
 
 impl Building {
+    /// Takes from the model whether the rooms of this side should sound from now on.
+    pub(super) fn expect_music_of(&mut self, side: &Side) {
+        if side.model.music == Music::Playing {
+            self.music_due.insert(side.network);
+        } else {
+            self.music_due.remove(&side.network);
+        }
+    }
+
     /// Checks the invariant against what the rooms have played since the last call. The first violation is kept.
     pub(super) fn watch_silence(&mut self) {
         let now = self.world.now;
@@ -26,8 +36,8 @@ impl Building {
             let mut peers = ids
                 .iter()
                 .filter(|peer| world[**peer].network == world[id].network);
-            // A room should play what the others on its network play.
-            let should_sound = self.is_music_due || peers.any(|peer| sounds(*peer));
+            let should_sound =
+                self.music_due.contains(&world[id].network) || peers.any(|peer| sounds(*peer));
             if sounds(id) || world[id].sounds_alarm() || !should_sound {
                 listener.is_fine_at = now;
             } else if now.since(listener.is_fine_at) >= NAMED_WITHIN {
@@ -40,22 +50,33 @@ impl Building {
                 self.violation = self.check_named(room, &name).err();
             }
         }
+        if self.is_intact && self.violation.is_none() {
+            self.violation = self.check_no_faults().err();
+        }
     }
 
-    /// Waits until no room lists a problem. An overruled edit and a laptop that has vanished stay listed, and are no fault of the site.
+    /// Waits until no room lists a fault.
     pub(super) fn check_healthy(&mut self) -> Result<(), Violation> {
+        for _ in 0..CLEARS_WITHIN_S {
+            if self.check_no_faults().is_ok() {
+                break;
+            }
+            self.wait(1.0);
+        }
+        self.check_no_faults()?;
+        self.violation.take().map_or(Ok(()), Err)
+    }
+
+    /// An overruled edit and a laptop that has vanished stay listed, and are no fault of the site.
+    fn check_no_faults(&mut self) -> Result<(), Violation> {
         let is_fault = |problem: &Problem| {
             problem.code != Code::EditOverruled && problem.room.as_deref() != Some("laptop")
         };
-        let mut faults = Vec::new();
-        for _ in 0..CLEARS_WITHIN_S {
-            let listeners = Vec::from_iter(self.listeners.keys().copied());
-            let lists = listeners.into_iter().flat_map(|id| self.world.problems(id));
-            faults = lists.filter(is_fault).collect();
-            if faults.is_empty() {
-                return self.violation.take().map_or(Ok(()), Err);
-            }
-            self.wait(1.0);
+        let listeners = Vec::from_iter(self.listeners.keys().copied());
+        let lists = listeners.into_iter().flat_map(|id| self.world.problems(id));
+        let faults = Vec::from_iter(lists.filter(is_fault));
+        if faults.is_empty() {
+            return Ok(());
         }
         violated(Rule::Problems, format!("a healthy site lists {faults:?}"))
     }
@@ -67,7 +88,7 @@ impl Building {
             });
             if is_settled && self.world[node].network == self.world[room].network {
                 let problems = self.world.problems(node);
-                if !problems.iter().any(|problem| problem.text.contains(name)) {
+                if !problems.iter().any(|problem| names_room(problem, name)) {
                     return violated(
                         Rule::Problems,
                         format!("{name} is silent, but {node:?} lists {problems:?}"),
@@ -77,4 +98,10 @@ impl Building {
         }
         Ok(())
     }
+}
+
+/// A station's problem names its rooms only in its sentence.
+fn names_room(problem: &Problem, name: &str) -> bool {
+    problem.room.as_deref() == Some(name)
+        || problem.station.is_some() && problem.text.contains(name)
 }
