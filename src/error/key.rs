@@ -9,7 +9,7 @@ use lanradio_sys::thread::ThreadError;
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// The file cannot be read.
-    #[error("cannot read the passphrase in {}: {}; choose another file with --key-file, or run `lanradio key enter`", .0.display(), .1)]
+    #[error("cannot read the passphrase in {}: {}; {}", .0.display(), .1, read_remedy(.1))]
     Read(PathBuf, io::Error),
     /// The file is not a key file.
     #[error("{} is not a key file: expected a passphrase on the first line, and optionally another on the second (see `lanradio help key`)", .0.display())]
@@ -31,4 +31,25 @@ pub enum KeyError {
     /// A thread cannot be spawned.
     #[error(transparent)]
     Thread(#[from] ThreadError),
+}
+
+/// Only root can read the system's key file.
+fn read_remedy(error: &io::Error) -> &'static str {
+    if error.kind() == io::ErrorKind::PermissionDenied {
+        "run the command with sudo, or store a copy for this user with `lanradio key enter`"
+    } else {
+        "choose another file with --key-file, or run `lanradio key enter`"
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_forbidden_key_file_suggests_sudo() {
+        let text = |kind: io::ErrorKind| KeyError::Read("a.key".into(), kind.into()).to_string();
+        assert!(text(io::ErrorKind::PermissionDenied).contains("with sudo"));
+        assert!(!text(io::ErrorKind::NotFound).contains("sudo"));
+    }
 }
