@@ -61,12 +61,12 @@ pub(crate) fn run(
     show_page: impl FnOnce(&str) -> Result<(), AppError>,
 ) -> Result<(), AppError> {
     let user = &mut Terminal::open()?;
-    let computer = &mut Computer::new(config);
+    let computer = &mut Computer::new(config)?;
     let failures = take_steps(answers, computer, user)?;
     match computer.page_address() {
         Ok(Some(page)) => {
             user.say("Open this address on a phone, and do everything else there:");
-            show_page(&page)?;
+            show_page(address_to_show(&page, user))?;
         }
         Ok(None) => user.check_stop()?,
         Err(error) => user.say(&format!("There is no web page to show: {error}.")),
@@ -78,6 +78,17 @@ pub(crate) fn run(
             "the service is running, but setup is incomplete: {}",
             failures.join(". Also, ")
         )))
+    }
+}
+
+/// The page's address. Unattended output ends up in logs, so it lacks the fragment, which holds the password.
+fn address_to_show<'a>(page: &'a str, user: &mut dyn Dialogue) -> &'a str {
+    match page.split_once('#') {
+        Some((address, _)) if !user.is_attended() => {
+            user.say("(`sudo lanradio qr` shows it with the page's password.)");
+            address
+        }
+        _ => page,
     }
 }
 

@@ -44,16 +44,20 @@ pub(crate) enum KeySource {
 /// This computer.
 pub(super) struct Computer {
     config: ServiceConfig,
+    was_in_use: bool,
     /// `None` until the service has answered, and while it restarts.
     service: Option<Service>,
 }
 
 impl Computer {
-    pub(super) fn new(config: ServiceConfig) -> Computer {
-        Computer {
+    /// # Errors
+    /// If systemd does not answer.
+    pub(super) fn new(config: ServiceConfig) -> Result<Computer, AppError> {
+        Ok(Computer {
             config,
+            was_in_use: systemd::is_enabled()?,
             service: None,
-        }
+        })
     }
 
     /// The web page's address, with its password if there is one; `None` after Ctrl-C.
@@ -128,8 +132,8 @@ impl Machine for Computer {
         open_session(&self.config.network, &target(phrases)?).map(boxes::find)
     }
 
-    fn is_enabled(&self) -> Result<bool, AppError> {
-        systemd::is_enabled()
+    fn was_in_use(&self) -> bool {
+        self.was_in_use
     }
 
     fn start(&mut self) -> Result<(), AppError> {

@@ -24,8 +24,8 @@ pub(super) trait Machine {
     /// Looks for lanradio on other computers, with this passphrase or without one.
     fn find_boxes(&mut self, phrases: Option<&Phrases>) -> Result<Boxes, AppError>;
 
-    /// Whether the service starts at boot already.
-    fn is_enabled(&self) -> Result<bool, AppError>;
+    /// Whether the service was enabled before this run. Such a box has made its choices, even where they are the defaults.
+    fn was_in_use(&self) -> bool;
     /// Enables the service, starts it unless it is running, and waits until it answers.
     fn start(&mut self) -> Result<(), AppError>;
     /// Restarts the service, and waits until it answers. If no other box runs, the site loses a time that was set by hand.
@@ -69,6 +69,8 @@ pub(super) struct Room {
     pub(super) name: String,
     /// How many speakers it has, including this one.
     pub(super) speakers: usize,
+    /// Whether this speaker is muted, or at volume 0.
+    pub(super) is_silent: bool,
     /// The settings of this speaker that its own flags determine, as the site's report names them.
     pub(super) fixed: Vec<String>,
 }

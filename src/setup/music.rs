@@ -17,7 +17,7 @@ const LIBRARY: &str = "library";
 /// The answer of a box without music.
 const NONE: &str = "none";
 
-/// Sets the folders of `library`, and checks that the service can read them.
+/// Sets the folders of `library`, and checks that the service can read them. If it cannot, the previous setting returns.
 ///
 /// # Errors
 /// If a flag names no folder, or the service can read no music in one.
@@ -33,15 +33,34 @@ pub(super) fn choose(
         None if user.is_attended() => ask(present, user)?,
         None => return Ok(()),
     };
-    let mut is_restarted = chosen != present;
-    if is_restarted {
-        save(&chosen, machine)?;
+    if chosen == present {
+        return check(&chosen, false, machine, user);
+    }
+    let before = machine.settings()?;
+    save(&chosen, machine)?;
+    machine.restart()?;
+    let result = check(&chosen, true, machine, user);
+    if result.is_err() {
+        user.say(&format!(
+            "Returning to the previous music folder: {present}."
+        ));
+        machine.save_settings(&before)?;
         machine.restart()?;
     }
-    if chosen == NONE {
+    result
+}
+
+/// Checks that the service can read the `folders` of the setting. `is_restarted` means that it has just read the settings file.
+fn check(
+    folders: &str,
+    mut is_restarted: bool,
+    machine: &mut dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<(), AppError> {
+    if folders == NONE {
         return Ok(());
     }
-    for folder in split(&chosen) {
+    for folder in split(folders) {
         let shown = folder.display();
         if !fs::read_dir(&folder).is_ok_and(|mut entries| entries.next().is_some()) {
             user.say(&format!(
@@ -131,7 +150,7 @@ fn save(chosen: &str, machine: &mut dyn Machine) -> Result<(), AppError> {
 fn unreadable(folder: &Path) -> AppError {
     let path = folder.to_string_lossy();
     AppError::Refused(format!(
-        "the service can read no music in {path}. If there is some, let all users read it with `sudo chmod -R a+rX {}`, or move it to /srv",
+        "the service can read no music in {path}. If there is some, let all users read it with `sudo chmod -R a+rX {}`, and run setup again. On a disk that ignores chmod, such as a FAT stick, copy the music to /srv first",
         quoted(&path)
     ))
 }

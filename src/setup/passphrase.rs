@@ -10,6 +10,8 @@ use super::machine::{Key, Machine};
 use crate::error::AppError;
 use crate::key::key_file::{self, Phrases};
 
+const OPEN: &str = "This box has no passphrase, so anybody on the network can control it.";
+
 /// The result of an attempt to join the other boxes.
 enum Joining {
     /// The box at this address has no passphrase.
@@ -40,7 +42,8 @@ enum Obstacle {
     NoPassphrase(IpAddr),
 }
 
-/// Gives a box without a passphrase a new one, that of its building, or none. An existing one is never replaced.
+/// Gives a box without a passphrase a new one, that of its building, or none. An existing one is never replaced, and a box that is in use
+/// without one gets one only on request, because that cuts it off from the others.
 ///
 /// # Errors
 /// If an answer is missing, or a further box cannot join. Nothing has been saved then.
@@ -55,9 +58,9 @@ pub(super) fn settle(
                 "this box has another passphrase, which setup never replaces; change it with `sudo lanradio key enter`".into(),
             ))
         }
-        (Key::Present(_), _) => {
+        (Key::Present(present), _) => {
             user.say("This box keeps its passphrase. `sudo lanradio key` shows it.");
-            Ok(())
+            check_company(Some(&present), answers, machine, user)
         }
         (Key::Ignored, given) => {
             let file = machine.settings_path().display();
@@ -68,9 +71,54 @@ pub(super) fn settle(
             user.say(&format!("{fact}."));
             Ok(())
         }
+        (Key::Missing, None) if machine.was_in_use() && stays_open(answers, user)? => {
+            user.say(OPEN);
+            check_company(None, answers, machine, user)
+        }
         (Key::Missing, _) if is_first_box(answers, machine, user)? => found(answers, machine, user),
         (Key::Missing, _) => join(answers, machine, user),
     }
+}
+
+fn stays_open(answers: &Answers, user: &mut dyn Dialogue) -> Result<bool, AppError> {
+    if answers.declines_passphrase || !user.is_attended() {
+        return Ok(true);
+    }
+    user.confirm(
+        "This box runs without a passphrase. Keep it that way?",
+        Some(true),
+    )
+}
+
+/// Warns a box that keeps its passphrase, or stays open, if all boxes that answer have another passphrase. They may be a neighbour's.
+///
+/// # Errors
+/// Instead of the warning, if a flag says that this is a further box.
+fn check_company(
+    own: Option<&Phrases>,
+    answers: &Answers,
+    machine: &mut dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<(), AppError> {
+    // The search for the service comes next, and reports a network that cannot be used.
+    let boxes = machine.find_boxes(own).unwrap_or_default();
+    user.check_stop()?;
+    let (None, Some(at)) = (boxes.matching, boxes.locked) else {
+        return Ok(());
+    };
+    let remedy = if own.is_some() {
+        "type its six words into `sudo lanradio key enter`, and run setup again"
+    } else {
+        "run setup again, and give it the six words at a terminal or with --key-file"
+    };
+    let text = format!(
+        "box at {at} has a passphrase that this one lacks, so they do not play together; to join it, {remedy}"
+    );
+    if answers.is_first_box == Some(false) {
+        return Err(AppError::Refused(format!("the {text}")));
+    }
+    user.say(&format!("The {text}."));
+    Ok(())
 }
 
 fn is_first_box(
@@ -90,7 +138,16 @@ fn is_first_box(
     if let Some(at) = boxes.locked.or(boxes.matching) {
         user.say(&format!("lanradio is already running at {at}."));
     }
-    user.confirm("Is this the first box in the building?", None)
+    let is_first = user.confirm("Is this the first box in the building?", None)?;
+    match boxes.locked {
+        Some(at) if is_first => {
+            user.say(&format!(
+                "The box at {at} has a passphrase already. A first box would not play together with it."
+            ));
+            Ok(!user.confirm("Join that box instead?", Some(true))?)
+        }
+        _ => Ok(is_first),
+    }
 }
 
 /// Offers the first box a passphrase.
@@ -103,7 +160,7 @@ fn found(
         return machine.save_key(given);
     }
     if answers.declines_passphrase || user.is_attended() && !wants_passphrase(machine, user)? {
-        user.say("This box has no passphrase, so anybody on the network can control it.");
+        user.say(OPEN);
         return Ok(());
     }
     let phrases = Phrases {
@@ -111,8 +168,13 @@ fn found(
         second: None,
     };
     machine.save_key(&phrases)?;
-    user.say("This is the passphrase. The other boxes will ask for it, and `sudo lanradio key` shows it again:");
-    user.say(&format!("    {}", phrases.first));
+    if user.is_attended() {
+        user.say("This is the passphrase. The other boxes will ask for it, and `sudo lanradio key` shows it again:");
+        user.say(&format!("    {}", phrases.first));
+    } else {
+        // Unattended output ends up in logs.
+        user.say("This box has a new passphrase. `sudo lanradio key` shows it.");
+    }
     Ok(())
 }
 
@@ -120,12 +182,10 @@ fn wants_passphrase(machine: &dyn Machine, user: &mut dyn Dialogue) -> Result<bo
     user.say(
         "Without a passphrase, anybody on the network can change the music and the timetable.",
     );
-    // A box that is in use without one keeps that state by default, because a passphrase would cut it off from the others.
-    let is_in_use = machine.is_enabled()?;
-    if is_in_use {
+    if machine.was_in_use() {
         user.say("If you create one now, run setup again on all other boxes, and enter it there.");
     }
-    user.confirm("Create a passphrase?", Some(!is_in_use))
+    user.confirm("Create a passphrase?", Some(true))
 }
 
 /// Joins the running boxes. A user who types the answers can try again.

@@ -95,6 +95,7 @@ impl Service {
             let speaker = room.speakers.iter().find(|one| one.id == self.speaker)?;
             Some(Room {
                 fixed: speaker.fixed.clone(),
+                is_silent: speaker.muted || speaker.volume_percent == Some(0),
                 speakers: room.speakers.len(),
                 name: room.name,
             })

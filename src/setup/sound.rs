@@ -5,11 +5,12 @@ use super::locks::{DEVICE, Lock};
 use super::machine::{Devices, Machine};
 use crate::device_names::{self, OutputDevice};
 use crate::error::AppError;
+use lanradio_sys::system::console::quoted;
 
 /// Chooses the device in the site. If the user hears no chime or stops, the box returns to the device that it had.
 ///
 /// # Errors
-/// If no chime was heard, or a flag asks for a device that is not listed or that a lock forbids.
+/// If the room is muted or no chime was heard, or a flag asks for a device that is not listed or that a lock forbids.
 pub(super) fn choose(
     answers: &Answers,
     machine: &mut dyn Machine,
@@ -25,9 +26,10 @@ pub(super) fn choose(
     if let Some(name) = wanted {
         return machine.choose_device(id_of(name, &devices)?);
     }
-    if !user.is_attended() || keeps_device(&devices, user)? {
+    if !user.is_attended() || keeps_device(&devices, machine, user)? {
         return Ok(());
     }
+    check_volume(machine)?;
     let result = find_by_ear(machine, user);
     if result.is_err() {
         // A device that is unplugged cannot be chosen again.
@@ -71,16 +73,33 @@ fn chosen(devices: &Devices) -> Option<&OutputDevice> {
     devices.listed.iter().find(|device| device.id == *id)
 }
 
-fn keeps_device(devices: &Devices, user: &mut dyn Dialogue) -> Result<bool, AppError> {
+fn keeps_device(
+    devices: &Devices,
+    machine: &dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<bool, AppError> {
     let present = match (chosen(devices), &devices.chosen) {
         (Some(device), _) => device.description.clone(),
         (None, Some(id)) => format!("{id}, which is not connected"),
+        (None, None) if machine.was_in_use() => "the default one".into(),
         (None, None) => return Ok(false),
     };
     user.confirm(
         &format!("The sound device is {present}. Keep it?"),
         Some(true),
     )
+}
+
+/// A muted speaker refuses the chime on every device.
+fn check_volume(machine: &mut dyn Machine) -> Result<(), AppError> {
+    let room = machine.room()?;
+    if !room.is_silent {
+        return Ok(());
+    }
+    Err(AppError::Refused(format!(
+        "the room is muted or at volume 0, so no chime can be heard; turn it up on the web page or with `sudo lanradio volume {} 50`, and run setup again",
+        quoted(&room.name)
+    )))
 }
 
 /// Tries the devices until the user has heard one, which stays chosen. Each round lists them again, because one may have been plugged in.

@@ -5,7 +5,7 @@ mod fakes;
 use std::fs;
 
 use super::dialogue::Answers;
-use super::take_steps;
+use super::{address_to_show, take_steps};
 use crate::key::key_file::is_drawn;
 use crate::storage::folder::tests::Scratch;
 use fakes::{DAC, FakeBox, FakeUser, JACK, phrases};
@@ -42,6 +42,7 @@ impl Run {
 
 #[track_caller]
 fn run(machine: &mut FakeBox, answers: &Answers, mut user: FakeUser) -> Run {
+    machine.was_in_use = machine.running_with.is_some();
     let errors = match take_steps(answers, machine, &mut user) {
         Ok(failures) => failures.join("\n"),
         Err(error) => error.to_string(),
@@ -76,6 +77,22 @@ fn beside(others: &[Option<&'static str>]) -> FakeBox {
     FakeBox {
         others: others.to_vec(),
         ..FakeBox::fresh()
+    }
+}
+
+fn first_box(words: Option<&str>) -> Answers {
+    Answers {
+        is_first_box: Some(true),
+        ..further_box(words)
+    }
+}
+
+/// A box that is in use without a passphrase, on its default device.
+fn open_box() -> FakeBox {
+    FakeBox {
+        key: None,
+        device: None,
+        ..FakeBox::in_use("")
     }
 }
 
@@ -132,13 +149,72 @@ fn unattended_first_box_gets_a_new_passphrase_the_given_one_or_none() {
 }
 
 #[test]
-fn open_box_in_use_stays_open_by_default() {
-    let mut machine = FakeBox {
-        key: None,
-        ..FakeBox::in_use("")
-    };
-    attended(&mut machine, &["y", "", "", "", ""]).succeeds();
+fn unattended_output_has_neither_the_passphrase_nor_the_password() {
+    let mut machine = FakeBox::fresh();
+    let run = unattended(&mut machine, first_box(None)).shows("`sudo lanradio key` shows it");
+    assert!(!run.screen.contains(&machine.key.unwrap().first));
+    let page = "http://10.0.0.9:7777/#key=secret";
+    let logged = address_to_show(page, &mut FakeUser::absent());
+    assert_eq!(logged, "http://10.0.0.9:7777/");
+    assert_eq!(address_to_show(page, &mut FakeUser::typing(&[])), page);
+}
+
+#[test]
+fn enter_keeps_a_box_open_and_on_its_default_device_while_the_others_are_off() {
+    let mut machine = open_box();
+    attended(&mut machine, &["", "", "", ""])
+        .succeeds()
+        .shows("without a passphrase. Keep it that way?")
+        .shows("the default one. Keep it?");
     assert_eq!(machine.log, [""; 0]);
+    assert_eq!(machine.device, None);
+}
+
+#[test]
+fn open_box_in_use_gets_a_passphrase_only_on_request() {
+    let mut machine = open_box();
+    for answers in [Answers::default(), first_box(None), further_box(None)] {
+        unattended(&mut machine, answers).succeeds();
+    }
+    assert_eq!(machine.log, [""; 0]);
+    unattended(&mut machine, first_box(Some(WORDS))).succeeds();
+    assert_eq!(machine.key.unwrap().first, WORDS);
+
+    let mut machine = open_box();
+    attended(&mut machine, &["n", "y", "", "", "", ""])
+        .succeeds()
+        .shows("run setup again on all other boxes");
+    assert!(is_drawn(&machine.key.unwrap().first));
+}
+
+#[test]
+fn first_box_beside_one_with_a_passphrase_must_be_confirmed() {
+    for (typed, joins) in [(["y", "", WORDS], true), (["y", "n", ""], false)] {
+        let mut machine = beside(&[Some(WORDS)]);
+        attended(&mut machine, &[typed, REST].concat())
+            .succeeds()
+            .shows("Join that box instead?");
+        assert_eq!(machine.key.unwrap().first == WORDS, joins);
+    }
+}
+
+#[test]
+fn second_run_reports_that_all_other_boxes_have_another_passphrase() {
+    for (mut machine, own, remedy) in [
+        (FakeBox::in_use(""), Some("the old words"), "key enter"),
+        (open_box(), None, "--key-file"),
+    ] {
+        machine.others = vec![Some(WORDS)];
+        unattended(&mut machine, Answers::default())
+            .succeeds()
+            .shows("10.0.0.1 has a passphrase that this one lacks")
+            .shows(remedy);
+        unattended(&mut machine, further_box(None)).fails(remedy);
+        machine.others.push(own);
+        let run = unattended(&mut machine, further_box(None)).succeeds();
+        assert!(!run.screen.contains(remedy), "{}", run.screen);
+        assert_eq!(machine.log, [""; 0]);
+    }
 }
 
 #[test]
@@ -188,11 +264,7 @@ fn user_decides_between_an_open_and_a_locked_site() {
 fn existing_passphrase_is_never_replaced() {
     let mut machine = FakeBox::in_use("");
     machine.others = vec![Some(WORDS)];
-    let first_box = Answers {
-        is_first_box: Some(true),
-        ..Answers::default()
-    };
-    unattended(&mut machine, first_box).succeeds();
+    unattended(&mut machine, first_box(None)).succeeds();
     unattended(&mut machine, further_box(Some(WORDS))).fails("lanradio key enter");
     assert_eq!(machine.log, [""; 0]);
 }
@@ -245,6 +317,15 @@ fn chime_repeats_until_it_is_heard_or_the_user_gives_up() {
     attended(&mut machine, &typed).fails("no chime was heard");
     let played = [DAC, DAC, JACK, DAC, JACK];
     assert_eq!(machine.log, played.map(|id| format!("chime {id}")));
+    assert_eq!(machine.device.unwrap(), JACK);
+}
+
+#[test]
+fn muted_room_is_reported_before_any_card_is_tried() {
+    let mut machine = FakeBox::in_use("");
+    machine.is_muted = true;
+    attended(&mut machine, &["", "n", ""]).fails("the room is muted");
+    assert_eq!(machine.log, [""; 0]);
     assert_eq!(machine.device.unwrap(), JACK);
 }
 
@@ -315,11 +396,15 @@ fn folder_is_stored_by_its_plain_path_and_none_removes_it() {
 }
 
 #[test]
-fn folder_that_the_service_cannot_read_is_an_error_with_a_remedy() {
+fn folder_that_the_service_cannot_read_is_an_error_with_a_remedy_and_is_not_kept() {
     let (_folder, path) = music("unreadable");
-    let mut machine = FakeBox::in_use("");
-    machine.can_read_music = false;
-    attended(&mut machine, &["", "", &path]).fails("chmod -R a+rX");
+    for file in ["", "library = /srv/music # ours\n"] {
+        let mut machine = FakeBox::in_use(file);
+        machine.can_read_music = false;
+        attended(&mut machine, &["", "", &path]).fails("chmod -R a+rX");
+        assert_eq!(machine.file, file);
+        assert_eq!(machine.running_with.unwrap(), file);
+    }
 }
 
 #[test]

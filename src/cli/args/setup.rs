@@ -12,7 +12,7 @@ Examples:
   sudo lanradio setup --first-box no --key-file words.txt --name Terrace
 
 Without a terminal, it asks nothing, and keeps what no flag changes. --name is the room's name. --key-file holds the six words.
-With --no-key, the first box gets no passphrase.
+With --no-key, the first box gets no passphrase. A box that is already in use without one gets one only from --key-file.
 ";
 
 /// `lanradio setup`.

@@ -24,11 +24,14 @@ pub(super) struct FakeBox {
     pub(super) others: Vec<Option<&'static str>>,
     /// The settings file as the service has read it; `None` until it has started.
     pub(super) running_with: Option<String>,
+    /// Whether the service was running when `setup` began.
+    pub(super) was_in_use: bool,
     /// What the unit's own flags determine.
     pub(super) unit_fixes: Vec<String>,
     /// The name that the site holds.
     pub(super) name: Option<String>,
     pub(super) device: Option<String>,
+    pub(super) is_muted: bool,
     pub(super) can_read_music: bool,
     /// Every change, in order.
     pub(super) log: Vec<String>,
@@ -57,9 +60,11 @@ impl FakeBox {
             key: None,
             others: Vec::new(),
             running_with: None,
+            was_in_use: false,
             unit_fixes: Vec::new(),
             name: None,
             device: None,
+            is_muted: false,
             can_read_music: true,
             log: Vec::new(),
         }
@@ -124,8 +129,8 @@ impl Machine for FakeBox {
         Ok(boxes)
     }
 
-    fn is_enabled(&self) -> Result<bool, AppError> {
-        Ok(self.running_with.is_some())
+    fn was_in_use(&self) -> bool {
+        self.was_in_use
     }
 
     fn start(&mut self) -> Result<(), AppError> {
@@ -151,6 +156,7 @@ impl Machine for FakeBox {
         Ok(Room {
             name: name.or(self.name.clone()).unwrap_or("raspberrypi".into()),
             speakers: 1,
+            is_silent: self.is_muted,
             fixed,
         })
     }

@@ -98,6 +98,7 @@ expect "$words" cat "$screen"
 expect "#key=$(lanradio key page)" cat "$screen"
 expect █ cat "$screen"
 expect 'Songs found so far: 1.' cat "$screen"
+expect 'with sudo' setpriv --reuid pi --regid nogroup --clear-groups env HOME=/home/pi lanradio qr
 systemctl is-enabled --quiet lanradio-listen || fail "the service is not enabled"
 await 10 is_offered homesong
 [ "$(stat -c %a /home/pi /etc/lanradio.key /etc/lanradio.conf | xargs)" = '700 600 644' ] || fail "a file has the wrong permissions"
@@ -117,20 +118,24 @@ listen_to_chime # 4
 printf '\003' >&3
 close_terminal 1
 has_device Headphones || fail "the device was not restored"
+expect 'CARD=Headphones' doctor
 
 echo "unattended, it changes only what the flags name, and does not interrupt the service"
 cp /etc/lanradio.conf /root/before.conf
-lanradio setup --first-box yes --name Terrace --output Dongle --library /home/pi/Music
+address=$(lanradio setup --first-box yes --name Terrace --output Dongle --library /home/pi/Music)
+[ "$address" = "$PAGE/" ] || fail "the output is not just the page's address, but: $address"
 as_page test-sound '{"room": "Terrace"}' # chime 5
 sleep 4
 diff /root/before.conf /etc/lanradio.conf || fail "the settings have changed"
 [ "$(cat /etc/lanradio.key)" = "$words" ] || fail "the passphrase was replaced"
 [ "$(process)" = "$running" ] || fail "the service was restarted"
 
-echo "music that the service cannot read is reported, and stays private"
+echo "music that the service cannot read is reported, stays private, and does not replace the folder"
 install -D -m 600 /srv/song.wav /srv/private/song.wav
 refuses 'chmod -R a+rX' --library /srv/private
 [ "$(stat -c %a /srv/private/song.wav)" = 600 ] || fail "the song's permissions have changed"
+diff /root/before.conf /etc/lanradio.conf || fail "the unreadable folder was kept"
+await 20 is_offered homesong
 
 echo "settings that lock the name and the device are handed over, but only at a terminal"
 printf '%s\n' 'name = Cellar' 'output = Headphones' >>/etc/lanradio.conf
@@ -141,7 +146,7 @@ answer 'into a comment' y
 answer 'name [Cellar]' ''
 answer 'into a comment' y
 answer 'Keep it? [Y/n]' ''
-answer 'or none [/srv/private]' none
+answer 'or none [/home/pi/Music]' none
 close_terminal 0
 expect $'# name = Cellar\n# output = Headphones' cat /etc/lanradio.conf
 has_device Headphones || fail "the device was not handed over"
@@ -159,7 +164,8 @@ office=$!
 await 30 lanradio rooms --key-file /root/words --expect 1
 refuses --key-file --first-box no
 open_terminal
-answer 'first box' n
+answer 'first box' y
+answer 'Join that box instead? [Y/n]' ''
 answer 'six words' 'these are not the right words'
 answer 'Try again?' n
 close_terminal 1
