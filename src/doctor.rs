@@ -23,17 +23,23 @@ mod timetable;
 
 use std::time::Duration;
 
+use crate::api::endpoint::Timeout;
 use crate::client::Client;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::output::writer::OutputConfig;
+use crate::site::commands::survey::Survey;
 pub use finding::Findings;
 use lanradio_sys::sockets::Join;
 use rooms::Rooms;
+use sound_device::Listeners;
 
-/// Checks this computer and its sound device `output`, and probes the network for `duration`.
+const MEMBERSHIP_REMEDY: &str = "try another --interface or --group; if the error is \"No buffer space available\", raise net.ipv4.igmp_max_memberships with sysctl";
+
+/// Checks this computer and its sound device `output`, and probes the network for `duration`. As for `listen`, the site's
+/// choice replaces the default device.
 ///
 /// # Errors
 /// If a basic resource such as a thread is unavailable. An unusable interface or group is a finding, not an error.
@@ -46,7 +52,7 @@ pub fn run(
 ) -> Result<Findings, AppError> {
     let mut findings = Findings::default();
     computer::interfaces(config, &mut findings)?;
-    let mut is_playing_here = false;
+    let mut listeners = Listeners::default();
     // Unicast queries are meant for a node that runs on this computer.
     let join = Join {
         host: false,
@@ -54,27 +60,34 @@ pub fn run(
     };
     match Session::begin(config, target, join, console) {
         Ok(mut session) => {
-            findings.ok("membership", format!("joined the group {} on {}", session.group, session.interface()));
+            findings.ok(
+                "membership",
+                format!(
+                    "joined the group {} on {}",
+                    session.group,
+                    session.interface()
+                ),
+            );
             computer::buffers(&session, &mut findings);
             console.note(&format!("testing the network for {duration:?}"));
             let rooms = Rooms::fetch(&mut session, console);
             let probe = probe::run(&mut session, &rooms, duration)?;
-            is_playing_here = probe.has_listener_at(session.system.sockets.local_addr().ip());
+            let own = session.system.sockets.local_addr().ip();
             rooms.report(&mut findings);
             network::judge(&probe, &rooms, &session, &mut findings);
             let client = &mut Client::new(&mut session, console);
-site::judge(client, &mut findings);
+            let survey = Survey::take(client, Timeout::Ordinary);
+            site::judge(&survey, &probe, client.session, &mut findings);
             timetable::judge(client, &mut findings);
+            listeners = Listeners::at(own, &probe, &survey.report);
         }
         Err(AppError::Interface(_)) => {} // already reported by `computer::interfaces`
-        Err(AppError::Sockets(error)) => findings.problem(
-            "membership",
-            error.to_string(),
-            "try another --interface or --group; if the error is \"No buffer space available\", raise net.ipv4.igmp_max_memberships with sysctl",
-        ),
+        Err(AppError::Sockets(error)) => {
+            findings.problem("membership", error.to_string(), MEMBERSHIP_REMEDY);
+        }
         Err(error) => return Err(error),
     }
-    sound_device::check(output, is_playing_here, &mut findings)?;
+    sound_device::check(output, &listeners, &mut findings)?;
     computer::clock(&mut findings);
     computer::disk(&mut findings);
     Ok(findings)

@@ -3,7 +3,6 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::monitor::problem::{Code, Problem};
 use lanradio_sys::terminal::sanitize;
 
 /// All findings, in the order in which they were made.
@@ -12,8 +11,8 @@ pub struct Findings {
     all: Vec<Finding>,
     /// The measurements of each other node, for the JSON form.
     pub(super) nodes: Vec<Value>,
-    /// The site lists a problem, although that may be only a note here.
-    has_listed: bool,
+    /// The site lists a problem or its list is unknown, although that may be only a note here.
+    has_doubts: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -63,7 +62,7 @@ impl Findings {
                     .map(|remedy| format!("{:<9}-> {remedy}\n", "")),
             );
         }
-        if self.problems() == 0 && !self.has_listed {
+        if self.problems() == 0 && !self.has_doubts {
             out += "\nall is well\n";
         }
         out
@@ -84,18 +83,10 @@ impl Findings {
         self.add(check, PROBLEM, text.as_ref(), Some(remedy));
     }
 
-    /// Records an entry of the site's list. A room may be off on purpose and an edit is no fault, so those do not fail the command.
-    pub(super) fn listed(&mut self, problem: &Problem) {
-        self.has_listed = true;
-        let Problem { text, remedy, .. } = problem;
-        match problem.code {
-            Code::RoomOffline | Code::EditOverruled => self.note("site", text, remedy),
-            Code::DiskFull | Code::DiskReadOnly | Code::DiskFailing => {
-                self.problem("disk", text, remedy)
-            }
-            code if code.is_of_timetable() => self.problem("timetable", text, remedy),
-            _ => self.problem("site", text, remedy),
-        }
+    /// Records a note that does not fail the command, but rules out that all is well.
+    pub(super) fn doubt(&mut self, check: &'static str, text: impl AsRef<str>, remedy: &str) {
+        self.has_doubts = true;
+        self.note(check, text, remedy);
     }
 
     fn add(&mut self, check: &'static str, level: &'static str, text: &str, remedy: Option<&str>) {

@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::finding::Findings;
-use crate::client::Client;
+use super::probe::Probe;
+use crate::monitor::problem::{Code, Problem};
 use crate::network::session::Session;
-use crate::site::commands;
+use crate::site::commands::survey::{List, Survey};
+use crate::site::report::Report;
 use lanradio_wire::directory::is_same_name;
 
 /// Reports the nodes whose passphrase differs from this computer's. Returns whether any of them belongs to this station.
@@ -35,8 +37,8 @@ pub(super) fn strangers(session: &Session, findings: &mut Findings) -> bool {
 }
 
 /// Reports who can change the site, and its problems.
-pub(super) fn judge(client: &mut Client<'_>, findings: &mut Findings) {
-    match client.session.target.passphrase {
+pub(super) fn judge(survey: &Survey, probe: &Probe, session: &Session, findings: &mut Findings) {
+    match session.target.passphrase {
         Some(_) => findings.ok("site", "only computers with the passphrase can change the rooms and stations"),
         None => findings.note(
             "site",
@@ -44,9 +46,109 @@ pub(super) fn judge(client: &mut Client<'_>, findings: &mut Findings) {
             "if strangers use this network, run lanradio key here, and lanradio key enter on the other computers",
         ),
     }
-    // The network checks have already reported any node that does not answer.
-    let report = commands::fetch(client).ok().flatten().unwrap_or_default();
-    for problem in &report.problems {
-        findings.listed(problem);
+    judge_list(survey, probe, findings);
+}
+
+fn judge_list(survey: &Survey, probe: &Probe, findings: &mut Findings) {
+    match &survey.list {
+        // The network checks have already reported that no other computer answers.
+        List::Received | List::NoNode => {}
+        List::Outdated => findings.doubt(
+            "site",
+            "the site's problems are unknown, because the computer that answered runs an older release",
+            "update lanradio on all computers",
+        ),
+        List::Failed(why) => findings.doubt(
+            "site",
+            format!("the site's problems are unknown: {why}"),
+            "run `lanradio doctor` again, or on another computer",
+        ),
+    }
+    for problem in &survey.report.problems {
+        let Problem { text, remedy, .. } = problem;
+        let check = match problem.code {
+            Code::DiskFull | Code::DiskReadOnly | Code::DiskFailing => "disk",
+            code if code.is_of_timetable() => "timetable",
+            _ => "site",
+        };
+        if is_tolerated(problem, &survey.report, probe) {
+            findings.doubt(check, text, remedy);
+        } else {
+            findings.problem(check, text, remedy);
+        }
+    }
+}
+
+/// Whether an entry leaves the exit code alone. A computer may be off on purpose, and takes its folders with it. An edit is no fault, and
+/// the bells follow the site's time, whatever one clock says.
+fn is_tolerated(problem: &Problem, report: &Report, probe: &Probe) -> bool {
+    match (problem.code, &problem.computer) {
+        (Code::RoomOffline | Code::EditOverruled | Code::ClockWrong, _) => true,
+        (Code::FolderUnavailable, Some(computer)) => !is_running(computer, report, probe),
+        _ => false,
+    }
+}
+
+/// A computer has the name of its room, if it has one. The report does not list the others.
+fn is_running(computer: &str, report: &Report, probe: &Probe) -> bool {
+    let is_named = |name: &str| is_same_name(name, computer);
+    match report.rooms.iter().find(|room| is_named(&room.name)) {
+        Some(room) => room.speakers.iter().all(|speaker| speaker.online),
+        None => probe.nodes.values().any(|node| is_named(&node.name)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use jiff::Timestamp;
+    use serde_json::json;
+
+    use super::*;
+    use crate::monitor::problem::Condition;
+
+    /// The number of problems, and whether all is well. Bar is running, Terrace is offline, and studio only sends.
+    fn verdict(list: List, entry: Option<(Code, &str)>) -> (usize, bool) {
+        let rooms = json!({ "rooms": [
+            { "name": "Bar", "speakers": [{ "online": true }] },
+            { "name": "Terrace", "speakers": [{ "online": false }] },
+        ] });
+        let mut report: Report = serde_json::from_value(rooms).unwrap();
+        report.problems.extend(entry.map(|(code, computer)| {
+            let condition = Condition::new(code, "it is broken", "mend it").on_computer(computer);
+            Problem::new(&condition, Timestamp::UNIX_EPOCH)
+        }));
+        let mut probe = Probe::default();
+        let studio = probe.nodes.entry("192.0.2.7:5004".parse().unwrap());
+        studio.or_default().name = "studio".into();
+        let mut findings = Findings::default();
+        judge_list(&Survey { report, list }, &probe, &mut findings);
+        (
+            findings.problems(),
+            findings.to_text().contains("all is well"),
+        )
+    }
+
+    #[test]
+    fn unknown_list_fails_nothing_but_all_is_not_well() {
+        assert_eq!(verdict(List::Received, None), (0, true));
+        assert_eq!(verdict(List::NoNode, None), (0, true));
+        assert_eq!(verdict(List::Outdated, None), (0, false));
+        assert_eq!(verdict(List::Failed("timed out".into()), None), (0, false));
+    }
+
+    #[test]
+    fn wrong_clock_and_folder_of_a_computer_that_is_off_are_notes() {
+        for (code, computer, problems) in [
+            (Code::RoomOffline, "Terrace", 0),
+            (Code::ClockWrong, "Bar", 0),
+            (Code::FolderUnavailable, "Terrace", 0),
+            (Code::FolderUnavailable, "laptop", 0),
+            (Code::FolderUnavailable, "Bar", 1),
+            (Code::FolderUnavailable, "studio", 1),
+            (Code::DiskFull, "Bar", 1),
+        ] {
+            let found = verdict(List::Received, Some((code, computer)));
+            assert_eq!(found, (problems, false), "{code:?} of {computer}");
+        }
     }
 }

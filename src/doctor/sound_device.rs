@@ -1,15 +1,20 @@
 //! The `doctor` command's check of the sound device. It opens the device as `listen` would, and plays silence on it.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::finding::Findings;
+use super::probe::Probe;
 use crate::error::AppError;
 use crate::output::device::selection::Substitution;
-use crate::output::device::sound::{self, DeviceChoice, SoundError};
+use crate::output::device::sound::{self, DeviceChoice, Reason, SoundError};
 use crate::output::device::stream::{self, OpenDevice, Options};
 use crate::output::room_memory::RoomMemory;
 use crate::output::writer::OutputConfig;
+use crate::site::report::Report;
+use lanradio_core::site::room_settings::DEVICE;
 use lanradio_media::device_rate::DEVICE_RATES;
 use lanradio_sys::sound::MixerLevel;
 use lanradio_sys::thread;
@@ -20,6 +25,15 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// The first three callbacks fill the device's buffer, so only a fourth shows that it plays.
 const PLAYING_CALLBACKS: u64 = 4;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// What is known of the listeners on this computer.
+#[derive(Default)]
+pub(super) struct Listeners {
+    /// One is running, and may be using the device.
+    is_playing: bool,
+    /// The devices of those that follow the site's choice; `None` is the default device.
+    devices: BTreeSet<Option<String>>,
+}
 
 /// The result of opening the device.
 struct Trial {
@@ -35,16 +49,63 @@ struct Playing {
     default_error: Option<SoundError>,
 }
 
-/// Checks the sound device. `is_playing_here` means that a listener runs on this computer, and may be using the device.
+impl Listeners {
+    /// The listeners at the address `own`.
+    pub(super) fn at(own: IpAddr, probe: &Probe, report: &Report) -> Listeners {
+        let speakers = report.rooms.iter().flat_map(|room| &room.speakers);
+        let devices = speakers
+            .filter(|speaker| speaker.address == Some(own))
+            .filter(|speaker| !speaker.fixed.iter().any(|name| name == DEVICE.name()))
+            .map(|speaker| speaker.settings.0.device().map(String::from));
+        Listeners {
+            is_playing: probe.has_listener_at(own),
+            devices: devices.collect(),
+        }
+    }
+
+    /// The devices on which this computer plays, if its flag or setting is `given`.
+    fn choices(&self, given: &DeviceChoice) -> Vec<DeviceChoice> {
+        if *given != DeviceChoice::Default || self.devices.is_empty() {
+            return vec![given.clone()];
+        }
+        let ids = self.devices.iter().cloned();
+        ids.map(|id| id.map_or(DeviceChoice::Default, DeviceChoice::Offered))
+            .collect()
+    }
+}
+
+/// Checks the sound devices that this computer plays on, and the stored volume.
 pub(super) fn check(
     output: &OutputConfig,
-    is_playing_here: bool,
+    listeners: &Listeners,
     findings: &mut Findings,
 ) -> Result<(), AppError> {
-    let (OutputConfig::Device(choice), Some(name)) = (output.clone(), output.name()) else {
+    let (OutputConfig::Device(given), Some(name)) = (output, output.name()) else {
         findings.ok(CHECK, "no sound device is needed with this --output");
         return Ok(());
     };
+    for choice in listeners.choices(given) {
+        check_device(choice, listeners.is_playing, findings)?;
+    }
+    let volume = RoomMemory::of_user(name).recall();
+    if volume.is_some_and(|volume| volume.is_silent()) {
+        findings.problem(
+            CHECK,
+            "this room is muted in lanradio",
+            "turn it up on the web page, or with `lanradio volume ROOM 50`",
+        );
+    }
+    Ok(())
+}
+
+fn check_device(
+    choice: DeviceChoice,
+    is_playing_here: bool,
+    findings: &mut Findings,
+) -> Result<(), AppError> {
+    let is_of_site = matches!(choice, DeviceChoice::Offered(_));
+    let output = OutputConfig::Device(choice.clone());
+    let name = output.name().unwrap_or_default();
     let (sender, trials) = crossbeam_channel::bounded(1);
     thread::spawn("sound", move || {
         if let Some(trial) = try_device(&choice) {
@@ -57,6 +118,13 @@ pub(super) fn check(
             let name = playing.as_ref().map_or(name, |playing| &playing.name);
             match &playing {
                 Ok(playing) => report_playing(playing, findings),
+                // The listener may use another sound system than this user. It reports a missing device itself, in the site's list.
+                Err(error) if is_of_site && matches!(error.reason(), Some(Reason::Missing)) => {
+                    let text = format!(
+                        "the site has chosen the sound device {name}, which this user cannot find"
+                    );
+                    findings.note(CHECK, text, "if it is plugged in, run doctor with sudo");
+                }
                 Err(error) => report_error(error, is_playing_here, findings),
             }
             report_mixer(name, mixer, findings);
@@ -66,14 +134,6 @@ pub(super) fn check(
             format!("the sound device {name} does not respond"),
             "restart the sound server, or this computer",
         ),
-    }
-    let volume = RoomMemory::of_user(name).recall();
-    if volume.is_some_and(|volume| volume.is_silent()) {
-        findings.problem(
-            CHECK,
-            "this room is muted in lanradio",
-            "turn it up on the web page, or with `lanradio volume ROOM 50`",
-        );
     }
     Ok(())
 }
@@ -133,7 +193,7 @@ fn report_playing(playing: &Playing, findings: &mut Findings) {
 fn report_error(error: &SoundError, is_playing_here: bool, findings: &mut Findings) {
     let text = error.to_string();
     if !error.is_busy() {
-        let remedy = "plug it in, or choose another device with --output (see `lanradio devices`); if this computer needs no sound, use --output null";
+        let remedy = "plug it in, or choose another device on the web page or with --output (see `lanradio devices`); if this computer needs no sound, use --output null";
         findings.problem(CHECK, text, remedy);
     } else if is_playing_here {
         let remedy = "that program may be `lanradio listen`; if the listener has no sound, close other players";
@@ -157,4 +217,35 @@ fn report_mixer(name: &str, level: Option<MixerLevel>, findings: &mut Findings) 
     let remedy =
         "turn it up in the sound settings, or with alsamixer and then `sudo alsactl store`";
     findings.problem(CHECK, text, remedy);
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn device_that_the_site_has_chosen_for_this_computer_replaces_the_default() {
+        let speakers = json!([
+            { "address": "192.0.2.1", "device": "dac" },
+            { "address": "192.0.2.2", "device": "jack", "fixed": ["device"] },
+            { "address": "192.0.2.3", "device": null },
+        ]);
+        let report = json!({ "rooms": [{ "speakers": speakers }] });
+        let report: Report = serde_json::from_value(report).unwrap();
+        let choices = |host: u8, given: &DeviceChoice| {
+            Listeners::at([192, 0, 2, host].into(), &Probe::default(), &report).choices(given)
+        };
+        let chosen = choices(1, &DeviceChoice::Default);
+        assert_eq!(chosen, [DeviceChoice::Offered("dac".into())]);
+        for host in 2..=4 {
+            assert_eq!(
+                choices(host, &DeviceChoice::Default),
+                [DeviceChoice::Default]
+            );
+        }
+        let named = DeviceChoice::Named("USB".into());
+        assert_eq!(choices(1, &named), [named]);
+    }
 }

@@ -23,8 +23,12 @@ const GAPS: [usize; COLUMNS.len()] = [1, 2, 2, 2, 2, 2, 2, 0];
 pub(crate) const TITLES: usize = 5;
 
 /// Formats the status as text. With `everything`, it includes all titles and the statistics of every listener. `problems` are
-/// those of the whole site.
-pub(crate) fn table(status: &StationStatus, problems: &[Problem], everything: bool) -> String {
+/// those of the whole site, or `None` if they are unknown.
+pub(crate) fn table(
+    status: &StationStatus,
+    problems: Option<&[Problem]>,
+    everything: bool,
+) -> String {
     let mut out = match &status.playing {
         None => "nothing is playing\n".into(),
         Some(playing) => {
@@ -64,7 +68,8 @@ pub(crate) fn table(status: &StationStatus, problems: &[Problem], everything: bo
     for missing in &status.missing {
         out += &format!("! {} (or run lanradio dismiss)\n", missing.in_words());
     }
-    out += &problem::lines(problems.iter().filter(|one| !is_missing(status, one)));
+    let listed = problems.unwrap_or_default().iter();
+    out += &problem::lines(listed.filter(|one| !is_missing(status, one)));
     if everything {
         let station = sanitize(&status.station);
         let term = status.term.counter;
@@ -84,13 +89,17 @@ fn title(song: &SongSummary) -> String {
 }
 
 /// Summarises how many nodes listen, and how many of them have problems. It is empty if no listener has reported.
-fn summary(status: &StationStatus, problems: &[Problem]) -> String {
+fn summary(status: &StationStatus, problems: Option<&[Problem]>) -> String {
     let count = |is: fn(&NodeStatus) -> bool| status.nodes.iter().filter(|node| is(node)).count();
     let missing = status.missing.len();
+    let has_problems = problems.is_some_and(|problems| !problems.is_empty());
     match (count(listens), count(is_degraded)) {
         (0, _) => String::new(),
         (listening, 0) if missing > 0 => format!(" · {listening} listening, {missing} missing"),
-        (listening, 0) if status.unavailable.songs > 0 || !problems.is_empty() => {
+        (listening, 0) if problems.is_none() => {
+            format!(" · {listening} listening, no list of problems (see lanradio doctor)")
+        }
+        (listening, 0) if status.unavailable.songs > 0 || has_problems => {
             format!(" · {listening} listening")
         }
         (listening, 0) => format!(" · {listening} listening, all well"),
@@ -224,7 +233,7 @@ mod tests {
         let status = read(json!({
             "station": "0badcafe", "name": "kitchen", "term": {"counter": 1}, "quorum": 1, "playing": null, "queue": [], "nodes": nodes,
         }));
-        table(&status, &[], everything)
+        table(&status, Some(&[]), everything)
             .lines()
             .map(String::from)
             .collect()
@@ -298,14 +307,14 @@ mod tests {
             "playing": {"title": "Girl from Ipanema", "artist": "Stan\u{7} Getz", "position_ms": 3_608_000, "duration_ms": null},
             "queue": queue, "name": "kitchen", "nodes": [],
         }));
-        let said = table(&status, &[], false);
+        let said = table(&status, Some(&[]), false);
         let begins = "♪ Girl from Ipanema – Stan Getz  1:00:08\n  next: Song 1\n";
         assert!(said.starts_with(begins), "{said}");
         assert!(
             said.contains("  then: Song 5\n  and 3 more\nsent by kitchen\n"),
             "{said}"
         );
-        assert!(table(&status, &[], true).contains("  then: Song 8\nsent by"));
+        assert!(table(&status, Some(&[]), true).contains("  then: Song 8\nsent by"));
     }
 
     #[test]
@@ -322,8 +331,15 @@ mod tests {
                 .iter()
                 .map(|report| node("n", "listener", Some(report)));
             let nodes: Vec<_> = nodes.collect();
-            assert_eq!(summary(&read(json!({ "nodes": nodes })), &[]), said);
+            assert_eq!(summary(&read(json!({ "nodes": nodes })), Some(&[])), said);
         }
+    }
+
+    #[test]
+    fn all_is_not_well_without_the_list_of_problems() {
+        let status = read(json!({ "nodes": [node("n", "listener", Some(&listener(0, 0)))] }));
+        let said = " · 1 listening, no list of problems (see lanradio doctor)";
+        assert_eq!(summary(&status, None), said);
     }
 
     #[test]
@@ -334,7 +350,7 @@ mod tests {
         }));
         let expected = "  and 99995 more\nsent by bar · 1 listening\n! 195 songs are unavailable: \
             193 whose sender is gone (start lanradio send there again), 2 whose file is missing (check the sender's disk or folder)\n";
-        let table = table(&status, &[], false);
+        let table = table(&status, Some(&[]), false);
         assert!(table.contains(expected), "{table}");
     }
 

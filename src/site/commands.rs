@@ -1,6 +1,7 @@
 //! The commands `rooms`, `tune` and `site`.
 
 pub(crate) mod local;
+pub(crate) mod survey;
 pub(crate) mod table;
 
 use std::fs::{self, File};

@@ -80,17 +80,22 @@ impl Status {
         }))
     }
 
-    /// Formats the status for printing.
+    /// Formats the status for printing. It judges this station alone.
     pub fn text(&self, form: Form) -> String {
-        self.text_with(&[], form)
+        self.text_with(Some(&[]), form)
     }
 
-    /// Formats the status for printing. A table includes the site's `problems`.
-    pub(crate) fn text_with(&self, problems: &[Problem], form: Form) -> String {
+    /// Formats the status for printing. A table includes the site's `problems`, which are `None` if they are unknown.
+    pub(crate) fn text_with(&self, problems: Option<&[Problem]>, form: Form) -> String {
         match form {
             Form::Json => self.json.clone(),
             _ => table(&self.station, problems, form == Form::AllFigures),
         }
+    }
+
+    /// Whether the leader runs 6c19b42 or b316df9. Sites came in the same release as the field `waiting`.
+    pub(crate) fn predates_sites(&self) -> bool {
+        self.station.waiting.is_none()
     }
 
     /// Checks that at least `expected` listeners have sound.

@@ -3,9 +3,12 @@
 use serde_json::{Map, Value, json};
 
 use super::tables;
+use crate::api::endpoint::Timeout;
 use crate::client::Client;
+use crate::monitor::problem::Problem;
+use crate::site::commands::fetch;
+use crate::site::commands::survey::{List, Survey};
 use crate::site::commands::table::table;
-use crate::site::commands::{fetch, try_fetch};
 use crate::site::report::Report;
 use crate::station::commands::leader::{Form, Status};
 
@@ -28,8 +31,9 @@ pub(crate) fn idle_status(client: &mut Client<'_>, as_json: bool) -> String {
 
 /// Returns the output of `status` for a station that is on air.
 pub(crate) fn with_site(client: &mut Client<'_>, status: &Status, form: Form) -> String {
-    let report = try_fetch(client).unwrap_or_default();
-    let text = status.text_with(&report.problems, form);
+    let survey = Survey::take(client, Timeout::Optional);
+    let text = status.text_with(known_problems(&survey, status.predates_sites()), form);
+    let report = survey.report;
     if form != Form::Json {
         return tables::status(&report.timetable) + &text;
     }
@@ -44,6 +48,17 @@ pub(crate) fn with_site(client: &mut Client<'_>, status: &Status, form: Form) ->
     format!("{object}{fields}}}\n")
 }
 
+/// The site's problems; `None` if there may be some, but none is known. A station that predates sites may have no site at all.
+fn known_problems(survey: &Survey, predates_sites: bool) -> Option<&[Problem]> {
+    let problems = survey.report.problems.as_slice();
+    let is_complete = match survey.list {
+        List::Received => true,
+        List::NoNode => predates_sites,
+        List::Outdated | List::Failed(_) => false,
+    };
+    (is_complete || !problems.is_empty()).then_some(problems)
+}
+
 /// The fields that the site adds to the JSON form. They are left out while they have nothing to say.
 fn site_fields(report: &Report) -> Map<String, Value> {
     let mut fields = Map::new();
@@ -54,4 +69,25 @@ fn site_fields(report: &Report) -> Map<String, Value> {
         fields.insert("timetable".into(), json!(report.timetable));
     }
     fields
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn empty_list_counts_only_if_it_was_received_or_there_is_no_site() {
+        for (list, predates_sites, is_known) in [
+            (List::Received, false, true),
+            (List::NoNode, true, true),
+            (List::NoNode, false, false),
+            (List::Outdated, false, false),
+            (List::Failed("timed out".into()), true, false),
+        ] {
+            let report = Report::default();
+            let survey = Survey { report, list };
+            let known = known_problems(&survey, predates_sites);
+            assert_eq!(known.is_some(), is_known, "{:?}", survey.list);
+        }
+    }
 }
