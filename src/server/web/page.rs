@@ -56,6 +56,7 @@ const FILES: &[(&str, &str)] = files![
     "model/events.js",
     "model/files.js",
     "model/hand-over.js",
+    "model/hours.js",
     "model/library.js",
     "model/listening.js",
     "model/node.js",
@@ -369,6 +370,8 @@ mod tests {
         let (_, manifest) = fetch(digest(), "manifest.json", "");
         let manifest: serde_json::Value = serde_json::from_slice(&manifest).unwrap();
         assert_eq!(manifest["start_url"], "/");
+        // An iPhone gives any other kind of app a storage of its own, which lacks the password.
+        assert_eq!(manifest["display"], "browser");
         let icon = manifest["icons"][0]["src"].as_str().unwrap();
         let (status, picture) = fetch(digest(), icon, "deflate");
         assert!(status == 200 && picture.starts_with(b"\x89PNG"));

@@ -15,3 +15,4 @@ mod problems;
 mod settings;
 mod site;
 mod timetable;
+mod unattended;

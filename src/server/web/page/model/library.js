@@ -43,6 +43,8 @@ async function edit(path, body, message, undo) {
 
 export const rescan = () => edit('library/rescan', {}, 'Checking the folders for changes');
 
+export const forgetFolders = () => edit('library/rescan', { forget: true }, 'Removed the unavailable folders from the library');
+
 /** @param {string} name */
 export const createPlaylist = name => edit('playlists/save', { name, songs: [] }, `Created “${name}”`);
 

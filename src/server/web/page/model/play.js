@@ -3,13 +3,14 @@
 // The user never names a station. The page takes one that no other room would hear, or else starts one, which ends by itself once its
 // rooms have left.
 
-/** @import { Choice, Room } from './types.js' */
+/** @import { Choice, QueueJson, Room } from './types.js' */
 
 import { command, expected } from './commands.js';
 import { chooseStation } from './events.js';
-import { playingOf, shownQueue, undo } from './queue.js';
-import { sendBack, tune } from './rooms.js';
-import { reportStart } from './starting.js';
+import { readHours } from './hours.js';
+import { undo } from './queue.js';
+import { lastingNote, sendBack, tune } from './rooms.js';
+import { readCurrent, reportStart } from './starting.js';
 import { findStation, isOn, roomsLabel, roomsOn, shownStation, stationPath } from './stations.js';
 import { notify } from './store.js';
 import { count } from './text.js';
@@ -27,7 +28,7 @@ export const isSingle = choice => 'songs' in choice || 'radio' in choice;
 
 /**
  * Replaces the queue, except for guests' wishes. A single song or a radio only interrupts it, so that the old music continues after the song,
- * or if the radio fails.
+ * or if the radio fails. Rooms that move lose their old music instead, so they go back if the new one does not start.
  * @param {Choice} choice
  * @param {string} name What the user calls the choice.
  * @param {Options} options
@@ -39,14 +40,15 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
   const keepsQueue = isSingle(choice);
   const isNew = target !== null && !findStation(target);
   const isUndoable = !keepsQueue && !isNew;
-  // Opening hours play on repeat. Keeping that mode spares a café the silence after the album.
-  const placement = keepsQueue ? { when: 'now' } : { when: 'replace', keep_wishes: true, repeat: shownQueue().repeat === 'all' };
-  const old = playingOf(shownQueue())?.id;
+  const moved = rooms?.filter(room => !isOn(room, target) || isLasting && room.temporary) ?? [];
   const report = reportStart(station, `“${name}”`);
+  // The page may be showing another station's queue, or none yet.
+  const before = isNew ? null : await readCurrent(station);
+  const old = before?.songs.find(song => song.state === 'playing');
+  const placement = keepsQueue ? { when: 'now' } : { when: 'replace', keep_wishes: true, repeat: await shouldRepeat(target, before, moved, isLasting) };
   const added = await command(stationPath('enqueue', station), { ...choice, ...placement, shuffle, start_at: startAt }, { lane: 'play' });
   if (!added) return;
 
-  const moved = rooms?.filter(room => !isOn(room, target) || isLasting && room.temporary) ?? [];
   const hasMoved = (await Promise.all(moved.map(room => tune(room, target ?? '', isLasting, isNew)))).every(Boolean);
   if (rooms) chooseStation(target, rooms[0]);
   // The node's reason is on the screen.
@@ -56,11 +58,43 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
     await Promise.all(moved.map(sendBack));
     if (isUndoable) await undo(station); else notify(`Moved ${roomsLabel(moved)} back`);
   };
+  const notes = [
+    added.skipped > 0 && `Left out ${count(added.skipped, 'unavailable song')}.`,
+    'songs' in choice && !old && moved.length > 0 && `${roomsLabel(moved)} will be silent after this song.`,
+    !isLasting && await lastingNote(moved),
+  ];
   // If the first new song cannot be read, the next one plays.
-  await report(song => song.id === added.first || !keepsQueue && !song.wish && song.id !== old, {
-    note: added.skipped ? `Left out ${count(added.skipped, 'unavailable song')}.` : '',
+  await report(song => song.id === added.first || !keepsQueue && !song.wish && song.id !== old?.id, {
+    note: notes.filter(Boolean).join(' '),
     undo: isUndoable || moved.length ? { label: 'Undo', run } : undefined,
+    giveUp: () => recall(moved, target),
   });
+}
+
+/**
+ * Whether the new music plays on repeat. During opening hours, that spares a café the silence after the album, and closing time ends it.
+ * The queue is still on repeat after that, but then nothing would end the music before the morning.
+ * @param {string | null} target
+ * @param {QueueJson | null} queue That of the target.
+ * @param {Room[]} moved
+ * @param {boolean} isLasting
+ */
+async function shouldRepeat(target, queue, moved, isLasting) {
+  const hoursOf = await readHours();
+  if (hoursOf(target) !== 'none' || !moved.length) return queue?.repeat === 'all' && hoursOf(target) !== 'closed';
+  // Only the rooms' return ends this music. The site does not report the home of a room that is away already, which is usually the unnamed station.
+  return !isLasting && moved.every(room => room.temporary ? hoursOf(null) === 'open' : !room.off && hoursOf(room.station) === 'open');
+}
+
+/**
+ * Sends back the rooms that are still on the station whose music has not started. Resolves to a sentence about that, or to nothing.
+ * @param {Room[]} moved As they were before.
+ * @param {string | null} target
+ */
+async function recall(moved, target) {
+  const waiting = moved.filter(({ id }) => roomsOn(target, expected('site')).some(room => room.id === id));
+  const areBack = (await Promise.all(waiting.map(sendBack))).every(Boolean);
+  return waiting.length && areBack ? `Moved ${roomsLabel(waiting)} back.` : '';
 }
 
 /**

@@ -1,8 +1,9 @@
-// The site's problems, by the room or station that has them. The nodes find the problems; the page only shows them.
+// The site's problems, by the room or station that has them. The nodes find the problems; the page shows them, and clears those that would last.
 
-/** @import { Room } from './types.js' */
+/** @import { Problem, Room } from './types.js' */
 
-import { state } from './store.js';
+import { Refusal, request } from './node.js';
+import { notify, state } from './store.js';
 import { isSameName } from './text.js';
 
 /** @param {Room} room */
@@ -14,3 +15,25 @@ export const problemsOfRoom = room => state.site.problems.filter(problem => prob
  */
 export const problemsOfStation = name =>
   state.site.problems.filter(({ room, station }) => room === null && station !== null && isSameName(station, name || '-'));
+
+/**
+ * Whether this is about a listener that has vanished, such as a laptop. The site lists an offline room only if it is resident.
+ * @param {Problem} problem
+ */
+export const isLostListener = ({ code, room }) => code === 'room_offline' && !state.site.rooms.some(({ name }) => name === room);
+
+/**
+ * Takes a listener off the list of missing ones. Only its station's leader has that list, and the page can reach only that of the node's station.
+ * @param {string} name
+ */
+export async function dismissListener(name) {
+  const elsewhere = `This page cannot reach the music that ${name} played. Try again on the page of a box that plays it.`;
+  const leader = state.peers.find(peer => peer.role === 'leader');
+  const node = leader?.page && !leader.is_here ? { origin: new URL(leader.page).origin, id: leader.id } : undefined;
+  try {
+    await request(`/dismiss?name=${encodeURIComponent(name)}`, { body: '', node });
+    notify(`Dismissed ${name}`);
+  } catch (error) {
+    notify(error instanceof Refusal && ![404, 409].includes(error.status) ? error.message : elsewhere);
+  }
+}

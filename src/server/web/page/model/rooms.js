@@ -3,8 +3,10 @@
 /** @import { Room, Site, Station } from './types.js' */
 
 import { command } from './commands.js';
+import { call } from './node.js';
 import { findStation, isOn, roomsLabel, roomsOn, stationName, stationPath } from './stations.js';
-import { notify } from './store.js';
+import { notify, state } from './store.js';
+import { withNote } from './text.js';
 
 /**
  * What a volume slider controls: one room, or all rooms of a station. It cannot be turned up beyond `limit`.
@@ -40,6 +42,22 @@ export async function tune(room, station, isLasting, isNew = false) {
 /** @param {Room} room As it was before a move. */
 export const sendBack = room => tune(room, room.off ? null : room.station ?? '', !room.temporary);
 
+/** Whether the page offers temporary moves. Without a timetable, every move lasts. */
+export const mayGoBack = () => Boolean(state.site.timetable?.rules);
+
+/**
+ * A sentence that names the rooms whose temporary move lasts after all, because they have left no opening hours. Empty if there are none.
+ * @param {Room[]} moved As they were before the move.
+ */
+export async function lastingNote(moved) {
+  if (!mayGoBack() || !moved.length) return '';
+  /** @type {Site | null} */
+  const site = await call('site').catch(() => null);
+  // A room that was away already keeps its home, or has just returned there.
+  const staying = moved.filter(({ id, temporary }) => !temporary && site?.rooms.some(room => room.id === id && !room.temporary));
+  return staying.length ? `${roomsLabel(staying)} will not go back automatically.` : '';
+}
+
 /**
  * Tunes a room, and offers to undo that.
  * @param {Room} room
@@ -49,7 +67,8 @@ export const sendBack = room => tune(room, room.off ? null : room.station ?? '',
 export async function moveRoom(room, station, isLasting) {
   const others = station === null ? [] : roomsOn(station).filter(other => other.id !== room.id);
   const outcome = station === null ? 'is off' : others.length ? `plays with ${roomsLabel(others)}` : `plays ${stationName(station)}`;
-  if (await tune(room, station, isLasting)) notify(`${room.name} ${outcome}`, { label: 'Undo', run: () => sendBack(room) });
+  if (!await tune(room, station, isLasting)) return;
+  notify(withNote(`${room.name} ${outcome}`, isLasting ? '' : await lastingNote([room])), { label: 'Undo', run: () => sendBack(room) });
 }
 
 /** @param {Room} room */

@@ -11,6 +11,7 @@ import { call } from './node.js';
 import { problemsOfRoom, problemsOfStation } from './problems.js';
 import { roomsLabel, roomsOn, stationPath } from './stations.js';
 import { notify, state } from './store.js';
+import { withNote } from './text.js';
 
 /** @typedef {{ name: string | null, is_here?: boolean }} Target */
 
@@ -22,40 +23,53 @@ const DELAYING = ['radio_unreachable', 'station_waiting', 'songs_unavailable'];
 /** The problems with which a room plays nothing. */
 const SILENCING = ['room_offline', 'no_device', 'no_signal'];
 
-/** Counts the requests, so that only the latest one gets a message. */
+/** Counts the requests, so that only the latest one says that it is playing. */
 let requests = 0;
+/** The number of each station's latest request, which has replaced the music of the earlier ones. @type {Map<string | null, number>} */
+const latest = new Map();
+
+/**
+ * A station's queue with only its current song; null if it cannot be read.
+ * @param {Target | undefined} station
+ * @returns {Promise<QueueJson | null>}
+ */
+export const readCurrent = station => call(stationPath('queue?around=0', station)).catch(() => null);
 
 /**
  * Shows that the music is on its way. Call the result once the node has taken the request, to report how that ends.
+ * `note` is added if the music starts. Otherwise `giveUp` is called, and resolves to what is added.
  * @param {Target | undefined} station
  * @param {string} what The music, in quotes.
- * @returns {(isAwaited: (song: Entry) => boolean, more?: { note?: string, undo?: Action }) => Promise<void>}
+ * @returns {(isAwaited: (song: Entry) => boolean, more?: { note?: string, undo?: Action, giveUp?: () => Promise<string> }) => Promise<void>}
  */
 export function reportStart(station, what) {
   const request = ++requests;
   const name = station?.name ?? null;
+  latest.set(name, request);
   // The station may still have the problem of an earlier request.
   const earlier = problemsOfStation(name).map(identify);
   notify(`Starting ${what}…`);
 
-  return async (isAwaited, { note = '', undo } = {}) => {
+  return async (isAwaited, { note = '', undo, giveUp } = {}) => {
     notify(`Starting ${what}…`, undo);
     const { toast } = state;
     const until = now() + START_MS;
     for (;;) {
-      /** @type {QueueJson | null} */
-      const queue = await call(stationPath('queue?around=0', station)).catch(() => null);
-      if (request !== requests) return;
+      const queue = await readCurrent(station);
+      if (latest.get(name) !== request) return;
       const isCurrent = queue?.songs.some(song => song.state === 'playing' && isAwaited(song));
       if (isCurrent && (queue?.position_ms || queue?.paused)) {
-        const message = queue.position_ms ? outcome(name, what) : `${what} is paused`;
+        const message = queue.paused ? `${what} is paused` : outcome(name, what);
         // The user may have done something else meanwhile, and have a message about that.
-        if (!state.toast || state.toast === toast) notify(note ? `${message.replace(/\.$/, '')}. ${note}` : message, undo);
+        if (request === requests && (!state.toast || state.toast === toast)) notify(withNote(message, note), undo);
         return;
       }
       const isOverdue = now() > until;
       const problem = problemsOfStation(name).find(problem => DELAYING.includes(problem.code) && (isOverdue || !earlier.includes(identify(problem))));
-      if (problem || isOverdue) return notify(problem ? `${problem.text} ${problem.remedy}` : `${what} has not started. Try again, or choose other music.`, undo);
+      if (problem || isOverdue) {
+        const reason = problem ? `${problem.text} ${problem.remedy}` : `${what} has not started. Try again, or choose other music.`;
+        return notify(withNote(reason, await giveUp?.()), undo);
+      }
       await sleep(POLL_MS);
     }
   };

@@ -59,13 +59,15 @@ export const choiceOf = (name, room = roomsOn(name).find(room => room.online)) =
 
 /**
  * The station that the user chose, or else the node's own. A node whose room is off has none, and shows one that is on air.
+ * Any node may answer the site's name, so a page that was opened by that name starts with the unnamed station.
  * @returns {Station | undefined}
  */
 export function shownStation() {
   const { chosen, site } = state;
   const room = site.rooms.find(room => room.id === chosen?.room && room.online && !room.off);
   const station = chosen ? findStation(room ? room.station : chosen.station) : undefined;
-  return station ?? site.stations.find(station => station.is_here) ?? site.stations.find(station => station.on_air);
+  const main = location.hostname === site.host_name && roomsOn(null).some(room => room.online) ? findStation(null) : undefined;
+  return station ?? main ?? site.stations.find(station => station.is_here) ?? site.stations.find(station => station.on_air);
 }
 
 /** Whether the shown station is the node's own, whose queue arrives as events. After a reload, only the site's report can tell. */

@@ -30,6 +30,13 @@ export const size = bytes => bytes < 1e9 ? `${Math.ceil(bytes / 1e6)} MB` : `${(
  */
 export const dotted = (...parts) => parts.filter(Boolean).join(' · ');
 
+/**
+ * Adds a sentence to a message, if there is one.
+ * @param {string} message
+ * @param {string} [note]
+ */
+export const withNote = (message, note) => note ? `${message.replace(/\.$/, '')}. ${note}` : message;
+
 /** @param {{ title?: string }} song */
 export const titleOf = song => song.title || 'Untitled';
 

@@ -24,6 +24,7 @@
  * @typedef {Api.Album} Album
  * @typedef {Api.Artist} Artist
  * @typedef {Api.Folder} Folder
+ * @typedef {Api.LibrarySource} Source
  * @typedef {{ songs: string[] } | { album: string } | { artist: string } | { folder: string } | { playlist: string } | { radio: string }} Choice
  */
 

@@ -41,7 +41,8 @@ function Summary() {
 
 const noSongs = () => [
   empty('library', 'The library is empty', isStaff()
-    ? html`Add files from this device. Or, on a computer that has your music, run <code>lanradio listen --library FOLDER</code>.`
+    ? html`Add files from this device. Or name your music folder: with <code>sudo lanradio setup</code> on a box, and
+      with <code>lanradio listen --library FOLDER</code> on any other computer.`
     : 'Nobody has added any music yet.'),
   html`<div class="tools centred">${isStaff() ? button('add', 'Add music', addMusic, { class: 'filled' }) : state.mayUpload && uploadButton(true)}</div>`,
 ];

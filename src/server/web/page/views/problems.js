@@ -1,26 +1,56 @@
 // The site's problems: the banner that every tab shows, the full list, and the notes beside rooms and stations.
 
-/** @import { Problem } from '../model/types.js' */
+/** @import { Problem, Source } from '../model/types.js' */
 
+import { forgetFolders } from '../model/library.js';
+import { dismissListener, isLostListener } from '../model/problems.js';
 import { isStaff, state } from '../model/store.js';
-import { count } from '../model/text.js';
+import { count, dotted } from '../model/text.js';
 import { html } from '../vendor.js';
 import { askToClear } from './alarm.js';
 import { icon } from './icons.js';
-import { button } from './parts.js';
-import { openSheet } from './sheet.js';
+import { useJson } from './loading.js';
+import { button, words } from './parts.js';
+import { item, openSheet } from './sheet.js';
 
 /** The banner has room for this many problems. */
 const MOST_SHOWN = 3;
 
+/** The node forgets all folders that are away at once, so this lists them. One that only hangs is not among them. */
+function AwayFolders() {
+  const { value, error } = useJson('library', state.site.library.revision);
+  if (!value) return html`<p class="inset">${error || 'Loading…'}</p>`;
+  /** @type {Source[]} */
+  const away = value.sources.filter((/** @type {Source} */ source) => !source.available);
+  if (!away.length) return html`<p class="inset">No folder is away. One that does not respond cannot be removed here.</p>`;
+  return [
+    html`<ul id="away" class="stack inset">${away.map(({ folder, computer, songs }) => html`<li>${words(folder || 'Files', dotted(computer, count(songs, 'song')))}</li>`)}</ul>`,
+    item('remove', away.length > 1 ? 'Remove all of them' : 'Remove it', forgetFolders),
+  ];
+}
+
+const askToForget = () => openSheet('Remove from the library?', 'No file is deleted, and a folder that comes back is listed again.', () => html`<${AwayFolders} />`);
+
+/**
+ * The button of a problem that would otherwise last until somebody uses a terminal.
+ * @param {Problem} problem
+ */
+function action(problem) {
+  const { code, room } = problem;
+  if (code === 'alarm_held') return button(null, 'End the alarm', askToClear);
+  if (code === 'folder_unavailable') return button(null, 'Remove from the library', askToForget, { 'aria-haspopup': 'dialog' });
+  return room && isLostListener(problem) && button(null, 'Dismiss', () => dismissListener(room), { 'aria-label': `Dismiss ${room}` });
+}
+
 /** @param {Problem} problem */
-function details({ code, text, remedy, since }) {
+function details(problem) {
+  const { text, remedy, since } = problem;
   const start = new Date(since);
   const isToday = start.toDateString() === new Date().toDateString();
   const when = start.toLocaleString('en-GB', { dateStyle: isToday ? undefined : 'medium', timeStyle: 'short' });
   return html`<li class="words">
     <b>${text}</b>${isStaff() && html`<span>${remedy}</span>`}<small>Since ${when}</small>
-    ${isStaff() && code === 'alarm_held' && button(null, 'End the alarm', askToClear)}
+    ${isStaff() && action(problem)}
   </li>`;
 }
 

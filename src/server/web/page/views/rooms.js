@@ -109,7 +109,8 @@ export function Rooms() {
     stations.push({ name, on_air: false, paused: false, title: '', artist: '', page: null, is_here: false });
   }
   return html`<header class="title"><h1>Rooms</h1></header>
-    ${!site.rooms.length && empty('room', 'No room is listening yet', html`On a computer with speakers, run <code>lanradio listen</code>.`)}
+    ${!site.rooms.length && empty('room', 'No room is listening yet',
+      html`On a box, run <code>sudo lanradio setup</code>. On any other computer with speakers, run <code>lanradio listen</code>.`)}
     <div class="cards">
       ${stations.map(station => stationCard(site, station))}
       ${off.length > 0 && html`<section class="card station" aria-label="Rooms that are off"><h2>Off</h2><ul>${off.map(roomRow)}</ul></section>`}

@@ -4,6 +4,7 @@
 
 import { expected } from '../model/commands.js';
 import { isSingle, play } from '../model/play.js';
+import { mayGoBack } from '../model/rooms.js';
 import { findStation, isOn, roomsLabel } from '../model/stations.js';
 import { state } from '../model/store.js';
 import { dotted } from '../model/text.js';
@@ -16,12 +17,12 @@ import { closeSheet, openSheet } from './sheet.js';
 export const hasChoiceOfRooms = () => state.site.rooms.filter(room => room.online).length > 1;
 
 /**
- * The choice of a lasting move. Without a timetable, every move lasts.
+ * The choice of a lasting move.
  * @param {boolean} isLasting
  * @param {(isLasting: boolean) => unknown} set
  */
-export const lastingField = (isLasting, set) => Boolean(state.site.timetable?.rules)
-  && checkbox(words('Make the move permanent', 'Otherwise, rooms go back when their opening hours next start or end.'), isLasting, set);
+export const lastingField = (isLasting, set) => mayGoBack()
+  && checkbox(words('Make the move permanent', 'Otherwise, a room that has opening hours goes back when they next start or end.'), isLasting, set);
 
 /** @param {Room} room */
 function nowIn(room) {

@@ -15,7 +15,7 @@ export function GuestCard() {
     ${!guests && html`<p class="note alert">Guests are switched off, so this card does not work yet.</p>`}
     <div id="guest-card" class="card">
       ${name && html`<p>${name}</p>`}
-      <h2>Wish for a song</h2>
+      <h1>Wish for a song</h1>
       <p>Join our Wi-Fi, and scan this code.</p>
       ${code(named || numericOrigin())}
       ${named && html`<div class="spare"><p>If your phone cannot open it, use this one.</p>${code(numericOrigin())}</div>`}

@@ -15,6 +15,15 @@ import { withValue } from '../parts.js';
 /** The most that the API lists at once. */
 const MOST_FOLDERS = 1000;
 
+/** @param {string} name */
+const isSaved = name => [...state.site.playlists, ...state.site.radios].some(saved => isSameName(saved.name, name));
+
+/**
+ * What a rule calls a folder. The node takes a name as that of a playlist or radio first, and a slash makes it a folder's.
+ * @param {Folder} folder
+ */
+const musicOf = ({ path }) => isSaved(path) ? `${path}/` : path;
+
 /**
  * @param {string} path
  * @returns {Folder[]}
@@ -36,9 +45,9 @@ const folderWith = (folders, music) => folders.find(({ path }) => `${music}/`.st
 function Subfolders({ folder, value, set }) {
   const folders = useFolders(folder.path);
   const inner = folderWith(folders, value);
-  const options = [[folder.path, 'Everything'], ...folders.map(({ path, name }) => [path, name])];
+  const options = [[musicOf(folder), 'Everything'], ...folders.map(child => [musicOf(child), child.name])];
   return folders.length > 0 && [
-    select(`In ${folder.name}`, inner?.path ?? value, set, 'subfolder', options),
+    select(`In ${folder.name}`, inner ? musicOf(inner) : value, set, 'subfolder', options),
     inner && html`<${Subfolders} folder=${inner} value=${value} set=${set} />`,
   ];
 }
@@ -46,16 +55,14 @@ function Subfolders({ folder, value, set }) {
 /** @param {{ value: string, set: (music: string) => unknown }} props */
 export function MusicField({ value, set }) {
   const { playlists, radios, library } = state.site;
-  // The node takes a name as that of a playlist or radio first. A slash makes it a folder's.
-  const isSaved = (/** @type {string} */ name) => [...playlists, ...radios].some(saved => isSameName(saved.name, name));
   const folders = useFolders('');
   const top = isSaved(value) ? undefined : folderWith(folders, value);
   const groups = {
-    Folders: [...library.songs ? [[ALL_SONGS, 'All songs']] : [], ...folders.map(({ path, name }) => [isSaved(path) ? `${path}/` : path, name])],
+    Folders: [...library.songs ? [[ALL_SONGS, 'All songs']] : [], ...folders.map(folder => [musicOf(folder), folder.name])],
     Playlists: playlists.map(({ name }) => [name, name]),
     Radios: radios.map(({ name }) => [name, name]),
   };
-  const chosen = top ? isSaved(top.path) ? `${top.path}/` : top.path : value;
+  const chosen = top ? musicOf(top) : value;
   const isListed = Object.values(groups).flat().some(([known]) => known === chosen);
   return html`<label>Music<select name="music" required value=${chosen} onChange=${withValue(set)}>
       ${!isListed && html`<option value=${chosen}>${chosen || 'Choose…'}</option>`}
