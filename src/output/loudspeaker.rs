@@ -194,7 +194,7 @@ impl Speaker for Loudspeaker {
             underruns: self.output.underruns(),
             cuts: self.output.cuts(),
             in_step: self.output.in_step(),
-            is_silent: self.output.is_silent(),
+            is_silent: self.output.is_silent() || self.output.is_unsteady(),
         }
     }
 

@@ -24,7 +24,7 @@ pub(crate) struct SpeakerState {
     pub(crate) cuts: u64,
     /// `None` while nothing plays.
     pub(crate) in_step: Option<InStep>,
-    /// The device is missing, or the file cannot be written.
+    /// The device is missing, hangs or keeps failing, or the file cannot be written.
     pub(crate) is_silent: bool,
 }
 

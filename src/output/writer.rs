@@ -311,7 +311,12 @@ impl Output {
 
     /// Whether the output has failed or is missing, so that nothing is heard.
     pub(crate) fn is_silent(&self) -> bool {
-        self.failed || matches!(&self.sink, Sink::Device(speaker) if speaker.is_missing)
+        self.failed || matches!(&self.sink, Sink::Device(speaker) if speaker.is_silent())
+    }
+
+    /// Whether a sound device keeps failing, although it may be open at the moment.
+    pub(crate) fn is_unsteady(&self) -> bool {
+        matches!(&self.sink, Sink::Device(speaker) if speaker.is_unsteady())
     }
 
     /// Whether a sound device cannot play yet, although nothing is known to be wrong with it.

@@ -4,6 +4,7 @@
 //! thread without deadlines (`watcher`) opens, watches and reopens the device, so everything that can block for seconds happens there.
 //! While there is no device, blocks are dropped, so playback resumes at the correct point of the timeline.
 
+mod cards;
 mod link;
 mod remembered;
 mod watcher;
@@ -39,6 +40,8 @@ const WAKE_AFTER_US: u64 = 1_000_000;
 const USUAL_LATENCY: Duration = Duration::from_millis(200);
 /// The smallest usable output latency. With less, a device would underrun constantly.
 const MIN_LATENCY: Duration = Duration::from_millis(40);
+/// A sound system that blocks the watcher for this long hangs. Some servers take 2 s to start a stream.
+const HANGS_AFTER: Duration = Duration::from_secs(5);
 
 /// A sound device, as the listener's thread sees it.
 pub struct Speaker {
@@ -56,6 +59,8 @@ pub struct Speaker {
     last_latency: Duration,
     /// Whether the device is missing or broken, so that nothing is heard.
     pub is_missing: bool,
+    /// The device keeps failing, and has been reopened but has yet to play steadily.
+    is_unsteady: bool,
     /// How often the device ran out of samples.
     pub underruns: u64,
     /// How often the sound was cut to get back in step.
@@ -100,6 +105,7 @@ impl Speaker {
             open: None,
             last_latency: USUAL_LATENCY,
             is_missing: false,
+            is_unsteady: false,
             underruns: 0,
             cuts: 0,
         })
@@ -113,6 +119,7 @@ impl Speaker {
         self.choice = choice;
         self.open = None;
         self.is_missing = false;
+        self.is_unsteady = false;
         if !self.is_switching {
             self.request_switch();
         }
@@ -166,6 +173,17 @@ impl Speaker {
         if let Some(open) = &mut self.open {
             open.realign();
         }
+    }
+
+    /// Whether nothing can be heard, because the device is missing or the sound system hangs.
+    pub(crate) fn is_silent(&self) -> bool {
+        self.is_missing
+            || self.open.is_none() && self.shared.busy_for(self.clock.now()) >= HANGS_AFTER
+    }
+
+    /// Whether the device keeps failing. It may be open at the moment, and is given whatever there is to play.
+    pub(crate) fn is_unsteady(&self) -> bool {
+        self.is_unsteady
     }
 
     /// Whether the device is closed or its clock is not known yet, although it is not missing.
@@ -226,6 +244,8 @@ impl Speaker {
                     self.shared.slow_ppb.store(i64::MIN, Ordering::Relaxed);
                     self.open = Some(*feed);
                     self.is_missing = false;
+                    // The return of a device that keeps failing is news only once it plays steadily.
+                    self.is_unsteady = news.is_none();
                     news
                 }
                 Report::Lost { news } => {
@@ -235,6 +255,7 @@ impl Speaker {
                 }
                 Report::News(news) => {
                     self.is_missing = news.state == WAITING;
+                    self.is_unsteady = false;
                     Some(news)
                 }
                 Report::Released => {
@@ -276,5 +297,103 @@ impl Speaker {
     fn request_switch(&mut self) {
         self.is_switching = self.choices.try_send(self.choice.clone()).is_ok();
         self.supervisor.wake();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ringbuf::HeapRb;
+    use ringbuf::traits::Split;
+
+    use super::*;
+    use crate::output::device::clock::DeviceKind;
+    use crate::output::device::stream::Feed;
+
+    /// A speaker without a watcher, and the watcher's ends of its channels.
+    fn speaker() -> (Speaker, Sender<Report>, Receiver<DeviceChoice>) {
+        let (reporter, reports) = bounded(MAX_REPORTS);
+        let (choices, chosen) = bounded(1);
+        let speaker = Speaker {
+            clock: Clock::new(),
+            shared: Arc::new(Shared::new()),
+            supervisor: Waiter::new().unwrap().waker(),
+            reports,
+            choice: DeviceChoice::Default,
+            choices,
+            is_switching: false,
+            open: None,
+            last_latency: USUAL_LATENCY,
+            is_missing: false,
+            is_unsteady: false,
+            underruns: 0,
+            cuts: 0,
+        };
+        (speaker, reporter, chosen)
+    }
+
+    fn news(state: &'static str) -> DeviceNews {
+        DeviceNews {
+            state,
+            name: "DAC".into(),
+            reason: None,
+        }
+    }
+
+    fn opened(news: Option<DeviceNews>) -> Report {
+        let feed = Feed {
+            ring: HeapRb::new(2).split().0,
+            ticks: HeapRb::new(2).split().1,
+            kind: DeviceKind::Card,
+            rate: 48_000,
+            period: Duration::from_millis(20),
+            health: Arc::default(),
+        };
+        let feed = Box::new(DeviceFeed::new(feed, None).ok().unwrap());
+        Report::Opened { feed, news }
+    }
+
+    fn block_watcher(speaker: &Speaker, duration: Duration) {
+        let since_us = (speaker.clock.now() - duration).as_micros();
+        let shared = &speaker.shared;
+        shared.busy_since_us.store(since_us, Ordering::Relaxed);
+    }
+
+    #[test]
+    fn room_is_silent_while_the_sound_system_hangs_even_after_another_choice() {
+        let (mut speaker, _reporter, _chosen) = speaker();
+        assert!(!speaker.is_silent());
+        block_watcher(&speaker, Duration::ZERO);
+        assert!(!speaker.is_silent());
+        block_watcher(&speaker, HANGS_AFTER);
+        assert!(speaker.is_silent());
+        speaker.choose(DeviceChoice::Offered("DAC".into()));
+        assert!(speaker.is_silent());
+        block_watcher(&speaker, Duration::ZERO);
+        assert!(!speaker.is_silent());
+    }
+
+    #[test]
+    fn substitute_is_heard_while_the_default_device_hangs() {
+        let (mut speaker, reporter, _chosen) = speaker();
+        assert!(reporter.send(opened(Some(news("opened")))).is_ok());
+        speaker.poll_news();
+        block_watcher(&speaker, HANGS_AFTER);
+        assert!(!speaker.is_silent());
+    }
+
+    #[test]
+    fn device_that_keeps_failing_is_faulty_until_it_plays_steadily() {
+        let (mut speaker, reporter, _chosen) = speaker();
+        let mut is_faulty_after = |report| {
+            assert!(reporter.send(report).is_ok());
+            speaker.poll_news();
+            speaker.is_silent() || speaker.is_unsteady()
+        };
+        assert!(!is_faulty_after(opened(Some(news("opened")))));
+        for news in [Some(news("lost")), None] {
+            assert!(is_faulty_after(Report::Lost { news }));
+            assert!(is_faulty_after(opened(None)));
+        }
+        assert!(!is_faulty_after(Report::News(news("opened"))));
     }
 }

@@ -7,6 +7,7 @@ use crate::notice::DeviceNews;
 use crate::output::device::clock::Learned;
 use crate::output::device::feed::DeviceFeed;
 use crate::output::device::sound::DeviceChoice;
+use lanradio_wire::time::Instant;
 
 /// The value of `DeviceNews::state` for a device that is missing.
 pub(super) const WAITING: &str = "waiting";
@@ -37,6 +38,8 @@ pub(super) struct Shared {
     pub(super) wanted_at_us: AtomicU64,
     /// When the watcher should stop, in µs of the local clock; `u64::MAX` until that is decided.
     pub(super) end_at_us: AtomicU64,
+    /// When the watcher began its current turn, in µs of the local clock; `u64::MAX` while it sleeps.
+    pub(super) busy_since_us: AtomicU64,
     /// The output latency that the device may have, in ms; 0 for the usual latency.
     pub(super) budget_ms: AtomicU64,
     /// How much slower than nominal the device runs, in parts per billion; `i64::MIN` if that is unknown.
@@ -50,10 +53,17 @@ impl Shared {
         Shared {
             wanted_at_us: AtomicU64::new(0),
             end_at_us: AtomicU64::new(u64::MAX),
+            busy_since_us: AtomicU64::new(u64::MAX),
             budget_ms: AtomicU64::new(0),
             slow_ppb: AtomicI64::new(i64::MIN),
             sigma_ppb: AtomicU64::new(0),
         }
+    }
+
+    /// How long the watcher has been in its current turn, in which it may be blocked by the sound system.
+    pub(super) fn busy_for(&self, now: Instant) -> Duration {
+        let since_us = self.busy_since_us.load(Ordering::Relaxed);
+        Duration::from_micros(now.as_micros().saturating_sub(since_us))
     }
 
     pub(super) fn budget(&self) -> Option<Duration> {

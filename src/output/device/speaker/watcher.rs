@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender};
 
+use super::cards::CardWatch;
 use super::link::{Report, Shared, WAITING};
 use super::remembered::RateSaver;
 use crate::debug;
@@ -31,6 +32,7 @@ pub(super) struct Watcher {
     clock: Clock,
     supervisor: DeviceSupervisor,
     device: Option<OpenDevice>,
+    cards: CardWatch,
     rate_saver: RateSaver,
     /// The budget with which the device is opened.
     budget: Option<Duration>,
@@ -52,6 +54,7 @@ impl Watcher {
             clock: Clock::new(),
             supervisor: DeviceSupervisor::new(),
             device: None,
+            cards: CardWatch::default(),
             rate_saver: RateSaver::new(),
             budget: None,
             substitution: Substitution::Allowed,
@@ -62,6 +65,9 @@ impl Watcher {
     pub(super) fn run(mut self, choices: &Receiver<DeviceChoice>, waiter: &Waiter) {
         loop {
             let now = self.clock.now();
+            self.shared
+                .busy_since_us
+                .store(now.as_micros(), Ordering::Relaxed);
             let end_at_us = self.shared.end_at_us.load(Ordering::Relaxed);
             if now.as_micros() >= end_at_us {
                 drop(self.take_device());
@@ -80,9 +86,13 @@ impl Watcher {
                     return;
                 }
             }
+            if !self.watch_cards(now) {
+                return;
+            }
             let end = (end_at_us < u64::MAX).then(|| Instant::from_micros(end_at_us));
-            let next = self.supervisor.poll_timeout().into_iter().chain(end).min();
-            waiter.wait([], next, &self.clock);
+            let due_at = self.supervisor.poll_timeout().or(self.cards.poll_timeout());
+            self.shared.busy_since_us.store(u64::MAX, Ordering::Relaxed);
+            waiter.wait([], due_at.into_iter().chain(end).min(), &self.clock);
         }
     }
 
@@ -120,6 +130,20 @@ impl Watcher {
         }
     }
 
+    /// Checks a released device if a card has been unplugged. Returns false if the listener is gone.
+    fn watch_cards(&mut self, now: Instant) -> bool {
+        let is_released = self.supervisor.poll_timeout().is_none();
+        let is_due = is_released && self.cards.poll_timeout().is_some_and(|at| now >= at);
+        if !is_due || !self.cards.read(now) {
+            return true;
+        }
+        match stream::check(&self.choice, self.substitution) {
+            // The device was released so that other programs can use it.
+            Err(error) if !error.is_busy() => self.report_failure(error.to_string()),
+            _ => true,
+        }
+    }
+
     /// Performs one of the supervisor's actions. Returns false if the listener is gone.
     fn perform(&mut self, action: Action) -> bool {
         let news = |state| DeviceNews {
@@ -129,7 +153,10 @@ impl Watcher {
         };
         match action {
             Action::Check => match stream::check(&self.choice, self.substitution) {
-                Ok(()) => !self.supervisor.handle_found() || self.report(Report::Found),
+                Ok(()) => {
+                    self.cards.read(self.clock.now());
+                    !self.supervisor.handle_found() || self.report(Report::Found)
+                }
                 Err(error) => self.report_failure(error.to_string()),
             },
             Action::Open => match self.open(self.substitution) {
@@ -184,6 +211,7 @@ impl Watcher {
             name: device.name.clone(),
             reason: opened.default_error.map(|error| error.to_string()),
         });
+        self.cards.read(now);
         self.rate_saver.begin(now);
         self.device = Some(device);
         let feed = Box::new(feed);
