@@ -123,7 +123,7 @@ impl Site {
         if beacon.digest == self.document.digest() {
             self.exchange.cancel(from);
             self.neighbours.handle_agreement(process);
-            self.conflicts.handle_agreement(from, self.now);
+            self.conflicts.handle_agreement(process, self.now);
         } else if !is_newcomer {
             let others = if is_to_group {
                 self.neighbours.iter().count() as u64 - 1
@@ -146,18 +146,21 @@ impl Site {
         // A beacon that overtakes an edit opens a round too. That is no merge, because its sender knew all of this node's fields.
         let knew_all =
             sender.is_some_and(|sender| sender.agreed_digest == Some(self.document.digest()));
-        if self.exchange.is_in_round(from, self.now) && !knew_all {
+        if self.exchange.is_in_round(from, self.now) {
             let is_settled = self.is_settled(self.now);
+            let interval = self.neighbours.interval();
             for (key, field) in &fields {
                 let known = self.document.field(key);
                 // Fields that a new node receives for the first time replace nothing, so they are not reported.
                 let replacement =
                     Replacement::of(key, known, field).filter(|_| is_settled || known.is_some());
+                // A sender that knew all fields may still pass on the edit of a node that did not.
                 if let Some(old) = known.filter(|_| replacement.is_some()) {
                     self.conflicts
-                        .handle_replaced(key, [old, field], from, self.now);
+                        .handle_replaced(key, [old, field], process, interval, self.now);
                 }
-                self.outputs.extend(replacement.map(Output::Replaced));
+                let merged = replacement.filter(|_| !knew_all);
+                self.outputs.extend(merged.map(Output::Replaced));
             }
         }
         if self.merge(fields.iter().map(|(key, field)| (key, field))) {

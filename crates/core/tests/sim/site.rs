@@ -8,6 +8,7 @@
 //! * `saved`: playlists, radios and the settings for guests
 //! * `limits`: large, full and forged documents; `costs`: traffic, wake-ups and disk wear
 
+mod conflicts;
 mod costs;
 mod disk;
 mod edits;
