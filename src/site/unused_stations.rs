@@ -1,8 +1,9 @@
 //! The end of temporary stations that nothing needs any more.
 //!
-//! Every node watches all of them, because their hosts may be gone. It takes such a station off the list, and records its queue as ended so
-//! that no resident resumes it. A host watches only its own station, and exits. None of this silences a station that is in use on the other
-//! side of a partition: a move to it beats the removal, and the recorded end is not a stop.
+//! A station with a running host is left to that host, because only it knows who listens to its stream. Every other node watches the rest.
+//! The node takes an unused station off the list, and records its queue as ended so that no resident resumes it; a host also exits. None of
+//! this silences a station that is in use on the other side of a partition: a move to it beats the removal, and the recorded end is not a
+//! stop.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -62,7 +63,7 @@ impl UnusedStations {
         self.has_host_ended
     }
 
-    /// Updates the stations to watch. A host keeps watching its own, which other nodes may remove while it has a listener of its stream.
+    /// Updates the stations to watch. A host keeps watching its own, which nodes that could not reach it may have removed.
     fn watch(&mut self, site: &Site, now: Instant) {
         let is_host = site.presence().is_host;
         let listed = temporary_stations(site.document()).map(|(name, _)| name);
@@ -84,14 +85,15 @@ fn is_hosted_here(station: &str, site: &Site) -> bool {
             .is_some_and(|own| is_same_name(own, station))
 }
 
-/// Whether a running room, sender or relay is on the station.
+/// Whether a running node is on the station. For a host, neither itself nor another host counts.
 fn has_node(station: &str, site: &Site) -> bool {
+    let is_host = site.presence().is_host;
     let nodes = site
         .neighbours()
         .map(|node| &node.presence)
         .chain([site.presence()]);
     nodes
-        .filter(|node| !node.is_host)
+        .filter(|node| !(is_host && node.is_host))
         .filter_map(|node| node.station.as_deref())
         .any(|own| is_same_name(own, station))
 }

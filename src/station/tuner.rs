@@ -10,7 +10,7 @@ use super::participant::Participant;
 use crate::network::session::{Platform, Session};
 use crate::network::target::Station;
 use crate::notice::Notice;
-use lanradio_core::site::{Site, Tuning};
+use lanradio_core::site::{Site, Tuning, temporary_stations};
 use lanradio_wire::StationId;
 use lanradio_wire::directory::{self, groups_of, is_same_name};
 use lanradio_wire::time::Instant;
@@ -219,11 +219,11 @@ impl Tuner {
         let directory = &cx.session.directory;
         // Music that somebody has started for one room is not meant for all.
         let hosts = cx.site.neighbours().filter(|node| node.presence.is_host);
-        let hosted: Vec<_> = hosts
-            .filter_map(|node| node.presence.station.as_deref())
-            .collect();
+        let hosted = hosts.filter_map(|node| node.presence.station.as_deref());
+        let temporary = temporary_stations(cx.site.document()).map(|(name, _)| name);
+        let reserved: Vec<_> = hosted.chain(temporary).collect();
         let mut choices = directory.choices();
-        choices.retain(|name| !hosted.iter().any(|hosted| is_same_name(hosted, name)));
+        choices.retain(|name| !reserved.iter().any(|other| is_same_name(other, name)));
         match choices[..] {
             [] => {}
             [only] => return Some((directory.group_for(only), only.into())),

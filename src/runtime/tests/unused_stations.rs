@@ -1,11 +1,11 @@
 //! The end of temporary stations.
 
 use super::storage::Card;
-use super::{Flags, Id, World, flags, resident};
+use super::{Flags, Id, World, flags, looped, resident};
 use crate::library::request::When;
 use crate::site::request::GetSite;
 use crate::station::participant::Role;
-use lanradio_core::site::{Edit, Move};
+use lanradio_core::site::{Edit, Move, temporary_stations};
 
 /// A resident terrace, and the host of the station "News" that has a song queued.
 fn with_host() -> (World, Id, Id) {
@@ -87,4 +87,42 @@ fn station_that_was_prepared_by_command_keeps_its_music() {
     world.run(40.0);
     assert_eq!(named_stations(&mut world, terrace), ["News"]);
     assert_eq!(world.titles(host), ["a*"]);
+}
+
+#[test]
+fn temporary_station_stays_listed_for_a_use_that_only_its_host_knows_of() {
+    let (mut world, terrace, host) = with_host();
+    let is_listed = |world: &mut World| {
+        let document = world[terrace].services().site().document();
+        temporary_stations(document).count() == 1
+    };
+    tune(&mut world, terrace, "News", true);
+    tune(&mut world, terrace, "", false);
+    for _ in 0..3 {
+        world.pick(host, &["a"], When::End);
+        world.run(20.0);
+        assert!(is_listed(&mut world));
+    }
+    world.kill(host);
+    world.run(45.0);
+    assert!(!is_listed(&mut world));
+}
+
+#[test]
+fn untuned_room_does_not_borrow_a_temporary_station_that_has_no_host() {
+    for is_temporary in [false, true] {
+        let mut world = World::with(&["a"]);
+        let terrace = world.listen("terrace", &resident(&Card::default()));
+        world.run(3.0);
+        tune(&mut world, terrace, "News", is_temporary);
+        let on_news = Flags {
+            station: Some("News"),
+            ..looped()
+        };
+        world.send("laptop", &["a"], &on_news);
+        let hall = world.listen("hall", &flags());
+        world.run(15.0);
+        assert_eq!(world[terrace].songs(), ["a"]);
+        assert_eq!(world[hall].songs().is_empty(), is_temporary);
+    }
 }
