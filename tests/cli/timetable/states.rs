@@ -196,3 +196,30 @@ fn commands_skip_a_host_and_warn_that_a_disabled_rule_keeps_playing() {
     let line = format!("schedule disable {}", id.as_str().unwrap());
     studio.run(&line).exits(0).says(&["lanradio pause"]);
 }
+
+#[test]
+fn tune_with_temporary_returns_at_the_end_of_the_span_and_lasts_without_one() {
+    let studio = studio();
+    let hall = main_room(&studio, "--resident --library music");
+    let rooms = || String::from_utf8(studio.run("rooms").stdout).unwrap();
+    let rule = json!({ "play": "jazz" });
+    let id = add_open_span(&studio, rule.clone());
+    wait_track(&hall, "alto");
+    studio
+        .run("tune hall news --temporary")
+        .exits(0)
+        .says_not(&["stays there"]);
+    assert!(rooms().contains("news (temporary)"), "{}", rooms());
+    end_soon(&studio, &id, rule);
+    wait_until("the return", || {
+        let room = &json(&studio, "/api/v1/site")["rooms"][0];
+        room["station"].is_null() && room["temporary"] == false
+    });
+
+    studio.run("tune hall bar").exits(0);
+    studio
+        .run("tune hall news --temporary")
+        .exits(0)
+        .says(&["hall stays there"]);
+    assert!(!rooms().contains("(temporary)"), "{}", rooms());
+}
