@@ -33,7 +33,7 @@ const SINCE_TOLERANCE: SignedDuration = SignedDuration::from_secs(3);
 pub(crate) struct ProblemService {
     log: FaultLog,
     entries: BTreeMap<(Code, String), Entry>,
-    /// The revision of the site's state at the last review, and the time.
+    /// The revision of the site's state at the last review, and the time. `None` if that review was incomplete.
     reviewed: Option<(u64, Instant)>,
     notices: VecDeque<Notice>,
 }
@@ -50,6 +50,8 @@ pub(crate) struct Inputs<'a> {
     pub(crate) library: &'a SiteLibrary,
     /// The timetable's problems.
     pub(crate) timetable: Vec<Condition>,
+    /// The timetable has yet to look up some of its music, so the next review is due soon.
+    pub(crate) has_unchecked_music: bool,
     /// Changes with the site, the library and the timetable.
     pub(crate) revision: u64,
     /// The time of day at `now`.
@@ -68,7 +70,7 @@ impl ProblemService {
         self.log.faults(site.started())
     }
 
-    /// Whether [`ProblemService::review`] might change the list. A review is too costly for every second of an idle node.
+    /// Whether [`ProblemService::review`] might change the list. A review is too costly for every request, or for every second of an idle node.
     pub(crate) fn is_review_due(&self, revision: u64, now: Instant) -> bool {
         self.reviewed
             .is_none_or(|(known, at)| known != revision || now.since(at) >= REVIEW_EVERY)
@@ -80,7 +82,8 @@ impl ProblemService {
             site, time, now, ..
         } = inputs;
         let has_started = now.since(site.started()) >= STARTS_WITHIN;
-        self.reviewed = has_started.then_some((inputs.revision, now));
+        let is_complete = has_started && !inputs.has_unchecked_music;
+        self.reviewed = is_complete.then_some((inputs.revision, now));
         let mut before = std::mem::take(&mut self.entries);
         for (key, condition) in conditions(inputs, has_started)
             .into_iter()

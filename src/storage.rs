@@ -98,16 +98,21 @@ impl Storage {
             StorageError::Damaged(_) => 1,
             StorageError::Newer(_) => 2,
         };
-        let mut warnings = self.warnings.borrow_mut();
         if let Some(cause) = error.cause() {
-            warnings.failure = Some((cause, now));
+            self.record_failure(cause, now);
         }
+        let mut warnings = self.warnings.borrow_mut();
         if warnings.last_at[kind]
             .replace(now)
             .is_none_or(|at| now.since(at) >= QUIET_FOR)
         {
             warnings.unreported.push_back(error.to_string());
         }
+    }
+
+    /// Records that nothing can be stored at present.
+    fn record_failure(&self, cause: Cause, now: Instant) {
+        self.warnings.borrow_mut().failure = Some((cause, now));
     }
 
     /// Why the disk cannot store anything at present.

@@ -58,7 +58,7 @@ pub enum Code {
     SongsUnavailable,
     /// A computer's disk is full.
     DiskFull,
-    /// A computer's disk is read-only.
+    /// A computer's disk is read-only, or lanradio may not write its files there.
     DiskReadOnly,
     /// A computer's disk hangs, or fails in another way.
     DiskFailing,

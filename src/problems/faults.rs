@@ -90,6 +90,13 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             "restart that computer, and replace its SD card if this happens again",
         ),
         Cause::DiskFailing => of_disk(Code::DiskFailing, "is failing", "check or replace it"),
+        Cause::CannotStore => of_computer(
+            Code::DiskReadOnly,
+            format!(
+                "{name} cannot store its settings on its disk, so a restart loses the latest ones"
+            ),
+            "see the log of that computer for the reason",
+        ),
         Cause::FolderHangs => of_computer(
             Code::FolderUnavailable,
             format!("the music folder {subject} of {name} does not respond"),

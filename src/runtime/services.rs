@@ -201,9 +201,7 @@ impl<P: Platform> Services<P> {
         self.site_service.handle_tick(&mut self.site, now);
         site_id::record_origin(&mut self.site, now);
         self.end_unused_stations();
-        if self.problems.is_review_due(self.site_revision(), now) {
-            self.review_problems();
-        }
+        self.review_problems();
         while let Some(warning) = self.storage.as_ref().and_then(Storage::poll_warning) {
             self.report(Notice::Warning(warning));
         }

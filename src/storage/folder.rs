@@ -69,10 +69,12 @@ impl StorageError {
         match self {
             StorageError::Io { source, .. } => Some(match source.kind() {
                 ErrorKind::StorageFull | ErrorKind::QuotaExceeded => Cause::DiskFull,
-                ErrorKind::ReadOnlyFilesystem | ErrorKind::PermissionDenied => Cause::DiskReadOnly,
+                ErrorKind::ReadOnlyFilesystem => Cause::DiskReadOnly,
+                ErrorKind::PermissionDenied => Cause::CannotStore,
                 _ => Cause::DiskFailing,
             }),
-            StorageError::Hangs | StorageError::NoFolder => Some(Cause::DiskFailing),
+            StorageError::Hangs => Some(Cause::DiskFailing),
+            StorageError::NoFolder => Some(Cause::CannotStore),
             StorageError::NoRoomForSongs | StorageError::Damaged(_) | StorageError::Newer(_) => {
                 None
             }
@@ -239,6 +241,14 @@ pub(crate) mod tests {
     impl Drop for Scratch {
         fn drop(&mut self) {
             let _ = fs::remove_dir_all(&self.0);
+        }
+    }
+
+    #[test]
+    fn disk_is_not_blamed_for_a_missing_permission_or_folder() {
+        let forbidden = failure("write", "site".as_ref(), ErrorKind::PermissionDenied.into());
+        for error in [forbidden, StorageError::NoFolder] {
+            assert_eq!(error.cause(), Some(Cause::CannotStore));
         }
     }
 

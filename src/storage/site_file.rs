@@ -10,6 +10,7 @@ use crate::debug::{Flaw, has_flaw};
 use lanradio_core::site::{Contents, MAX_JOURNAL_BYTES, Site, Write};
 use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::alarm::mark_restored;
+use lanradio_wire::site::Cause;
 use lanradio_wire::time::Instant;
 
 const FILE: &str = "site";
@@ -143,6 +144,10 @@ impl SiteFile {
             };
             for error in errors.iter().flatten() {
                 self.storage.report(error, now);
+                // A newer song or queue affects only itself, but this file holds all settings.
+                if matches!(error, StorageError::Newer(_)) {
+                    self.storage.record_failure(Cause::CannotStore, now);
+                }
             }
         }
     }

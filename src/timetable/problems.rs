@@ -33,7 +33,7 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
     let stations = distinct(rules.iter().filter_map(|rule| rule.station.as_deref()));
     let sounds = distinct(rules.iter().filter_map(|rule| rule.sound()));
     let exists = |room: &str| members(view).any(|one| Rule::names(room, &one.name, one.speaker.id));
-    let is_tuned = |station: &str| members(view).any(|member| member.is_on(station));
+    let is_tuned = |station: &str| members(view).any(|member| member.needs(station));
     let outdated = members(view)
         .filter(|member| member.is_released() && rules.iter().any(|rule| addresses(rule, member)));
     let conditions = [
@@ -149,7 +149,7 @@ pub(crate) fn of_pending_music(
     let condition = Condition::new(
         Code::MusicCannotStart,
         format!("the scheduled music {music} cannot start{place}"),
-        "check that the computer and the disk that have it are on, or choose other music for the rule",
+        "check that its computer and its disk are on and that its files play, or choose other music for the rule",
     );
     Some(
         condition

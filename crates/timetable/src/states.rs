@@ -149,9 +149,10 @@ impl States {
             .any(|known| known.is(Some(station)) && known.waits_for_scan())
     }
 
-    /// The rules whose music is due, and has yet to start.
-    pub fn pending_music(&self) -> impl Iterator<Item = RuleId> {
-        self.stations.iter().filter_map(Station::pending_music)
+    /// The rules whose music is due, and has yet to start. `unplayable` names a station that has queued its songs, but cannot play any.
+    pub fn pending_music(&self, unplayable: Option<&str>) -> impl Iterator<Item = RuleId> {
+        let stations = self.stations.iter();
+        stations.filter_map(move |station| station.pending_music(unplayable))
     }
 
     /// Handles the result of an [`Output::Play`] or an [`Output::Pause`].

@@ -25,23 +25,29 @@ impl<P: Platform> Services<P> {
                 .iter()
                 .map(|name| Symptom::about(Cause::FolderHangs, name)),
         );
-        symptoms.extend(self.timetable.symptoms());
+        symptoms.extend(self.with_timetable(|timetable, cx| timetable.symptoms(cx)));
         symptoms.extend(overruled_edit(&self.site));
         if !has_flaw(Flaw::FaultsStayUnreported) {
             self.problems.handle_symptoms(symptoms, now);
         }
     }
 
-    /// Compiles the list of problems, and reports its changes.
+    /// Compiles the list of problems if it may have changed, and reports its changes.
     pub(super) fn review_problems(&mut self) {
-        let timetable = self.with_timetable(|timetable, cx| timetable.conditions(cx));
+        let revision = self.site_revision();
+        if !self.problems.is_review_due(revision, self.now()) {
+            return;
+        }
+        let (timetable, has_unchecked_music) = self.with_timetable(|timetable, cx| {
+            (timetable.conditions(cx), timetable.has_unchecked_music(cx))
+        });
         let (now, wall_us) = self.session.system.now_with_wall_us();
         let time_us = self.site.time_us().unwrap_or(wall_us);
-        let revision = self.site_revision();
         self.problems.review(Inputs {
             site: &self.site,
             library: self.library.handle(),
             timetable,
+            has_unchecked_music,
             revision,
             time: Timestamp::from_microsecond(time_us as i64).unwrap_or_default(),
             now,

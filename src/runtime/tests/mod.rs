@@ -11,6 +11,7 @@ mod joining;
 mod listing;
 mod live;
 mod picks;
+mod problem_causes;
 mod problems;
 mod radio;
 mod resuming;

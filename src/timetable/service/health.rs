@@ -13,9 +13,11 @@ use lanradio_wire::site::Cause;
 
 impl TimetableService {
     /// The scheduled music that is due at this moment, and has not started.
-    pub(crate) fn symptoms(&self) -> impl Iterator<Item = Symptom> {
-        let rules = self.states.pending_music();
-        rules.map(|rule| Symptom::about(Cause::MusicCannotStart, &rule.to_string()))
+    pub(crate) fn symptoms(&self, cx: &Context<'_>) -> Vec<Symptom> {
+        let rules = self.states.pending_music(cx).into_iter();
+        rules
+            .map(|rule| Symptom::about(Cause::MusicCannotStart, &rule.to_string()))
+            .collect()
     }
 
     /// The timetable's problems. There are none while this node is starting, or leaves the timetable to another.
@@ -25,6 +27,15 @@ impl TimetableService {
         }
         // Nobody has asked, so a search of a large library must not hold up the music for long.
         problems::of_timetable(&self.situation_with_conditions(1, cx))
+    }
+
+    /// Whether [`TimetableService::conditions`] has yet to look up some of the rules' music.
+    pub(crate) fn has_unchecked_music(&self, cx: &Context<'_>) -> bool {
+        let enabled = self.table.rules.iter().filter(|rule| rule.is_enabled);
+        !self.config.is_host
+            && self.is_ready(cx)
+            && !self.music.is_scanning()
+            && self.music.has_unchecked(enabled)
     }
 
     /// A snapshot of the timetable, without the problems of the clocks, the sounds and the music.

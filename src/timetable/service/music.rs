@@ -56,13 +56,9 @@ impl Music {
         max_lookups: usize,
         saved: &Arc<Saved>,
     ) -> Vec<(&'a str, RequestError)> {
-        let names = rules.filter_map(|rule| match &rule.action {
-            Action::Play { music, .. } => Some(music.as_str()),
-            Action::Announce(_) | Action::Volume(_) => None,
-        });
-        let names = Vec::from_iter(BTreeSet::from_iter(names).into_iter().take(MAX_CHECKS));
+        let names = Vec::from_iter(names_in(rules));
         self.expire(saved);
-        let is_due = |name: &&&str| self.checked.get(**name).is_none_or(|check| check.is_stale);
+        let is_due = |name: &&&str| self.is_unchecked(name);
         for name in Vec::from_iter(names.iter().filter(is_due).take(max_lookups)) {
             let result = find(name, &self.library.catalog(), saved).map(drop);
             let is_stale = false;
@@ -71,6 +67,11 @@ impl Music {
         }
         let error = |name: &'a str| Some((name, self.checked.get(name)?.result.clone().err()?));
         names.into_iter().filter_map(error).collect()
+    }
+
+    /// Whether [`Music::missing`] has left some names of these rules for a later call.
+    pub(super) fn has_unchecked<'a>(&self, rules: impl Iterator<Item = &'a Rule>) -> bool {
+        names_in(rules).any(|name| self.is_unchecked(name))
     }
 
     /// The request that replaces a station's queue with a loop of this music.
@@ -100,6 +101,10 @@ impl Music {
         })
     }
 
+    fn is_unchecked(&self, name: &str) -> bool {
+        self.checked.get(name).is_none_or(|check| check.is_stale)
+    }
+
     /// Marks all checks as stale if the music has changed, and drops them if there are too many.
     fn expire(&mut self, saved: &Arc<Saved>) {
         let revision = self.library.revision();
@@ -114,6 +119,15 @@ impl Music {
             self.checked.clear();
         }
     }
+}
+
+/// The distinct names of these rules' music, as far as they are checked.
+fn names_in<'a>(rules: impl Iterator<Item = &'a Rule>) -> impl Iterator<Item = &'a str> {
+    let names = rules.filter_map(|rule| match &rule.action {
+        Action::Play { music, .. } => Some(music.as_str()),
+        Action::Announce(_) | Action::Volume(_) => None,
+    });
+    BTreeSet::from_iter(names).into_iter().take(MAX_CHECKS)
 }
 
 /// Resolves a name, trying in order: a saved playlist, a saved radio, a folder of the library, and the library's best match.

@@ -111,8 +111,10 @@ impl States {
     }
 
     /// The rules whose music is due, and has yet to start.
-    pub(super) fn pending_music(&self) -> impl Iterator<Item = RuleId> {
-        self.machine.pending_music()
+    pub(super) fn pending_music(&self, cx: &Context<'_>) -> Vec<RuleId> {
+        let own = cx.site.presence().station.as_deref();
+        let unplayable = own.filter(|_| is_unplayable(cx.node));
+        self.machine.pending_music(unplayable).collect()
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
@@ -252,6 +254,18 @@ impl States {
 
 fn is_on_air(node: &Node) -> bool {
     node.followed_term().is_some() && !matches!(node.state(), Some(State::Over(_)))
+}
+
+/// Whether the node's station is silent because its songs are unavailable. A request for songs that cannot be decoded succeeds, since they
+/// are opened only when their turn comes.
+fn is_unplayable(node: &Node) -> bool {
+    let plan = node.plan();
+    is_on_air(node)
+        && plan.has_whole_queue()
+        && !plan.queue().is_paused()
+        && !plan.timeline.is_live()
+        && plan.scheduled(node.play_position()).next().is_none()
+        && plan.queue().count_unavailable().total() > 0
 }
 
 /// The state of the station's music. `None` unless the node leads, or is announcing that the music was stopped or has run out.

@@ -126,8 +126,8 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::Dropouts => (12, 20),
         // A radio takes some seconds to connect, and a slow encoder stalls only now and then.
         Cause::StationWaiting => (8, 15),
-        // A resumed queue has unavailable songs until their owners are back.
-        Cause::SongsUnavailable => (10, 0),
+        // A resumed queue has unavailable songs until their owners are back. A song counts as available while it is tried again.
+        Cause::SongsUnavailable => (10, 2),
         // The music is restarted after 5 s off the air, and the nodes take turns.
         Cause::MusicCannotStart => (12, 2),
         // These are reported only once they are certain.
@@ -135,6 +135,7 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         | Cause::DiskFull
         | Cause::DiskReadOnly
         | Cause::DiskFailing
+        | Cause::CannotStore
         | Cause::FolderHangs
         | Cause::EditOverruled
         | Cause::ListenerLost

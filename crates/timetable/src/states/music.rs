@@ -118,10 +118,11 @@ impl Station {
         self.progress.attempts <= MAX_SCAN_ATTEMPTS
     }
 
-    /// The rule whose music is due here, and has yet to start.
-    pub(super) fn pending_music(&self) -> Option<RuleId> {
+    /// The rule whose music is due here, and has yet to start; see [`States::pending_music`](super::States::pending_music).
+    pub(super) fn pending_music(&self, unplayable: Option<&str>) -> Option<RuleId> {
         let state = self.tracker.state()?;
-        (state.action.is_some() && self.progress.need.is_some()).then_some(state.rule)
+        let is_pending = self.progress.need.is_some() || self.is(unplayable);
+        (state.action.is_some() && is_pending).then_some(state.rule)
     }
 
     pub(super) fn advance(

@@ -39,6 +39,8 @@ pub enum Cause {
     DiskReadOnly,
     /// Its disk hangs, or fails in another way.
     DiskFailing,
+    /// Its disk works, but it lacks a folder or the permission for its files, or they are of a newer release.
+    CannotStore,
     /// Its library folder with this name does not respond.
     FolderHangs,
     /// An edit of this setting was made here, and has lost to one whose author did not know it.
