@@ -271,7 +271,7 @@ impl Request for MayAnnounce {
 
 /// Hands over a song or an announcement. The upload itself reports the result.
 ///
-/// [`MayUpload`] or [`MayAnnounce`] has checked the client. It is not checked again, because a long upload may outlast its permission.
+/// [`MayUpload`] or [`MayAnnounce`] has checked the client before the file was received. Its role may have changed since, and decides now.
 #[derive(Debug)]
 pub struct AddUpload(pub Box<Upload>);
 

@@ -15,7 +15,6 @@ use crate::station::music_source::wishes;
 use crate::station::request::{StationCall, VolumePlan};
 use crate::station::room;
 use crate::timetable::request::TimetableCall;
-use lanradio_core::station::queue::Place;
 
 impl<P: Platform> Services<P> {
     /// Handles a client's request.
@@ -128,34 +127,34 @@ impl<P: Platform> Services<P> {
                 self.site_service
                     .handle_edit(request.number, edit, reply, &mut self.site, now);
             }
-            // Both are checked, because staff may stop the music during a long upload.
             (_, call @ (StationCall::MayUpload(_) | StationCall::AddUpload(_))) => {
-                match self.check_upload(caller) {
-                    Ok(()) => self.participant.member.handle_request(call, caller, now),
-                    Err(error) => call.refuse(error),
-                }
+                self.handle_upload_call(call, caller);
             }
             (_, call) => {
                 if let StationCall::GetOnAir(_) = call {
                     self.participant.handle_streaming(now);
                 }
-                self.participant.member.handle_request(call, caller, now);
+                self.participant.member.handle_request(call, now);
             }
         }
     }
 
-    fn check_upload(&self, caller: Caller) -> Result<(), RequestError> {
-        if self.tuner.is_off() {
-            Err(RequestError::RoomIsOff)
-        } else if self.role(caller) != Role::Guest {
-            Ok(())
-        } else if self.site.guests().may_upload {
-            let stop = wishes::recorded_stop(&self.site);
-            wishes::admit_guest(Place::End, stop, &self.participant.member, self.now())
-        } else {
-            Err(RequestError::Forbidden(
+    /// An upload is checked before and after its file arrives, because staff may stop the music or turn guests off meanwhile.
+    fn handle_upload_call(&mut self, call: StationCall, caller: Caller) {
+        let now = self.now();
+        match self.role(caller) {
+            _ if self.tuner.is_off() => call.refuse(RequestError::RoomIsOff),
+            Role::Staff => self.participant.member.handle_request(call, now),
+            Role::Guest if self.site.guests().may_upload => {
+                let stop = wishes::recorded_stop(&self.site);
+                self.participant.handle_guest_upload(call, stop, now);
+            }
+            Role::Guest => call.refuse(RequestError::Forbidden(
                 "guests cannot upload songs here; wish for a song from the library",
-            ))
+            )),
+            Role::Viewer => call.refuse(RequestError::Forbidden(
+                "you are no longer allowed to upload here; ask the staff",
+            )),
         }
     }
 

@@ -7,7 +7,10 @@ use serde_json::{Value, json};
 use tokio::sync::{Semaphore, oneshot};
 
 use super::{Flags, Id, World, flags, no_standby};
+use crate::api::access::Role;
+use crate::api::code::ErrorCode;
 use crate::api::remotes::Control;
+use crate::api::role::GetRole;
 use crate::sources::encoder::Encoding;
 use crate::sources::upload::spool::Spool;
 use crate::sources::upload::uploads::{Accepted, Kind, Place, Upload};
@@ -15,6 +18,7 @@ use crate::station::request::{AddUpload, GetQueue};
 use lanradio_core::station::queue::{self, EntryId};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_wire::command::Change;
+use lanradio_wire::keys::{Key, Keyring};
 
 const END: Place = Place::Queue(queue::Place::End);
 const MINUTE: u64 = 60 * 50;
@@ -67,6 +71,30 @@ fn upload_of_a_guest_is_marked_on_every_node_and_only_that_of_staff_is_kept() {
         let in_library = lanradio_catalog::SongId(kept.file.digest());
         assert_eq!(songs[2].source.unwrap().location(), in_library.location());
     }
+}
+
+#[test]
+fn upload_that_arrives_after_guests_were_turned_off_is_refused() {
+    let mut world = World::new();
+    let locked = Flags {
+        passphrase: Some(Keyring::from(Key::new([1; 32])).into()),
+        ..flags()
+    };
+    let room = world.listen("room", &locked);
+    world.run(1.0);
+    // The server has let these requests in while there were guests.
+    let guest = SocketAddr::from(([10, 0, 0, 99], 40_000));
+    let file = Spool::new(None, 100).unwrap();
+    let permit = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
+    let (upload, _response) = Upload::new(file, ("song".into(), END), permit);
+    let refusal = world
+        .ask_from(guest, room, AddUpload(upload.into()))
+        .unwrap_err();
+    assert_eq!(refusal.code(), ErrorCode::Forbidden);
+    assert_eq!(
+        world.ask_from(guest, room, GetRole).unwrap().role,
+        Role::Viewer
+    );
 }
 
 #[test]

@@ -25,6 +25,8 @@ impl Member {
             _ if self.is_member(caller) => Role::Staff,
             _ if !self.may_stop(caller, now) && !is_neighbour() => Role::Viewer,
             Control::Guests => Role::Guest,
+            // The servers refuse such a client, but guests may have been turned off while its request was arriving.
+            Control::Key if self.network.has_passphrase => Role::Viewer,
             Control::Key | Control::Everyone => Role::Staff,
         }
     }
@@ -55,7 +57,7 @@ impl Member {
     }
 
     /// Whether the client may at most add songs, wherever it is.
-    pub(super) fn is_guest(&self, caller: Caller) -> bool {
+    fn is_guest(&self, caller: Caller) -> bool {
         self.control == Control::Guests && !self.is_member(caller)
     }
 

@@ -1,14 +1,12 @@
 //! The requests about this node's station, which reach it by HTTP or MPD.
 
 use super::{Member, Output};
-use crate::api::access::Caller;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Done, Reply};
 use crate::monitor::metrics;
-use crate::sources::upload::uploads::{Kind, Place};
 use crate::station::answers;
 use crate::station::request::StationCall;
-use crate::station::request::{AddUpload, ChangeQueue, ChangeVolume, GetStatus, Propose};
+use crate::station::request::{ChangeQueue, ChangeVolume, GetStatus, Propose};
 use crate::station::status::status;
 use crate::station::view::NodeView;
 use lanradio_core::station::queue;
@@ -18,7 +16,7 @@ use lanradio_wire::time::Instant;
 
 impl Member {
     /// Responds to an authorised request, now or once the leader has answered.
-    pub(crate) fn handle_request(&mut self, call: StationCall, caller: Caller, now: Instant) {
+    pub(crate) fn handle_request(&mut self, call: StationCall, now: Instant) {
         let view = &mut self.view(now);
         match call {
             StationCall::GetStatus(call) => call.respond(|GetStatus { limit }| status(view, limit)),
@@ -42,7 +40,7 @@ impl Member {
                 call.respond(|request| self.accept_proposal(request, now))
             }
             StationCall::AddUpload(Call { request, reply }) => {
-                self.add_upload(request, caller);
+                self.emit(Output::Upload(request.0));
                 reply.send(Ok(()));
             }
             StationCall::ChangeQueue(Call { request, reply }) => {
@@ -101,14 +99,6 @@ impl Member {
         now: Instant,
     ) -> Result<(), RequestError> {
         Ok(self.engine.handle_proposal(format, &bytes, now)?)
-    }
-
-    fn add_upload(&mut self, AddUpload(mut upload): AddUpload, caller: Caller) {
-        if self.is_guest(caller) {
-            upload.place = Place::Queue(queue::Place::End);
-            upload.kind = Kind::FromGuest;
-        }
-        self.emit(Output::Upload(upload));
     }
 
     /// Sends the command to the leader, and returns its number.

@@ -1,4 +1,4 @@
-//! The acceptance of requests to play from the library, to undo and to withdraw a wish.
+//! The acceptance of requests to play from the library, to undo and to withdraw a wish, and of guests' uploads.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +15,9 @@ use crate::api::error::RequestError;
 use crate::api::request::{Call, Done};
 use crate::library::request::{Enqueue, Enqueued, PickCall, When, Withdraw};
 use crate::sources::radio::Reach;
+use crate::sources::upload::uploads::{self, Kind};
 use crate::station::member::Member;
+use crate::station::request::{AddUpload, StationCall};
 use lanradio_core::resume::Stop;
 use lanradio_core::site::Saved;
 use lanradio_core::station::Node;
@@ -45,9 +47,36 @@ pub(crate) struct Terms {
 #[derive(Default)]
 pub(super) struct Requests {
     /// The requests for which the node is not ready, each with the time of its arrival.
-    held: Vec<(PickCall, Terms, Instant)>,
+    held: Vec<(Request, Instant)>,
     /// The number and the result of the latest undo, so that a repetition does not undo another edit.
     last_undo: Option<(u64, Enqueued)>,
+}
+
+enum Request {
+    Pick(PickCall, Terms),
+    /// A guest's request to upload or the upload itself, and the recorded stop.
+    Upload(StationCall, Option<Stop>),
+}
+
+impl Request {
+    /// Whether it depends on what is in the queue. A node that is not a standby has to fetch that first.
+    fn needs_queue(&self) -> bool {
+        match self {
+            Request::Pick(PickCall::Enqueue(call), _) => {
+                call.request.guest.is_some() || call.request.when == When::Replace
+            }
+            Request::Pick(PickCall::Undo(_) | PickCall::Withdraw(_), _) | Request::Upload(..) => {
+                true
+            }
+        }
+    }
+
+    fn refuse(self, error: RequestError) {
+        match self {
+            Request::Pick(call, _) => call.refuse(error),
+            Request::Upload(call, _) => call.refuse(error),
+        }
+    }
 }
 
 impl Requests {
@@ -65,31 +94,48 @@ impl MusicSource {
         member: &mut Member,
         now: Instant,
     ) {
-        if self.requests.held.len() + self.pending.len() >= MAX_WAITING {
-            return call.refuse(RequestError::TooManyCommands);
-        }
-        self.requests.held.push((call, terms, now));
-        self.accept_requests(member, now);
+        self.hold(Request::Pick(call, terms), member, now);
+    }
+
+    /// Takes a guest's request to upload, or the upload itself, and passes it on if the rules for guests allow it.
+    pub(crate) fn handle_guest_upload(
+        &mut self,
+        call: StationCall,
+        stop: Option<Stop>,
+        member: &mut Member,
+        now: Instant,
+    ) {
+        self.hold(Request::Upload(call, stop), member, now);
     }
 
     /// Accepts or refuses the requests for which the node is ready.
     pub(super) fn accept_requests(&mut self, member: &mut Member, now: Instant) {
-        for (call, terms, since) in std::mem::take(&mut self.requests.held) {
+        for (request, since) in std::mem::take(&mut self.requests.held) {
             let node = member.engine.node();
-            let needs_queue = needs_queue(&call) && is_on_air(node);
+            let needs_queue = request.needs_queue() && is_on_air(node);
             // A leader that is announcing a stop would drop the new songs together with the old ones.
             let is_ready = node.state() != Some(State::Over(EndReason::Stopped))
                 && (!needs_queue || node.plan().has_whole_queue());
             if needs_queue && !node.config().standby {
                 member.engine.follow_queue();
             }
-            if is_ready || now >= since + MAX_HOLD {
-                self.accept(call, &terms, member, now);
-            } else {
-                self.requests.held.push((call, terms, since));
+            match request {
+                _ if !is_ready && now < since + MAX_HOLD => {
+                    self.requests.held.push((request, since))
+                }
+                Request::Pick(call, terms) => self.accept(call, &terms, member, now),
+                Request::Upload(call, stop) => accept_upload(call, stop, member, now),
             }
         }
         self.is_open |= self.is_picking();
+    }
+
+    fn hold(&mut self, request: Request, member: &mut Member, now: Instant) {
+        if self.requests.held.len() + self.pending.len() >= MAX_WAITING {
+            return request.refuse(RequestError::TooManyCommands);
+        }
+        self.requests.held.push((request, now));
+        self.accept_requests(member, now);
     }
 
     fn accept(&mut self, call: PickCall, terms: &Terms, member: &mut Member, now: Instant) {
@@ -248,6 +294,22 @@ impl MusicSource {
     }
 }
 
+/// A guest's upload goes to the end of the queue, and is marked there.
+fn accept_upload(mut call: StationCall, stop: Option<Stop>, member: &mut Member, now: Instant) {
+    if let Err(error) = admit_guest(Place::End, stop, member, now) {
+        return call.refuse(error);
+    }
+    if let StationCall::AddUpload(Call {
+        request: AddUpload(upload),
+        ..
+    }) = &mut call
+    {
+        upload.place = uploads::Place::Queue(Place::End);
+        upload.kind = Kind::FromGuest;
+    }
+    member.handle_request(call, now);
+}
+
 fn withdraw(request: Withdraw, member: &mut Member) -> Result<Accepted, RequestError> {
     let wish = wishes::withdrawn(request, member.engine.node())?;
     member.engine.withdraw_song(wish);
@@ -268,16 +330,6 @@ fn removed_songs(member: &Member) -> Option<(Vec<Addition>, usize)> {
         origin: Origin::Restored(song.entry),
     });
     Some((songs.collect(), skipped))
-}
-
-/// Whether a request depends on what is in the queue. A node that is not a standby has to fetch that first.
-fn needs_queue(call: &PickCall) -> bool {
-    match call {
-        PickCall::Enqueue(call) => {
-            call.request.guest.is_some() || call.request.when == When::Replace
-        }
-        PickCall::Undo(_) | PickCall::Withdraw(_) => true,
-    }
 }
 
 /// The source and the label that a song will have in the queue.

@@ -6,6 +6,8 @@ use crate::library::request::PickCall;
 use crate::sources::radio::Reach;
 use crate::station::member::library_song;
 use crate::station::music_source::Terms;
+use crate::station::request::StationCall;
+use lanradio_core::resume::Stop;
 use lanradio_core::site::Saved;
 use lanradio_wire::time::Instant;
 
@@ -20,6 +22,18 @@ impl Participant {
         self.sources
             .music
             .handle_request(call, terms, &mut self.member, now);
+    }
+
+    /// Takes a guest's request to upload, or the upload itself. `stop` is the site's record of how the music was stopped.
+    pub(crate) fn handle_guest_upload(
+        &mut self,
+        call: StationCall,
+        stop: Option<Stop>,
+        now: Instant,
+    ) {
+        self.sources
+            .music
+            .handle_guest_upload(call, stop, &mut self.member, now);
     }
 
     /// Whether some picks have lost their owner. The node then needs [`Participant::set_radios`].

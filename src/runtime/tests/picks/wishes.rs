@@ -8,7 +8,8 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::library::request::{Enqueue, Enqueued, When, Withdraw, WithdrawAt};
-use lanradio_core::site::Edit;
+use crate::station::request::MayUpload;
+use lanradio_core::site::{Edit, GuestMode};
 use lanradio_wire::command::Change;
 
 fn wish(world: &mut World, guest: u32, song: &str) -> Enqueue {
@@ -158,6 +159,23 @@ fn wish_is_refused_while_it_would_wait_behind_a_radio() {
     }
     world.until("the earlier wish", |world| is_playing(world, hall, "z"));
     ask(&mut world, bar, 1, "x").unwrap();
+}
+
+#[test]
+fn node_without_the_queue_refuses_a_guests_upload_behind_a_radio() {
+    let (mut world, hall, ..) = on_air(600, &flags());
+    let porch = world.listen("porch", &no_standby());
+    world
+        .edit_site(hall, Edit::Guests(GuestMode::WishesAndUploads))
+        .unwrap();
+    let radio = save_radio(&mut world);
+    world.enqueue(hall, radio).unwrap();
+    world.run(5.0);
+    let phone = SocketAddr::from(([10, 0, 9, 1], 50_000));
+    assert_eq!(
+        world.ask_from(phone, porch, MayUpload),
+        Err(RequestError::BehindRadio)
+    );
 }
 
 #[test]
