@@ -79,7 +79,9 @@ pub enum RequestError {
     NothingToUndo,
     #[error("you already have the most wishes that can wait ({0}); try again after one has played")]
     TooManyWishes(u16),
-    #[error("the staff have stopped the music; try again once they have started it")]
+    #[error(
+        "the staff have stopped the music or cleared the queue; try again once they play something new"
+    )]
     MusicStopped,
     #[error(
         "a radio is playing or comes first, so your song would never play; try again when the staff play other music"

@@ -121,7 +121,7 @@ impl Plan {
         self.is_cleared &= self.queue.len() <= songs;
     }
 
-    /// Whether a user has cleared the queue, and nobody has added a song since. A node that got the queue later does not know.
+    /// Whether a user has cleared the queue, and nobody has added a song since.
     pub fn is_cleared(&self) -> bool {
         self.is_cleared
     }
@@ -147,7 +147,7 @@ impl Plan {
     pub fn install_queue(&mut self, queue: Queue, origin: Origin) -> Queue {
         self.origin = origin;
         self.edits.is_replaced = true;
-        self.is_cleared = false;
+        self.is_cleared = queue.is_left_by_clear();
         std::mem::replace(&mut self.queue, queue)
     }
 

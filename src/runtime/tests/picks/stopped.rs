@@ -44,7 +44,7 @@ fn stop_or_clear_holds_on_every_node_until_staff_play_again() {
             world.ask(hall, Stop).unwrap();
         }
         world.run(0.2);
-        assert_stopped(&mut world, &[bar, hall]);
+        assert_stopped(&mut world, &[bar, hall, porch]);
         world.run(20.0);
         let latecomer = world.listen("garden", &flags());
         world.run(5.0);
@@ -62,6 +62,27 @@ fn stop_or_clear_holds_on_every_node_until_staff_play_again() {
         world.run(15.0);
         ask(&mut world, porch, 1, "z").unwrap();
         world.until("the wish", |world| is_playing(world, hall, "z"));
+    }
+}
+
+#[test]
+fn clear_holds_during_the_last_song_on_nodes_that_have_not_seen_it() {
+    for change in [Change::Resume, Change::Pause] {
+        let (mut world, hall, _) = rooms(60);
+        let porch = world.listen("porch", &no_standby());
+        world.pick(hall, &["a", "b"], When::End);
+        world.run(3.0);
+        world.change(hall, change);
+        world.change(hall, Change::Clear);
+        let garden = world.listen("garden", &flags());
+        world.run(3.0);
+        assert_stopped(&mut world, &[porch, garden]);
+
+        world.pick(hall, &["x"], When::End);
+        let cellar = world.listen("cellar", &flags());
+        world.run(3.0);
+        ask(&mut world, cellar, 1, "y").unwrap();
+        ask(&mut world, porch, 1, "z").unwrap();
     }
 }
 

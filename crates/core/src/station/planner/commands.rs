@@ -103,10 +103,7 @@ impl Planning<'_> {
                     before.map(|before| before.id),
                 ));
             }
-            Change::Clear => {
-                self.mark_sweep();
-                self.reorder(Op::Clear(self.coming_song()));
-            }
+            Change::Clear => self.clear(),
             Change::Shuffle => {
                 let seed = self.planner.random.bits();
                 self.reorder(Op::Shuffle(seed));
@@ -131,6 +128,16 @@ impl Planning<'_> {
     pub(super) fn remove(&mut self, song: EntryId) {
         self.skip(song);
         self.reorder(Op::Remove(song));
+    }
+
+    fn clear(&mut self) {
+        self.mark_sweep();
+        let kept = self.coming_song();
+        if let Some(song) = kept {
+            // A node that loads the queue later sees only this mark, and not the operation.
+            self.apply(Op::Remove(song.last_mark()));
+        }
+        self.reorder(Op::Clear(kept));
     }
 
     fn song(&self, id: TrackId) -> Result<SharedEntry, Refusal> {

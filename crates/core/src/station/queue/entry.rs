@@ -34,6 +34,9 @@ impl EntryId {
     /// Bytes 8 to 11 of a sweep mark's id.
     const SWEEP: [u8; 4] = *b"swep";
 
+    /// Bytes 8 to 11 of a last mark's id.
+    const LAST: [u8; 4] = *b"last";
+
     /// An id that belongs to no song. Its tombstone precedes those of a `clear` or a replaced list, so that a merge can distinguish them
     /// from single removals.
     pub fn sweep_mark(random: u64) -> EntryId {
@@ -45,6 +48,14 @@ impl EntryId {
     /// Whether it is a [sweep mark](EntryId::sweep_mark).
     pub fn is_sweep_mark(self) -> bool {
         self == EntryId::sweep_mark((u128::from_be_bytes(self.0) >> 64) as u64)
+    }
+
+    /// An id that belongs to no song. Its tombstone says that a `clear` has left this song as the last one.
+    pub fn last_mark(self) -> EntryId {
+        let bits = u128::from_be_bytes(self.0);
+        let mut id = ((bits ^ (bits >> 64)) << 64).to_be_bytes();
+        id[8..12].copy_from_slice(&EntryId::LAST);
+        EntryId(id)
     }
 
     /// This id, marked as the wish of the guest with this tag, or of the staff if the tag is 0.

@@ -103,6 +103,13 @@ impl Queue {
             .chain(fallback.flat_map(|(first, end)| self.fallback.range(first..end)))
     }
 
+    /// Whether the song at the cursor is the one that a `clear` has left, and no other is upcoming.
+    pub fn is_left_by_clear(&self) -> bool {
+        self.state.cursor.entry().is_some_and(|song| {
+            self.has_dropped(song.last_mark()) && self.upcoming().all(|entry| entry.id == song)
+        })
+    }
+
     /// The entries of both lists that come after `id` in list order, or all of them if `id` is `None` or unknown.
     pub fn entries_after(&self, id: Option<EntryId>) -> impl Iterator<Item = &SharedEntry> {
         let key = |lane: &Lane| id.and_then(|id| lane.key(id));
