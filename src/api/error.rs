@@ -89,6 +89,10 @@ pub enum RequestError {
     BehindRadio,
     #[error("live sound is on air, so your song cannot play; try again when it is over")]
     BehindLive,
+    #[error(
+        "one song is on repeat, so your song would never play; try again when the staff turn that off"
+    )]
+    BehindRepeat,
     #[error("somebody has already wished for this song; choose another one")]
     AlreadyWished,
     #[error("this wish is not waiting in the queue; it may have played already")]
@@ -196,6 +200,7 @@ impl RequestError {
             Self::MusicStopped => ErrorCode::MusicStopped,
             Self::BehindRadio => ErrorCode::RadioOnAir,
             Self::BehindLive => ErrorCode::LiveOnAir,
+            Self::BehindRepeat => ErrorCode::SongRepeats,
             Self::AlreadyWished => ErrorCode::AlreadyWished,
             Self::WishNotWaiting => ErrorCode::SongNotQueued,
             Self::NotInChoice => ErrorCode::NotFound,

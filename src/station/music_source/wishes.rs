@@ -11,6 +11,7 @@ use lanradio_core::resume::Stop;
 use lanradio_core::site::Site;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{Entry, EntryId, Place, SharedEntry, SourceId, Turn};
+use lanradio_wire::command::Repeat;
 use lanradio_wire::control::State;
 use lanradio_wire::site::Key;
 use lanradio_wire::time::Instant;
@@ -22,7 +23,7 @@ const RECORDED_WITHIN: Duration = Duration::from_secs(2);
 /// [`recorded_stop`].
 ///
 /// # Errors
-/// If the music is stopped, or live sound or a radio would play first.
+/// If the music is stopped, or live sound, a radio or a song on repeat would play first.
 pub(crate) fn admit_guest(
     place: Place,
     stop: Option<Stop>,
@@ -42,6 +43,10 @@ pub(crate) fn admit_guest(
         Err(RequestError::MusicStopped)
     } else if played_before(place, node).any(|entry| is_endless(entry)) {
         Err(RequestError::BehindRadio)
+    } else if node.plan().queue().repeat() == Repeat::One
+        && played_before(place, node).next().is_some()
+    {
+        Err(RequestError::BehindRepeat)
     } else {
         Ok(())
     }

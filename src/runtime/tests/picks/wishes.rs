@@ -10,7 +10,7 @@ use crate::api::remotes::Control;
 use crate::library::request::{Enqueue, Enqueued, When, Withdraw, WithdrawAt};
 use crate::station::request::MayUpload;
 use lanradio_core::site::{Edit, GuestMode};
-use lanradio_wire::command::Change;
+use lanradio_wire::command::{Change, Repeat};
 
 fn wish(world: &mut World, guest: u32, song: &str) -> Enqueue {
     Enqueue {
@@ -159,6 +159,19 @@ fn wish_is_refused_while_it_would_wait_behind_a_radio() {
     }
     world.until("the earlier wish", |world| is_playing(world, hall, "z"));
     ask(&mut world, bar, 1, "x").unwrap();
+}
+
+#[test]
+fn wish_is_refused_while_one_song_repeats() {
+    let (mut world, hall, bar, _) = on_air(60, &flags());
+    for (repeat, refusal) in [
+        (Repeat::One, Some(RequestError::BehindRepeat)),
+        (Repeat::All, None),
+    ] {
+        world.change(hall, Change::Repeat(repeat));
+        world.run(1.0);
+        assert_eq!(ask(&mut world, bar, 1, "z").err(), refusal);
+    }
 }
 
 #[test]
