@@ -177,12 +177,17 @@ fn nodes_of(
         is_tuned_to(station, node) && node.http_port != 0 && !(is_for_songs && is_idle_room(node))
     };
     let mut nodes: Vec<_> = own.into_iter().chain(others).filter(can_answer).collect();
-    nodes.sort_by_key(|(_, node)| {
-        (node.playback == Playback::Waiting).then_some(node.speaker.is_some())
-    });
+    nodes.sort_by_key(|(_, node)| rank(node));
     let best = nodes.into_iter().take(MAX_TRIED).rev();
     best.map(|(addr, node)| at_port(addr, node.http_port))
         .collect()
+}
+
+/// Orders the nodes of a station, the best first: those on air, then those without a speaker. Among equals, release 16134ff4 comes last,
+/// because it lacks most rules for guests. It reports no version.
+fn rank(node: &Presence) -> (Option<bool>, bool) {
+    let off_air = (node.playback == Playback::Waiting).then_some(node.speaker.is_some());
+    (off_air, node.version.is_empty())
 }
 
 /// The address of the node that has the speaker; `None` if this node has. The request is changed to name the speaker by its id.
@@ -276,6 +281,32 @@ fn give_id(body: &mut Vec<u8>, number: u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn node_of_an_older_release_is_tried_last_among_those_on_air() {
+        let node = |playback, version: &str| Presence {
+            name: "hall".into(),
+            http_port: 7_777,
+            is_resident: false,
+            station: Some("terrace".into()),
+            playback,
+            speaker: None,
+            library: 0,
+            is_host: false,
+            clock: Default::default(),
+            sounds: 0,
+            version: version.into(),
+            identity: None,
+            faults: Vec::new(),
+        };
+        let nodes = [
+            node(Playback::Paused, "1.0"),
+            node(Playback::Playing, ""),
+            node(Playback::Waiting, "1.0"),
+            node(Playback::Waiting, ""),
+        ];
+        assert!(nodes.iter().map(rank).is_sorted_by(|one, next| one < next));
+    }
 
     #[test]
     fn forwarded_command_always_has_an_id() {
