@@ -65,6 +65,7 @@ struct Waiting {
     failure: Option<String>,
     /// The song that it has interrupted, and the position in that song unless it is a radio.
     interrupted: Option<(EntryId, Option<u64>)>,
+    /// `None` once it is finished.
     swap: Option<Swap>,
 }
 
@@ -102,6 +103,12 @@ impl Pending {
         self.waiting
             .iter()
             .any(|waiting| waiting.is_undo && waiting.reply.is_some())
+    }
+
+    /// Whether a request is still replacing the queue.
+    pub(super) fn is_replacing(&self) -> bool {
+        let mut swaps = self.waiting.iter().map(|waiting| &waiting.swap);
+        swaps.any(|swap| matches!(swap, Some(Swap::Replacing(_))))
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -190,7 +197,11 @@ impl Waiting {
                 (reverting.finish(engine, now), Progress::Opening)
             }
         };
-        Ok(if is_finished { progress } else { meanwhile })
+        if !is_finished {
+            return Ok(meanwhile);
+        }
+        self.swap = None;
+        Ok(progress)
     }
 
     fn take_step(&mut self, member: &mut Member, now: Instant) -> Result<Progress, RequestError> {

@@ -114,7 +114,10 @@ impl Replacing {
                     let wishes = BTreeSet::from_iter(wishes);
                     old.retain(|song| !wishes.contains(song));
                 }
-                if !engine.node().plan().is_released() {
+                // A node that joined only for this request has sent no `clear`, so an undo could not bring the old songs back.
+                let plan = engine.node().plan();
+                let can_undo = old.is_empty() || Command::Clear.is_done(self.number, plan.queue());
+                if can_undo && !plan.is_released() {
                     old.push(self.replacement.mark());
                 }
                 for song in &old {

@@ -63,12 +63,16 @@ impl Request {
     fn needs_queue(&self) -> bool {
         match self {
             Request::Pick(PickCall::Enqueue(call), _) => {
-                call.request.guest.is_some() || call.request.when == When::Replace
+                call.request.guest.is_some() || self.replaces()
             }
             Request::Pick(PickCall::Undo(_) | PickCall::Withdraw(_), _) | Request::Upload(..) => {
                 true
             }
         }
+    }
+
+    fn replaces(&self) -> bool {
+        matches!(self, Request::Pick(PickCall::Enqueue(call), _) if call.request.when == When::Replace)
     }
 
     fn refuse(self, error: RequestError) {
@@ -113,8 +117,11 @@ impl MusicSource {
         for (request, since) in std::mem::take(&mut self.requests.held) {
             let node = member.engine.node();
             let needs_queue = request.needs_queue() && is_on_air(node);
+            // Replacements take turns, because the history holds the queue before only one `clear`.
+            let must_wait = request.replaces() && self.pending.is_replacing();
             // A leader that is announcing a stop would drop the new songs together with the old ones.
-            let is_ready = node.state() != Some(State::Over(EndReason::Stopped))
+            let is_ready = !must_wait
+                && node.state() != Some(State::Over(EndReason::Stopped))
                 && (!needs_queue || node.plan().has_whole_queue());
             if needs_queue && !node.config().standby {
                 member.engine.follow_queue();

@@ -306,6 +306,9 @@ impl History {
             self.mark_undone(is_clear, now);
             self.levels.retain(|level| !is_clear(level));
             former = clear.former;
+        } else if queue.removed().any(EntryId::is_sweep_mark) {
+            // This node has missed the `clear`, so its undo would remove the new songs and restore nothing.
+            return;
         }
         self.clears += usize::from(former.songs.is_clear);
         self.levels.push_back(Level {

@@ -196,6 +196,27 @@ fn two_nodes_with_one_request_keep_a_wish_once() {
 }
 
 #[test]
+fn two_replacements_at_once_keep_the_wishes() {
+    for at_leader in [true, false] {
+        let (mut world, hall, bar, sender) = on_air(60, &flags());
+        ask(&mut world, bar, 1, "z").unwrap();
+        let answers = ["x", "y"].map(|song| {
+            let enqueue = Enqueue {
+                keep_wishes: true,
+                ..world.choose(&[song], When::Replace)
+            };
+            world.submit(if at_leader { sender } else { hall }, enqueue)
+        });
+        for answer in answers {
+            world.wait_response(answer).unwrap();
+        }
+        world.run(3.0);
+        let titles = world.titles(hall);
+        assert_eq!(titles[titles.len() - 2..], ["y*", "z"], "{at_leader}");
+    }
+}
+
+#[test]
 fn replacement_plays_right_after_a_stop() {
     for at_leader in [true, false] {
         let (mut world, hall, bar) = rooms(60);

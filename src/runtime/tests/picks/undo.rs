@@ -2,7 +2,7 @@
 
 use super::super::{Id, World, flags, looped};
 use super::wishes::ask;
-use super::{JAZZ, everything, offer_many, on_air, rooms, save_radio};
+use super::{JAZZ, everything, is_playing, offer_many, on_air, rooms, save_radio};
 use crate::api::error::RequestError;
 use crate::library::request::{Enqueue, Undo, When};
 use crate::station::participant::Place;
@@ -204,6 +204,19 @@ fn replacements_are_undone_in_turn_back_to_a_pause_and_to_silence() {
     assert!(world.undo(bar).unwrap().ids.is_empty());
     world.run(5.0);
     assert!(!world[hall].participant().has_music_to_come());
+}
+
+#[test]
+fn replacement_at_a_node_that_is_only_joining_is_not_undone_into_silence() {
+    let (mut world, hall, ..) = on_air(60, &flags());
+    let porch = world.listen("porch", &flags());
+    world.pick(porch, &["x"], When::Replace);
+    world.run(3.0);
+    for node in [hall, porch] {
+        assert_eq!(world.undo(node), Err(RequestError::NothingToUndo));
+    }
+    world.run(3.0);
+    assert!(is_playing(&world, hall, "x"));
 }
 
 #[test]
