@@ -136,7 +136,7 @@ pub enum SiteCommand {
     Export,
     /// Restore a backup from a file, or from standard input.
     Import,
-    /// Make this computer forget its site, queue and songs, before it moves to another building.
+    /// Make this computer forget its site, queue and cached songs, before it moves to another building. Uploads stay.
     Reset,
     /// Name the site; "" removes the name.
     Name,

@@ -14,6 +14,8 @@ use lanradio_sys::system::files::{Lock, lock};
 
 /// The most resident nodes of one user on one computer.
 const MAX_SLOTS: u32 = 64;
+/// The subfolder with the songs that staff have uploaded.
+pub(crate) const UPLOADS: &str = "uploads";
 
 /// Finds or creates the folder for the node with this label. It blocks.
 pub(crate) fn claim(state: &Path, label: &Label) -> Folder {
@@ -48,6 +50,28 @@ pub(crate) fn existing(state: &Path) -> Vec<PathBuf> {
 /// Locks a folder; `None` if a running node has it.
 pub(crate) fn lock_slot(path: &Path) -> io::Result<Option<Lock>> {
     lock(&path.join("lock"))
+}
+
+/// Deletes a folder, except for its uploads, which may be the only copies. Returns their folder if there are any.
+pub(crate) fn reset(path: &Path) -> io::Result<Option<PathBuf>> {
+    for entry in fs::read_dir(path)? {
+        let entry = entry?;
+        if entry.file_name() == UPLOADS {
+            continue;
+        }
+        if entry.file_type()?.is_dir() {
+            fs::remove_dir_all(entry.path())?;
+        } else {
+            fs::remove_file(entry.path())?;
+        }
+    }
+    let uploads = path.join(UPLOADS);
+    // This succeeds only if the folder is empty.
+    let _ = fs::remove_dir(&uploads);
+    if uploads.exists() {
+        return Ok(Some(uploads));
+    }
+    fs::remove_dir_all(path).map(|()| None)
 }
 
 fn all(state: &Path) -> impl Iterator<Item = PathBuf> {
@@ -101,6 +125,26 @@ mod tests {
         let running = [start(&state, "HDMI", None), start(&state, "USB", None)];
         assert_eq!([&running[0].1, &running[1].1], ["2", "1"]);
         assert_eq!(start(&state, "USB", None).1, "3", "the first is in use");
+    }
+
+    #[test]
+    fn reset_leaves_only_the_uploads_for_the_next_node() {
+        let state = Scratch::new("slots-reset");
+        let path = start(&state, "USB", Some("bar")).0.path("").unwrap();
+        let [song, upload] = ["songs", UPLOADS].map(|folder| {
+            fs::create_dir(path.join(folder)).unwrap();
+            let file = path.join(folder).join("a");
+            fs::write(&file, "music").unwrap();
+            file
+        });
+        assert_eq!(reset(&path).unwrap(), Some(path.join(UPLOADS)));
+        assert!(upload.exists() && !song.exists());
+        assert_eq!(fs::read_dir(&path).unwrap().count(), 1);
+        assert_eq!(start(&state, "HDMI", Some("hall")).1, "1");
+
+        fs::remove_file(upload).unwrap();
+        assert_eq!(reset(&path).unwrap(), None);
+        assert!(existing(&state.0).is_empty());
     }
 
     #[test]

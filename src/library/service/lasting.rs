@@ -22,11 +22,10 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::library::upload_folder::{Space, StoreError, UploadFolder};
 use crate::sources::upload::spool::Spool;
+use crate::storage::slots::UPLOADS;
 use crate::storage::{HANGS_AFTER, SharedFolder, StorageError};
 use lanradio_catalog::SongId;
 
-/// The subfolder of the resident's folder.
-const FOLDER: &str = "uploads";
 /// How long a response waits for the library to show the change, so that its client does not read the old state.
 const LISTED_WITHIN: Duration = Duration::from_secs(5);
 
@@ -72,7 +71,7 @@ impl Store {
 
     /// Blocks until the resident's folder has been found.
     fn open(&self) -> Result<UploadFolder, StorageError> {
-        self.folder.wait().path(FOLDER).map(UploadFolder::at)
+        self.folder.wait().path(UPLOADS).map(UploadFolder::at)
     }
 
     fn step(&self) {

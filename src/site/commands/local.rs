@@ -30,8 +30,8 @@ pub(super) fn read(console: &mut dyn Console) -> Option<Document> {
     has_fields.then_some(merged)
 }
 
-/// Deletes everything that this computer's resident nodes have stored. Volumes and device clocks are kept, because they belong to the
-/// hardware.
+/// Deletes everything that this computer's resident nodes have stored, except for the uploads. Volumes and device clocks are kept too,
+/// because they belong to the hardware.
 ///
 /// # Errors
 /// If a resident node is running here, or a folder cannot be deleted.
@@ -57,13 +57,18 @@ pub(crate) fn reset(console: &mut dyn Console) -> Result<(), AppError> {
         }
     }
     for path in &folders {
-        fs::remove_dir_all(path).map_err(|error| failure(path, &error))?;
-        console.detail(&format!("deleted {}", path.display()));
+        match slots::reset(path).map_err(|error| failure(path, &error))? {
+            Some(uploads) => console.note(&format!(
+                "kept the uploaded songs in {}; delete that folder if you no longer want them",
+                uploads.display()
+            )),
+            None => console.detail(&format!("deleted {}", path.display())),
+        }
     }
     console.note(if folders.is_empty() {
         "this computer has stored nothing about a site"
     } else {
-        "this computer has forgotten its site, its queue, its cached songs and its uploads"
+        "this computer has forgotten its site, its queue and its cached songs"
     });
     Ok(())
 }

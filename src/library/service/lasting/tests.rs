@@ -125,7 +125,7 @@ fn only_uploads_can_be_removed() {
 fn failed_write_is_refused_with_a_remedy_and_reported_to_the_node() {
     let scratch = Scratch::new("lasting-failure");
     fs::create_dir_all(scratch.0.join("state")).unwrap();
-    fs::write(scratch.0.join("state").join(FOLDER), "not a folder").unwrap();
+    fs::write(scratch.0.join("state").join(UPLOADS), "not a folder").unwrap();
     let resident = Resident::start(&scratch, Vec::new());
     let error = resident.add(30, "a.mp3").unwrap_err().to_string();
     assert!(error.contains("check or replace the disk"), "{error}");
