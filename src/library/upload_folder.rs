@@ -99,9 +99,9 @@ impl UploadFolder {
         Ok(self.space_of(&self.list()?, asked_bytes))
     }
 
-    /// Stores a copy of `file`, unless the folder has it already. After a power cut, the folder has all of it or none.
+    /// Stores a copy of `file`, unless the folder has an intact one. After a power cut, the folder has all of it or none.
     ///
-    /// `on_progress` is called whenever the disk has taken another piece.
+    /// `on_progress` is called whenever the disk has read or taken another piece.
     pub(crate) fn store(
         &self,
         file: &Spool,
@@ -110,8 +110,14 @@ impl UploadFolder {
         on_progress: impl Fn(),
     ) -> Result<(), StoreError> {
         let song = SongId(file.digest());
-        let uploads = self.list()?;
-        if uploads.iter().any(|upload| upload.song == song) {
+        let mut uploads = self.list()?;
+        let stored = uploads.extract_if(.., |upload| upload.song == song).next();
+        let target = self.0.join(stored.map_or_else(
+            || format!("{song}-{}", escaped(name)),
+            |stored| stored.file_name,
+        ));
+        // A copy that is missing or cannot be read is written afresh, like one that differs.
+        if is_copy(&target, file.path(), &on_progress).unwrap_or(false) {
             return Ok(());
         }
         if uploads.len() >= MAX_UPLOADS {
@@ -119,7 +125,6 @@ impl UploadFolder {
         }
         self.space_of(&uploads, asked_bytes)
             .check(file.size_bytes())?;
-        let target = self.0.join(format!("{song}-{}", escaped(name)));
         self.write(file.path(), &target, on_progress)
             .map_err(|source| {
                 self.tidy();
@@ -238,6 +243,28 @@ fn list(folder: &Path) -> io::Result<Vec<StoredUpload>> {
         }
     }
     Ok(uploads)
+}
+
+/// Whether two files have the same content.
+fn is_copy(copy: &Path, original: &Path, on_progress: impl Fn()) -> io::Result<bool> {
+    let mut copy = File::open(copy)?;
+    let mut original = File::open(original)?;
+    let next_piece = |file: &mut File| {
+        let mut piece = Vec::new();
+        file.take(PIECE_BYTES)
+            .read_to_end(&mut piece)
+            .map(|_| piece)
+    };
+    loop {
+        let piece = next_piece(&mut copy)?;
+        if piece != next_piece(&mut original)? {
+            return Ok(false);
+        }
+        if piece.is_empty() {
+            return Ok(true);
+        }
+        on_progress();
+    }
 }
 
 fn is_absent(error: &io::Error) -> bool {

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::reading::{Failure, apply_sheet, describe, summary_of};
+use super::reading::{Failure, apply_sheet, describe, summary_of, title_of};
 use super::root::Root;
 use super::walk::{Found, Walk};
 use lanradio_catalog::{MAX_VOLUME_SONGS, Record, Volume, VolumeBuilder, VolumeError};
@@ -133,6 +133,10 @@ impl<'a> Pass<'a> {
     fn unchanged(&self, found: &Found) -> Option<Record> {
         let new = &found.record;
         let old = self.previous.record(new.id)?;
+        // An upload without a length may have been listed without being read.
+        if found.item.is_upload && old.frames == 0 {
+            return None;
+        }
         let mut renamed = old.clone();
         apply_sheet(&mut renamed, &found.item);
         let is_same = (old.source, old.modified_s) == (new.source, new.modified_s)
@@ -157,10 +161,10 @@ impl<'a> Pass<'a> {
                 .get_or_insert_with(|| (item.path.clone(), summary_of(item)))
                 .1
         };
-        match summary {
+        let previous = match summary {
             Ok(summary) => {
                 self.has_new_songs = true;
-                Some(describe(found.record, item, summary))
+                return Some(describe(found.record, item, summary));
             }
             Err(Failure::Disk) => {
                 self.has_disk_failed = true;
@@ -172,7 +176,14 @@ impl<'a> Pass<'a> {
                 }
                 None
             }
-        }
+        };
+        // A damaged upload is listed too, because staff can delete only what is listed.
+        previous.or_else(|| {
+            item.is_upload.then(|| Record {
+                title: title_of(&found.record.path),
+                ..found.record
+            })
+        })
     }
 }
 

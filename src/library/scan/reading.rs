@@ -92,8 +92,11 @@ pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Re
     let tags = &summary.tags;
     let text = |tag: &Option<String>| tag.clone().unwrap_or_default();
     let number = |tag: Option<u32>| u16::try_from(tag?).ok();
-    let stem = || clean(&Path::new(&record.path).file_stem()?.to_string_lossy());
-    record.title = tags.names.title.clone().or_else(stem).unwrap_or_default();
+    record.title = tags
+        .names
+        .title
+        .clone()
+        .unwrap_or_else(|| title_of(&record.path));
     record.artist = text(&tags.names.artist);
     record.album_artist = text(&tags.album_artist);
     record.album = text(&tags.album);
@@ -115,6 +118,13 @@ pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Re
     let frames = length.map_or(0, |length| length.as_nanos().div_ceil(FRAME.as_nanos()));
     record.frames = u64::try_from(frames).unwrap_or(0);
     record
+}
+
+/// The title of a song that has none: its file's name.
+pub(super) fn title_of(path: &str) -> String {
+    let stem = Path::new(path).file_stem();
+    stem.and_then(|stem| clean(&stem.to_string_lossy()))
+        .unwrap_or_default()
 }
 
 /// Replaces the names in the record of a part with those that its cue sheet has.

@@ -37,6 +37,21 @@ fn same_content_is_stored_once_and_same_name_twice() {
 }
 
 #[test]
+fn damaged_file_is_repaired_under_its_name_even_if_the_quota_is_full() {
+    let scratch = Scratch::new("uploads-damaged");
+    let folder = folder_in(&scratch);
+    let file = spool(b"music");
+    folder.store(&file, "a.mp3", Some(5), || {}).unwrap();
+    let stored = folder.path().join(&folder.list().unwrap()[0].file_name);
+    for damaged in ["", "mus", "magic", "musical"] {
+        fs::write(&stored, damaged).unwrap();
+        folder.store(&file, "b.mp3", Some(5), || {}).unwrap();
+        assert_eq!(fs::read(&stored).unwrap(), b"music");
+    }
+    assert_eq!(names(&folder), ["a.mp3"]);
+}
+
+#[test]
 fn any_name_stays_in_the_folder_and_is_remembered() {
     let scratch = Scratch::new("uploads-names");
     let folder = folder_in(&scratch);

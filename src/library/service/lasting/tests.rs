@@ -122,6 +122,20 @@ fn only_uploads_can_be_removed() {
 }
 
 #[test]
+fn damaged_upload_is_listed_and_can_be_removed() {
+    let scratch = Scratch::new("lasting-damaged");
+    let resident = Resident::start(&scratch, Vec::new());
+    let mut file = Spool::new(None, u64::MAX).unwrap();
+    file.write(b"no longer music").unwrap();
+    let song = SongId(file.digest());
+    block_on(add(&resident.library, Arc::new(file), "a.mp3".into())).unwrap();
+    resident.wait_for(&["Uploads/a.mp3"]);
+    assert_eq!(resident.library.catalog().song(song).unwrap().title(), "a");
+    block_on(remove(&resident.library, song)).unwrap();
+    assert_eq!(block_on(space(&resident.library)).unwrap().used_bytes, 0);
+}
+
+#[test]
 fn failed_write_is_refused_with_a_remedy_and_reported_to_the_node() {
     let scratch = Scratch::new("lasting-failure");
     fs::create_dir_all(scratch.0.join("state")).unwrap();
