@@ -225,6 +225,20 @@ fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup()
 }
 
 #[test]
+fn site_guests_allows_wishes_with_or_without_uploads() {
+    let studio = Studio::new();
+    let _room = room(&studio, "");
+    for (mode, may_upload) in [("wishes", false), ("on", true)] {
+        studio.run(&format!("site guests {mode}")).exits(0);
+        let site = json_of(&studio, "rooms --json");
+        assert_eq!(
+            [&site["guests"], &site["guest_uploads"]],
+            [true, may_upload]
+        );
+    }
+}
+
+#[test]
 fn private_radio_is_saved_but_not_fetched() {
     let studio = Studio::new();
     let server = TcpListener::bind("127.0.0.1:0").unwrap();

@@ -14,7 +14,7 @@ use crate::api::role::GetRole;
 use crate::sources::encoder::Encoding;
 use crate::sources::upload::spool::Spool;
 use crate::sources::upload::uploads::{Accepted, Kind, Place, Upload};
-use crate::station::request::{AddUpload, GetQueue};
+use crate::station::request::{AddUpload, GetQueue, MayUpload};
 use lanradio_core::station::queue::{self, EntryId};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_wire::command::Change;
@@ -70,6 +70,38 @@ fn upload_of_a_guest_is_marked_on_every_node_and_only_that_of_staff_is_kept() {
         );
         let in_library = lanradio_catalog::SongId(kept.file.digest());
         assert_eq!(songs[2].source.unwrap().location(), in_library.location());
+    }
+}
+
+#[test]
+fn switch_for_guests_uploads_holds_on_the_routes_of_every_node() {
+    let mut world = World::new();
+    let [hall, bar] = ["hall", "bar"].map(|name| world.listen(name, &flags()));
+    world.run(2.0);
+    let guest = SocketAddr::from(([10, 0, 0, 99], 40_000));
+    for (setting, may_upload) in [
+        (r#"{"on": true, "uploads": false}"#, false),
+        (r#"{"on": true}"#, true),
+    ] {
+        let edit = world.fetch_from(world[hall].addr, hall, "/api/v1/site/guests", Some(setting));
+        assert_eq!(edit.0, 200, "{edit:?}");
+        world.run(1.0);
+        for node in [hall, bar] {
+            let (_, me) = world.fetch_from(guest, node, "/api/v1/me", None);
+            assert_eq!(me["role"], "guest");
+            assert_eq!(me["may_upload"], may_upload);
+            let (_, site) = world.fetch_from(guest, node, "/api/v1/site", None);
+            assert_eq!(site["guest_uploads"], may_upload);
+            world.ask(node, MayUpload).unwrap();
+            if may_upload {
+                // The route would now write the file on a real thread.
+                world.ask_from(guest, node, MayUpload).unwrap();
+            } else {
+                let (status, error) =
+                    world.fetch_from(guest, node, "/api/v1/songs?name=a", Some("music"));
+                assert_eq!((status, &error["code"]), (403, &json!("forbidden")));
+            }
+        }
     }
 }
 

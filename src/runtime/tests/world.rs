@@ -13,6 +13,8 @@ use std::ops::{Index, IndexMut};
 use std::rc::Rc;
 use std::time::Duration;
 
+use serde_json::Value;
+
 use super::command_flags::Flags;
 use super::disk::Disk;
 use super::site_library::Offers;
@@ -126,6 +128,27 @@ impl World {
     {
         let response = self.call(from, id, request);
         self.wait_response(response)
+    }
+
+    /// Makes an HTTP request from the address `from`, and returns the status and the JSON of its response. It is a POST if it has a body.
+    #[track_caller]
+    pub(super) fn fetch_from(
+        &mut self,
+        from: SocketAddr,
+        id: Id,
+        path: &str,
+        body: Option<&str>,
+    ) -> (u16, Value) {
+        let service = self[id].http().unwrap();
+        let mut response =
+            http::respond(service, (from, self[id].addr), path, body.map(Into::into));
+        let mut answer = None;
+        self.until("a response", |world| {
+            answer = world.http.poll_response(&mut response);
+            answer.is_some()
+        });
+        let (status, body) = answer.unwrap();
+        (status, serde_json::from_slice(&body).unwrap())
     }
 
     /// Makes a request from the address `from`, without running the world.

@@ -1,6 +1,7 @@
 //! Requests between virtual nodes. They pass through the real router, without a socket.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -13,10 +14,11 @@ use super::Id;
 use super::host::{Host, Input};
 use crate::network::http_client::{FetchError, Fetched, Job};
 use crate::runtime::services::Purpose;
+use crate::server::web::HttpService;
 use lanradio_sys::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
 
-type Response = Pin<Box<dyn Future<Output = (u16, Vec<u8>)>>>;
+pub(super) type Response = Pin<Box<dyn Future<Output = (u16, Vec<u8>)>>>;
 
 /// The requests in flight.
 pub(super) struct Http {
@@ -78,6 +80,15 @@ impl Http {
         });
     }
 
+    /// Lets a request of a client that is not a node make progress. Returns its status and body once it is answered.
+    pub(super) fn poll_response(&self, response: &mut Response) -> Option<(u16, Vec<u8>)> {
+        let _context = self.runtime.enter();
+        match poll_once(response) {
+            Poll::Ready(answer) => Some(answer),
+            Poll::Pending => None,
+        }
+    }
+
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         self.lanes
             .values()
@@ -103,30 +114,47 @@ impl Exchange {
             return Some(Err(job.failed("connection refused".into())));
         };
         let response = self.response.get_or_insert_with(|| {
-            let request = Request::builder()
-                .method(if job.body.is_some() {
-                    Method::POST
-                } else {
-                    Method::GET
-                })
-                .uri(&job.path)
-                .header("host", job.addr.to_string())
-                .body(Body::from(job.body.clone().unwrap_or_default()));
-            let (from, at) = (client.addr, job.addr);
-            Box::pin(async move {
-                let response = service.respond(request.unwrap(), from, at).await;
-                let status = response.status().as_u16();
-                let body = to_bytes(response.into_body(), usize::MAX).await;
-                (status, body.unwrap_or_default().to_vec())
-            })
+            respond(
+                service,
+                (client.addr, job.addr),
+                &job.path,
+                job.body.clone(),
+            )
         });
-        match response
-            .as_mut()
-            .poll(&mut Context::from_waker(std::task::Waker::noop()))
-        {
+        match poll_once(response) {
             Poll::Pending => None,
             Poll::Ready((200, body)) => Some(Ok(body)),
             Poll::Ready((status, body)) => Some(Err(job.refused(status, &body))),
         }
     }
+}
+
+/// Passes a request from one address to the server at another. It is a POST if it has a body.
+pub(super) fn respond(
+    service: HttpService,
+    (from, at): (SocketAddr, SocketAddr),
+    path: &str,
+    body: Option<Vec<u8>>,
+) -> Response {
+    let request = Request::builder()
+        .method(if body.is_some() {
+            Method::POST
+        } else {
+            Method::GET
+        })
+        .uri(path)
+        .header("host", at.to_string())
+        .body(Body::from(body.unwrap_or_default()));
+    Box::pin(async move {
+        let response = service.respond(request.unwrap(), from, at).await;
+        let status = response.status().as_u16();
+        let body = to_bytes(response.into_body(), usize::MAX).await;
+        (status, body.unwrap_or_default().to_vec())
+    })
+}
+
+fn poll_once(response: &mut Response) -> Poll<(u16, Vec<u8>)> {
+    response
+        .as_mut()
+        .poll(&mut Context::from_waker(std::task::Waker::noop()))
 }
