@@ -14,7 +14,7 @@ use super::Id;
 use super::host::{Host, Input};
 use crate::network::http_client::{FetchError, Fetched, Job};
 use crate::runtime::services::Purpose;
-use crate::server::web::HttpService;
+use crate::server::web::service::HttpService;
 use lanradio_sys::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
 
