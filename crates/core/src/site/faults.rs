@@ -124,8 +124,8 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::NoSignal => (12, 2),
         // A single gap is observed for 10 s, so it takes two.
         Cause::Dropouts => (12, 20),
-        // A radio takes some seconds to connect, and a slow encoder stalls only now and then.
-        Cause::StationWaiting => (8, 15),
+        // A radio has 10 s to answer before it is reported itself, and a slow encoder stalls only now and then.
+        Cause::StationWaiting => (12, 15),
         // A resumed queue has unavailable songs until their owners are back. A song counts as available while it is tried again.
         Cause::SongsUnavailable => (10, 2),
         // The music is restarted after 5 s off the air, and the nodes take turns.
