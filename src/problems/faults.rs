@@ -110,7 +110,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         Cause::ListenerLost => Condition::new(
             Code::RoomOffline,
             format!("{subject} is offline"),
-            "check its power and its network; if it is gone for good, run lanradio dismiss",
+            "check its power and its network; if it is gone for good, dismiss it on the web page or with lanradio dismiss",
         )
         .in_room(subject),
         Cause::ListenerSilent => Condition::new(

@@ -19,7 +19,7 @@ pub(super) fn conditions(library: &SiteLibrary) -> Vec<Condition> {
         Condition::new(
             Code::FolderUnavailable,
             format!("the music folder {folder} of {computer} is unavailable"),
-            "check that computer and its disk or share; if the folder is gone for good, run lanradio library forget",
+            "check that computer and its disk or share; if the folder is gone for good, remove it on the web page or with lanradio library forget",
         )
         .on_computer(computer)
         .about(format!("{:016x}", listing.id.0))
