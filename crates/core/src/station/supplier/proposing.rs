@@ -90,7 +90,9 @@ impl Supplier {
         }
         self.proposal_number += 1;
         self.station.repeat_at = (!leads).then_some(now + PROPOSAL_TIMEOUT);
-        let number = (!leads).then_some(self.proposal_number);
+        // A leader needs no receipt, but followers would take its removals for those of the next command.
+        let removes = ops.iter().any(|op| matches!(op, Op::Remove(_)));
+        let number = (!leads || removes).then_some(self.proposal_number);
         Some(Proposal {
             node: self.me,
             number,
