@@ -69,7 +69,11 @@ fn supply_of(entry: &Entry, catalog: &Catalog, member: &Member) -> Option<Supply
         && !matches!(node.state(), Some(State::Over(_)));
     let has_owner = entry.owner == node.config().node
         || takes_any && entry.owner.is_current() && node.is_present(entry.owner);
-    if has_owner && entry.list.is_some() && entry.source.is_some() {
+    // A sender that has no song left is about to leave, and counts as present for a while after it has.
+    let stays = |owner: NodeId| {
+        owner == node.config().node || node.plan().owners(node.play_position()).contains(&owner)
+    };
+    if has_owner && entry.list.is_some() && entry.source.is_some() && stays(entry.owner) {
         Some(Supply::Owner)
     } else if !is_released && member.holds_all_of(entry) {
         Some(Supply::Packets)
