@@ -187,6 +187,11 @@ fn backup_restores_a_site_that_was_reset() {
     let mut after = site_of(&studio, 1);
     // A node that has just started may not know the time yet.
     after["timetable"]["clock"] = before["timetable"]["clock"].clone();
+    // A backup does not hold the site's id, so that two buildings can be set up from one.
+    for field in ["id", "host_name"] {
+        assert_ne!(after[field], before[field]);
+        after[field] = before[field].clone();
+    }
     assert_eq!(after, before);
 }
 

@@ -406,7 +406,7 @@ fn status_shows_the_alarm_and_an_untrusted_clock() {
     let check = |code| {
         let status = String::from_utf8(studio.run("status").exits(code).stdout).unwrap();
         assert!(
-            status.contains("ALARM IS ON") && status.contains("nothing rings"),
+            status.contains("ALARM IS ON") && status.contains("No clock can be trusted"),
             "{status}"
         );
         let status = studio.run("status --json").exits(code).stdout;
