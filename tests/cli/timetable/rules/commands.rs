@@ -428,7 +428,7 @@ fn status_shows_the_alarm_and_an_untrusted_clock() {
     );
     wait_until("a status without the timetable", || {
         let status = text(&studio, "status");
-        !status.contains("ALARM") && !status.contains("nothing rings")
+        !status.contains("ALARM") && !status.contains("No clock can be trusted")
     });
 }
 
