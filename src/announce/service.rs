@@ -181,7 +181,7 @@ impl AnnounceService {
                         self.notices.extend(play(id, event, speaker));
                     }
                 }
-                clips::Output::Accepted { clip, failed } => self.accept(clip, &failed),
+                clips::Output::Accepted { clip, failed } => self.accept(clip, &failed, cx.now),
                 clips::Output::Done {
                     clip,
                     receipts,
@@ -281,10 +281,17 @@ impl AnnounceService {
     }
 
     /// Answers the uploader.
-    fn accept(&mut self, id: TrackId, failed: &[Receipt]) {
+    fn accept(&mut self, id: TrackId, failed: &[Receipt], now: Instant) {
         let Some(one) = self.uploaded.iter_mut().find(|one| one.outgoing.id == id) else {
             return;
         };
+        // Otherwise a test sound that has failed would play on the device that is tried next.
+        if one.test.is_some()
+            && one.outgoing.audience.reached(failed).is_empty()
+            && let Some(protocol) = &mut self.protocol
+        {
+            protocol.cancel(self.random.bits(), Some(id), now);
+        }
         one.answer_test(failed);
         if let Some((_, reply)) = one.upload.take() {
             let audience = &one.outgoing.audience;

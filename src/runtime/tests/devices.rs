@@ -101,3 +101,17 @@ fn test_sound_plays_in_one_room_that_is_off_or_says_why_it_is_not_heard() {
     let error = test_after(Edit::Volume("hall".into(), VolumeChange::To(0))).unwrap_err();
     assert!(error.contains("hall is muted"), "{error}");
 }
+
+#[test]
+fn test_sound_that_has_failed_does_not_play_on_the_next_device() {
+    let mut world = World::new();
+    let hall = world.listen("hall", &flags());
+    world.run(3.0);
+    world.edit_site(hall, choose("hall", "unplugged")).unwrap();
+    world.ask(hall, TestSound("hall".into())).unwrap_err();
+    world.edit_site(hall, choose("hall", "dac")).unwrap();
+    world.run(5.0);
+    let events = world[hall].events("clip");
+    let states = Vec::from_iter(events.iter().map(|event| &event["state"]));
+    assert_eq!(states, ["cancelled"]);
+}
