@@ -105,7 +105,7 @@ impl Disk for Folder {
                 .free_bytes()
                 .is_some_and(|free| free < FULL_BELOW_BYTES) =>
             {
-                ErrorKind::StorageFull.into()
+                io::Error::new(ErrorKind::StorageFull, "No space left on device")
             }
             _ => return Ok(()),
         };
