@@ -17,11 +17,11 @@ fn with_server() -> (Lan, Receiver<String>) {
         &lan.hosts[2].namespace,
         &["addr", "add", PUBLIC, "dev", "lan0"],
     );
-    for host in 0..2 {
-        ip_inside(
-            &lan.hosts[host].namespace,
-            &["route", "add", PUBLIC, "dev", "lan0"],
-        );
+    // The route needs a gateway. With only a device, it would share its next hop with the hosts' multicast route, and Linux would refuse
+    // a TCP connection whenever that next hop had a multicast packet's route in its cache.
+    let gateway = lan.hosts[2].ip.to_string();
+    for host in &lan.hosts[..2] {
+        ip_inside(&host.namespace, &["route", "add", PUBLIC, "via", &gateway]);
     }
     lan.wait_links();
     let listener = lan.hosts[2].enter(|| TcpListener::bind("0.0.0.0:80").unwrap());
