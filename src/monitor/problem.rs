@@ -68,6 +68,8 @@ pub enum Code {
     ClockWrong,
     /// A room cannot sound a bell or the alarm.
     CannotRing,
+    /// A bell has rung while the site's time was ahead, and will not ring again.
+    BellRangEarly,
     /// A rule names a room or a station that has no speaker.
     RuleUnheard,
     /// An old alarm is held back.
@@ -125,7 +127,7 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 19] = [
+    pub(crate) const ALL: [Code; 20] = [
         Code::RoomOffline,
         Code::NoDevice,
         Code::NoSignal,
@@ -141,6 +143,7 @@ impl Code {
         Code::ClockUntrusted,
         Code::ClockWrong,
         Code::CannotRing,
+        Code::BellRangEarly,
         Code::RuleUnheard,
         Code::AlarmHeld,
         Code::EditOverruled,
@@ -161,6 +164,7 @@ impl Code {
                 | Code::ClockUntrusted
                 | Code::ClockWrong
                 | Code::CannotRing
+                | Code::BellRangEarly
                 | Code::RuleUnheard
                 | Code::AlarmHeld
         )

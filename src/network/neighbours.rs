@@ -11,6 +11,11 @@ pub fn is_neighbour(address: IpAddr) -> bool {
     address.is_loopback() || networks().any(|network| is_in(network, address))
 }
 
+/// Whether `address` is one of this computer's.
+pub(crate) fn is_own(address: IpAddr) -> bool {
+    address.is_loopback() || networks().any(|(own, _)| own == address)
+}
+
 /// Whether `address` is in the network of an interface with the address `own` and the netmask `mask`.
 fn is_in((own, mask): (IpAddr, IpAddr), address: IpAddr) -> bool {
     match (own, mask, address) {

@@ -82,7 +82,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             node,
             view,
         ),
-        Cause::MusicCannotStart => return None,
+        Cause::MusicCannotStart | Cause::BellRangEarly => return None,
         Cause::DiskFull => of_disk(Code::DiskFull, "is full", "free some space on it"),
         Cause::DiskReadOnly => of_disk(
             Code::DiskReadOnly,

@@ -22,7 +22,7 @@ pub(crate) fn untrusted_clock() -> Condition {
     Condition::new(
         Code::ClockUntrusted,
         "no clock can be trusted, so the timetable does nothing",
-        "set the time on the web page or with lanradio schedule time now, or give one computer NTP or a battery clock",
+        "set the time on the web page or with lanradio schedule time, or give one computer NTP or a battery clock",
     )
 }
 

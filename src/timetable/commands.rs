@@ -14,7 +14,7 @@ use jiff::tz::TimeZone;
 use super::arguments::{Arguments, zone};
 use super::report::{Done, Report};
 use super::routes::{
-    ALARM, CLEAR_ALARM, COMMAND, EXPORT, FileQuery, IMPORT, LOG, Period, SCHEDULE,
+    ALARM, CLEAR_ALARM, COMMAND, EXPORT, FileQuery, IMPORT, LOG, Period, SCHEDULE, TIME,
 };
 use crate::client::Client;
 use crate::error::AppError;
@@ -321,7 +321,13 @@ fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, 
         unix_ms: Some(time.as_millisecond()),
         ..Arguments::default()
     };
-    client.call(COMMAND.command("time"), &arguments)?;
+    let set = client.call(TIME, &arguments)?;
+    if local.is_none() && set.client_clock_untrusted {
+        client.console.warn(
+            "this computer's clock cannot be trusted, but the bells now follow its time; compare that with a watch, and if it is wrong, \
+             set the time on the web page or as in: lanradio schedule time '2027-03-01 08:00'",
+        );
+    }
     show(client, Part::Time, false)
 }
 

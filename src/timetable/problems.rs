@@ -6,6 +6,7 @@ use super::situation::Situation;
 use crate::monitor::problem::{Code, Condition, list};
 use crate::site::problems::untrusted_clock;
 use lanradio_core::site::{Member, Reported, Room, View};
+use lanradio_timetable::bells::RungEarly;
 use lanradio_timetable::{Action, Alarm, Rule, RuleId, Timetable};
 
 type Predicate<'a> = &'a dyn Fn(&Member) -> bool;
@@ -119,6 +120,27 @@ pub(crate) fn of_held_alarm(alarm: &Alarm) -> Condition {
         ),
         "end it with lanradio alarm --clear, or start the alarm again if it is real",
     )
+}
+
+/// The condition of the next bell that has already rung, given that of each room with the room's name.
+pub(crate) fn of_early_bells(
+    bells: &[(RungEarly, &str)],
+    situation: &Situation,
+) -> Option<Condition> {
+    let due = bells.iter().map(|(bell, _)| bell.due).min()?;
+    let first = || bells.iter().filter(|(bell, _)| bell.due == due);
+    let rooms = list(distinct(first().map(|(_, room)| *room)))?;
+    let local = |time| situation.zone().to_datetime(time).strftime("%a %F %T");
+    let when = match first().find_map(|(bell, _)| bell.rang) {
+        Some(rang) => format!("on {}", local(rang)),
+        None => "before the last restart".into(),
+    };
+    let text = format!(
+        "the bell of {} has already rung in {rooms}, {when}, while the time was ahead, and will not ring again",
+        local(due)
+    );
+    let remedy = "ring it by hand when it is due, on the web page or with lanradio schedule try";
+    Some(Condition::new(Code::BellRangEarly, text, remedy).about(due.to_string()))
 }
 
 /// The condition of music that rules name, and that the site lacks.

@@ -1,5 +1,6 @@
 //! The requests about the timetable, and their responses.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use jiff::Timestamp;
@@ -91,12 +92,30 @@ pub enum Trial {
     Volume,
 }
 
-/// Sets the site's time. The response is the warnings about the clocks.
+/// Sets the site's time.
 #[derive(Debug)]
-pub struct SetTime(pub Timestamp);
+pub struct SetTime {
+    /// The new time.
+    pub time: Timestamp,
+    /// The client's address; `None` if it is on this computer.
+    pub client: Option<IpAddr>,
+}
+
+/// The response to [`SetTime`].
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub struct TimeSet {
+    /// Always true.
+    pub(crate) done: bool,
+    /// Sentences about the site's clocks.
+    pub(crate) warnings: Vec<String>,
+    /// Whether lanradio runs on the client's computer, and does not trust that computer's clock.
+    pub(crate) client_clock_untrusted: bool,
+}
 
 impl Request for SetTime {
-    type Response = Vec<String>;
+    type Response = TimeSet;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
 }

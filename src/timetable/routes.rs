@@ -21,7 +21,7 @@ use crate::timetable::arguments::Arguments;
 use crate::timetable::arguments::invalid;
 use crate::timetable::report::{Done, Log};
 use crate::timetable::report::{MAX_DAYS, Report};
-use crate::timetable::request::{GetLog, GetOwnLog, GetSituation};
+use crate::timetable::request::{GetLog, GetOwnLog, GetSituation, TimeSet};
 pub(crate) use files::FileQuery;
 pub(crate) use sounds::{SOUNDS, SoundQuery};
 use work::json_off_thread;
@@ -48,6 +48,9 @@ pub(crate) const HOLIDAYS: Endpoint<FileQuery, Done> =
 /// Edits the timetable.
 pub(crate) const COMMAND: Endpoint<Arguments, Done> =
     Endpoint::new(Form::Command, "/api/v1/schedule/{command}", Timeout::Slow);
+/// Sets the site's time. It is one of the commands, with a response of its own.
+pub(crate) const TIME: Endpoint<Arguments, TimeSet> =
+    Endpoint::new(Form::Command, "/api/v1/schedule/time", Timeout::Slow);
 /// Starts the alarm.
 pub(crate) const ALARM: Endpoint<Arguments, Done> =
     Endpoint::new(Form::Command, "/api/v1/alarm", Timeout::Slow);

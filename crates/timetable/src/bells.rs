@@ -7,6 +7,7 @@
 //! * [`Entry`] is a line of its record, and [`Contents`] reads the record's file.
 //! * [`merge`] joins the records of all rooms into the site's log.
 
+mod early;
 mod entries;
 mod entry;
 mod file;
@@ -21,6 +22,7 @@ mod search;
 mod tests;
 mod view;
 
+pub use early::RungEarly;
 pub use entries::MAX_ENTRIES;
 pub use entry::{Bell, Entry, Outcome, Reason};
 pub use file::{Contents, MAX_FILE_BYTES};

@@ -6,7 +6,7 @@ use super::storage::Card;
 use super::{Id, World, resident};
 use crate::monitor::problem::Code;
 use crate::site::request::{GetSite, MoveTemporarily};
-use crate::timetable::request::EditTimetable;
+use crate::timetable::request::{EditTimetable, SetTime};
 use lanradio_core::site::{Edit, Move};
 use lanradio_timetable::{self as timetable, Action, Rule};
 
@@ -125,4 +125,29 @@ fn resident_whose_settings_are_of_a_newer_release_stays_listed() {
             "hall cannot store its settings on its disk, so a restart loses the latest ones.";
         assert_eq!(texts, [text]);
     }
+}
+
+#[test]
+fn bell_that_rang_before_a_small_correction_is_listed_on_every_node_until_its_time() {
+    let (mut world, hall) = hall();
+    let office = world.listen("office", &super::flags());
+    world.run(5.0);
+    let bell = Rule {
+        rooms: vec!["hall".into()],
+        ..Rule::new("08:00".parse().unwrap(), Action::Announce("bell".into()))
+    };
+    add_rules(&mut world, hall, vec![bell]);
+    for time in ["07:59:50", "07:59:00"] {
+        let time = format!("2027-03-01T{time}Z").parse().unwrap();
+        world.ask(office, SetTime { time, client: None }).unwrap();
+        world.run(20.0);
+    }
+    for node in [hall, office] {
+        assert_eq!(codes(&mut world, node), [Code::BellRangEarly]);
+        let text = &world.problems(node)[0].text;
+        let start = "The bell of Mon 2027-03-01 08:00:00 has already rung in hall, on Mon 2027-03-01 07:58:";
+        assert!(text.starts_with(start), "{text}");
+    }
+    world.run(45.0);
+    assert_eq!(codes(&mut world, office), []);
 }

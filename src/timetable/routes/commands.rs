@@ -17,6 +17,7 @@ use crate::api::http::body::command_number;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
 use crate::api::request::Done;
+use crate::network::neighbours::is_own;
 use crate::timetable::arguments::{Arguments, Words, first_zone, invalid, unadopted_zone, zone};
 #[cfg(test)]
 use crate::timetable::report;
@@ -43,15 +44,6 @@ struct BellTried {
     /// Always false.
     stored: bool,
     /// Sentences about the addressed rooms in which it does not ring.
-    warnings: Vec<String>,
-}
-
-/// The response to `time`.
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-struct TimeSet {
-    /// Always true.
-    done: bool,
     warnings: Vec<String>,
 }
 
@@ -115,7 +107,7 @@ pub(super) fn describe(api: &mut Description, endpoint: &Endpoint<Arguments, rep
         .required(&["name"]);
     api.command(endpoint, "time", "Set the site's time")
         .required(&["unix_ms"])
-        .json::<TimeSet>();
+        .json::<crate::timetable::request::TimeSet>();
 }
 
 /// `POST /api/v1/alarm`.
@@ -158,11 +150,12 @@ async fn set_time(client: &Client, given: &Arguments) -> HttpResult {
         .unix_ms
         .and_then(|ms| Timestamp::from_millisecond(ms).ok());
     let time = needs("time", "unix_ms: milliseconds since 1970", time)?;
-    let warnings = client.call(SetTime(time)).await?;
-    Ok(json(&TimeSet {
-        done: true,
-        warnings,
-    }))
+    let from = client.from.ip().to_canonical();
+    let request = SetTime {
+        time,
+        client: (!is_own(from)).then_some(from),
+    };
+    client.call_for_json(request).await
 }
 
 /// Checks an edit against the current timetable, and returns the warnings.

@@ -12,7 +12,7 @@ use crate::storage::Storage;
 use crate::timetable::bell_file::BellFile;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::Timetable;
-use lanradio_timetable::bells::{self, Entry, Outcome, Output, Reason, Room, View};
+use lanradio_timetable::bells::{self, Entry, Outcome, Output, Reason, Room, RungEarly, View};
 use lanradio_timetable::clock::SiteTime;
 use lanradio_wire::TrackId;
 use lanradio_wire::site::clip::Sound;
@@ -54,6 +54,12 @@ impl Bells {
     /// The latest entries of the record.
     pub(super) fn log(&mut self, limit: usize) -> Vec<Entry> {
         self.machine.log(limit)
+    }
+
+    /// The next bell that has already rung in this room, if the site's `time` is trusted.
+    pub(super) fn rung_early(&self, time: Option<SiteTime>, now: Instant) -> Option<RungEarly> {
+        self.machine
+            .rung_early(time.filter(SiteTime::is_trusted)?, now)
     }
 
     /// Rings the bells that are due, and reports the outcomes.
@@ -193,7 +199,7 @@ fn play(action: Output, sounds: &Sounds, speaker: &mut dyn ClipPlayer) {
 
 fn remedy(reason: Reason) -> &'static str {
     match reason {
-        Reason::NoTime => "set the time with lanradio schedule time now",
+        Reason::NoTime => "set the time on the web page or with lanradio schedule time",
         Reason::NoSound => "lanradio schedule says which sounds are missing",
         Reason::NoDevice | Reason::NoRule => "run lanradio doctor on this computer",
         Reason::Late | Reason::Stalled => "keep this computer awake, and check its clock",

@@ -2,7 +2,7 @@
 
 mod sentences;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -85,6 +85,15 @@ impl Clock {
         problems
             .map(|problem| self.describe(problem, site))
             .collect()
+    }
+
+    /// Whether nodes run on a computer, and none of them trusts its clock. `None` is this computer.
+    pub(super) fn is_untrusted_at(&self, computer: Option<IpAddr>, site: &Site) -> bool {
+        let Some(address) = computer else {
+            return self.offer.own == Source::Untrusted;
+        };
+        let nodes = site.neighbours().filter(|node| node.addr.ip() == address);
+        nodes.map(|node| node.presence.clock.own).max() == Some(Source::Untrusted)
     }
 
     /// Handles another node's probe or answer. The error is the reason for rejecting it.

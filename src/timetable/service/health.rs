@@ -9,15 +9,17 @@ use crate::monitor::problem::Condition;
 use crate::timetable::problems;
 use crate::timetable::situation::Situation;
 use lanradio_core::site::Symptom;
+use lanradio_timetable::bells::RungEarly;
 use lanradio_wire::site::Cause;
 
 impl TimetableService {
-    /// The scheduled music that is due at this moment, and has not started.
+    /// The scheduled music that is due at this moment and has not started, and the next bell that has already rung.
     pub(crate) fn symptoms(&self, cx: &Context<'_>) -> Vec<Symptom> {
         let rules = self.states.pending_music(cx).into_iter();
-        rules
-            .map(|rule| Symptom::about(Cause::MusicCannotStart, &rule.to_string()))
-            .collect()
+        let music = rules.map(|rule| Symptom::about(Cause::MusicCannotStart, &rule.to_string()));
+        let early = self.bells.rung_early(self.clock.time(), cx.now());
+        let bell = early.map(|bell| Symptom::about(Cause::BellRangEarly, &bell.to_string()));
+        music.chain(bell).collect()
     }
 
     /// The timetable's problems. There are none while this node is starting, or leaves the timetable to another.
@@ -74,6 +76,7 @@ impl TimetableService {
                     .map(|(name, _)| problems::of_missing_music(name)),
             );
         }
+        conditions.extend(problems::of_early_bells(&self.early_bells(cx), &situation));
         let faults = cx.site.faults(now);
         let pending = faults.filter(|one| one.fault.cause == Cause::MusicCannotStart);
         for condition in
@@ -91,5 +94,18 @@ impl TimetableService {
             conditions,
             ..situation
         }
+    }
+
+    /// The next bell that has already rung in each room, with the room's name. This node's own comes from its record, so that the
+    /// response to a change of the time has it.
+    fn early_bells<'a>(&self, cx: &'a Context<'_>) -> Vec<(RungEarly, &'a str)> {
+        let own = self.bells.rung_early(self.clock.time(), cx.now());
+        let own = own.map(|bell| (bell, cx.site.presence().name.as_str()));
+        let others = cx.site.neighbours().filter_map(|node| {
+            let mut faults = node.presence.faults.iter();
+            let fault = faults.find(|fault| fault.cause == Cause::BellRangEarly)?;
+            Some((fault.subject.parse().ok()?, node.presence.name.as_str()))
+        });
+        others.chain(own).collect()
     }
 }

@@ -15,7 +15,9 @@ use crate::api::request::{Call, Reply};
 use crate::monitor::problem::Condition;
 use crate::notice::Notice;
 use crate::site::edits::NO_TICKET;
-use crate::timetable::request::{EditTimetable, GetSound, SetTime, TimetableCall, Trial, TryRule};
+use crate::timetable::request::{
+    EditTimetable, GetSound, SetTime, TimeSet, TimetableCall, Trial, TryRule,
+};
 use crate::timetable::situation::{Confirmed, Edited};
 use crate::timetable::warnings;
 use lanradio_core::site::{self, Confirmation};
@@ -123,10 +125,14 @@ impl TimetableService {
             }
             TimetableCall::EditTimetable(call) => self.edit_once(call, cx),
             TimetableCall::TryRule(call) => self.try_rule(call.request, call.reply, cx),
-            TimetableCall::SetTime(call) => call.respond(|SetTime(time)| {
+            TimetableCall::SetTime(call) => call.respond(|SetTime { time, client }| {
                 self.clock.set(time, cx, &mut self.outputs)?;
                 let conditions = self.clock.conditions(cx.site, cx.now());
-                Ok(conditions.iter().map(Condition::warning).collect())
+                Ok(TimeSet {
+                    done: true,
+                    warnings: conditions.iter().map(Condition::warning).collect(),
+                    client_clock_untrusted: self.clock.is_untrusted_at(client, cx.site),
+                })
             }),
             TimetableCall::GetLog(Call { request, reply }) => {
                 self.log

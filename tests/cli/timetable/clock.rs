@@ -77,3 +77,17 @@ fn unknown_value_of_the_flag_is_refused() {
     let finished = Studio::new().run("listen --clock ntp");
     finished.exits(2).says(&["auto, trusted, untrusted"]);
 }
+
+#[test]
+fn copying_an_untrusted_clock_draws_a_warning() {
+    for (clock, warns) in [("untrusted", true), ("trusted", false)] {
+        let studio = Studio::new();
+        let hall = room(&studio, "Hall", &format!("--clock {clock}"));
+        hall.wait_event("site_clock");
+        for (time, warns) in [("now", warns), ("2099-03-01T09:00", false)] {
+            let set = studio.run(&format!("schedule time {time}")).exits(0);
+            let said = &set.stderr;
+            assert_eq!(said.contains("compare that with a watch"), warns, "{said}");
+        }
+    }
+}

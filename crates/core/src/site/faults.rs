@@ -140,6 +140,7 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         | Cause::EditOverruled
         | Cause::ListenerLost
         | Cause::ListenerSilent
+        | Cause::BellRangEarly
         | Cause::Unknown => (1, 0),
     };
     (observations, Duration::from_secs(quiet_s))

@@ -9,6 +9,9 @@
 //! switches then cut off the whole port at once. Those versions are used only where a querier of that version is active, and there no
 //! refresh is needed. Memberships of other sockets are unaffected. If another program on this computer is a member, the kernel sees no
 //! change and sends no report.
+//!
+//! That moment lasts two ticks of the kernel. If this thread stalls for longer between the two calls, the leave is announced and the join
+//! follows it. Packets that a switch drops meanwhile are repaired like any others.
 
 use std::net::{IpAddr, SocketAddr};
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
+use super::early::{self, RungEarly};
 use super::entries::Change;
 use super::entry::{Entry, Outcome, Reason};
 use super::file::Contents;
@@ -97,7 +98,7 @@ impl Bells {
         }
         if let Some(time) = time.filter(|_| self.has_bells || self.position.is_some()) {
             self.follow(view, time, now);
-            self.log_downtime(view, time);
+            self.log_downtime(view, time, now);
         } else if time.is_some() {
             self.had_time_first = true;
         }
@@ -153,6 +154,12 @@ impl Bells {
         take_due(entries, limit).cloned().collect()
     }
 
+    /// The next bell that will not ring at its time, because it has rung while the site's time was ahead.
+    pub fn rung_early(&self, time: SiteTime, now: Instant) -> Option<RungEarly> {
+        let entries = self.ringer.record.entries();
+        early::next(entries, &self.table, time, self.ringer.started, now)
+    }
+
     /// Passes the upcoming bells to the ringer, and logs those that were skipped.
     fn follow(&mut self, view: &View<'_>, site: SiteTime, now: Instant) {
         let time = site.at(now);
@@ -182,6 +189,9 @@ impl Bells {
         }
         if is_set_back {
             self.ringer.record.change(Change::Rewind(time));
+        }
+        if is_set_back || is_first {
+            self.ringer.forget_trials(site, now);
         }
         if position.taken < oldest && position.next <= oldest {
             let after = position.taken.max(shifted(position.next, -1));
@@ -282,7 +292,7 @@ impl Bells {
     }
 
     /// Logs the bells between the last write of the previous process and the start of this one.
-    fn log_downtime(&mut self, view: &View<'_>, site: SiteTime) {
+    fn log_downtime(&mut self, view: &View<'_>, site: SiteTime, now: Instant) {
         let (Downtime::Probing(probe), Some(position)) = (self.downtime, &self.position) else {
             return;
         };
@@ -299,6 +309,7 @@ impl Bells {
         }
         let from = from.filter(|_| is_writable);
         self.downtime = Downtime::Logged(from);
+        self.ringer.forget_trials(site, now);
         if let Some(from) = from {
             let until = site.at(self.ringer.started);
             self.log_missed(view, from, until, Reason::NotRunning, |_| true);

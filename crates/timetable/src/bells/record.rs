@@ -8,7 +8,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::entries::{Change, Entries, MAX_ENTRIES};
-use super::entry::Outcome;
+use super::entry::{Entry, Outcome};
 use super::file::{Contents, encode};
 use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_core::token_bucket::TokenBucket;
@@ -142,6 +142,12 @@ impl Record {
         self.touch()
     }
 
+    /// Records the outcome of a bell whose sound started at `played`.
+    pub(super) fn put_played(&mut self, entry: &Entry, played: Instant, is_hand_set: bool) {
+        self.change(Change::put(entry.clone(), is_hand_set));
+        self.entries.set_played(&entry.bell, played);
+    }
+
     /// Requests a write, which records that the room is running, and returns its version.
     pub(super) fn touch(&mut self) -> u64 {
         self.version += 1;
@@ -164,9 +170,7 @@ impl Record {
             return;
         }
         let own = std::mem::replace(&mut self.entries, contents.entries.clone());
-        for entry in own.iter() {
-            self.entries.apply(&Change::Put(entry.clone()));
-        }
+        self.entries.append(own);
         self.state = State::Idle;
         let can_append = contents.is_intact && self.unwritten.len() < MAX_ENTRIES;
         self.appended = can_append.then_some(contents.bytes);
@@ -223,8 +227,7 @@ impl Record {
             }
             _ => {
                 self.appended = Some(0);
-                let all: Vec<_> = self.entries.iter().cloned().map(Change::Put).collect();
-                Disk::Replace(encode(time, &all))
+                Disk::Replace(encode(time, &self.entries.to_changes()))
             }
         })
     }

@@ -165,6 +165,10 @@ impl Rig {
             .collect()
     }
 
+    pub(super) fn rung_early(&self) -> Option<super::RungEarly> {
+        self.bells.rung_early(self.time(), self.now)
+    }
+
     fn time(&self) -> SiteTime {
         SiteTime {
             clock: ClockMap::with_zero_at(-self.offset_us),

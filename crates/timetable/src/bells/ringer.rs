@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
+use super::early;
 use super::entries::Change;
 use super::entry::{Bell, Entry, Outcome, Reason};
 use super::record::Record;
@@ -16,6 +17,7 @@ use super::view::{MAX_LATE, Output, View, micros, shifted};
 use crate::clock::SiteTime;
 use lanradio_core::station::mix::ATTACK;
 use lanradio_wire::FRAME;
+use lanradio_wire::site::time::Source;
 use lanradio_wire::time::{ClockMap, Instant};
 
 /// The device is opened this long before the output needs a sound.
@@ -79,6 +81,8 @@ struct Playing {
     start: Timestamp,
     /// The clock that the mixer was last given for it.
     clock: ClockMap,
+    /// True if it was due by a time that staff had set.
+    is_hand_set: bool,
     is_logged: bool,
 }
 
@@ -165,7 +169,9 @@ impl Ringer {
     pub(super) fn miss(&mut self, bell: Bell, reason: Reason) {
         let outcome = Outcome::Missed(reason);
         if !self.record.entries().has(&bell) || outcome.may_have_rung() {
-            self.log(bell, outcome);
+            let entry = Entry { bell, outcome };
+            self.record.change(Change::Put(entry.clone()));
+            self.outputs.push_back(Output::Logged(entry));
         }
     }
 
@@ -174,6 +180,14 @@ impl Ringer {
         if !self.has(&bell) && !self.record.entries().has(&bell) {
             let outcome = Outcome::NotDue;
             self.record.change(Change::Put(Entry { bell, outcome }));
+            self.record.hurry();
+        }
+    }
+
+    /// Removes the bells from the record that have only been tried out, so that they ring at their true time.
+    pub(super) fn forget_trials(&mut self, time: SiteTime, now: Instant) {
+        for bell in early::trials(self.record.entries(), time, self.started, now) {
+            self.record.change(Change::Forget(bell));
             self.record.hurry();
         }
     }
@@ -339,6 +353,7 @@ impl Ringer {
             frames,
             start,
             clock,
+            is_hand_set: time.source == Source::Staff,
             is_logged: false,
         });
     }
@@ -349,7 +364,16 @@ impl Ringer {
             let start = playing.clock.local(0);
             if !playing.is_logged && now >= start + CONFIRM_AFTER {
                 playing.is_logged = true;
-                self.log(playing.bell.clone(), playing.outcome(view, now));
+                let entry = Entry {
+                    bell: playing.bell.clone(),
+                    outcome: playing.outcome(view, now),
+                };
+                self.record.put_played(&entry, start, playing.is_hand_set);
+                self.outputs.push_back(Output::Logged(entry));
+                if let Some(time) = time {
+                    // The time may have been set back since the mixer got the sound.
+                    self.forget_trials(time, now);
+                }
             }
             if playing.is_logged && now >= playing.end() {
                 continue;
@@ -373,12 +397,6 @@ impl Ringer {
             self.wake_at(wake_at);
             self.playing.push(playing);
         }
-    }
-
-    fn log(&mut self, bell: Bell, outcome: Outcome) {
-        let entry = Entry { bell, outcome };
-        self.record.change(Change::Put(entry.clone()));
-        self.outputs.push_back(Output::Logged(entry));
     }
 
     fn next_number(&mut self) -> u64 {

@@ -49,6 +49,8 @@ pub enum Cause {
     ListenerLost,
     /// The listener with this name reports no sound to it. Older releases have no other way to report that.
     ListenerSilent,
+    /// One of its bells has rung before its time, and will not ring again. The subject is the interval between the two.
+    BellRangEarly,
     /// A cause that only a later release knows. It is never sent.
     #[serde(other)]
     Unknown,

@@ -50,7 +50,7 @@ pub(super) fn of_problem(problem: Problem, source: Source, site: &Site) -> Condi
             format!(
                 "no clock has confirmed the site's time for {days} days, so it may have drifted"
             ),
-            "set it with lanradio schedule time now, or give one computer NTP",
+            "set it on the web page or with lanradio schedule time, or give one computer NTP",
         )
         .about("stale"),
     }
