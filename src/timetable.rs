@@ -1,5 +1,6 @@
 //! The timetable and the alarm: their service, requests, routes and commands. `lanradio_timetable` has the rules.
 
+pub(crate) mod abbreviations;
 pub(crate) mod arguments;
 pub(crate) mod bell_file;
 pub(crate) mod clock_words;

@@ -4,6 +4,7 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
+use super::abbreviations;
 use crate::api::error::RequestError;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::Timetable;
@@ -130,11 +131,14 @@ impl Words {
 /// If there is none.
 pub(crate) fn zone(name: &str) -> Result<TimeZone, RequestError> {
     let zone = crate::timetable::find_zone(name.trim());
-    zone.filter(|zone| zone.iana_name().is_some()).ok_or_else(|| {
-        invalid(format!(
-            "there is no time zone named {name}; use a name such as Europe/Berlin or America/New_York"
-        ))
-    })
+    zone.filter(|zone| zone.iana_name().is_some())
+        .ok_or_else(|| {
+            let example =
+                abbreviations::likely_zone(name).unwrap_or("Europe/Berlin or America/New_York");
+            invalid(format!(
+                "there is no time zone named {name}; use a name such as {example}"
+            ))
+        })
 }
 
 /// The zone that a site without one adopts: the client's if that is known here, or else this computer's.
@@ -144,12 +148,17 @@ pub(crate) fn first_zone(client: Option<&str>) -> TimeZone {
     client.and_then(known).or_else(own).unwrap_or(TimeZone::UTC)
 }
 
-/// The warning for a client whose zone a site without one cannot adopt.
+/// The warning about the zone that a site without one adopts: it is not the client's, or it is an abbreviation.
 pub(crate) fn unadopted_zone(table: &Timetable, client: Option<&str>) -> Option<String> {
-    let name = client.filter(|name| table.zone_name.is_none() && zone(name).is_err())?;
-    let name = sanitize(name);
-    let adopted = first_zone(None);
+    if table.zone_name.is_some() {
+        return None;
+    }
+    let adopted = first_zone(client);
     let adopted = adopted.iana_name().unwrap_or("UTC");
+    let Some(name) = client.filter(|name| zone(name).is_err()) else {
+        return abbreviations::warning(adopted);
+    };
+    let name = sanitize(name);
     Some(format!(
         "your time zone, {name}, is unknown here, so the timetable uses {adopted}; choose the right one on the Timetable tab, or with lanradio schedule zone"
     ))

@@ -22,7 +22,7 @@ use crate::timetable::arguments::{Arguments, Words, first_zone, invalid, unadopt
 #[cfg(test)]
 use crate::timetable::report;
 use crate::timetable::request::{GetTimetable, SetTime, Trial, TryRule};
-use crate::timetable::warnings;
+use crate::timetable::{abbreviations, warnings};
 use lanradio_timetable::{Alarm, DayType, Edit, Rule, RuleId, SpecialDay};
 
 /// The longest body: enough for the ids of all rules.
@@ -178,6 +178,9 @@ async fn review(
             let warning = now.and_then(|now| warnings::of_ended_rules(&table, now, ids));
             Ok(Vec::from_iter(warning))
         }
+        Edit::Zone(zone) => Ok(Vec::from_iter(
+            zone.iana_name().and_then(abbreviations::warning),
+        )),
         _ => Ok(Vec::new()),
     }
 }

@@ -91,3 +91,15 @@ fn copying_an_untrusted_clock_draws_a_warning() {
         }
     }
 }
+
+#[test]
+fn abbreviation_of_a_zone_names_the_likely_one() {
+    let studio = Studio::new();
+    let _hall = room(&studio, "Hall", "");
+    let fixed = studio.run("schedule zone EST").exits(0);
+    fixed.says(&["no summer time", "America/New_York"]);
+    let unknown = studio.run("schedule zone PST").exits(1);
+    unknown.says(&["America/Los_Angeles"]);
+    let right = studio.run("schedule zone America/New_York").exits(0);
+    assert!(!right.stderr.contains("summer"), "{}", right.stderr);
+}
