@@ -21,6 +21,7 @@ use lanradio_timetable::spreadsheet::Defaults;
 pub(super) const SCHEDULE_EXAMPLES: &str = "\
 Examples:
   lanradio schedule                        the rules, today's events, and what comes next
+  lanradio schedule show 2027-03-01        that day's events, or why no bell rings
   lanradio schedule add 'mon-fri 08:00' --announce bell.mp3 --room Upstairs
   lanradio schedule add 'daily 08:00-23:00' --play Jazz --shuffle --station bar
   lanradio schedule add 'daily 22:00' --volume 30
@@ -116,7 +117,7 @@ pub struct ScheduleArgs {
 /// What `schedule` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ScheduleCommand {
-    /// Show the rules, today's events, and what comes next.
+    /// Show the rules, today's events, and what comes next; or with a date, that day's events.
     #[value(aliases = ["ls", "show"])]
     List,
     /// Add a rule for '[DAY TYPE] [WEEKDAYS|DATES] TIMES', with --announce, --play or --volume.
@@ -185,6 +186,7 @@ pub(super) fn schedule_task(args: &ScheduleArgs, source: Sources<'_>) -> Result<
     let typed: Vec<&str> = words.iter().map(String::as_str).collect();
     Ok(match (what, &typed[..]) {
         (What::List, []) => show(Part::All),
+        (What::List, [day]) => Task::ShowDay(day.parse().map_err(|_| usage(what))?, args.json),
         (What::Log, []) => Task::Log(args.json),
         (What::Add, [_, ..]) => add(args, words.join(" "), source)?,
         (What::Remove, [_, ..]) => Task::Rules("remove", words),
@@ -342,7 +344,7 @@ fn time(text: &str) -> Option<DateTime> {
 fn usage(what: ScheduleCommand) -> String {
     use ScheduleCommand as What;
     let (needs, example) = match what {
-        What::List => ("no more words", ""),
+        What::List => ("today, tomorrow or one date", "show 2027-03-01"),
         What::Log => ("no more words", "log"),
         What::Add => (
             "the days and times, and --announce, --play or --volume",

@@ -2,6 +2,7 @@
 
 pub(crate) mod days;
 mod requests;
+mod silence;
 pub(crate) mod status;
 mod tables;
 
@@ -34,6 +35,8 @@ use tables::count;
 pub(crate) enum Task {
     /// Prints a part of the timetable, or with `true` all of it as JSON.
     Show(Part, bool),
+    /// Prints the events of a day, or with `true` the timetable with that day as JSON.
+    ShowDay(Day, bool),
     /// Prints the log, with `true` as JSON.
     Log(bool),
     /// Adds a rule. Its `announce` may be a file.
@@ -90,6 +93,7 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
     let empty = Arguments::default();
     match task {
         Task::Show(part, as_json) => return show(client, part, as_json),
+        Task::ShowDay(day, as_json) => return show_day(client, day, as_json),
         Task::Log(as_json) => return log(client, as_json),
         Task::Export(file) => return export(client, file.as_deref()),
         Task::Add(arguments) => add(client, *arguments)?,
@@ -165,6 +169,20 @@ fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, Ap
         Part::Sounds => tables::sounds(&report),
         Part::Alarm => tables::alarm(report.alarm.as_ref()),
     })
+}
+
+fn show_day(client: &mut Client<'_>, day: Day, as_json: bool) -> Result<String, AppError> {
+    let period = Period {
+        from: Some(days::date_of(client, day)?),
+        days: None,
+    };
+    let response = client.ask_site(SCHEDULE, &period)?;
+    let report = response.parse()?;
+    if as_json {
+        return Ok(response.verbatim());
+    }
+    client.warn_of(&report.warnings);
+    Ok(tables::day(&report))
 }
 
 fn log(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {

@@ -114,7 +114,8 @@ fn with_dates(client: &mut Client<'_>, words: Vec<String>) -> Result<Vec<String>
     words.into_iter().map(with_date).collect()
 }
 
-fn date_of(client: &mut Client<'_>, day: Day) -> Result<Date, AppError> {
+/// The date of a day, by the site's clock.
+pub(super) fn date_of(client: &mut Client<'_>, day: Day) -> Result<Date, AppError> {
     let date = match day {
         Day::Today => report(client)?.today,
         Day::Tomorrow => report(client)?.today.and_then(|date| date.tomorrow().ok()),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::civil::{Date, DateTime};
 
+use super::silence;
 use crate::monitor::table::columns;
 use crate::timetable::clock_words::origin;
 use crate::timetable::report::Log;
@@ -39,12 +40,11 @@ pub(super) fn timetable(report: &Report) -> String {
         ]
     });
     text += &table(["id", "when", "what", "where", "label"], rows);
-    let rules: BTreeMap<_, _> = report.rules.iter().map(|rule| (&*rule.id, rule)).collect();
     if let Some(day) = report.days.first() {
-        text += &format!("\n{}", today(day, &rules));
+        text += &format!("\n{}", agenda("today", day, report, MAX_EVENTS));
     }
     if let Some(next) = &report.next
-        && let Some(rule) = rules.get(&*next.rule)
+        && let Some(rule) = report.rules.iter().find(|rule| rule.id == next.rule)
     {
         let at = moment(&next.at);
         let what = action(rule, next.edge);
@@ -54,6 +54,13 @@ pub(super) fn timetable(report: &Report) -> String {
         );
     }
     text
+}
+
+/// The events of the report's first day.
+pub(super) fn day(report: &Report) -> String {
+    let first = report.days.first();
+    let text = first.map(|day| agenda(&date(day.date), day, report, usize::MAX));
+    text.unwrap_or_default()
 }
 
 pub(super) fn time(report: &Report) -> String {
@@ -149,7 +156,11 @@ pub(super) fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-fn today(day: &Day, rules: &BTreeMap<&str, &Rule>) -> String {
+/// Up to `limit` events of a day, under the heading `name`, and the reason if no bell rings.
+fn agenda(name: &str, day: &Day, report: &Report, limit: usize) -> String {
+    let rules: BTreeMap<_, _> = report.rules.iter().map(|rule| (&*rule.id, rule)).collect();
+    let silence = silence::reason(day, report).map(|why| line(&format!("  no bell rings: {why}")));
+    let silence = silence.unwrap_or_default();
     let remarks = [
         match day.r#type.as_str() {
             "normal" => None,
@@ -160,30 +171,30 @@ fn today(day: &Day, rules: &BTreeMap<&str, &Rule>) -> String {
         day.silent.then(|| "no bells".into()),
     ];
     let heading = match Vec::from_iter(remarks.into_iter().flatten()).join(", ") {
-        remarks if remarks.is_empty() => "today".into(),
-        remarks => format!("today ({remarks})"),
+        remarks if remarks.is_empty() => name.into(),
+        remarks => format!("{name} ({remarks})"),
     };
     if day.events.is_empty() {
-        return line(&format!("{heading}: nothing is due"));
+        return line(&format!("{heading}: nothing is due")) + &silence;
     }
-    let rows = day.events.iter().take(MAX_EVENTS).filter_map(|event| {
+    let rows = day.events.iter().take(limit).filter_map(|event| {
         let rule = rules.get(&*event.rule)?;
         let at = local(&event.at)?;
         let next_day = if at.date() == day.date {
             ""
         } else {
-            " tomorrow"
+            " next day"
         };
         let at = format!("  {}{next_day}", time_of_day(at));
         let cells = [action(rule, event.edge), place(rule), rule.label.clone()];
         let [what, place, label] = cells.map(|cell| sanitize(&cell));
         Some([at, what, place, label])
     });
-    let more = match day.more + day.events.len().saturating_sub(MAX_EVENTS) {
+    let more = match day.more + day.events.len().saturating_sub(limit) {
         0 => String::new(),
         more => format!("  and {more} more\n"),
     };
-    line(&format!("{heading}:")) + &columns(&Vec::from_iter(rows)) + &more
+    line(&format!("{heading}:")) + &columns(&Vec::from_iter(rows)) + &more + &silence
 }
 
 fn action(rule: &Rule, edge: Edge) -> String {

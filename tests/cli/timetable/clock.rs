@@ -103,3 +103,33 @@ fn abbreviation_of_a_zone_names_the_likely_one() {
     let right = studio.run("schedule zone America/New_York").exits(0);
     assert!(!right.stderr.contains("summer"), "{}", right.stderr);
 }
+
+#[test]
+fn any_date_can_be_shown_even_without_a_trusted_time() {
+    let studio = Studio::new();
+    let _hall = room(&studio, "Hall", "--clock untrusted");
+    studio
+        .run("schedule add mon-fri 08:00 --announce bell")
+        .exits(0);
+    studio
+        .run("schedule day holiday 2099-03-03 --label Snow")
+        .exits(0);
+    let show = |date| {
+        let shown = studio.run(&format!("schedule show {date}")).exits(0);
+        String::from_utf8(shown.stdout).unwrap()
+    };
+    let monday = show("2099-03-02");
+    assert!(monday.starts_with("Mon 2099-03-02:\n  08:00"), "{monday}");
+    assert!(!monday.contains("no bell"), "{monday}");
+    let holiday = show("2099-03-03");
+    assert!(
+        holiday.contains("Snow") && holiday.contains("type holiday"),
+        "{holiday}"
+    );
+    assert!(show("2099-03-01").contains("no bell is set for this Sunday"));
+    studio
+        .run("schedule show tomorrow")
+        .exits(1)
+        .says(&["give a date"]);
+    studio.run("schedule show soon").exits(2);
+}
