@@ -4,6 +4,7 @@ pub(crate) mod arguments;
 pub(crate) mod bell_file;
 pub(crate) mod clock_words;
 pub(crate) mod commands;
+pub(crate) mod imports;
 pub(crate) mod problems;
 pub mod report;
 pub mod request;

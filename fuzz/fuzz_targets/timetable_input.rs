@@ -1,16 +1,30 @@
 //! The body and the seeds of the `timetable` fuzz target.
 
+#[path = "workbook_parts.rs"]
+mod workbook_parts;
+
+use jiff::tz::{TimeZone, offset};
+
+use lanradio_core::site::Document;
 use lanradio_media::text::as_text;
+use lanradio_timetable::calendar_import::{Options, Plan};
 use lanradio_timetable::spreadsheet::{self, Defaults};
-use lanradio_timetable::{DayType, MAX_LABEL_BYTES, Refusal, Rule, When, ics, parse_date};
+use lanradio_timetable::{
+    Days, Edit, MAX_LABEL_BYTES, Refusal, Rule, SpecialDay, Timetable, When, ics, parse_date,
+};
+use lanradio_wire::NodeId;
+
+/// A holiday that the site has before a calendar is imported.
+const HOLIDAY: &str = "2027-03-08..2027-03-19";
 
 /// Gives the input to the parser that its first byte chooses. Returns that parser's name, and whether it has accepted the input.
 pub(crate) fn run(input: &[u8]) -> (&'static str, bool) {
     let (kind, bytes) = input.split_first().unwrap_or((&0, &[]));
-    let (name, result) = match kind % 3 {
+    let (name, result) = match kind % 4 {
         0 => ("when", when(bytes)),
         1 => ("spreadsheet", sheet(bytes)),
-        _ => ("calendar", calendar(bytes)),
+        2 => ("calendar", calendar(bytes)),
+        _ => ("workbook", sheet(&workbook_parts::pack(bytes))),
     };
     if let Err(refusal) = &result {
         assert!(!refusal.to_string().contains(char::is_control), "{refusal}");
@@ -44,12 +58,34 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         "RECURRENCE-ID:20270301|STATUS:CANCELLED",
         "DTSTART:20270230",
     ];
+    // The lines before a calendar map its titles.
+    let imports = [
+        "Week B=week-b\nTrip=ignore\nOld=\n".to_owned()
+            + &event(
+                "UID:b|SUMMARY:Week B|DTSTART:20270301|DURATION:P5D|RRULE:FREQ=WEEKLY;COUNT=5|END:VEVENT|\
+                 X-WR-CALNAME:School|BEGIN:VEVENT|SUMMARY:Trip|DTSTART:20270302|END:VEVENT|\
+                 BEGIN:VEVENT|SUMMARY:Easter|DTSTART:20270326|DTEND:20270401",
+            ),
+        event(
+            "SUMMARY:Break\0|DTSTART;TZID=East:20270402T150000|DTEND:20270412T060000Z|END:VEVENT|\
+             BEGIN:VEVENT|DTSTART:20190230|END:VEVENT|BEGIN:VEVENT|BEGIN:VALARM",
+        ),
+    ];
+    let workbooks = [
+        r#"<row r="2"><c r="A2" s="1"><v>0.375</v></c><c r="B2" s="2"><v>46447</v></c></row>"#,
+        r#"<row r="2" hidden="1"><c r="A2" t="e"><f>A1/0</f><v>#DIV/0!</v></c><c r="B2" t="b"><v>1</v></c></row>"#,
+    ]
+    .map(workbook_parts::seed);
+    let packed = [&[1], &workbook_parts::pack(workbooks[0].as_bytes())[..]].concat();
     let seed = |kind: u8, text: &str| [&[kind], text.as_bytes()].concat();
     whens
         .iter()
         .map(|text| seed(0, text))
         .chain(sheets.iter().map(|text| seed(1, text)))
         .chain(calendars.iter().map(|lines| seed(2, &event(lines))))
+        .chain(imports.iter().map(|text| seed(2, text)))
+        .chain(workbooks.iter().map(|parts| seed(3, parts)))
+        .chain([packed, seed(3, "")])
         .collect()
 }
 
@@ -69,12 +105,60 @@ fn sheet(file: &[u8]) -> Result<(), Refusal> {
     Ok(())
 }
 
+/// Imports a calendar twice. No imported day may ring in the holiday, and the second import must change no day.
 fn calendar(file: &[u8]) -> Result<(), Refusal> {
     let today = parse_date("2027-01-01")?;
-    for day in ics::read(file, as_text, &DayType::holiday(), Some(today))?.days {
-        assert_eq!(day.days.to_string().parse(), Ok(day.days));
-        assert!(day.days.last() >= Some(today));
-        assert!(day.label.len() <= MAX_LABEL_BYTES && !day.label.contains(char::is_control));
+    let place = ics::Place {
+        today: Some(today),
+        zone: TimeZone::fixed(offset(1)),
+        find_zone: |name| Some(TimeZone::fixed(offset(if name == "UTC" { 0 } else { 12 }))),
+    };
+    let contents = ics::read(file, as_text, &place)?;
+    for item in &contents.items {
+        assert!(item.title.len() <= MAX_LABEL_BYTES && !item.title.contains(char::is_control));
+        for days in &item.days {
+            assert_eq!(days.to_string().parse(), Ok(*days));
+            assert!(days.last() >= Some(today));
+        }
     }
+    let text = String::from_utf8_lossy(file);
+    let options = Options {
+        mappings: text.lines().map_while(|line| line.parse().ok()).collect(),
+        ..Options::default()
+    };
+    let holiday: Days = HOLIDAY.parse()?;
+    let mut document = Document::default();
+    let by_hand = SpecialDay {
+        days: holiday,
+        day_type: "holiday".parse()?,
+        label: String::new(),
+    };
+    let before = apply(&mut document, Edit::AssignDays(vec![by_hand]))?;
+    let plan = Plan::new(&before, &contents, options.clone(), Some(today));
+    assert!(!plan.warnings.concat().contains(char::is_control));
+    let after = apply(&mut document, Edit::ChangeDays(plan.changes))?;
+    let dates = std::iter::successors(holiday.last(), |date| date.yesterday().ok());
+    for date in dates.take_while(|date| holiday.contains(*date)) {
+        assert!(after.calendar.day(date).0.is_holiday(), "{date}");
+    }
+    let again = Plan::new(&after, &contents, options, Some(today));
+    assert_eq!((again.silenced, again.removed), (vec![], vec![]));
+    assert_eq!(again.changes.count_new(&after), 0);
     Ok(())
+}
+
+/// Makes an edit, whose values must fit their fields and a backup. Returns the new timetable.
+fn apply(document: &mut Document, edit: Edit) -> Result<Timetable, Refusal> {
+    let effect = edit.effect(&Timetable::of(document, |_| None), document, None, 1)?;
+    let fields = document.stamp(effect.changes, NodeId(1), None);
+    for (key, field) in fields.expect("the values fit") {
+        assert!(
+            field
+                .value
+                .iter()
+                .all(|value| Timetable::is_valid(&key, value))
+        );
+        document.merge(&key, &field);
+    }
+    Ok(Timetable::of(document, |_| None))
 }

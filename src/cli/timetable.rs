@@ -14,9 +14,10 @@ use super::settings::Source;
 use super::values;
 use crate::timetable::arguments::Arguments;
 use crate::timetable::commands::days::Day;
-use crate::timetable::commands::{Part, Task};
-use lanradio_timetable::Days;
+use crate::timetable::commands::{Part, Task, imports};
+use crate::timetable::imports::CalendarQuery;
 use lanradio_timetable::spreadsheet::Defaults;
+use lanradio_timetable::{Choice, Days, Mapping, Replace};
 
 pub(super) const SCHEDULE_EXAMPLES: &str = "\
 Examples:
@@ -27,6 +28,7 @@ Examples:
   lanradio schedule add 'sat 10:00-18:00 every 20m' --announce offer.mp3
   lanradio schedule day holiday 2027-12-23..2028-01-06 --label Christmas
   lanradio schedule import bells.csv       add the rules of a spreadsheet
+  lanradio schedule holidays district.ics --map 'Early Dismissal=short' --dry-run
   lanradio schedule log                    what rang, where, and what was missed
 ";
 pub(super) const ALARM_EXAMPLES: &str = "\
@@ -91,10 +93,19 @@ pub struct ScheduleArgs {
         value_name = "DAYS"
     )]
     pub days: Option<String>,
-    /// With import: remove all rules that are not in the file.
+    /// With import: remove all rules that are not in the file. On a terminal, it asks first.
     #[arg(id = "schedule_replace", long = "replace", env = "LANRADIO_SCHEDULE_REPLACE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub replace: bool,
-    /// With holidays: the day type of the calendar's events (default: holiday).
+    /// With import: remove the rules that are not in the file, but only for the day types that it has.
+    #[arg(id = "schedule_replace_types", long = "replace-types", env = "LANRADIO_SCHEDULE_REPLACE_TYPES", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub replace_types: bool,
+    /// With import --replace: do not ask.
+    #[arg(id = "schedule_yes", long = "yes", env = "LANRADIO_SCHEDULE_YES", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub yes: bool,
+    /// With import or holidays: show what would change, and change nothing.
+    #[arg(id = "schedule_dry_run", long = "dry-run", env = "LANRADIO_SCHEDULE_DRY_RUN", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub dry_run: bool,
+    /// With holidays: the day type of the titles that are not mapped, or ignore (default: as last time, or else holiday).
     #[arg(
         id = "schedule_type",
         long = "type",
@@ -102,6 +113,30 @@ pub struct ScheduleArgs {
         value_name = "TYPE"
     )]
     pub day_type: Option<String>,
+    /// With holidays: give the events with this title a day type, now and in later imports; 'TITLE=' forgets that. Repeat the flag for more titles.
+    #[arg(
+        id = "schedule_map",
+        long = "map",
+        env = "LANRADIO_SCHEDULE_MAP",
+        value_name = "TITLE=TYPE"
+    )]
+    pub mappings: Vec<String>,
+    /// With holidays: leave out the events with this title, now and in later imports. Repeat the flag for more titles.
+    #[arg(
+        id = "schedule_ignore",
+        long = "ignore",
+        env = "LANRADIO_SCHEDULE_IGNORE",
+        value_name = "TITLE"
+    )]
+    pub ignored: Vec<String>,
+    /// With holidays: name the calendar, so that the import replaces the earlier one with this name and no other.
+    #[arg(
+        id = "schedule_calendar",
+        long = "calendar",
+        env = "LANRADIO_SCHEDULE_CALENDAR",
+        value_name = "NAME"
+    )]
+    pub calendar: Option<String>,
     /// With no-bells: let the bells ring again.
     #[arg(id = "schedule_undo", long = "undo", env = "LANRADIO_SCHEDULE_UNDO", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub undo: bool,
@@ -136,11 +171,11 @@ pub enum ScheduleCommand {
     /// List the special days; day TYPE DAYS... assigns a day type, and day remove DAYS... ends that.
     #[value(alias = "days")]
     Day,
-    /// Make holidays of the all-day events in a calendar (ICS) file.
+    /// Make holidays, or days of other types, of the events in a calendar (ICS) file.
     Holidays,
     /// Silence the bells today, tomorrow, or on a date.
     NoBells,
-    /// Add the rules of a spreadsheet (CSV) file, and the sounds beside it that it names.
+    /// Add the rules of a spreadsheet (CSV or .xlsx) file, and the sounds beside it that it names.
     Import,
     /// Write the rules to a CSV file, or print them.
     Export,
@@ -203,18 +238,10 @@ pub(super) fn schedule_task(args: &ScheduleArgs, source: Sources<'_>) -> Result<
             days: days(&words[1..])?,
             label: args.label.clone(),
         },
-        (What::Holidays, [_]) => Task::Holidays(file(0), args.day_type.clone()),
+        (What::Holidays, [_]) => holidays(args, file(0))?,
         (What::NoBells, []) => Task::Silence(Day::Today, !args.undo),
         (What::NoBells, [day]) => Task::Silence(day.parse().map_err(|_| usage(what))?, !args.undo),
-        (What::Import, [_]) => Task::Import {
-            file: file(0),
-            defaults: Defaults {
-                days: args.days.clone(),
-                sound: args.announce.clone(),
-                rooms: args.rooms.clone(),
-            },
-            replaces: args.replace,
-        },
+        (What::Import, [_]) => import(args, file(0)),
         (What::Export, [] | [_]) => Task::Export(args.values.first().map(Into::into)),
         (What::Sound, [] | ["list"]) => show(Part::Sounds),
         (What::Sound, ["add", _]) => Task::StoreSound(file(1), None),
@@ -289,10 +316,45 @@ fn add(args: &ScheduleArgs, when: String, source: Sources<'_>) -> Result<Task, S
     Ok(Task::Add(Box::new(arguments)))
 }
 
+fn import(args: &ScheduleArgs, file: PathBuf) -> Task {
+    Task::Import(imports::Sheet {
+        file,
+        defaults: Defaults {
+            days: args.days.clone(),
+            sound: args.announce.clone(),
+            rooms: args.rooms.clone(),
+        },
+        replace: Replace::of(args.replace, args.replace_types),
+        is_dry_run: args.dry_run,
+        is_confirmed: args.yes,
+        as_json: args.json,
+    })
+}
+
+fn holidays(args: &ScheduleArgs, file: PathBuf) -> Result<Task, String> {
+    let ignored = args.ignored.iter();
+    let ignored = ignored.map(|title| format!("{title}={}", Choice::Ignore));
+    let map = Vec::from_iter(args.mappings.iter().cloned().chain(ignored));
+    for text in &map {
+        text.parse::<Mapping>().map_err(|error| error.to_string())?;
+    }
+    Ok(Task::Holidays(imports::Calendar {
+        file,
+        query: CalendarQuery {
+            r#type: args.day_type.clone(),
+            map,
+            calendar: args.calendar.clone(),
+            dry_run: args.dry_run,
+            ..CalendarQuery::default()
+        },
+        as_json: args.json,
+    }))
+}
+
 /// Refuses a typed flag that the action would ignore.
 fn check_flags(what: ScheduleCommand, source: Sources<'_>) -> Result<(), String> {
     use ScheduleCommand::{Add, Day, Holidays, Import, NoBells};
-    let flags: [(&str, &[ScheduleCommand]); 10] = [
+    let flags: [(&str, &[ScheduleCommand]); 16] = [
         ("announce", &[Add, Import]),
         ("play", &[Add]),
         ("shuffle", &[Add]),
@@ -301,11 +363,18 @@ fn check_flags(what: ScheduleCommand, source: Sources<'_>) -> Result<(), String>
         ("label", &[Add, Day]),
         ("days", &[Import]),
         ("replace", &[Import]),
+        ("replace-types", &[Import]),
+        ("yes", &[Import]),
+        ("dry-run", &[Import, Holidays]),
         ("type", &[Holidays]),
+        ("map", &[Holidays]),
+        ("ignore", &[Holidays]),
+        ("calendar", &[Holidays]),
         ("undo", &[NoBells]),
     ];
     let is_ignored = |(flag, actions): &&(&str, &[ScheduleCommand])| {
-        !actions.contains(&what) && source(&format!("schedule_{flag}")) == Source::Typed
+        let id = format!("schedule_{}", flag.replace('-', "_"));
+        !actions.contains(&what) && source(&id) == Source::Typed
     };
     match flags.iter().find(is_ignored) {
         Some((flag, actions)) => {
@@ -358,7 +427,7 @@ fn usage(what: ScheduleCommand) -> String {
         ),
         What::Holidays => ("one ICS file", "holidays holidays.ics"),
         What::NoBells => ("today, tomorrow or one date", "no-bells 2027-03-01"),
-        What::Import => ("one CSV file", "import bells.csv"),
+        What::Import => ("one CSV or .xlsx file", "import bells.csv"),
         What::Export => ("at most one file", "export bells.csv"),
         What::Sound => (
             "add FILE, replace NAME FILE or remove NAME",

@@ -1,11 +1,13 @@
 //! The commands `schedule` and `alarm`.
 
 pub(crate) mod days;
+pub(crate) mod imports;
+mod previews;
+mod question;
 mod requests;
 pub(crate) mod status;
 mod tables;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use jiff::civil::DateTime;
@@ -13,21 +15,14 @@ use jiff::tz::TimeZone;
 
 use super::arguments::{Arguments, zone};
 use super::report::{Done, Report};
-use super::routes::{
-    ALARM, CLEAR_ALARM, COMMAND, EXPORT, FileQuery, IMPORT, LOG, Period, SCHEDULE,
-};
+use super::routes::{ALARM, CLEAR_ALARM, COMMAND, EXPORT, LOG, Period, SCHEDULE};
 use crate::client::Client;
 use crate::error::AppError;
 use crate::monitor::problem::Problem;
 use days::Day;
-use lanradio_media::text::as_text;
 use lanradio_sys::clock::zone_name;
-use lanradio_timetable::spreadsheet::{self, Defaults};
 use lanradio_wire::directory::is_same_name;
-use requests::{
-    discard_sounds, edit, name_of, now, read, refusal, report, upload_sound, warn_of_edit,
-};
-use tables::count;
+use requests::{discard_sounds, edit, name_of, now, refusal, report, upload_sound, warn_of_edit};
 
 /// What a command line asks for.
 #[derive(Debug, PartialEq)]
@@ -52,16 +47,10 @@ pub(crate) enum Task {
         label: Option<String>,
     },
     UnassignDays(Vec<String>),
-    /// Imports an ICS file, with the day type for its events.
-    Holidays(PathBuf, Option<String>),
+    Holidays(imports::Calendar),
     /// Silences the bells of a day, or with `false` restores them.
     Silence(Day, bool),
-    /// Imports a spreadsheet. The default sound may be a file.
-    Import {
-        file: PathBuf,
-        defaults: Defaults,
-        replaces: bool,
-    },
+    Import(imports::Sheet),
     Export(Option<PathBuf>),
     /// Stores a file as a sound, optionally replacing the sound with this name.
     StoreSound(PathBuf, Option<String>),
@@ -92,6 +81,8 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
         Task::Show(part, as_json) => return show(client, part, as_json),
         Task::Log(as_json) => return log(client, as_json),
         Task::Export(file) => return export(client, file.as_deref()),
+        Task::Import(sheet) => return imports::sheet(client, &sheet),
+        Task::Holidays(calendar) => return imports::calendar(client, calendar),
         Task::Add(arguments) => add(client, *arguments)?,
         Task::Rules(command, rules) => edit(client, command, &Arguments { rules, ..empty })?,
         Task::Try(id) => {
@@ -115,13 +106,7 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
             label,
         } => days::assign(client, day_type, days, label)?,
         Task::UnassignDays(all) => days::unassign(client, all)?,
-        Task::Holidays(file, day_type) => days::holidays(client, &file, day_type.as_deref())?,
         Task::Silence(day, is_on) => days::silence(client, day, is_on)?,
-        Task::Import {
-            file,
-            defaults,
-            replaces,
-        } => import(client, &file, defaults, replaces)?,
         Task::StoreSound(file, replaced) => store_sound(client, &file, replaced)?,
         Task::RemoveSound(name) => {
             let name = Some(name);
@@ -194,84 +179,6 @@ fn add(client: &mut Client<'_>, mut arguments: Arguments) -> Result<(), AppError
     };
     report_added(client, &what, &before, &done);
     Ok(())
-}
-
-fn import(
-    client: &mut Client<'_>,
-    file: &Path,
-    mut defaults: Defaults,
-    replaces: bool,
-) -> Result<(), AppError> {
-    let bytes = read(file, spreadsheet::MAX_BYTES)?;
-    let before = report(client)?;
-    let mut stored = Vec::new();
-    let send = || {
-        if let Some(word) = &defaults.sound {
-            defaults.sound = Some(sound_name(client, &before, word, &mut stored)?);
-        }
-        for (name, path) in missing_sounds(&bytes, file, &defaults, &before)? {
-            stored.push(upload_sound(client, &path, &name, false)?);
-        }
-        let query = FileQuery {
-            days: defaults.days,
-            announce: defaults.sound,
-            room: defaults.rooms,
-            zone: zone_name(),
-            replace: replaces,
-            ..FileQuery::default()
-        };
-        client.upload(IMPORT, &query, bytes)
-    };
-    let done = send().map_err(|error| {
-        discard_sounds(client, stored);
-        refusal(format!("cannot import {}: {error}", file.display()))
-    })?;
-    let parts = [
-        (done.rules.len().saturating_sub(done.added), "already there"),
-        (done.removed, "removed"),
-        (
-            done.others,
-            "not in the file, and kept (--replace removes them)",
-        ),
-    ];
-    let parts = parts.iter().filter(|(rules, _)| *rules > 0);
-    let parts = parts.map(|(rules, fate)| format!("; {rules} {fate}"));
-    let what = format!(
-        "added {}{}",
-        count(done.added, "rule"),
-        String::from_iter(parts)
-    );
-    report_added(client, &what, &before, &done);
-    Ok(())
-}
-
-/// The sounds that a spreadsheet names and the site lacks, with their files beside it.
-fn missing_sounds(
-    bytes: &[u8],
-    file: &Path,
-    defaults: &Defaults,
-    site: &Report,
-) -> Result<BTreeMap<String, PathBuf>, AppError> {
-    let sheet = spreadsheet::read(bytes, as_text, defaults).map_err(refusal)?;
-    let mut missing = BTreeMap::new();
-    for (line, rule) in &sheet.rules {
-        let is_known = |name: &&str| {
-            let mut taken = missing.keys().chain(&defaults.sound);
-            has_sound(site, name) || taken.any(|other| is_same_name(other, name))
-        };
-        let Some(name) = rule.sound().filter(|name| !is_known(name)) else {
-            continue;
-        };
-        // A spreadsheet from elsewhere must not make this computer share files from other folders.
-        let path = file.with_file_name(name);
-        if name_of(Path::new(name)) != name || !path.is_file() {
-            return Err(refusal(format!(
-                "line {line}: the site has no sound named {name}; put a file with that name beside the spreadsheet, or see lanradio schedule sound"
-            )));
-        }
-        missing.insert(name.into(), path);
-    }
-    Ok(missing)
 }
 
 /// Reports what was added, when it is next due, and in which zone.

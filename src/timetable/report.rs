@@ -38,6 +38,9 @@ pub(crate) struct Report {
     #[cfg_attr(test, schemars(with = "Vec<crate::api::schema::Date>"))]
     pub(crate) silent_days: Vec<Date>,
     pub(crate) day_types: Vec<String>,
+    /// What the imports of calendars do with these titles. Release 16134ff4 lacks the field.
+    #[cfg_attr(test, schemars(with = "Vec<TitleChoice>"))]
+    pub(crate) title_choices: Option<Vec<TitleChoice>>,
     pub(crate) sounds: Vec<Sound>,
     pub(crate) warnings: Vec<String>,
     /// The problems of the whole site, including those that `warnings` has.
@@ -111,6 +114,15 @@ pub(crate) struct SpecialDay {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
+pub(crate) struct TitleChoice {
+    pub(crate) title: String,
+    /// A day type, or `ignore`.
+    pub(crate) r#type: String,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
 pub(crate) struct Sound {
     pub(crate) name: String,
     pub(crate) built_in: bool,
@@ -152,10 +164,9 @@ impl Report {
             .trusted_time()
             .map(|now| zone.to_datetime(now).date());
         let dates = std::iter::successors(from.or(today), |date| date.tomorrow().ok());
-        let special = table.calendar.special.iter().map(|day| SpecialDay {
-            days: day.days.to_string(),
-            r#type: day.day_type.to_string(),
-            label: day.label.clone(),
+        let choices = table.title_choices.iter().map(|one| TitleChoice {
+            title: one.title.clone(),
+            r#type: one.choice.to_string(),
         });
         Report {
             zone: table.zone_name.clone(),
@@ -178,7 +189,7 @@ impl Report {
                 .map(|date| Day::new(table, date, &zone))
                 .collect(),
             next: Event::next(situation, |_| true),
-            special_days: special.collect(),
+            special_days: table.calendar.special.iter().map(SpecialDay::new).collect(),
             silent_days: table
                 .calendar
                 .silent
@@ -187,6 +198,7 @@ impl Report {
                 .filter(|date| today.is_none_or(|today| *date >= today))
                 .collect(),
             day_types: day_types(table),
+            title_choices: Some(choices.collect()),
             sounds: sounds(table),
             warnings: problems::of_timetable(situation)
                 .iter()
@@ -229,7 +241,7 @@ impl Alarm {
 }
 
 impl Rule {
-    fn new(rule: &timetable::Rule) -> Rule {
+    pub(crate) fn new(rule: &timetable::Rule) -> Rule {
         let mut shown = Rule {
             id: rule.id.to_string(),
             when: rule.when.to_string(),
@@ -248,6 +260,16 @@ impl Rule {
             Action::Volume(percent) => shown.volume = Some(*percent),
         }
         shown
+    }
+}
+
+impl SpecialDay {
+    pub(crate) fn new(day: &timetable::SpecialDay) -> SpecialDay {
+        SpecialDay {
+            days: day.days.to_string(),
+            r#type: day.day_type.to_string(),
+            label: day.label.clone(),
+        }
     }
 }
 

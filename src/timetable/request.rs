@@ -13,12 +13,12 @@ use crate::api::request::Request;
 use crate::library::request::Added;
 use crate::sources::upload::spool::Spool;
 use lanradio_timetable::bells::Entry;
-use lanradio_timetable::{Edit, RuleId, SoundId, Timetable};
+use lanradio_timetable::{Edit, Rule, RuleId, SoundId, Timetable};
 
 calls! {
     /// A request about the timetable.
     TimetableCall {
-        GetSituation, GetTimetable, EditTimetable, TryRule, SetTime, GetLog, GetOwnLog, MayAddSound, AddSound, GetSound,
+        GetSituation, GetTimetable, EditTimetable, CheckMusic, TryRule, SetTime, GetLog, GetOwnLog, MayAddSound, AddSound, GetSound,
     }
 }
 
@@ -56,6 +56,16 @@ pub struct EditTimetable {
 
 impl Request for EditTimetable {
     type Response = Confirmed;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Checks the music of rules as adding them would. The response is the warnings.
+#[derive(Debug)]
+pub struct CheckMusic(pub Vec<Rule>);
+
+impl Request for CheckMusic {
+    type Response = Vec<String>;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
 }

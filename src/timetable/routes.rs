@@ -19,10 +19,10 @@ use crate::api::http::response::HttpResult;
 use crate::site::request::GetSite;
 use crate::timetable::arguments::Arguments;
 use crate::timetable::arguments::invalid;
+use crate::timetable::imports::{CalendarImport, CalendarQuery, SheetImport, SheetQuery};
 use crate::timetable::report::{Done, Log};
 use crate::timetable::report::{MAX_DAYS, Report};
 use crate::timetable::request::{GetLog, GetOwnLog, GetSituation};
-pub(crate) use files::FileQuery;
 pub(crate) use sounds::{SOUNDS, SoundQuery};
 use work::json_off_thread;
 
@@ -40,11 +40,23 @@ pub(crate) const LOG: Endpoint<(), Log> =
 pub(crate) const EXPORT: Endpoint<(), String> =
     Endpoint::new(Form::Get, "/api/v1/schedule/export", Timeout::Slow);
 /// Adds the rules of a spreadsheet.
-pub(crate) const IMPORT: Endpoint<FileQuery, Done> =
+pub(crate) const IMPORT: Endpoint<SheetQuery, SheetImport> =
     Endpoint::new(Form::Upload, "/api/v1/schedule/import", Timeout::Upload);
 /// Adds the days of an ICS file.
-pub(crate) const HOLIDAYS: Endpoint<FileQuery, Done> =
+pub(crate) const HOLIDAYS: Endpoint<CalendarQuery, CalendarImport> =
     Endpoint::new(Form::Upload, "/api/v1/schedule/holidays", Timeout::Upload);
+/// [`IMPORT`] with `dry_run`. It has a path of its own, because release 16134ff4 would skip that parameter and import the file.
+pub(crate) const PREVIEW_IMPORT: Endpoint<SheetQuery, SheetImport> = Endpoint::new(
+    Form::Upload,
+    "/api/v1/schedule/import/preview",
+    Timeout::Upload,
+);
+/// [`HOLIDAYS`] with `dry_run`, likewise.
+pub(crate) const PREVIEW_HOLIDAYS: Endpoint<CalendarQuery, CalendarImport> = Endpoint::new(
+    Form::Upload,
+    "/api/v1/schedule/holidays/preview",
+    Timeout::Upload,
+);
 /// Edits the timetable.
 pub(crate) const COMMAND: Endpoint<Arguments, Done> =
     Endpoint::new(Form::Command, "/api/v1/schedule/{command}", Timeout::Slow);
@@ -64,6 +76,14 @@ pub(crate) fn routes() -> Router {
         .route(&EXPORT.path, get(files::export))
         .route(&IMPORT.path, post(files::import).put(files::import))
         .route(&HOLIDAYS.path, post(files::holidays).put(files::holidays))
+        .route(
+            &PREVIEW_IMPORT.path,
+            post(files::preview_import).put(files::preview_import),
+        )
+        .route(
+            &PREVIEW_HOLIDAYS.path,
+            post(files::preview_holidays).put(files::preview_holidays),
+        )
         .route(&COMMAND.path, post(commands::command))
         .route(&ALARM.path, post(commands::alarm))
         .route(&CLEAR_ALARM.path, post(commands::clear_alarm))
@@ -84,11 +104,15 @@ pub(crate) fn describe(api: &mut Description) {
     .json::<crate::timetable::request::OwnLog>();
     api.get(&EXPORT.path, "The rules as a CSV file")
         .content(&["text/csv"]);
-    api.endpoint(&IMPORT, "Add the rules of a CSV file")
-        .without(&["type"])
+    api.endpoint(&IMPORT, "Add the rules of a CSV or .xlsx file")
         .also_put();
-    api.endpoint(&HOLIDAYS, "Assign a day type to the events of an ICS file")
-        .without(&["days", "announce", "room", "zone", "replace"])
+    api.endpoint(&PREVIEW_IMPORT, "What importing a spreadsheet would do")
+        .without(&["id", "dry_run"])
+        .also_put();
+    api.endpoint(&HOLIDAYS, "Assign day types to the events of an ICS file")
+        .also_put();
+    api.endpoint(&PREVIEW_HOLIDAYS, "What importing an ICS file would do")
+        .without(&["id", "dry_run"])
         .also_put();
     api.endpoint(&ALARM, "Start the alarm")
         .only(&["id", "sound", "volume"]);

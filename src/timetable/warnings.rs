@@ -6,7 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::situation::Situation;
 use crate::monitor::problem::list;
-use lanradio_timetable::{Action, DayType, Edge, Rule, RuleId, SpecialDay, Times, Timetable};
+use lanradio_timetable::{Action, DayType, Edge, Rule, RuleId, Times, Timetable};
 
 /// A warning about a new rule whose effect may surprise its author.
 pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> {
@@ -73,20 +73,11 @@ pub(crate) fn of_enabled(ids: &[RuleId]) -> Option<String> {
     })
 }
 
-/// Names the days of a calendar file that keep their existing type.
-pub(crate) fn of_kept_days(kept: &[SpecialDay]) -> Option<String> {
-    let days = Vec::from_iter(kept.iter().map(|day| day.days.to_string()));
-    list(days.iter().map(String::as_str)).map(|days| {
-        format!("these days already have another type, and keep it: {days}; lanradio schedule day changes that")
-    })
-}
-
 /// Warns if days of this type have no rules of their own, unless they are holidays.
 pub(crate) fn of_day_type(table: &Timetable, day_type: &DayType) -> Option<String> {
     let has_this_type = |rule: &Rule| rule.is_enabled && rule.when.day_type() == Some(day_type);
-    let is_intended = day_type.is_normal()
-        || *day_type == DayType::holiday()
-        || table.rules.iter().any(has_this_type);
+    let is_intended =
+        day_type.is_normal() || day_type.is_holiday() || table.rules.iter().any(has_this_type);
     (!is_intended).then(|| {
         format!("nothing rings on {day_type} days, except rules with a date or the type any; a rule for such days looks like '{day_type} 08:00'")
     })

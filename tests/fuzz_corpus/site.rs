@@ -38,5 +38,5 @@ fn timetable_corpus_has_accepted_and_refused_input_for_each_parser() {
             .iter()
             .map(|input| timetable_input::run(input)),
     );
-    assert_eq!(outcomes.len(), 6, "{outcomes:?}");
+    assert_eq!(outcomes.len(), 8, "{outcomes:?}");
 }

@@ -1,6 +1,6 @@
 //! Special days: the day type of each date, and the dates without bells.
 
-use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) use crate::days::{DayType, Days};
 
 /// The assignment of a day type.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SpecialDay {
     /// The days that it covers.
     pub days: Days,
@@ -33,7 +33,7 @@ impl Calendar {
     /// The type of a date, and the assignment that decides it. A shorter range beats a longer one, and any date beats a weekday.
     pub fn day(&self, date: Date) -> (DayType, Option<&SpecialDay>) {
         let covering = self.special.iter().filter(|day| day.days.contains(date));
-        let decisive = covering.min_by_key(|day| (day.days.breadth(), Reverse(day.days)));
+        let decisive = covering.min_by_key(|day| day.days.precedence());
         let day_type = decisive.map_or_else(DayType::normal, |day| day.day_type.clone());
         (day_type, decisive)
     }
@@ -42,4 +42,25 @@ impl Calendar {
     pub fn is_silent(&self, date: Date) -> bool {
         self.silent.contains(&date)
     }
+}
+
+/// The special day that decides each of `dates`, where there is one. It is [`Calendar::day`] for many dates at once.
+pub(crate) fn deciding<'a>(
+    special: impl Iterator<Item = &'a SpecialDay>,
+    mut dates: BTreeSet<Date>,
+) -> BTreeMap<Date, &'a SpecialDay> {
+    let mut special = Vec::from_iter(special);
+    special.sort_by_key(|day| day.days.precedence());
+    let mut decided = BTreeMap::new();
+    for day in special {
+        let open = match day.days {
+            Days::Dates(first, last) => dates.range(first..=last),
+            Days::Weekdays(_) => dates.range(..),
+        };
+        for date in Vec::from_iter(open.copied().filter(|date| day.days.contains(*date))) {
+            dates.remove(&date);
+            decided.insert(date, day);
+        }
+    }
+    decided
 }

@@ -1,9 +1,11 @@
 //! Sets of days, and the names of day types.
 
+use std::cmp::Reverse;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 
+use jiff::ToSpan;
 use jiff::civil::{Date, Weekday};
 
 use crate::as_text::serde_as_text;
@@ -87,6 +89,11 @@ impl DayType {
         self.0 == "normal"
     }
 
+    /// True for [`DayType::holiday`].
+    pub fn is_holiday(&self) -> bool {
+        self.0 == "holiday"
+    }
+
     /// Its name.
     pub fn as_str(&self) -> &str {
         &self.0
@@ -140,6 +147,40 @@ impl Days {
             Days::Weekdays(_) => None,
             Days::Dates(_, last) => Some(last),
         }
+    }
+
+    /// Each of the dates; none for weekdays.
+    pub(crate) fn dates(self) -> impl Iterator<Item = Date> {
+        let series = match self {
+            Days::Weekdays(_) => None,
+            Days::Dates(first, _) => Some(first.series(1.day())),
+        };
+        let series = series.into_iter().flatten();
+        series.take_while(move |date| self.contains(*date))
+    }
+
+    /// Joins ascending dates into ranges.
+    pub(crate) fn runs(dates: impl IntoIterator<Item = Date>) -> Vec<Days> {
+        let dates = Vec::from_iter(dates);
+        let runs = dates.chunk_by(|date, next| date.tomorrow().is_ok_and(|date| date == *next));
+        runs.map(|run| Days::Dates(run[0], run[run.len() - 1]))
+            .collect()
+    }
+
+    /// Whether the two have a day in common.
+    pub(crate) fn meets(self, other: Days) -> bool {
+        match (self, other) {
+            (Days::Dates(first, last), Days::Dates(start, end)) => first <= end && start <= last,
+            (Days::Weekdays(one), Days::Weekdays(other)) => one.overlaps(other),
+            (range @ Days::Dates(..), weekdays) | (weekdays, range @ Days::Dates(..)) => {
+                range.dates().take(7).any(|date| weekdays.contains(date))
+            }
+        }
+    }
+
+    /// A sort key by which the first of the special days that cover a date decides its type. It is the same in every release.
+    pub(crate) fn precedence(self) -> ((bool, i64), Reverse<Days>) {
+        (self.breadth(), Reverse(self))
     }
 
     /// A sort key that puts fewer days before more, and any dates before weekdays.
@@ -253,6 +294,11 @@ impl fmt::Display for Weekdays {
             });
         out.pad(&Vec::from_iter(runs).join(","))
     }
+}
+
+/// Joins days or names with commas.
+pub(crate) fn listed(items: impl IntoIterator<Item = impl ToString>) -> String {
+    Vec::from_iter(items.into_iter().map(|item| item.to_string())).join(", ")
 }
 
 /// The text in lower case, with plain dashes, single spaces, and no spaces around dashes, commas and `..`.

@@ -1,6 +1,7 @@
 //! The edits that people make to the timetable, and their translation into changes of the site's document.
 
 mod comparisons;
+mod days;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,13 +13,14 @@ use serde::Serialize;
 use crate::calendar::SpecialDay;
 use crate::days::{Days, parse_date};
 use crate::refusal::{Refusal, quoted};
-use crate::rule::{Rule, RuleId, check_label};
+use crate::rule::{Rule, RuleId};
 use crate::table::raises;
 use crate::table::{
-    self, Alarm, DAYS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, RULES, SOUNDS,
-    Sound, SoundRows, Timetable,
+    self, Alarm, MAX_SOUNDS, MAX_SOUNDS_BYTES, RULES, SOUNDS, Sound, SoundRows, Timetable,
 };
+pub use comparisons::{Replace, RuleChanges};
 use comparisons::{check_stations, identity, successors};
+pub use days::DayChanges;
 use lanradio_core::site::{Changes, Document};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Key, Value};
@@ -35,6 +37,13 @@ pub enum Edit {
         /// The time zone to assume if the site has none.
         zone: Option<TimeZone>,
     },
+    /// Adds rules, and removes the others of their day types: see [`Replace::Types`].
+    ReplaceTypes {
+        /// The rules to add.
+        rules: Vec<Rule>,
+        /// The time zone to assume if the site has none.
+        zone: Option<TimeZone>,
+    },
     /// Replaces the rule that has the same ID.
     ChangeRule(Rule),
     /// Removes rules.
@@ -45,8 +54,10 @@ pub enum Edit {
     RenameRoom(String, String),
     /// Sets the site's time zone.
     Zone(TimeZone),
-    /// Assigns day types, replacing existing assignments for the same days.
+    /// Assigns day types, replacing existing assignments for the same days. Imported days give way to a holiday.
     AssignDays(Vec<SpecialDay>),
+    /// Carries out the [plan](crate::calendar_import::Plan) for a calendar.
+    ChangeDays(DayChanges),
     /// Removes the assignment for these days.
     UnassignDays(Days),
     /// Silences the bells on a date, or restores them.
@@ -74,6 +85,8 @@ pub struct Effect {
     pub removed: usize,
     /// The disabled rules that an [`Edit::AddRules`] has enabled by adding them again.
     pub enabled: Vec<RuleId>,
+    /// Sentences about the days that an [`Edit::AssignDays`] leaves with another type, or takes from a calendar.
+    pub warnings: Vec<String>,
 }
 
 impl Edit {
@@ -103,10 +116,11 @@ impl Edit {
                 replaces,
                 zone,
             } => {
-                editor.add_rules(&rules, replaces)?;
-                if table.zone_name.is_none() && !rules.is_empty() {
-                    editor.assume_zone(zone.as_ref())?;
-                }
+                let replace = Replace::of(replaces, false);
+                editor.add_rules(&rules, replace, zone.as_ref())?;
+            }
+            Edit::ReplaceTypes { rules, zone } => {
+                editor.add_rules(&rules, Replace::Types, zone.as_ref())?;
             }
             Edit::ChangeRule(rule) => {
                 rule.check()?;
@@ -134,8 +148,15 @@ impl Edit {
             }
             Edit::RenameRoom(old, new) => editor.rename_room(&old, &new)?,
             Edit::Zone(zone) => editor.set_zone(Some(&zone))?,
-            Edit::AssignDays(days) => editor.assign(days)?,
-            Edit::UnassignDays(days) => editor.unassign(days)?,
+            Edit::AssignDays(days) => {
+                let (changes, warnings) = DayChanges::assigning(table, days)?;
+                editor.change_days(&changes)?;
+                editor.effect.warnings = warnings;
+            }
+            Edit::ChangeDays(changes) => editor.change_days(&changes)?,
+            Edit::UnassignDays(days) => {
+                editor.change_days(&DayChanges::unassigning(table, days)?)?
+            }
             Edit::Silence(date, is_on) => editor.silence(date, is_on)?,
             Edit::PutSound(sound) => editor.put_sound(&sound)?,
             Edit::RemoveSound(name) => editor.remove_sound(&name)?,
@@ -167,59 +188,40 @@ struct Editor<'a> {
 }
 
 impl<'a> Editor<'a> {
-    fn add_rules(&mut self, rules: &[Rule], replaces: bool) -> Result<(), Refusal> {
-        rules.iter().try_for_each(Rule::check)?;
-        let known = BTreeMap::from_iter(self.table.rules.iter().map(|rule| (identity(rule), rule)));
+    fn add_rules(
+        &mut self,
+        rules: &[Rule],
+        replace: Replace,
+        zone: Option<&TimeZone>,
+    ) -> Result<(), Refusal> {
+        let RuleChanges {
+            added: mut new,
+            existing,
+            removed,
+        } = RuleChanges::new(self.table, rules, replace)?;
+        self.effect.added = new.len();
+        self.effect.removed = removed.len();
         let mut ids = BTreeMap::new();
-        let mut seen = BTreeSet::new();
-        let mut new = Vec::new();
-        for rule in rules.iter().filter(|rule| seen.insert(identity(rule))) {
-            let Some(&old) = known.get(&identity(rule)) else {
-                new.push(rule);
-                continue;
-            };
+        for (old, rule) in existing {
             ids.insert(identity(rule), old.id);
             if old.is_enabled != rule.is_enabled {
                 self.renew_rule(old, rule);
             }
         }
-        let staying = if replaces {
-            ids.len()
-        } else {
-            self.table.rules.len()
-        };
-        // Simultaneous edits can exceed the limit, so an edit that adds nothing is always allowed.
-        if !new.is_empty() && staying + new.len() > MAX_RULES {
-            return Err(Refusal::Full(format!(
-                "a site can have {MAX_RULES} rules, and this would make {}; remove some, or combine them with weekdays or \"every\"",
-                staying + new.len()
-            )));
-        }
-        if replaces {
-            check_stations([], rules)?;
-        } else {
-            check_stations(&self.table.rules, rules)?;
-        }
-        self.effect.added = new.len();
-        let mut freed = Vec::new();
-        if replaces {
-            let mut kept = BTreeSet::from_iter(ids.values().map(|id| id.0));
-            self.effect.removed = self.table.rules.len() - kept.len();
-            let gone = self
-                .table
-                .rules
-                .iter()
-                .filter(|old| !kept.contains(&old.id.0));
-            for (old, rule) in successors(gone.collect(), &mut new) {
-                kept.insert(old.id.0);
-                ids.insert(identity(rule), old.id);
-                self.renew_rule(old, rule);
-            }
+        let mut freed = BTreeSet::from_iter(removed.iter().map(|old| old.id.0));
+        if replace == Replace::All {
             let rows = RULES.texts(self.document).into_iter().map(|(row, _)| row);
-            freed.extend(rows.filter(|row| !kept.contains(row)));
-            for row in &freed {
-                self.remove(RULES.key(*row));
-            }
+            let readable = BTreeSet::from_iter(self.table.rules.iter().map(|old| old.id.0));
+            freed.extend(rows.filter(|row| !readable.contains(row)));
+        }
+        for (old, rule) in successors(removed, &mut new) {
+            freed.remove(&old.id.0);
+            ids.insert(identity(rule), old.id);
+            self.renew_rule(old, rule);
+        }
+        let freed = Vec::from_iter(freed);
+        for row in &freed {
+            self.remove(RULES.key(*row));
         }
         let rows = RULES.take(self.document, new.len(), &freed, self.seed)?;
         for (rule, row) in new.into_iter().zip(rows) {
@@ -235,6 +237,9 @@ impl<'a> Editor<'a> {
             .iter()
             .filter_map(|rule| ids.get(&identity(rule)).copied());
         self.effect.rules = in_order.collect();
+        if self.table.zone_name.is_none() && !rules.is_empty() {
+            self.assume_zone(zone)?;
+        }
         Ok(())
     }
 
@@ -297,56 +302,11 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    fn assign(&mut self, days: Vec<SpecialDay>) -> Result<(), Refusal> {
-        let mut wanted = BTreeMap::new();
-        for day in days {
-            check_label(&day.label)?;
-            wanted.insert(day.days.to_string().parse::<Days>()?, day);
-        }
-        let mut rows = BTreeMap::new();
-        let mut freed = Vec::new();
-        for (row, day) in table::special_days(self.document) {
-            freed.extend(rows.insert(day.days, row));
-        }
-        let new = wanted
-            .keys()
-            .filter(|days| !rows.contains_key(days))
-            .count();
-        if new > 0 && rows.len() + new > MAX_SPECIAL_DAYS {
-            let others = rows.iter().filter(|(days, _)| !wanted.contains_key(days));
-            let past =
-                others.filter(|(days, _)| days.last().is_some_and(|last| self.is_past(last)));
-            let excess = rows.len() + new - MAX_SPECIAL_DAYS;
-            let past = Vec::from_iter(past.map(|(_, row)| *row).take(excess));
-            if past.len() < excess {
-                return Err(Refusal::Full(format!(
-                    "a site can have {MAX_SPECIAL_DAYS} special days; remove some, or use ranges of dates"
-                )));
-            }
-            freed.extend(past);
-        }
-        for row in &freed {
-            self.remove(DAYS.key(*row));
-        }
-        let mut taken = DAYS.take(self.document, new, &freed, self.seed)?;
-        for (days, day) in wanted {
-            if let Some(row) = rows.get(&days).copied().or_else(|| taken.pop()) {
-                self.put(DAYS.key(row), json(&day));
-            }
-        }
-        self.effect.added = new;
-        Ok(())
-    }
-
-    fn unassign(&mut self, days: Days) -> Result<(), Refusal> {
-        for (row, _) in table::special_days(self.document).filter(|(_, day)| day.days == days) {
-            self.remove(DAYS.key(row));
-        }
-        if self.changes.is_empty() {
-            return Err(Refusal::NotFound(format!(
-                "no day type is assigned to exactly {days}; lanradio schedule day lists the special days"
-            )));
-        }
+    fn change_days(&mut self, days: &DayChanges) -> Result<(), Refusal> {
+        let is_past = |date| self.is_past(date);
+        let rows = days.rows(self.table, self.document, is_past, self.seed)?;
+        self.changes.extend(rows);
+        self.effect.added = days.count_new(self.table);
         Ok(())
     }
 

@@ -6,17 +6,20 @@
 //! * [`Timetable`], [`Rule`], [`When`], [`Calendar`] and [`Edit`]: the data, and the changes that people make
 //! * [`clock`]: the site's time; [`bells`]: when a room rings, and its record of that; [`states`]: music and volume
 //! * [`sounds`]: the copies of the sounds; [`alarm`]: the alarm in one room
-//! * [`spreadsheet`] and [`ics`]: the files that schools keep their times in
+//! * [`spreadsheet`] and [`ics`]: the files that schools keep their times in; [`calendar_import`]: what a calendar changes
 
 pub mod alarm;
 mod as_text;
 pub mod bells;
 mod calendar;
+pub mod calendar_import;
 pub mod clock;
 mod days;
 mod edits;
 pub mod ics;
 mod occurrences;
+mod origins;
+mod precedence;
 mod refusal;
 mod rule;
 pub mod sounds;
@@ -27,12 +30,13 @@ mod when;
 
 pub use calendar::{Calendar, SpecialDay};
 pub use days::{BUILT_IN_DAY_TYPES, DayType, Days, Weekdays, parse_date};
-pub use edits::{Edit, Effect};
+pub use edits::{DayChanges, Edit, Effect, Replace, RuleChanges};
 pub use occurrences::{Edge, Occurrence};
+pub use origins::{Assignment, Choice, Mapping, Origin, Source, TitleChoice};
 pub use refusal::Refusal;
 pub use rule::{Action, MAX_LABEL_BYTES, MAX_SOUND_NAME_BYTES, Rule, RuleId, check_sound_name};
 pub use table::{
-    Alarm, BUILT_IN_SOUNDS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, Sound,
-    SoundId, Timetable,
+    Alarm, BUILT_IN_SOUNDS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, MAX_TITLES,
+    Sound, SoundId, Timetable,
 };
 pub use when::{Times, When, format_time, parse_time};

@@ -1,5 +1,6 @@
 //! The timetable, as the site's document holds it.
 
+mod day_rows;
 pub(crate) mod raises;
 mod rows;
 mod sound_rows;
@@ -13,10 +14,13 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use crate::as_text::serde_as_text;
-use crate::calendar::{Calendar, SpecialDay};
+use crate::calendar::Calendar;
 use crate::days::{BUILT_IN_DAY_TYPES, DayType, parse_date};
+use crate::origins::{Assignment, TitleChoice, title_key};
 use crate::refusal::{Refusal, quoted};
-use crate::rule::{Rule, RuleId, check_label, check_sound_name};
+use crate::rule::{Rule, RuleId, check_sound_name};
+pub(crate) use day_rows::{DayRows, title_rows};
+use day_rows::{read_day, read_title};
 use lanradio_core::site::{Document, TIMETABLE_TABLES};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
@@ -29,6 +33,8 @@ pub(crate) use sound_rows::{SoundRows, numbered};
 pub const MAX_RULES: usize = 2_500;
 /// The maximum number of assignments of day types. Past ones are dropped to make room for new ones.
 pub const MAX_SPECIAL_DAYS: usize = 1_000;
+/// The maximum number of calendar titles with a remembered choice.
+pub const MAX_TITLES: usize = 500;
 /// The maximum number of stored sounds.
 pub const MAX_SOUNDS: usize = 64;
 /// The maximum total size of the sounds' files. Every node holds them in memory.
@@ -45,6 +51,11 @@ pub(crate) const DAYS: Rows = Rows {
     table: "days",
     column: "day",
     size: 2 * MAX_SPECIAL_DAYS,
+};
+pub(crate) const TITLES: Rows = Rows {
+    table: "calendars",
+    column: "title",
+    size: 2 * MAX_TITLES,
 };
 pub(crate) const SOUNDS: Rows = Rows {
     table: "sounds",
@@ -66,6 +77,10 @@ pub struct Timetable {
     pub rules: Vec<Rule>,
     /// The special days.
     pub calendar: Calendar,
+    /// The special days with their origins, sorted by days. Several calendars can have the same days.
+    pub assignments: Vec<Assignment>,
+    /// What imports do with the events of these titles, sorted by title.
+    pub title_choices: Vec<TitleChoice>,
     /// The stored sounds, sorted by name.
     pub sounds: Vec<Sound>,
     /// `None` unless the alarm is on.
@@ -112,8 +127,15 @@ impl Timetable {
         let mut rules =
             Vec::from_iter(rules.filter_map(|(row, text)| sounds.read_rule(RuleId(row), text)));
         rules.sort_by_key(|rule| (rule.when.times().start(), rule.id));
-        // Where simultaneous edits have given two rows the same days, the later one counts.
-        let special = special_days(document).map(|(_, day)| (day.days, day));
+        let days = DayRows::of(document).valid.into_iter();
+        let mut assignments = Vec::from_iter(days.map(|(_, one)| one));
+        let special = latest(
+            assignments
+                .iter()
+                .map(|one| (one.day.days, one.day.clone())),
+        );
+        assignments.sort();
+        let titles = title_rows(document).map(|(_, one)| (title_key(&one.title), one));
         let silent = document
             .keys(TIMETABLE)
             .filter_map(|key| read_silent(key, text(key)?));
@@ -127,9 +149,11 @@ impl Timetable {
             zone: zone_name.and_then(find_zone),
             rules,
             calendar: Calendar {
-                special: latest(special),
+                special,
                 silent: Vec::from_iter(BTreeSet::from_iter(silent)),
             },
+            assignments,
+            title_choices: latest(titles),
             sounds: sounds.into_sounds(),
             alarm: raises::current(&raises).cloned(),
             held_alarm: held.map(|raise| raise.alarm.clone()),
@@ -147,6 +171,7 @@ impl Timetable {
         as_text(value).is_some_and(|text| {
             RULES.row_of(key).is_some() && Rule::from_stored(RuleId(0), text, |_| None).is_some()
                 || DAYS.row_of(key).is_some() && read_day(text).is_some()
+                || TITLES.row_of(key).is_some() && read_title(text).is_some()
                 || SOUNDS.row_of(key).is_some() && read_sound(text).is_some()
                 || *key == zone_key() && is_zone_name(text)
                 || read_silent(key, text).is_some()
@@ -162,6 +187,7 @@ impl Timetable {
         for (rows, limit, what) in [
             (RULES, MAX_RULES, "rules"),
             (DAYS, MAX_SPECIAL_DAYS, "special days"),
+            (TITLES, MAX_TITLES, "remembered titles"),
             (SOUNDS, MAX_SOUNDS, "sounds"),
         ] {
             let present = BTreeSet::from_iter(rows.texts(document).into_iter().map(|(row, _)| row));
@@ -301,13 +327,6 @@ pub(crate) fn silent_key(date: Date) -> Key {
     )
 }
 
-/// The special days with their rows, in the order in which they were written.
-pub(crate) fn special_days(document: &Document) -> impl Iterator<Item = (u32, SpecialDay)> {
-    DAYS.texts(document)
-        .into_iter()
-        .filter_map(|(row, text)| Some((row, read_day(text)?)))
-}
-
 /// The last value for each key, in the order of the keys.
 fn latest<K: Ord, V>(values: impl Iterator<Item = (K, V)>) -> Vec<V> {
     let mut latest = BTreeMap::new();
@@ -325,12 +344,6 @@ fn as_text(value: &Value) -> Option<&str> {
 fn is_zone_name(name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"/_+-".contains(&byte);
     (1..=64).contains(&name.len()) && name.bytes().all(is_allowed)
-}
-
-fn read_day(text: &str) -> Option<SpecialDay> {
-    serde_json::from_str::<SpecialDay>(text)
-        .ok()
-        .filter(|day| check_label(&day.label).is_ok())
 }
 
 fn read_sound(text: &str) -> Option<Sound> {

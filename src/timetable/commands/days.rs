@@ -1,17 +1,15 @@
-//! The commands for special days: `schedule day`, `schedule holidays` and `schedule no-bells`.
+//! The commands for special days: `schedule day` and `schedule no-bells`.
 
-use std::path::Path;
 use std::str::FromStr;
 
 use jiff::civil::Date;
 
-use super::requests::{edit, read, refusal, report, warn_of_edit};
-use super::tables::{self, count};
+use super::requests::{edit, refusal, report};
+use super::tables;
 use crate::client::Client;
 use crate::error::AppError;
 use crate::timetable::arguments::{Arguments, Words};
-use crate::timetable::routes::{FileQuery, HOLIDAYS};
-use lanradio_timetable::{Refusal, ics, parse_date};
+use lanradio_timetable::{Refusal, parse_date};
 
 /// A day, by the site's clock.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -64,25 +62,6 @@ pub(super) fn unassign(client: &mut Client<'_>, all: Vec<String>) -> Result<(), 
         edit(client, "remove-day", &arguments)?;
         client.note(&note);
     }
-    Ok(())
-}
-
-/// Imports the all-day events of an ICS file.
-pub(super) fn holidays(
-    client: &mut Client<'_>,
-    file: &Path,
-    day_type: Option<&str>,
-) -> Result<(), AppError> {
-    let query = FileQuery {
-        r#type: day_type.map(Into::into),
-        ..FileQuery::default()
-    };
-    let done = client.upload(HOLIDAYS, &query, read(file, ics::MAX_BYTES)?);
-    let done =
-        done.map_err(|error| refusal(format!("cannot import {}: {error}", file.display())))?;
-    let days = count(done.added, "special day");
-    client.note(&format!("added {days}; lanradio schedule day lists them"));
-    warn_of_edit(client, &done);
     Ok(())
 }
 

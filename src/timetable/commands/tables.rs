@@ -27,18 +27,7 @@ pub(super) fn timetable(report: &Report) -> String {
         return text
             + "no rules; add one with lanradio schedule add 'mon-fri 08:00' --announce bell\n";
     }
-    let rows = report.rules.iter().map(|rule| {
-        let state = if rule.enabled { "" } else { " (disabled)" };
-        let what = action(rule, Edge::Start) + state;
-        [
-            rule.id.clone(),
-            rule.when.clone(),
-            what,
-            place(rule),
-            rule.label.clone(),
-        ]
-    });
-    text += &table(["id", "when", "what", "where", "label"], rows);
+    text += &rules(&report.rules);
     let rules: BTreeMap<_, _> = report.rules.iter().map(|rule| (&*rule.id, rule)).collect();
     if let Some(day) = report.days.first() {
         text += &format!("\n{}", today(day, &rules));
@@ -54,6 +43,21 @@ pub(super) fn timetable(report: &Report) -> String {
         );
     }
     text
+}
+
+pub(super) fn rules(rules: &[Rule]) -> String {
+    let rows = rules.iter().map(|rule| {
+        let state = if rule.enabled { "" } else { " (disabled)" };
+        let what = action(rule, Edge::Start) + state;
+        [
+            rule.id.clone(),
+            rule.when.clone(),
+            what,
+            place(rule),
+            rule.label.clone(),
+        ]
+    });
+    table(["id", "when", "what", "where", "label"], rows)
 }
 
 pub(super) fn time(report: &Report) -> String {
@@ -79,11 +83,18 @@ pub(super) fn special_days(report: &Report) -> String {
         .silent_days
         .iter()
         .map(|date| [date.to_string(), "no bells".into(), String::new()]);
-    if report.special_days.is_empty() && report.silent_days.is_empty() {
+    let mut text = if report.special_days.is_empty() && report.silent_days.is_empty() {
         line("no special days; add one with lanradio schedule day holiday 2027-05-06")
     } else {
         table(["days", "type", "label"], special.chain(silent))
+    };
+    if let Some(choices @ [_, ..]) = report.title_choices.as_deref() {
+        let rows = choices
+            .iter()
+            .map(|one| [one.title.clone(), one.r#type.clone()]);
+        text += &format!("\n{}", table(["title in calendars", "type"], rows));
     }
+    text
 }
 
 pub(super) fn sounds(report: &Report) -> String {
@@ -224,7 +235,10 @@ fn time_of_day(at: DateTime) -> String {
 }
 
 /// Formats a table. A column that has no text gets no heading.
-fn table<const N: usize>(heading: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+pub(super) fn table<const N: usize>(
+    heading: [&str; N],
+    rows: impl Iterator<Item = [String; N]>,
+) -> String {
     let mut rows = Vec::from_iter(rows.map(|row| row.map(|cell| sanitize(&cell))));
     let heading = std::array::from_fn(|at| {
         if rows.iter().all(|row| row[at].is_empty()) {
@@ -237,6 +251,6 @@ fn table<const N: usize>(heading: [&str; N], rows: impl Iterator<Item = [String;
     columns(&rows)
 }
 
-fn line(text: &str) -> String {
+pub(super) fn line(text: &str) -> String {
     sanitize(text) + "\n"
 }

@@ -1,46 +1,39 @@
-//! Import and export of the timetable's CSV and ICS files.
+//! The import of spreadsheets and calendars, their previews, and the export of the rules.
+
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::Query;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::IntoResponse;
-use serde::Serialize;
+use serde::Deserialize;
 
-use super::work::{self, off_thread};
+use super::work::{self, json_off_thread, off_thread};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::body::check_upload;
 use crate::api::http::body::{Unread, read};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, content};
+use crate::monitor::problem::Condition;
 use crate::station::routes::upload::is_on;
 use crate::timetable::arguments::{first_zone, invalid, unadopted_zone};
-use crate::timetable::warnings;
+use crate::timetable::imports::{CalendarImport, CalendarQuery, SheetImport, SheetQuery};
+use crate::timetable::report::{self, Done};
+use crate::timetable::request::{CheckMusic, GetSituation, GetTimetable};
+use crate::timetable::{find_zone, problems, warnings};
 use lanradio_media::text::as_text;
+use lanradio_timetable::calendar_import::{Options, Plan};
 use lanradio_timetable::spreadsheet::{self, Defaults};
-use lanradio_timetable::{DayType, Edit, SpecialDay, ics};
+use lanradio_timetable::{
+    Action, BUILT_IN_SOUNDS, Edit, Replace, Rule, RuleChanges, Timetable, ics,
+};
+use lanradio_wire::directory::is_same_name;
 
-/// The query of an import. A spreadsheet's rules get `days`, `announce` and `room` where they have none of their own.
-#[derive(Default, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema), schemars(default))]
-pub(crate) struct FileQuery {
-    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
-    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
-    pub(crate) id: Option<String>,
-    /// The days of the rules that name none.
-    pub(crate) days: Option<String>,
-    /// The sound of the rules that name none.
-    pub(crate) announce: Option<String>,
-    /// The rooms of the rules that name none. This parameter may be repeated.
-    pub(crate) room: Vec<String>,
-    /// The client's time zone.
-    pub(crate) zone: Option<String>,
-    /// Whether to remove the rules that the spreadsheet lacks.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) replace: bool,
-    /// The day type for the events of an ICS file.
-    pub(crate) r#type: Option<String>,
-}
+/// The query of a request, in which a name may be repeated. Empty values count as absent, except for switches.
+#[derive(Deserialize)]
+#[serde(transparent)]
+pub(super) struct Parameters(Vec<(String, String)>);
 
 /// `GET /api/v1/schedule/export`.
 pub(super) async fn export(client: Client) -> HttpResult {
@@ -54,67 +47,181 @@ pub(super) async fn export(client: Client) -> HttpResult {
 /// `POST /api/v1/schedule/import`.
 pub(super) async fn import(
     client: Client,
-    Query(parameters): Query<Vec<(String, String)>>,
+    Query(parameters): Query<Parameters>,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
     let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await?;
-    add_rules(&client, file, &FileQuery::of(&parameters)).await
+    add_rules(&client, file, parameters.sheet()).await
+}
+
+/// `POST /api/v1/schedule/import/preview`.
+pub(super) async fn preview_import(
+    client: Client,
+    Query(parameters): Query<Parameters>,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
+    let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await?;
+    let given = SheetQuery {
+        dry_run: true,
+        ..parameters.sheet()
+    };
+    add_rules(&client, file, given).await
 }
 
 /// `POST /api/v1/schedule/holidays`.
 pub(super) async fn holidays(
     client: Client,
-    Query(parameters): Query<Vec<(String, String)>>,
+    Query(parameters): Query<Parameters>,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
     let file = receive(&client, &headers, body, ics::MAX_BYTES).await?;
-    assign_days(&client, file, &FileQuery::of(&parameters)).await
+    assign_days(&client, file, parameters.calendar()).await
 }
 
-async fn add_rules(client: &Client, file: Vec<u8>, given: &FileQuery) -> HttpResult {
+/// `POST /api/v1/schedule/holidays/preview`.
+pub(super) async fn preview_holidays(
+    client: Client,
+    Query(parameters): Query<Parameters>,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
+    let file = receive(&client, &headers, body, ics::MAX_BYTES).await?;
+    let given = CalendarQuery {
+        dry_run: true,
+        ..parameters.calendar()
+    };
+    assign_days(&client, file, given).await
+}
+
+async fn add_rules(client: &Client, file: Vec<u8>, given: SheetQuery) -> HttpResult {
+    let (table, _) = work::table(client).await?;
+    let query = given.clone();
+    let (rules, mut import) = off_thread(move || compare_sheet(&file, &query, &table)).await??;
+    if given.dry_run {
+        import.edit.warnings.extend(review(client, rules).await?);
+    } else {
+        let zone = Some(first_zone(given.zone.as_deref()));
+        let edit = match Replace::of(given.replace, given.replace_types) {
+            Replace::Types => Edit::ReplaceTypes { rules, zone },
+            Replace::Nothing | Replace::All => Edit::AddRules {
+                rules,
+                replaces: given.replace,
+                zone,
+            },
+        };
+        import.edit = work::apply(client, given.id.as_deref(), edit, import.edit.warnings).await?;
+    }
+    json_off_thread(move || import).await
+}
+
+/// Reads a spreadsheet, and returns its rules with what they would change in `table`.
+fn compare_sheet(
+    file: &[u8],
+    given: &SheetQuery,
+    table: &Timetable,
+) -> Result<(Vec<Rule>, SheetImport), RequestError> {
     let defaults = Defaults {
         days: given.days.clone(),
         sound: given.announce.clone(),
         rooms: given.room.clone(),
     };
-    let (table, _) = work::table(client).await?;
-    let zone_warning = unadopted_zone(&table, given.zone.as_deref());
-    let sheet = off_thread(move || {
-        let sheet = spreadsheet::read(&file, as_text, &defaults)?;
-        for (line, rule) in &sheet.rules {
-            let checked = rule.sound().map_or(Ok(()), |name| table.check_sound(name));
+    let mut sheet = spreadsheet::read(file, as_text, &defaults)?;
+    let is_coming = |name: &str| given.new_sound.iter().any(|new| is_same_name(new, name));
+    for (line, rule) in &sheet.rules {
+        if let Some(name) = rule.sound().filter(|name| !is_coming(name)) {
+            let checked = table.check_sound(name);
             checked.map_err(|error| invalid(format!("line {line}: {error}")))?;
         }
-        Ok::<_, RequestError>(sheet)
-    });
-    let mut sheet = sheet.await??;
-    sheet.warnings.extend(zone_warning);
-    let edit = Edit::AddRules {
-        rules: sheet.rules.into_iter().map(|(_, rule)| rule).collect(),
-        replaces: given.replace,
-        zone: Some(first_zone(given.zone.as_deref())),
+    }
+    sheet
+        .warnings
+        .extend(unadopted_zone(table, given.zone.as_deref()));
+    let rules = Vec::from_iter(sheet.rules.into_iter().map(|(_, rule)| rule));
+    let replace = Replace::of(given.replace, given.replace_types);
+    let RuleChanges {
+        added,
+        existing,
+        removed,
+    } = RuleChanges::new(table, &rules, replace)?;
+    let without_id = |rule| report::Rule {
+        id: String::new(),
+        ..report::Rule::new(rule)
     };
-    work::edit(client, given.id.as_deref(), edit, sheet.warnings).await
+    let import = SheetImport {
+        edit: Done {
+            warnings: sheet.warnings,
+            rules: existing.iter().map(|(old, _)| old.id.to_string()).collect(),
+            added: added.len(),
+            removed: removed.len(),
+            others: table.rules.len() - existing.len() - removed.len(),
+            zone: table.zone_name.clone(),
+            ..Done::default()
+        },
+        added_rules: added.into_iter().map(without_id).collect(),
+        removed_rules: removed.into_iter().map(report::Rule::new).collect(),
+    };
+    Ok((rules, import))
 }
 
-async fn assign_days(client: &Client, file: Vec<u8>, given: &FileQuery) -> HttpResult {
-    let day_type: DayType = given.r#type.as_deref().unwrap_or("holiday").parse()?;
-    let (table, today) = work::table(client).await?;
-    let mut read = off_thread(move || ics::read(&file, as_text, &day_type, today)).await??;
-    // Somebody may have corrected these days since the last import.
-    let has_other_type = |new: &mut SpecialDay| {
-        table
-            .calendar
-            .special
-            .iter()
-            .any(|old| old.days == new.days && old.day_type != new.day_type)
+/// The warnings about the music, the rooms and the stations of rules that are not added yet.
+async fn review(client: &Client, mut rules: Vec<Rule>) -> Result<Vec<String>, RequestError> {
+    let mut warnings = client.call(CheckMusic(rules.clone())).await?;
+    let situation = client.call(GetSituation).await?;
+    off_thread(move || {
+        for rule in &mut rules {
+            // The client may have yet to store the sound, which is no problem.
+            if let Action::Announce(sound) = &mut rule.action {
+                *sound = BUILT_IN_SOUNDS[0].into();
+            }
+        }
+        let conditions = problems::of_rules(&situation, &Vec::from_iter(&rules));
+        warnings.extend(conditions.iter().map(Condition::warning));
+        warnings
+    })
+    .await
+}
+
+async fn assign_days(client: &Client, file: Vec<u8>, given: CalendarQuery) -> HttpResult {
+    let mappings = given.map.iter().map(|text| text.parse());
+    let options = Options {
+        name: given.calendar,
+        file_name: given.file,
+        default: given.r#type.as_deref().map(str::parse).transpose()?,
+        mappings: mappings.collect::<Result<_, _>>()?,
     };
-    let kept = Vec::from_iter(read.days.extract_if(.., has_other_type));
-    read.warnings.extend(warnings::of_kept_days(&kept));
-    let edit = Edit::AssignDays(read.days);
-    work::edit(client, given.id.as_deref(), edit, read.warnings).await
+    let (table, now) = client.call(GetTimetable).await?;
+    let zone = table.zone.clone();
+    let zone = zone.unwrap_or_else(|| first_zone(given.zone.as_deref()));
+    let place = ics::Place {
+        today: now.map(|now| zone.to_datetime(now).date()),
+        zone,
+        find_zone,
+    };
+    let before = Arc::clone(&table);
+    let planned = off_thread(move || {
+        let contents = ics::read(&file, as_text, &place);
+        contents.map(|contents| Plan::new(&before, &contents, options, place.today))
+    });
+    let plan = planned.await??;
+    let types = plan.day_types().into_iter();
+    let mut notes = plan.warnings.clone();
+    notes.extend(types.filter_map(|day_type| warnings::of_day_type(&table, day_type)));
+    let edit = if given.dry_run {
+        Done {
+            warnings: notes,
+            added: plan.changes.count_new(&table),
+            others: table.rules.len(),
+            zone: table.zone_name.clone(),
+            ..Done::default()
+        }
+    } else {
+        let edit = Edit::ChangeDays(plan.changes.clone());
+        work::apply(client, given.id.as_deref(), edit, notes).await?
+    };
+    json_off_thread(move || CalendarImport::new(plan, edit)).await
 }
 
 /// Reads a file of up to `limit_bytes`. Refuses clients that are not staff, and requests that a plain HTML form could have sent.
@@ -145,22 +252,43 @@ async fn receive(
     }
 }
 
-impl FileQuery {
-    /// Reads the parameters of a request. Empty ones count as absent, except for the switch `replace`.
-    fn of(parameters: &[(String, String)]) -> FileQuery {
-        let all = |name: &'static str| {
-            let named = parameters.iter().filter(move |(key, _)| key == name);
-            named.map(|(_, value)| value)
-        };
-        let filled = |name| all(name).filter(|value| !value.is_empty()).cloned();
-        FileQuery {
-            id: filled("id").next(),
-            days: filled("days").next(),
-            announce: filled("announce").next(),
-            room: filled("room").collect(),
-            zone: filled("zone").next(),
-            replace: all("replace").any(|value| is_on(Some(value))),
-            r#type: filled("type").next(),
+impl Parameters {
+    fn sheet(&self) -> SheetQuery {
+        SheetQuery {
+            id: self.filled("id").next(),
+            days: self.filled("days").next(),
+            announce: self.filled("announce").next(),
+            room: self.filled("room").collect(),
+            zone: self.filled("zone").next(),
+            replace: self.is_on("replace"),
+            replace_types: self.is_on("replace_types"),
+            dry_run: self.is_on("dry_run"),
+            new_sound: self.filled("new_sound").collect(),
         }
+    }
+
+    fn calendar(&self) -> CalendarQuery {
+        CalendarQuery {
+            id: self.filled("id").next(),
+            r#type: self.filled("type").next(),
+            map: self.filled("map").collect(),
+            calendar: self.filled("calendar").next(),
+            file: self.filled("file").next(),
+            zone: self.filled("zone").next(),
+            dry_run: self.is_on("dry_run"),
+        }
+    }
+
+    fn filled(&self, name: &'static str) -> impl Iterator<Item = String> {
+        self.all(name).filter(|value| !value.is_empty()).cloned()
+    }
+
+    fn is_on(&self, name: &'static str) -> bool {
+        self.all(name).any(|value| is_on(Some(value)))
+    }
+
+    fn all(&self, name: &'static str) -> impl Iterator<Item = &String> {
+        let named = self.0.iter().filter(move |(key, _)| key == name);
+        named.map(|(_, value)| value)
     }
 }

@@ -44,6 +44,16 @@ pub(super) async fn edit(
     edit: Edit,
     notes: Vec<String>,
 ) -> Result<Response, RequestError> {
+    Ok(json(&apply(client, id, edit, notes).await?))
+}
+
+/// Like [`edit`], for a route that adds to the response.
+pub(super) async fn apply(
+    client: &Client,
+    id: Option<&str>,
+    edit: Edit,
+    notes: Vec<String>,
+) -> Result<Done, RequestError> {
     let number = command_number(id)?;
     let concern = Concern::of(&edit);
     let edit = Box::new(edit);
@@ -56,9 +66,9 @@ pub(super) async fn edit(
     };
     if is_quick {
         // The alarm's answer must not wait behind other clients.
-        Ok(json(&answer()))
+        Ok(answer())
     } else {
-        json_off_thread(answer).await
+        off_thread(answer).await
     }
 }
 
@@ -84,8 +94,11 @@ pub(super) async fn json_off_thread<T: Serialize>(
 impl Concern {
     fn of(edit: &Edit) -> Concern {
         match edit {
-            Edit::AddRules { .. } | Edit::ChangeRule(_) => Concern::Rules,
+            Edit::AddRules { .. } | Edit::ReplaceTypes { .. } | Edit::ChangeRule(_) => {
+                Concern::Rules
+            }
             Edit::AssignDays(days) => Concern::Days(days.first().map(|day| day.day_type.clone())),
+            Edit::ChangeDays(_) => Concern::Days(None),
             Edit::Alarm(Some(_)) => Concern::Alarm,
             _ => Concern::Nothing,
         }

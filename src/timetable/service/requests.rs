@@ -15,7 +15,9 @@ use crate::api::request::{Call, Reply};
 use crate::monitor::problem::Condition;
 use crate::notice::Notice;
 use crate::site::edits::NO_TICKET;
-use crate::timetable::request::{EditTimetable, GetSound, SetTime, TimetableCall, Trial, TryRule};
+use crate::timetable::request::{
+    CheckMusic, EditTimetable, GetSound, SetTime, TimetableCall, Trial, TryRule,
+};
 use crate::timetable::situation::{Confirmed, Edited};
 use crate::timetable::warnings;
 use lanradio_core::site::{self, Confirmation};
@@ -122,6 +124,9 @@ impl TimetableService {
                 call.respond(|_| Ok((Arc::clone(&self.table), self.trusted_time(now))))
             }
             TimetableCall::EditTimetable(call) => self.edit_once(call, cx),
+            TimetableCall::CheckMusic(call) => {
+                call.respond(|CheckMusic(rules)| self.check_music(&rules, cx))
+            }
             TimetableCall::TryRule(call) => self.try_rule(call.request, call.reply, cx),
             TimetableCall::SetTime(call) => call.respond(|SetTime(time)| {
                 self.clock.set(time, cx, &mut self.outputs)?;
@@ -167,7 +172,7 @@ impl TimetableService {
         cx: &mut Context<'_>,
     ) -> Result<(site::Edit, Edited), RequestError> {
         let rules = match &mut edit {
-            Edit::AddRules { rules, .. } => &rules[..],
+            Edit::AddRules { rules, .. } | Edit::ReplaceTypes { rules, .. } => &rules[..],
             Edit::ChangeRule(rule) => std::slice::from_ref(rule),
             Edit::Alarm(Some(alarm)) => {
                 self.table.check_sound(&alarm.sound)?;
@@ -182,6 +187,31 @@ impl TimetableService {
         };
         let mut sounds = rules.iter().filter_map(Rule::sound);
         sounds.try_for_each(|name| self.table.check_sound(name))?;
+        let missing = self.check_music(rules, cx)?;
+        let changed = match &edit {
+            Edit::ChangeRule(rule) => Some(vec![rule.id]),
+            _ => None,
+        };
+        let effect = self.effect_of(edit, cx)?;
+        let edited = Edited {
+            rules: changed.unwrap_or(effect.rules),
+            added: effect.added,
+            removed: effect.removed,
+            warnings: missing
+                .into_iter()
+                .chain(warnings::of_enabled(&effect.enabled))
+                .chain(effect.warnings)
+                .collect(),
+        };
+        Ok((site::Edit::Write(effect.changes), edited))
+    }
+
+    /// Refuses rules whose music is mistyped, and returns warnings about other music that is missing.
+    fn check_music(
+        &mut self,
+        rules: &[Rule],
+        cx: &Context<'_>,
+    ) -> Result<Vec<String>, RequestError> {
         let missing = self
             .music
             .missing(rules.iter(), MAX_MUSIC_CHECKS, &cx.site.saved());
@@ -196,21 +226,7 @@ impl TimetableService {
         if let Some(error) = missing.iter().find(is_typo) {
             return Err(error.clone());
         }
-        let changed = match &edit {
-            Edit::ChangeRule(rule) => Some(vec![rule.id]),
-            _ => None,
-        };
-        let effect = self.effect_of(edit, cx)?;
-        let missing = missing.iter().map(ToString::to_string);
-        let edited = Edited {
-            rules: changed.unwrap_or(effect.rules),
-            added: effect.added,
-            removed: effect.removed,
-            warnings: missing
-                .chain(warnings::of_enabled(&effect.enabled))
-                .collect(),
-        };
-        Ok((site::Edit::Write(effect.changes), edited))
+        Ok(missing.iter().map(ToString::to_string).collect())
     }
 
     /// Computes an edit's effect, and writes the defaults that it depends on.

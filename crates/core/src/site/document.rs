@@ -18,7 +18,7 @@ pub const FULL_AT: usize = 24_000;
 /// The tables that describe the building. When the document overflows, they are dropped last.
 pub(super) const ESSENTIAL: [&str; 3] = ["settings", "speakers", "stations"];
 /// The tables of the timetable that belong in a backup. They are dropped last too. This crate does not read their values.
-pub const TIMETABLE_TABLES: [&str; 4] = ["days", "rules", "sounds", "timetable"];
+pub const TIMETABLE_TABLES: [&str; 5] = ["calendars", "days", "rules", "sounds", "timetable"];
 
 /// New values for some fields; `None` deletes one.
 pub type Changes = Vec<(Key, Option<Value>)>;

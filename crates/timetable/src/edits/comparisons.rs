@@ -2,9 +2,96 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::days::{DayType, Days};
 use crate::refusal::Refusal;
 use crate::rule::{Action, Rule};
 use crate::states::MAX_STATIONS;
+use crate::table::{MAX_RULES, Timetable};
+
+/// Which of the timetable's other rules an import removes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Replace {
+    /// None of them.
+    #[default]
+    Nothing,
+    /// Those with a day type that one of the new rules has. Dates without a type count as a type of their own, and so does `any`.
+    Types,
+    /// All of them.
+    All,
+}
+
+/// What adding some rules does to a timetable.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RuleChanges<'a> {
+    /// The rules that the timetable lacks.
+    pub added: Vec<&'a Rule>,
+    /// The rules that it has already, each followed by the new rule that equals it.
+    pub existing: Vec<(&'a Rule, &'a Rule)>,
+    /// The rules that it loses.
+    pub removed: Vec<&'a Rule>,
+}
+
+impl Replace {
+    /// The meaning of a user's two switches. If both are on, the one that removes less counts.
+    pub fn of(all: bool, types: bool) -> Replace {
+        match (all, types) {
+            (_, true) => Replace::Types,
+            (true, false) => Replace::All,
+            (false, false) => Replace::Nothing,
+        }
+    }
+}
+
+impl<'a> RuleChanges<'a> {
+    /// Compares `rules` with those of `table`.
+    ///
+    /// # Errors
+    /// If a rule is invalid, or the result would exceed a limit.
+    pub fn new(
+        table: &'a Timetable,
+        rules: &'a [Rule],
+        replace: Replace,
+    ) -> Result<RuleChanges<'a>, Refusal> {
+        rules.iter().try_for_each(Rule::check)?;
+        let known = BTreeMap::from_iter(table.rules.iter().map(|rule| (identity(rule), rule)));
+        let mut changes = RuleChanges::default();
+        let mut seen = BTreeSet::new();
+        for rule in rules.iter().filter(|rule| seen.insert(identity(rule))) {
+            match known.get(&identity(rule)) {
+                Some(old) => changes.existing.push((old, rule)),
+                None => changes.added.push(rule),
+            }
+        }
+        let kept = BTreeSet::from_iter(changes.existing.iter().map(|(old, _)| old.id));
+        let types = BTreeSet::from_iter(rules.iter().map(type_of));
+        let is_replaced = |old: &Rule| match replace {
+            Replace::Nothing => false,
+            Replace::Types => types.contains(&type_of(old)),
+            Replace::All => true,
+        };
+        let (replaced, untouched): (Vec<&Rule>, Vec<&Rule>) =
+            table.rules.iter().partition(|old| is_replaced(old));
+        changes.removed = replaced;
+        changes.removed.retain(|old| !kept.contains(&old.id));
+        let total = table.rules.len() - changes.removed.len() + changes.added.len();
+        // Simultaneous edits can exceed the limit, so an edit that adds nothing is always allowed.
+        if !changes.added.is_empty() && total > MAX_RULES {
+            return Err(Refusal::Full(format!(
+                "a site can have {MAX_RULES} rules, and this would make {total}; remove some, or combine them with weekdays or \"every\""
+            )));
+        }
+        check_stations(untouched, rules)?;
+        Ok(changes)
+    }
+}
+
+/// The key by which two rules have the same day type, for [`Replace::Types`].
+fn type_of(rule: &Rule) -> (Option<&DayType>, Option<Days>) {
+    match (rule.when.day_type(), rule.when.days()) {
+        (None, dates @ Days::Dates(..)) => (None, Some(dates)),
+        (day_type, _) => (day_type, None),
+    }
+}
 
 /// Refuses new rules that play music on more stations than the nodes follow.
 pub(super) fn check_stations<'a>(

@@ -1,17 +1,16 @@
-//! The events of an iCalendar file, and the days that they cover (RFC 5545, section 3.6.1).
+//! The events of an iCalendar file (RFC 5545, section 3.6.1).
 
 use std::collections::BTreeSet;
 
-use jiff::civil::{Date, DateTime, Time, time};
+use jiff::civil::{Date, DateTime};
 use jiff::{SignedDuration, Span};
 
+use super::extent::{Extent, Moment};
 use super::lines::Line;
 use crate::refusal::{Refusal, quoted};
 
 /// The maximum length of an event. No holiday lasts longer.
-const MAX_DAYS: i64 = 366;
-/// Some programs end a whole day at this time.
-const LAST_MINUTE: Time = time(23, 59, 0, 0);
+const MAX_DAYS: i32 = 366;
 
 /// A `VEVENT`.
 #[derive(Debug)]
@@ -20,9 +19,15 @@ pub(super) struct Event {
     pub(super) line: usize,
     pub(super) uid: String,
     pub(super) summary: String,
-    /// Its first day, and the number of days after that one. `None` unless it lasts all day.
-    pub(super) days: Option<(Date, i32)>,
-    pub(super) is_cancelled: bool,
+    /// When it takes place, or why that is unknown.
+    pub(super) timing: Result<Timing, Refusal>,
+}
+
+/// When an event takes place.
+#[derive(Debug)]
+pub(super) struct Timing {
+    /// `None` if it is cancelled.
+    pub(super) extent: Option<Extent>,
     /// Its `RRULE`.
     pub(super) rule: Option<String>,
     /// Additional start dates, from `RDATE`.
@@ -33,43 +38,51 @@ pub(super) struct Event {
     pub(super) replaces: Option<Date>,
 }
 
-/// Reads the events of all calendars in a file.
-pub(super) fn read(lines: &[Line]) -> Result<Vec<Event>, Refusal> {
-    let line_is = |line: &Line, name: &str, value: &str| {
-        line.name == name && line.value.eq_ignore_ascii_case(value)
-    };
-    if !lines.iter().any(|line| line_is(line, "BEGIN", "VCALENDAR")) {
+/// Reads the name of a file's first calendar that has one, and the events of all of them.
+///
+/// A file that breaks off is refused, because importing it would remove the days of the missing events.
+pub(super) fn read(lines: &[Line]) -> Result<(Option<String>, Vec<Event>), Refusal> {
+    if !lines.iter().any(|line| line.is("BEGIN", "VCALENDAR")) {
         return Err(Refusal::Invalid(
             "this is not an iCalendar file; export or download the calendar as an .ics file".into(),
         ));
     }
+    let mut name = None;
     let mut events = Vec::new();
+    let mut calendar: Option<&Line> = None;
+    let mut open: Option<Properties<'_>> = None;
     let mut is_cancellation = false;
-    // The components that have begun, each with its own properties. An alarm within an event has a summary and a duration too.
-    let mut open: Vec<(&Line, Vec<&Line>)> = Vec::new();
     for line in lines {
-        match &*line.name {
-            "BEGIN" => open.push((line, Vec::new())),
-            "END" => match open.pop() {
-                Some((begin, _)) if !line_is(begin, "BEGIN", &line.value) => {
-                    return Err(unfinished(begin));
-                }
-                Some((begin, properties)) if line_is(begin, "BEGIN", "VEVENT") => {
-                    events.push(Event::new(begin, &properties, is_cancellation)?);
-                }
-                Some(_) => is_cancellation &= !open.is_empty(),
-                None => return Err(refuse(line, "has no beginning; download the file again")),
-            },
-            "METHOD" => is_cancellation = line_is(line, "METHOD", "CANCEL"),
-            _ => {
-                if let Some((_, properties)) = open.last_mut() {
-                    properties.push(line);
-                }
+        let is_event_boundary = line.is("BEGIN", "VEVENT") || line.is("END", "VCALENDAR");
+        if let Some(event) = open.take_if(|_| is_event_boundary) {
+            events.push(event.with_timing(Err(unfinished(event.begin))));
+        }
+        if line.is("BEGIN", "VCALENDAR") {
+            if let Some(begin) = calendar.replace(line) {
+                return Err(incomplete(begin));
             }
+            is_cancellation = false;
+        } else if line.is("END", "VCALENDAR") {
+            calendar = None;
+        } else if line.is("BEGIN", "VEVENT") {
+            open = Some(Properties::new(line));
+        } else if line.is("END", "VEVENT") {
+            events.push(match open.take() {
+                Some(event) => event.with_timing(event.timing(is_cancellation)),
+                None => Properties::new(line).with_timing(Err(refuse(line, "has no beginning"))),
+            });
+        } else if let Some(event) = &mut open {
+            event.push(line);
+        } else if line.name == "METHOD" {
+            is_cancellation = line.is("METHOD", "CANCEL");
+        } else if matches!(&*line.name, "X-WR-CALNAME" | "NAME") && name.is_none() {
+            name = Some(line.text()).filter(|name| !name.is_empty());
         }
     }
-    open.last()
-        .map_or(Ok(events), |(begin, _)| Err(unfinished(begin)))
+    match calendar.or(open.map(|event| event.begin)) {
+        Some(begin) => Err(incomplete(begin)),
+        None => Ok((name, events)),
+    }
 }
 
 /// Reads `20270301`, `20270301T080000` or `20270301T080000Z`, also with the dashes and colons of ISO 8601. A date is its midnight.
@@ -79,111 +92,149 @@ pub(super) fn date_time(value: &str) -> Option<DateTime> {
     (digits.len() == 8 && !value.starts_with('-')).then(|| value.parse().ok())?
 }
 
-impl Event {
-    fn new(begin: &Line, properties: &[&Line], is_cancellation: bool) -> Result<Event, Refusal> {
-        let all = |name: &'static str| {
-            properties
-                .iter()
-                .copied()
-                .filter(move |line| line.name == name)
-        };
-        let first = |name| all(name).next();
-        let has_value = |name, value: &str| {
-            first(name).is_some_and(|line| line.value.eq_ignore_ascii_case(value))
-        };
-        // Outlook may write the midnights of an all-day event in UTC.
-        let is_flagged = has_value("X-MICROSOFT-CDO-ALLDAYEVENT", "TRUE");
-        let moment = |line: &Line, value: &str| {
-            let moment = date_time(value)
-                .ok_or_else(|| refuse(line, "is not a date; write it like 20270301"))?;
-            let nearest = moment.saturating_add(SignedDuration::from_hours(13));
-            Ok(if is_flagged && value.ends_with('Z') {
-                nearest.start_of_day()
-            } else {
-                moment
-            })
-        };
-        let dates = |name| -> Result<Vec<Date>, Refusal> {
-            let values =
-                all(name).flat_map(|line| line.value.split(',').map(move |value| (line, value)));
-            // A period is `start/end`.
-            let starts =
-                values.map(|(line, value)| moment(line, value.split('/').next().unwrap_or(value)));
-            starts.map(|start| Ok(start?.date())).collect()
-        };
-        let is_cancelled = is_cancellation || has_value("STATUS", "CANCELLED");
-        let days = match first("DTSTART") {
-            Some(line) => {
-                let start = moment(line, &line.value)?;
-                let end = match (first("DTEND"), first("DURATION")) {
-                    (Some(end), _) => Some((end, moment(end, &end.value)?)),
-                    (None, Some(duration)) => Some((duration, after(start, duration)?)),
-                    (None, None) => None,
-                };
-                whole_days(start, is_flagged || !line.value.contains(['T', 't']), end)?
+/// The lines of one event.
+struct Properties<'a> {
+    begin: &'a Line,
+    own: Vec<&'a Line>,
+    /// The components that have begun within it. An alarm has a summary and a duration too.
+    nested: Vec<&'a Line>,
+}
+
+impl<'a> Properties<'a> {
+    fn new(begin: &'a Line) -> Properties<'a> {
+        Properties {
+            begin,
+            own: Vec::new(),
+            nested: Vec::new(),
+        }
+    }
+
+    fn push(&mut self, line: &'a Line) {
+        match &*line.name {
+            "BEGIN" => self.nested.push(line),
+            "END" => {
+                self.nested.pop();
             }
-            None if is_cancelled => None,
-            None => {
-                return Err(refuse(
-                    begin,
-                    "has no DTSTART; give the event a date, or delete it",
-                ));
-            }
-        };
-        Ok(Event {
-            line: begin.number,
-            uid: first("UID").map(Line::text).unwrap_or_default(),
-            summary: first("SUMMARY").map(Line::text).unwrap_or_default(),
-            days,
-            is_cancelled,
-            rule: first("RRULE").map(|line| line.value.to_ascii_uppercase()),
-            added: dates("RDATE")?,
-            excluded: dates("EXDATE")?.into_iter().collect(),
-            replaces: dates("RECURRENCE-ID")?.pop(),
+            _ if self.nested.is_empty() => self.own.push(line),
+            _ => {}
+        }
+    }
+
+    fn with_timing(&self, timing: Result<Timing, Refusal>) -> Event {
+        Event {
+            line: self.begin.number,
+            uid: self.first("UID").map(Line::text).unwrap_or_default(),
+            summary: self.first("SUMMARY").map(Line::text).unwrap_or_default(),
+            timing,
+        }
+    }
+
+    fn timing(&self, is_cancellation: bool) -> Result<Timing, Refusal> {
+        if let Some(begin) = self.nested.first() {
+            return Err(unfinished(begin));
+        }
+        let is_cancelled = is_cancellation || self.has("STATUS", "CANCELLED");
+        let rule = self.first("RRULE");
+        Ok(Timing {
+            extent: (!is_cancelled).then(|| self.extent()).transpose()?,
+            rule: rule.map(|line| line.value.to_ascii_uppercase()),
+            added: self.dates("RDATE")?,
+            excluded: self.dates("EXDATE")?.into_iter().collect(),
+            replaces: self.dates("RECURRENCE-ID")?.pop(),
         })
     }
+
+    fn extent(&self) -> Result<Extent, Refusal> {
+        let Some(start_line) = self.first("DTSTART") else {
+            let reason = "has no DTSTART; give the event a date, or delete it";
+            return Err(refuse(self.begin, reason));
+        };
+        let is_flagged = self.is_flagged();
+        let start = moment(start_line, &start_line.value, is_flagged)?;
+        let (line, end) = match (self.first("DTEND"), self.first("DURATION")) {
+            (Some(line), _) => (line, moment(line, &line.value, is_flagged)?),
+            (None, Some(line)) => (line, after(&start, line)?),
+            (None, None) => (start_line, start.clone()),
+        };
+        let is_date = is_flagged || !start_line.value.contains(['T', 't']);
+        if is_date && end.time < start.time {
+            let reason = "ends the event before its start; correct the date";
+            return Err(refuse(line, reason));
+        }
+        let extent = Extent::new(start, end, is_date);
+        if extent.further_days() >= MAX_DAYS {
+            let reason =
+                "makes the event last more than a year; correct the date, or delete the event";
+            return Err(refuse(line, reason));
+        }
+        Ok(extent)
+    }
+
+    fn dates(&self, name: &'static str) -> Result<Vec<Date>, Refusal> {
+        let is_flagged = self.is_flagged();
+        let mut dates = Vec::new();
+        for line in self.all(name) {
+            for value in line.value.split(',') {
+                // A period is `start/end`.
+                let start = value.split('/').next().unwrap_or(value);
+                dates.push(moment(line, start, is_flagged)?.time.date());
+            }
+        }
+        Ok(dates)
+    }
+
+    /// Whether Outlook marks it as an all-day event.
+    fn is_flagged(&self) -> bool {
+        self.has("X-MICROSOFT-CDO-ALLDAYEVENT", "TRUE")
+    }
+
+    fn has(&self, name: &'static str, value: &str) -> bool {
+        self.first(name).is_some_and(|line| line.is(name, value))
+    }
+
+    fn first(&self, name: &'static str) -> Option<&'a Line> {
+        self.all(name).next()
+    }
+
+    fn all(&self, name: &'static str) -> impl Iterator<Item = &'a Line> {
+        self.own
+            .iter()
+            .copied()
+            .filter(move |line| line.name == name)
+    }
 }
 
-/// The first day of an all-day event, and the number of days after it. The end is exclusive.
-fn whole_days(
-    start: DateTime,
-    is_date: bool,
-    end: Option<(&Line, DateTime)>,
-) -> Result<Option<(Date, i32)>, Refusal> {
-    let Some((line, end)) = end else {
-        return Ok(is_date.then_some((start.date(), 0)));
-    };
-    let is_whole = end > start && (end.time() == Time::MIN || end.time() >= LAST_MINUTE);
-    if !is_date && (start.time() != Time::MIN || !is_whole) {
-        return Ok(None);
+fn moment(line: &Line, value: &str, is_flagged: bool) -> Result<Moment, Refusal> {
+    let mut time =
+        date_time(value).ok_or_else(|| refuse(line, "is not a date; write it like 20270301"))?;
+    let is_utc = value.ends_with(['Z', 'z']);
+    if is_utc && is_flagged {
+        // Outlook may write the midnights of an all-day event in UTC.
+        let nearest = time.saturating_add(SignedDuration::from_hours(13));
+        time = nearest.start_of_day();
     }
-    if end < start {
-        return Err(refuse(
-            line,
-            "ends the event before its start; correct the date",
-        ));
-    }
-    // Many programs give a single day the same start and end.
-    let further_days = (end.duration_since(start).as_secs() - 1).max(0) / (24 * 60 * 60);
-    if further_days < MAX_DAYS {
-        Ok(Some((start.date(), further_days as i32)))
+    let zone = if is_utc {
+        Some("UTC".into())
     } else {
-        Err(refuse(
-            line,
-            "makes the event last more than a year; correct the date, or delete the event",
-        ))
-    }
+        line.zone.clone()
+    };
+    Ok(Moment { time, zone })
 }
 
-fn after(start: DateTime, duration: &Line) -> Result<DateTime, Refusal> {
-    let end = duration
-        .value
-        .parse()
-        .and_then(|span: Span| start.checked_add(span));
-    end.map_err(|_| refuse(duration, "is not a duration; write it like P5D"))
+fn after(start: &Moment, duration: &Line) -> Result<Moment, Refusal> {
+    let span = duration.value.parse::<Span>();
+    let time = span.and_then(|span| start.time.checked_add(span));
+    Ok(Moment {
+        time: time.map_err(|_| refuse(duration, "is not a duration; write it like P5D"))?,
+        zone: start.zone.clone(),
+    })
 }
 
 fn unfinished(begin: &Line) -> Refusal {
+    refuse(begin, "has no end; export the calendar again")
+}
+
+fn incomplete(begin: &Line) -> Refusal {
     refuse(
         begin,
         "has no end, so the file is incomplete; download it again",

@@ -7,7 +7,7 @@ use crate::refusal::Refusal;
 /// The maximum number of unfolded lines, which bounds the memory for a file of very short ones.
 const MAX_LINES: usize = 200_000;
 
-/// An unfolded line, without its parameters.
+/// An unfolded line.
 #[derive(Debug)]
 pub(super) struct Line {
     /// The number of the line on which it starts, counted from 1.
@@ -16,6 +16,21 @@ pub(super) struct Line {
     pub(super) name: String,
     /// The property's value, trimmed but still escaped.
     pub(super) value: String,
+    /// Its parameter `TZID`. No other parameter matters.
+    pub(super) zone: Option<String>,
+}
+
+/// Decodes a file without its zero bytes, and returns whether it had any. Exchange ends a text or the whole file with one.
+pub(super) fn text(file: &[u8], decode: fn(&[u8]) -> String) -> (String, bool) {
+    // `decode` takes any zero byte for a sign of UTF-16, in which the letters of a word are never adjacent bytes.
+    let is_narrow = file
+        .windows(6)
+        .any(|word| word.eq_ignore_ascii_case(b"BEGIN:"));
+    let mut bytes = file.to_vec();
+    bytes.retain(|byte| *byte != 0 || !is_narrow);
+    let text = decode(&with_whole_characters(&bytes));
+    let has_zeros = bytes.len() < file.len() || text.contains('\0');
+    (text.replace('\0', ""), has_zeros)
 }
 
 /// Unfolds a text. A line without a colon becomes a name with an empty value.
@@ -43,7 +58,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Line>, Refusal> {
 }
 
 /// Repairs UTF-8 that was folded in the middle of a character, by moving the fold after it. A file in another encoding is unchanged.
-pub(super) fn with_whole_characters(file: &[u8]) -> Cow<'_, [u8]> {
+fn with_whole_characters(file: &[u8]) -> Cow<'_, [u8]> {
     let mut repaired: Vec<u8> = Vec::with_capacity(file.len());
     for byte in file {
         let fold_bytes = match repaired[..] {
@@ -61,6 +76,11 @@ pub(super) fn with_whole_characters(file: &[u8]) -> Cow<'_, [u8]> {
 }
 
 impl Line {
+    /// Whether it has this name, and this value in any case.
+    pub(super) fn is(&self, name: &str, value: &str) -> bool {
+        self.name == name && self.value.eq_ignore_ascii_case(value)
+    }
+
     /// The value as text on one line.
     pub(super) fn text(&self) -> String {
         let mut text = String::new();
@@ -86,10 +106,13 @@ impl Line {
         };
         let (head, value) = text.split_once(is_end).unwrap_or((text, ""));
         let name = head.split(';').next().unwrap_or(head);
+        let mut parameters = head.split(';').filter_map(|part| part.split_once('='));
+        let zone = parameters.find(|(name, _)| name.eq_ignore_ascii_case("TZID"));
         Line {
             number,
             name: name.trim().to_ascii_uppercase(),
             value: value.trim().to_owned(),
+            zone: zone.map(|(_, zone)| zone.trim_matches('"').to_owned()),
         }
     }
 }

@@ -4,9 +4,30 @@ use proptest::prelude::*;
 
 use super::*;
 
-fn read_bytes(file: &[u8]) -> Result<Holidays, Refusal> {
-    let utf_8 = |file: &[u8]| String::from_utf8_lossy(file).replace("\r\n", "\n");
-    read(file, utf_8, &DayType::holiday(), Some(date(2027, 1, 1)))
+/// Decodes as the program does, which takes any zero byte for a sign of UTF-16.
+fn decode(file: &[u8]) -> String {
+    let units = file
+        .chunks_exact(2)
+        .map(|unit| u16::from_le_bytes([unit[0], unit[1]]));
+    let text = if file.contains(&0) {
+        String::from_utf16_lossy(&Vec::from_iter(units))
+    } else {
+        String::from_utf8_lossy(file).into()
+    };
+    text.replace("\r\n", "\n")
+}
+
+fn berlin(today: Option<Date>) -> Place {
+    let find_zone = |name: &str| TimeZone::get(name).ok();
+    Place {
+        today,
+        zone: find_zone("Europe/Berlin").unwrap(),
+        find_zone,
+    }
+}
+
+fn read_bytes(file: &[u8]) -> Result<Contents, Refusal> {
+    read(file, decode, &berlin(Some(date(2027, 1, 1))))
 }
 
 /// A calendar with these events, in which bars separate the lines. The first event begins on line 2.
@@ -18,12 +39,13 @@ fn calendar(events: &[&str]) -> String {
     format!("BEGIN:VCALENDAR|{events}END:VCALENDAR|").replace('|', "\r\n")
 }
 
-fn holidays(events: &[&str]) -> Holidays {
+fn holidays(events: &[&str]) -> Contents {
     read_bytes(calendar(events).as_bytes()).unwrap()
 }
 
-fn days(holidays: &Holidays) -> String {
-    Vec::from_iter(holidays.days.iter().map(|day| day.days.to_string())).join(" ")
+fn days(contents: &Contents) -> String {
+    let days = BTreeSet::from_iter(contents.items.iter().flat_map(|item| &item.days));
+    Vec::from_iter(days.iter().map(ToString::to_string)).join(" ")
 }
 
 #[test]
@@ -56,9 +78,9 @@ fn all_day_events_end_before_their_end_date() {
 fn labels_are_unfolded_unescaped_and_cut() {
     let label = |summary: &str| {
         holidays(&[&format!("DTSTART:20270301|SUMMARY;LANGUAGE=de:{summary}")])
-            .days
+            .items
             .remove(0)
-            .label
+            .title
     };
     assert_eq!(
         label("Ostern\\, Fe| rien\\;\\nfrei: \\\\\x1b"),
@@ -67,7 +89,7 @@ fn labels_are_unfolded_unescaped_and_cut() {
     assert_eq!(label(&"€".repeat(50)), "€".repeat(33));
     let file = b"BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nDTSTART:20270301\r\nSUMMARY:\xe2\r\n \x82\xac1\r\nEND:VEVENT\r\nEND:VCALENDAR";
     assert_eq!(
-        read_bytes(file).unwrap().days[0].label,
+        read_bytes(file).unwrap().items[0].title,
         "€1",
         "folded within a character"
     );
@@ -183,7 +205,161 @@ fn several_calendars_in_a_file_are_merged() {
 }
 
 #[test]
-fn faulty_files_are_refused_with_the_line() {
+fn event_with_times_counts_for_its_whole_days() {
+    for (event, expected, warning) in [
+        (
+            "DTSTART:20270305T150000|DTEND:20270315T080000",
+            "2027-03-06..2027-03-14",
+            "whole days count",
+        ),
+        (
+            "DTSTART:20270308T000000|DTEND:20270312T170000",
+            "2027-03-08..2027-03-11",
+            "whole days count",
+        ),
+        (
+            "DTSTART:20270308T080000|DTEND:20270312T235900",
+            "2027-03-09..2027-03-12",
+            "whole days count",
+        ),
+        (
+            "DTSTART:20270308T120000|DURATION:P2D",
+            "2027-03-09",
+            "whole days count",
+        ),
+        (
+            "DTSTART:20261218T120000|DTEND:20270104T080000",
+            "2026-12-19..2027-01-03",
+            "whole days count",
+        ),
+        (
+            "DTSTART:20270308T000100|DTEND:20270308T235900",
+            "2027-03-08",
+            "",
+        ),
+        // These are Berlin's midnights, before and after the clocks go forward.
+        (
+            "DTSTART:20270321T230000Z|DTEND:20270402T220000Z",
+            "2027-03-22..2027-04-02",
+            "",
+        ),
+        (
+            "DTSTART:20270327T230000Z|DTEND:20270328T220000Z",
+            "2027-03-28",
+            "",
+        ),
+        (
+            "DTSTART;TZID=America/New_York:20270301T200000|DTEND;TZID=\"America/New_York\":20270304T200000",
+            "2027-03-03..2027-03-04",
+            "whole days count",
+        ),
+        (
+            "DTSTART:20270305T150000|DTEND:20270308T080000|RRULE:FREQ=WEEKLY;COUNT=3|EXDATE:20270312T150000",
+            "2027-03-06..2027-03-07 2027-03-20..2027-03-21",
+            "whole days count",
+        ),
+        (
+            "DTSTART:20270308T080000|DTEND:20270309T170000",
+            "",
+            "no whole day",
+        ),
+        (
+            "DTSTART:20200106T080000|DURATION:PT1H|RRULE:FREQ=DAILY",
+            "",
+            "no whole day",
+        ),
+        ("DTSTART:20270308T080000", "", "no whole day"),
+        ("DTSTART:20261019T080000|DTEND:20261030T170000", "", "Past"),
+    ] {
+        let contents = holidays(&[event]);
+        assert_eq!(days(&contents), expected, "{event}");
+        let warnings = contents.warnings.concat();
+        assert!(warnings.contains(warning), "{event}: {warnings}");
+        assert_eq!(
+            warnings.is_empty(),
+            warning.is_empty(),
+            "{event}: {warnings}"
+        );
+    }
+}
+
+#[test]
+fn faulty_event_is_left_out_with_a_warning() {
+    for (faulty, reason) in [
+        (
+            "DTSTART:20190230",
+            "line 7: \"DTSTART:20190230\" is not a date",
+        ),
+        ("DTSTART:20190302|DTEND:20190301", "before its start"),
+        ("DTSTART:20190301|DTEND:20910301", "more than a year"),
+        (
+            "DTSTART:20190301T080000|DTEND:20910301T080000",
+            "more than a year",
+        ),
+        ("DTSTART:20270401|DURATION:soon", "not a duration"),
+        ("DTSTART:20270401|EXDATE:never", "not a date"),
+        ("DTSTART:99990101", "not a date"),
+        ("DTSTART:20270101|RRULE:FREQ=DAILY", "too many repetitions"),
+        ("LOCATION:Hall", "has no DTSTART"),
+        (
+            "DTSTART:20270401|BEGIN:VALARM",
+            "\"BEGIN:VALARM\" has no end",
+        ),
+        (
+            "DTSTART:20270401|BEGIN:VEVENT|DTSTART:20270302",
+            "\"BEGIN:VEVENT\" has no end",
+        ),
+    ] {
+        let faulty = format!("SUMMARY:Odd|{faulty}");
+        let contents = holidays(&["DTSTART:20270301", &faulty, "DTSTART:20270302"]);
+        assert_eq!(days(&contents), "2027-03-01 2027-03-02", "{faulty}");
+        assert_eq!(contents.items[1].state, State::Faulty, "{faulty}");
+        let [warning] = &contents.warnings[..] else {
+            panic!("{faulty}: {:?}", contents.warnings);
+        };
+        assert!(
+            warning.contains("\"Odd\"") && warning.contains(reason),
+            "{warning}"
+        );
+    }
+    let headless = holidays(&["DTSTART:20270301|END:VEVENT|DTSTART:20270401"]);
+    assert_eq!(days(&headless), "2027-03-01");
+    assert!(headless.warnings[0].contains("has no beginning"));
+}
+
+#[test]
+fn warnings_about_faulty_events_are_limited() {
+    let mut events = vec!["DTSTART:never"; NAMED_FAULTS + 5];
+    events.push("DTSTART:20270301");
+    let warnings = holidays(&events).warnings;
+    assert_eq!(warnings[NAMED_FAULTS..], ["Further faulty events: 5."]);
+}
+
+#[test]
+fn zero_bytes_are_skipped_with_a_warning() {
+    let file = calendar(&["SUMMARY:Easter|DTSTART:20270301"]);
+    let wide = |text: &str| Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+    for (bytes, has_zeros) in [
+        (format!("{file}\0").into_bytes(), true),
+        (format!("\0{file}{}", "\0".repeat(4_000)).into_bytes(), true),
+        (
+            file.replace("Easter", "Eas\0ter")
+                .replace("0301", "0301\0")
+                .into_bytes(),
+            true,
+        ),
+        (wide(&file.replace("Easter", "Easter\0")), true),
+        (wide(&file), false),
+    ] {
+        let contents = read_bytes(&bytes).unwrap();
+        assert_eq!(days(&contents), "2027-03-01");
+        assert_eq!(contents.items[0].title, "Easter");
+        assert_eq!(contents.warnings.concat().contains("zero bytes"), has_zeros);
+    }
+}
+
+#[test]
+fn files_without_a_readable_event_are_refused_with_the_line() {
     let never = "DTSTART:19700101|RRULE:FREQ=YEARLY;COUNT=2;BYMONTH=13";
     for (file, expected) in [
         (
@@ -213,6 +389,10 @@ fn faulty_files_are_refused_with_the_line() {
         (calendar(&["DTSTART:20270101|RRULE:FREQ=DAILY"]), "too many"),
         (calendar(&[never; 100]), "too many"),
         (
+            calendar(&["DTSTART:20270101|RRULE:FREQ=WEEKLY"; 100]),
+            "too many events",
+        ),
+        (
             "<html>Please sign in</html>".into(),
             "not an iCalendar file",
         ),
@@ -227,13 +407,12 @@ fn faulty_files_are_refused_with_the_line() {
 proptest! {
     #[test]
     fn dates_and_rules_at_the_ends_of_their_ranges_never_panic(
-        start in "(00000101|20270131|99991231)(T000000Z?|T235960Z)?",
+        start in "(00000101|20270131|99991231)(T000000Z?|T120000Z|T235960Z)?",
         end in "(DTEND:(00000101|20270201|99991231T235959Z)|DURATION:-?P(1D|366D|7304484D|19998Y)|X-MICROSOFT-CDO-ALLDAYEVENT:TRUE)",
         rule in "(DAILY|WEEKLY|MONTHLY|YEARLY)(;(INTERVAL|COUNT|BYMONTH|BYMONTHDAY|BYSETPOS)=(0|2|-32768|65535)|;BYDAY=(-32768|53|é)?SU){0,3}",
         today in prop::option::of(prop::sample::select(vec![Date::MIN, date(2027, 1, 1), Date::MAX])),
     ) {
         let file = calendar(&[&format!("DTSTART:{start}|{end}|RRULE:FREQ={rule};COUNT=9")]);
-        let utf_8 = |file: &[u8]| String::from_utf8_lossy(file).into();
-        let _ = read(file.as_bytes(), utf_8, &DayType::holiday(), today);
+        let _ = read(file.as_bytes(), decode, &berlin(today));
     }
 }

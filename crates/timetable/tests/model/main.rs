@@ -3,8 +3,10 @@
 #![allow(clippy::unwrap_used, reason = "these are tests")]
 
 mod alarm;
+mod calendars;
 mod edits;
 mod merges;
 mod occurrences;
+mod replacing;
 mod site;
 mod syntax;

@@ -9,13 +9,18 @@ use testkit::{Studio, TIMEOUT, wait_until};
 use super::scene::{column, hall, page, timetable};
 use crate::scene::request;
 
-/// Every route that changes something, with a valid body.
-const CHANGES: [(&str, &str); 7] = [
+/// Every route that changes something or previews that, with a valid body.
+const CHANGES: [(&str, &str); 9] = [
     ("schedule/add", r#"{"when": "08:00", "announce": "bell"}"#),
     ("schedule/try", r#"{"rule": "1a"}"#),
     ("schedule/time", r#"{"unix_ms": 1900000000000}"#),
     ("schedule/import?days=daily", "time\n08:00\n"),
     ("schedule/holidays", "BEGIN:VCALENDAR\nEND:VCALENDAR\n"),
+    ("schedule/import/preview?days=daily", "time\n08:00\n"),
+    (
+        "schedule/holidays/preview",
+        "BEGIN:VCALENDAR\nEND:VCALENDAR\n",
+    ),
     ("alarm", ""),
     ("alarm/clear", ""),
 ];
@@ -143,6 +148,7 @@ fn invalid_requests_are_refused_with_a_reason() {
             "line 2",
         ),
         ("schedule/holidays", Some("no calendar"), 400, ""),
+        ("schedule/holidays?map=Early", Some(""), 400, "TITLE=TYPE"),
         ("alarm", Some(r#"{"volume": 999}"#), 400, "200"),
     ] {
         let (answered, answer) = call(page(&room), path, body);

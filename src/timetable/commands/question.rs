@@ -1,0 +1,42 @@
+//! A question on the terminal, before a command deletes something.
+
+use std::io::{self, Read, Write};
+use std::time::Duration;
+
+use lanradio_sys::signals::Signals;
+use lanradio_sys::standard_error::{in_ascii, knows_utf8};
+use lanradio_sys::system::files::{file_of, wait_until_readable};
+
+/// A terminal's longest line. Reading it whole leaves nothing of the answer for the shell.
+const MAX_LINE_BYTES: usize = 4_096;
+/// How often the question checks for a signal that has not interrupted its wait.
+const CHECK_EVERY: Duration = Duration::from_millis(200);
+
+/// Asks `question`, which must be sanitised. Any answer but yes means no, and so do Ctrl-C and the end of the input.
+pub(super) fn confirm(question: &str, signals: &Signals) -> bool {
+    let text = format!("{question} [y/N] ");
+    // The console would end the line, and might write it only after the answer has been read.
+    write(&if knows_utf8() { text } else { in_ascii(&text) });
+    let answer = read_line(signals).unwrap_or_default();
+    if !answer.ends_with('\n') {
+        write("\n");
+    }
+    matches!(&*answer.trim().to_lowercase(), "y" | "yes")
+}
+
+fn read_line(signals: &Signals) -> Option<String> {
+    let mut input = file_of(io::stdin()).ok()?;
+    while !signals.stop_asked() {
+        if wait_until_readable(&input, CHECK_EVERY) {
+            let mut line = [0; MAX_LINE_BYTES];
+            let length = input.read(&mut line).ok()?;
+            return Some(String::from_utf8_lossy(&line[..length]).into());
+        }
+    }
+    None
+}
+
+fn write(text: &str) {
+    // A failure to write to standard error cannot be reported anywhere.
+    let _ = io::stderr().write_all(text.as_bytes());
+}

@@ -1,0 +1,143 @@
+//! The queries and the responses of the imports of spreadsheets and calendars. `docs/timetable-api.md` describes their fields.
+
+use jiff::civil::Date;
+use serde::{Deserialize, Serialize};
+
+use super::report::{Done, Rule, SpecialDay};
+use lanradio_timetable::calendar_import::Plan;
+
+/// The query for a spreadsheet. Its rules get `days`, `announce` and `room` where they have none of their own.
+#[derive(Clone, Debug, Default, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(default))]
+pub(crate) struct SheetQuery {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
+    pub(crate) id: Option<String>,
+    /// The days of the rules that name none.
+    pub(crate) days: Option<String>,
+    /// The sound of the rules that name none.
+    pub(crate) announce: Option<String>,
+    /// The rooms of the rules that name none. This parameter may be repeated.
+    pub(crate) room: Vec<String>,
+    /// The client's time zone.
+    pub(crate) zone: Option<String>,
+    /// Whether to remove the rules that the spreadsheet lacks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) replace: bool,
+    /// Whether to remove only those of them whose day types the spreadsheet has.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) replace_types: bool,
+    /// Whether to answer with a preview, and change nothing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) dry_run: bool,
+    /// For a preview: a sound that the client will store before the import. This parameter may be repeated.
+    pub(crate) new_sound: Vec<String>,
+}
+
+/// The query for a calendar.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(default))]
+pub(crate) struct CalendarQuery {
+    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
+    pub(crate) id: Option<String>,
+    /// The day type of the titles without a choice, or `ignore`. By default, that of the calendar's last import, or else `holiday`.
+    pub(crate) r#type: Option<String>,
+    /// A choice to remember: `TITLE=TYPE`, `TITLE=ignore`, or `TITLE=` to forget one. This parameter may be repeated.
+    pub(crate) map: Vec<String>,
+    /// A name for the calendar. The import then replaces the earlier one with this name, and no other.
+    pub(crate) calendar: Option<String>,
+    /// The file's name, which helps to recognise a calendar that has none of its own.
+    pub(crate) file: Option<String>,
+    /// The client's time zone, which counts while the site has none.
+    pub(crate) zone: Option<String>,
+    /// Whether to answer with a preview, and change nothing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) dry_run: bool,
+}
+
+/// The response to the import of a spreadsheet, or to its preview.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub(crate) struct SheetImport {
+    #[serde(flatten)]
+    pub(crate) edit: Done,
+    /// The new rules, without their ids.
+    pub(crate) added_rules: Vec<Rule>,
+    pub(crate) removed_rules: Vec<Rule>,
+}
+
+/// The response to the import of a calendar, or to its preview.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub(crate) struct CalendarImport {
+    #[serde(flatten)]
+    pub(crate) edit: Done,
+    /// The name under which the site knows the calendar.
+    pub(crate) calendar: String,
+    /// Whether it replaces an earlier import.
+    pub(crate) known: bool,
+    /// The day type of the titles without a choice, or `ignore`.
+    pub(crate) r#type: String,
+    pub(crate) titles: Vec<CalendarTitle>,
+    /// The school days that lose their bells.
+    pub(crate) silenced: Vec<SilencedDays>,
+    /// The days of the earlier import that are removed.
+    pub(crate) removed_days: Vec<SpecialDay>,
+}
+
+/// What an import does with the events that have a title.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub(crate) struct CalendarTitle {
+    pub(crate) title: String,
+    /// A day type, or `ignore`.
+    pub(crate) r#type: String,
+    /// Whether somebody has chosen that for this title.
+    pub(crate) chosen: bool,
+    /// The dates and ranges of its events. There are none if the events are all faulty, cancelled or too short.
+    pub(crate) days: Vec<String>,
+}
+
+/// The dates that lose their bells to special days with the same label.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub(crate) struct SilencedDays {
+    pub(crate) label: String,
+    pub(crate) r#type: String,
+    #[cfg_attr(test, schemars(with = "Vec<crate::api::schema::Date>"))]
+    pub(crate) dates: Vec<Date>,
+}
+
+impl CalendarImport {
+    /// The response for `plan`, whose edit has had the result `edit`.
+    pub(crate) fn new(plan: Plan, edit: Done) -> CalendarImport {
+        let titles = plan.titles.into_iter().map(|one| CalendarTitle {
+            title: one.title,
+            r#type: one.choice.to_string(),
+            chosen: one.is_chosen,
+            days: one.days.iter().map(ToString::to_string).collect(),
+        });
+        let silenced = plan.silenced.into_iter().map(|one| SilencedDays {
+            label: one.label,
+            r#type: one.day_type.to_string(),
+            dates: one.dates,
+        });
+        CalendarImport {
+            edit: Done {
+                removed: plan.removed.len(),
+                ..edit
+            },
+            calendar: plan.name,
+            known: plan.is_known,
+            r#type: plan.default.to_string(),
+            titles: titles.collect(),
+            silenced: silenced.collect(),
+            removed_days: plan.removed.iter().map(SpecialDay::new).collect(),
+        }
+    }
+}
