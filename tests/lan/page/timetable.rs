@@ -33,6 +33,11 @@ fn add(studio: &Studio, when: &str, flags: &str) {
     Process::spawn(command).finish().exits(0);
 }
 
+fn choose_file(studio: &Studio, phone: &Browser, name: &str, text: &str) {
+    fs::write(studio.path(name), text).unwrap();
+    phone.enter("[name=file]", studio.path(name).to_str().unwrap());
+}
+
 #[test]
 fn bell_is_added_with_its_sound_then_disabled_removed_and_put_back() {
     let studio = Studio::new();
@@ -120,10 +125,7 @@ fn files_are_imported_and_a_bad_row_is_named() {
     let hall = room(&studio, "hall", "--clock trusted");
     let event = "BEGIN:VEVENT\nDTSTART;VALUE=DATE:20990302\nDTEND;VALUE=DATE:20990304\nSUMMARY:<u>Break\nEND:VEVENT";
     let calendar = format!("BEGIN:VCALENDAR\n{event}\nEND:VCALENDAR\n");
-    let choose = |phone: &Browser, name: &str, text: &str| {
-        fs::write(studio.path(name), text).unwrap();
-        phone.enter("[name=file]", studio.path(name).to_str().unwrap());
-    };
+    let choose = |phone: &Browser, name, text| choose_file(&studio, phone, name, text);
     let phone = open(&studio, &hall, "rules");
     phone.tap("More for the timetable");
     phone.tap("Import rules from a spreadsheet");
@@ -134,17 +136,21 @@ fn files_are_imported_and_a_bad_row_is_named() {
     phone.tap("Import");
     phone.wait("/merged cells/.test($('dialog [role=alert]')?.textContent)");
     choose(&phone, "good.csv", "Time,Label\n8:05,First\n9:00,Second\n");
+    phone.shows("#import-summary", &["2 new rules"]);
     phone.save();
     phone.shows("#rules b", &["First", "Second"]);
     phone.tap("More for the timetable");
     phone.tap("Import rules from a spreadsheet");
     choose(&phone, "again.csv", "Time,Label\n8:05,First\n");
+    let summary = "0 new rules · 1 already there · 1 other kept";
+    phone.shows("#import-summary", &[summary]);
     phone.save();
     phone.wait("document.body.textContent.includes('Added 0 rules, 1 already there')");
 
     phone.tap("Special days");
     phone.tap("Import holidays");
     choose(&phone, "holidays.ics", &calendar);
+    phone.wait("$('#titles select')");
     phone.save();
     phone.shows("#special-days b", &["<u>Break"]);
     phone.visit(&format!("{}/#/timetable/week/2099-02-25", hall.page()));
@@ -153,6 +159,85 @@ fn files_are_imported_and_a_bad_row_is_named() {
     let [free, normal] = ["Nothing planned", "2 events, 08:05–09:00"];
     let week = [free, free, normal, normal, normal, free, free];
     phone.shows("#week header small", &week);
+}
+
+#[test]
+fn sheet_is_previewed_and_replacing_all_rules_is_confirmed() {
+    let studio = Studio::new();
+    let hall = room(&studio, "hall", "--clock trusted");
+    add(&studio, "mon-fri 08:00", "--announce bell --label Usual");
+    add(&studio, "short 08:10", "--announce bell --label Old");
+    let phone = open(&studio, &hall, "rules");
+    phone.shows("#rules b", &["Usual", "Old"]);
+    let start = |replace| {
+        phone.tap("More for the timetable");
+        phone.tap("Import rules from a spreadsheet");
+        choose_file(
+            &studio,
+            &phone,
+            "short.csv",
+            "day type,time,label\nshort,08:20,New\n",
+        );
+        phone.set("[name=replace]", replace);
+    };
+    start("replace_types");
+    phone.shows("#added-rules b", &["New"]);
+    phone.shows("#removed-rules b", &["Old"]);
+    phone.save();
+    phone.shows("#rules b", &["Usual", "New"]);
+
+    for (answer, left) in [
+        ("No, change nothing", &["Usual", "New"][..]),
+        ("Yes, remove 1 rule and import", &["New"]),
+    ] {
+        start("replace");
+        phone.shows("#removed-rules b", &["Usual"]);
+        phone.tap("Import");
+        phone.shows("#sheet-title", &["Remove 1 rule?"]);
+        assert_eq!(schedule(&studio)["rules"].as_array().unwrap().len(), 2);
+        phone.tap(answer);
+        phone.wait("!$('dialog[open]')");
+        phone.shows("#rules b", left);
+    }
+}
+
+#[test]
+fn calendar_is_previewed_and_its_titles_are_mapped() {
+    let studio = Studio::new();
+    let hall = room(&studio, "hall", "--clock trusted");
+    add(&studio, "mon-fri 08:00", "--announce bell");
+    let events = ["<u>Break", "Photos", "A Day"]
+        .into_iter()
+        .zip(2..)
+        .map(|(title, day)| {
+            format!("BEGIN:VEVENT\nSUMMARY:{title}\nDTSTART:2099030{day}\nEND:VEVENT\n")
+        });
+    let calendar = format!(
+        "BEGIN:VCALENDAR\n{}END:VCALENDAR\n",
+        String::from_iter(events)
+    );
+    let phone = open(&studio, &hall, "days");
+    phone.tap("Import holidays");
+    choose_file(&studio, &phone, "term.ics", &calendar);
+    let lost = [
+        "<u>Break: 2 Mar 2099",
+        "Photos: 3 Mar 2099",
+        "A Day: 4 Mar 2099",
+    ];
+    phone.shows("#silenced-days span", &lost);
+    phone.set("[name='title:Photos']", "ignore");
+    phone.shows("#silenced-days span", &[lost[0], lost[2]]);
+    phone.set("[name='title:A Day']", "\tnew");
+    phone.enter("[name='new-type:A Day']", "a");
+    phone.wait("$('#import-warnings').textContent.includes('Nothing rings on a days')");
+    assert_eq!(schedule(&studio)["special_days"], json!([]));
+    phone.save();
+    phone.shows("#special-days b", &["<u>Break", "A Day"]);
+
+    phone.tap("Import holidays");
+    choose_file(&studio, &phone, "term.ics", &calendar);
+    phone.wait("$$('#titles select').map(list => list.value).join() === 'holiday,ignore,a'");
+    phone.wait("$('#earlier-import').textContent.includes('replaces the last import')");
 }
 
 #[test]

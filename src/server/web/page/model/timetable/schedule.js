@@ -9,7 +9,6 @@ import { command } from '../commands.js';
 import { download, upload } from '../files.js';
 import { call, Refusal, request } from '../node.js';
 import { notify } from '../store.js';
-import { count } from '../text.js';
 import { dayName, deviceZone } from './dates.js';
 import { daysInWords } from './when.js';
 import { wordsFor } from './words.js';
@@ -52,7 +51,7 @@ export function dayTypesOf({ day_types, special_days, rules, words }) {
  * @param {{ warnings?: string[] }} response
  * @param {() => unknown} [undo]
  */
-function confirmChange(message, { warnings = [] }, undo) {
+export function confirmChange(message, { warnings = [] }, undo) {
   const sentences = [message, ...warnings.map(warning => warning.charAt(0).toUpperCase() + warning.slice(1).replace(/\.$/, ''))];
   notify(warnings.length ? `${sentences.join('. ')}.` : message, undo && { label: 'Undo', run: undo });
   return true;
@@ -82,11 +81,12 @@ const submit = (name, body) => call(`schedule/${name}`, { ...body, id: randomId(
 
 /**
  * @param {string} name
- * @param {Record<string, string>} parameters
+ * @param {Record<string, string | string[]>} parameters The name of a list is repeated for each of its items.
  * @param {File} file
  */
-function sendFile(name, parameters, file) {
-  const query = Object.entries(parameters).map(([key, value]) => value ? `${key}=${encodeURIComponent(value)}` : key).join('&');
+export function sendFile(name, parameters, file) {
+  const pairs = Object.entries(parameters).flatMap(([key, values]) => [values].flat().map(value => value ? `${key}=${encodeURIComponent(value)}` : key));
+  const query = pairs.join('&');
   return upload(`schedule/${name}?${query}`, file);
 }
 
@@ -151,10 +151,10 @@ export function silence(schedule, date, on) {
  * @param {SpecialDay} [replaced]
  */
 export async function saveDays(days, type, label, replaced) {
-  await submit('day', { days, type, label });
+  const response = await submit('day', { days, type, label });
   if (replaced && !days.includes(replaced.days)) await submit('remove-day', { days: [replaced.days] });
-  // The form has already said what the node's warning would.
-  return confirmChange('Saved the special day', {});
+  // The form has already said that another type may have no rules. A holiday's warnings name the days that it takes or leaves.
+  return confirmChange('Saved the special day', type === 'holiday' ? withNewWarnings(response) : {});
 }
 
 /** @param {SpecialDay} special */
@@ -184,27 +184,6 @@ export const addSound = async (file, replaced) => (await sendFile('sounds', repl
 
 /** @param {string} name */
 export const removeSound = name => press('remove-sound', { name }, `Removed “${name}”`);
-
-/**
- * @param {File} file
- * @param {string} type
- */
-export async function importHolidays(file, type) {
-  const response = await sendFile('holidays', { type }, file);
-  return confirmChange(`Added ${count(response.added, 'special day')}`, response);
-}
-
-/**
- * @param {File} file
- * @param {{ days?: string, announce?: string }} defaults For rows that have none.
- * @param {boolean} replaces
- */
-export async function importRules(file, defaults, replaces) {
-  const response = await sendFile('import', { ...defaults, zone: deviceZone(), ...replaces && { replace: '' } }, file);
-  const existing = response.rules.length - response.added;
-  const parts = [`Added ${count(response.added, 'rule')}`, existing > 0 && `${existing} already there`, response.removed > 0 && `${response.removed} removed`];
-  return confirmChange(parts.filter(Boolean).join(', '), response);
-}
 
 export const exportRules = () => download('schedule/export', 'timetable.csv');
 

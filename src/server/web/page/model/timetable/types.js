@@ -14,6 +14,10 @@
  * @typedef {ScheduleJson & { aheadMs: number, byId: Map<string, Rule>, words: Words }} Schedule
  *   `aheadMs` is the site's time minus this device's.
  *
+ * @typedef {Api.SheetImport} SheetImport
+ * @typedef {Api.CalendarImport} CalendarImport
+ * @typedef {Api.CalendarTitle} CalendarTitle
+ *
  * @typedef {Api.BellOutcome} Outcome
  * @typedef {Api.Bell} Bell
  */

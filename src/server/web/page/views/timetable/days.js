@@ -1,21 +1,19 @@
-// Special days: their list, their form, and the import of a calendar.
+// Special days: their list and their form.
 
 /** @import { Schedule, SpecialDay } from '../../model/timetable/types.js' */
 
 import { isStaff } from '../../model/store.js';
 import { dotted } from '../../model/text.js';
 import { dayName, deviceDate, fullDate } from '../../model/timetable/dates.js';
-import { dayTypesOf, importHolidays, removeDays, saveDays, silence } from '../../model/timetable/schedule.js';
+import { dayTypesOf, removeDays, saveDays, silence } from '../../model/timetable/schedule.js';
 import { daysInWords, formatDates, parseDates, parseWeekdays, typeName } from '../../model/timetable/when.js';
 import { html } from '../../vendor.js';
-import { fileField, input, select, useFields } from '../fields.js';
+import { input, select, useFields } from '../fields.js';
 import { button, empty } from '../parts.js';
 import { Form, item, openSheet } from '../sheet.js';
-import { chip, chipGroup, dateRange, weekdayChips } from './fields.js';
+import { chip, chipGroup, dateRange, NEW_TYPE, weekdayChips } from './fields.js';
+import { openCalendarImport } from './imports.js';
 import { entry, LongList } from './rules.js';
-
-/** The choice in the list of types that is not a name. */
-const NEW_TYPE = '\tnew';
 
 /** @param {Schedule} schedule */
 const typeOptions = schedule => dayTypesOf(schedule).map(type => [type, typeName(type)]);
@@ -63,18 +61,6 @@ export function openDay(schedule, days) {
 
 /** @param {Schedule} schedule */
 const openNewDay = schedule => openSheet('New special day', '', () => html`<${DayForm} schedule=${schedule} days=${schedule.today ?? deviceDate()} />`);
-
-/** @param {{ schedule: Schedule }} props */
-function CalendarForm({ schedule }) {
-  const [{ file, type }, set] = useFields({ file: /** @type {File | null} */ (null), type: 'holiday' });
-  return html`<${Form} verb="Import" submit=${() => file && importHolidays(file, type)}>
-    ${fileField('Calendar file (ICS)', '.ics,text/calendar', file => set({ file }))}
-    ${select('Its all-day events become', type, type => set({ type }), 'type', typeOptions(schedule))}
-  <//>`;
-}
-
-/** @param {Schedule} schedule */
-export const openCalendarImport = schedule => openSheet('Import holidays', '', () => html`<${CalendarForm} schedule=${schedule} />`);
 
 /** @param {{ schedule: Schedule }} props */
 export function SpecialDays({ schedule }) {

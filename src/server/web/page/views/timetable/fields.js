@@ -10,6 +10,8 @@ import { input, select } from '../fields.js';
 import { button, fileButton } from '../parts.js';
 
 export const SOUND_FILES = 'audio/*,.m4a,.mp3,.wav,.ogg,.opus,.flac';
+/** The choice in a list of day types that is not a name. */
+export const NEW_TYPE = '\tnew';
 
 /**
  * @param {string} label

@@ -65,7 +65,7 @@ export function LongList({ items, row, id }) {
 }
 
 /** @param {Rule} rule */
-function describe(rule) {
+export function describe(rule) {
   const { start, rest, days } = whenInWords(rule.when);
   return { time: start, title: nameOf(rule), details: dotted(!rule.enabled && 'Disabled', days, rest, detailsOf(rule)) };
 }

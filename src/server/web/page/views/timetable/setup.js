@@ -3,39 +3,17 @@
 /** @import { Schedule, Sound } from '../../model/timetable/types.js' */
 
 import { notify, state } from '../../model/store.js';
-import { count, duration } from '../../model/text.js';
+import { duration } from '../../model/text.js';
 import { deviceZone } from '../../model/timetable/dates.js';
-import { addSound, exportRules, importRules, removeSound, setZone } from '../../model/timetable/schedule.js';
-import { WEEKDAYS } from '../../model/timetable/when.js';
+import { addSound, exportRules, removeSound, setZone } from '../../model/timetable/schedule.js';
 import { html, useState } from '../../vendor.js';
-import { checkbox, fileField, select, useFields } from '../fields.js';
+import { select } from '../fields.js';
 import { useJson } from '../loading.js';
 import { fileButton, iconButton, words } from '../parts.js';
 import { Form, item, openSheet } from '../sheet.js';
 import { openAlarm } from './alarm.js';
-import { openCalendarImport } from './days.js';
-import { SOUND_FILES, SoundField, weekdayChips } from './fields.js';
-
-/** The node's own defaults. They are not sent, because a node that is given defaults accepts more empty cells. */
-const DEFAULTS = { weekdays: WEEKDAYS.slice(0, 5), announce: 'bell' };
-
-/** @param {{ schedule: Schedule }} props */
-function ImportForm({ schedule }) {
-  const [{ file, weekdays, announce, replaces }, set] = useFields({ file: /** @type {File | null} */ (null), ...DEFAULTS, replaces: false });
-  const submit = () => {
-    if (!weekdays.length) throw new Error('Choose at least one weekday.');
-    const days = weekdays.join();
-    return file && importRules(file, { ...days !== DEFAULTS.weekdays.join() && { days }, ...announce !== DEFAULTS.announce && { announce } }, replaces);
-  };
-  const existing = count(schedule.rules.length, 'existing rule');
-  return html`<${Form} class="long" verb=${replaces ? `Replace ${existing}` : 'Import'} submit=${submit}>
-    ${fileField('Spreadsheet, saved as CSV', '.csv,.tsv,.txt,text/csv', file => set({ file }))}
-    <small>A column of times is enough. Rows that name no days or no sound get these:</small>
-    ${weekdayChips(weekdays, weekdays => set({ weekdays }))}
-    <${SoundField} sounds=${schedule.sounds} value=${announce} set=${(/** @type {string} */ announce) => set({ announce })} />
-    ${schedule.rules.length > 0 && checkbox(`Remove the ${existing}`, replaces, replaces => set({ replaces }))}
-  <//>`;
-}
+import { SOUND_FILES } from './fields.js';
+import { openCalendarImport, openSheetImport } from './imports.js';
 
 /** @param {{ schedule: Schedule }} props */
 function ZoneForm({ schedule }) {
@@ -78,7 +56,7 @@ export function openSetup(schedule) {
   const opener = (/** @type {string} */ title, /** @type {unknown} */ view) => () => openSheet(title, '', () => html`<${view} schedule=${schedule} />`);
   openSheet('Timetable', '', () => [
     schedule && [
-      item('upload', 'Import rules from a spreadsheet', opener('Import rules', ImportForm)),
+      item('upload', 'Import rules from a spreadsheet', () => openSheetImport(schedule)),
       schedule.rules.length > 0 && item('download', 'Export the rules as a spreadsheet', exportRules),
       item('calendar', 'Import holidays from a calendar', () => openCalendarImport(schedule)),
       item('song', 'Sounds', opener('Sounds', Sounds)),

@@ -1,0 +1,56 @@
+// Importing spreadsheets and calendars, and their previews. All of these throw, so that the form can show the error.
+
+/** @import { CalendarImport, SheetImport } from './types.js' */
+
+import { count } from '../text.js';
+import { deviceZone } from './dates.js';
+import { confirmChange, sendFile } from './schedule.js';
+
+/**
+ * `days` and `announce` are for rows that have none. `replace` is the parameter that removes other rules, or empty.
+ * @typedef {{ file: File, days?: string, announce?: string, replace: string }} Sheet
+ */
+/**
+ * `type` is for titles without a choice, and `name` for the calendar. The node decides where they are empty.
+ * @typedef {{ file: File, type: string, name: string, choices: Map<string, string> }} Calendar
+ */
+
+/** The choice for a title whose events are left out. */
+export const IGNORE = 'ignore';
+
+/**
+ * @param {string} path
+ * @param {Sheet} sheet
+ * @returns {Promise<SheetImport>}
+ */
+const sendSheet = (path, { file, replace, ...defaults }) => sendFile(path, { ...defaults, zone: deviceZone(), ...replace && { [replace]: '' } }, file);
+
+/**
+ * @param {string} path
+ * @param {Calendar} calendar
+ * @returns {Promise<CalendarImport>}
+ */
+function sendCalendar(path, { file, type, name, choices }) {
+  const map = [...choices].filter(([, choice]) => choice).map(([title, choice]) => `${title}=${choice}`);
+  return sendFile(path, { type, calendar: name.trim(), file: file.name, zone: deviceZone(), map }, file);
+}
+
+/** @param {Sheet} sheet */
+export const previewRules = sheet => sendSheet('import/preview', sheet);
+
+/** @param {Calendar} calendar */
+export const previewCalendar = calendar => sendCalendar('holidays/preview', calendar);
+
+/** @param {Sheet} sheet */
+export async function importRules(sheet) {
+  const response = await sendSheet('import', sheet);
+  const existing = response.rules.length - response.added;
+  const parts = [`Added ${count(response.added, 'rule')}`, existing > 0 && `${existing} already there`, response.removed > 0 && `${response.removed} removed`];
+  return confirmChange(parts.filter(Boolean).join(', '), response);
+}
+
+/** @param {Calendar} calendar */
+export async function importCalendar(calendar) {
+  const response = await sendCalendar('holidays', calendar);
+  return confirmChange(`Added ${count(response.added, 'special day')}${response.removed ? `, ${response.removed} removed` : ''}`, response);
+}
