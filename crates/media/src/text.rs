@@ -9,6 +9,10 @@ use encoding_rs::{
     WINDOWS_1257,
 };
 
+/// The code page of a file is guessed from this many bytes on either side of the first one that is not UTF-8. Guessing takes many times
+/// their size in memory.
+const SAMPLE_BYTES: usize = 32 << 10;
+
 /// Guesses the code page of a tag from all of its `texts`. Texts that are valid UTF-8 are ignored.
 pub fn code_page<'a, T>(texts: T) -> &'static Encoding
 where
@@ -80,10 +84,15 @@ fn is_western<'a>(texts: impl Iterator<Item = &'a [u8]>) -> bool {
 /// Decodes `bytes` as UTF-8 if they are valid, and otherwise with `code_page`. Invalid sequences become U+FFFD.
 pub fn decode(bytes: &[u8], code_page: &'static Encoding) -> String {
     let bytes = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes);
-    match utf_8(bytes) {
-        Some(text) => text.to_owned(),
-        None => code_page.decode_without_bom_handling(bytes).0.into_owned(),
+    if let Some(text) = utf_8(bytes) {
+        return text.to_owned();
     }
+    // encoding_rs would reserve three bytes for each, although only those outside ASCII grow. It needs room for one more character.
+    let growing = bytes.iter().filter(|byte| !byte.is_ascii()).count();
+    let mut text = String::with_capacity(bytes.len() + 2 * growing + size_of::<char>());
+    let mut decoder = code_page.new_decoder_without_bom_handling();
+    _ = decoder.decode_to_string(bytes, &mut text, true);
+    text
 }
 
 /// The text, if it is UTF-8. A truncated last character, as in the 30-byte fields of ID3v1, is dropped if the text has another non-ASCII
@@ -133,10 +142,37 @@ pub fn as_text(bytes: &[u8]) -> String {
         // PowerShell's `>` writes UTF-16.
         utf_16(bytes, encoding_rs::UTF_16LE)
     } else {
-        decode(bytes, code_page([bytes]))
+        decode(bytes, code_page([sample(bytes)]))
     };
-    let text = text.trim_start_matches('\u{feff}');
-    text.replace("\r\n", "\n").replace('\r', "\n")
+    normalised(text)
+}
+
+/// The part of a file from which its code page is guessed. It is all of a small file.
+fn sample(bytes: &[u8]) -> &[u8] {
+    let first = std::str::from_utf8(bytes).map_or_else(|error| error.valid_up_to(), |_| 0);
+    let start = first.saturating_sub(SAMPLE_BYTES);
+    let Some(after) = bytes.get(first..first + SAMPLE_BYTES) else {
+        return &bytes[start..];
+    };
+    // End at a space, so that no character is cut in two.
+    let length = after.iter().rposition(u8::is_ascii_whitespace);
+    &bytes[start..first + length.unwrap_or(SAMPLE_BYTES)]
+}
+
+/// Removes byte order marks from the start, and ends all lines with `\n`. It works in place, because a file may have megabytes.
+fn normalised(mut text: String) -> String {
+    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
+    let mut bytes = text.into_bytes();
+    let mut is_after_return = false;
+    bytes.retain_mut(|byte| {
+        let is_kept = !(is_after_return && *byte == b'\n');
+        is_after_return = *byte == b'\r';
+        if is_after_return {
+            *byte = b'\n';
+        }
+        is_kept
+    });
+    String::from_utf8(bytes).expect("only ASCII has changed")
 }
 
 #[cfg(test)]
@@ -213,6 +249,47 @@ mod tests {
         }
         let little = b"W\0o\0r\0l\0d\0s\0";
         assert_eq!(utf_16(little, UTF_16BE), "Worlds", "by what is in it");
+    }
+
+    #[test]
+    fn any_bytes_are_decoded_to_their_end() {
+        let pairs = (0..=u16::MAX).map(u16::to_be_bytes);
+        let inputs = Vec::from_iter(pairs.map(|[first, second]| [0xE9, b' ', first, second]));
+        for page in [
+            WINDOWS_1252,
+            WINDOWS_1251,
+            SHIFT_JIS,
+            GBK,
+            BIG5,
+            EUC_KR,
+            UTF_8,
+        ] {
+            for bytes in &inputs {
+                assert_eq!(
+                    decode(bytes, page),
+                    page.decode_without_bom_handling(bytes).0
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn lines_of_a_file_end_with_a_line_feed() {
+        assert_eq!(
+            as_text(b"\xEF\xBB\xBF\xEF\xBB\xBFa\r\nb\r\rc\n\r\n"),
+            "a\nb\n\nc\n\n"
+        );
+    }
+
+    #[test]
+    fn code_page_of_a_large_file_is_detected_wherever_it_shows() {
+        for (page, line) in [
+            (WINDOWS_1251, "Звезда по имени Солнце\n"),
+            (SHIFT_JIS, "上を向いて歩こう\n"),
+        ] {
+            let text = "8:00\n".repeat(SAMPLE_BYTES) + &line.repeat(SAMPLE_BYTES);
+            assert!(as_text(&page.encode(&text).0) == text, "{page:?}");
+        }
     }
 
     #[test]
