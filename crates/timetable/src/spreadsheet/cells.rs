@@ -1,15 +1,16 @@
 //! Parsing of single cells, and the messages for refusing them.
 
-use jiff::civil::Time;
+use std::ops::Range;
 
 use super::days::{self, DASHES, DayText, Unreadable};
 use crate::refusal::quoted;
-use crate::when::format_time;
 
 /// The cell that addresses all rooms. A room of this name is written in quotation marks.
 pub(super) const ALL_ROOMS: &str = "all";
 /// The cell that names the unnamed station.
 pub(super) const UNNAMED_STATION: &str = "-";
+/// The numbers as which spreadsheet programs store the dates from 2000 to 2099.
+const DATE_SERIALS: Range<u32> = 36_526..73_051;
 const YES: [&str; 14] = [
     "x", "yes", "y", "true", "1", "on", "✓", "✔", "×", "ja", "wahr", "oui", "sí", "si",
 ];
@@ -52,6 +53,9 @@ pub(super) fn day_text(cell: &str) -> Result<DayText, String> {
         Unreadable::Ambiguous(first, second) => {
             format!("{} can mean {first} or {second}; write one of these", quoted(cell))
         }
+        Unreadable::Unknown if cell.parse().is_ok_and(|number| DATE_SERIALS.contains(&number)) => {
+            format!("the number {} names no days; format the cell as a date, such as 2027-03-01", quoted(cell))
+        }
         Unreadable::Unknown => format!(
             "{} names no days; write them like mon-fri, sat,sun, daily or 2027-03-01. A day type of your own needs a column \"day type\"",
             quoted(cell)
@@ -74,6 +78,22 @@ pub(super) fn switch(cell: &str, heading: &str) -> Result<bool, String> {
     Ok(is_yes)
 }
 
+/// Reads a whole number of per cent, however its cell is formatted.
+pub(super) fn volume(cell: &str) -> Result<u16, String> {
+    let digits = cell.trim_end_matches('%').trim_end();
+    // A float is displayed without decimals or an exponent if it is whole.
+    let percent = digits
+        .parse::<f64>()
+        .ok()
+        .and_then(|number| number.to_string().parse().ok());
+    percent.ok_or_else(|| {
+        format!(
+            "{} is not a volume; write it in per cent, like 30",
+            quoted(cell)
+        )
+    })
+}
+
 /// Why a cell is refused as an entry. If it starts with an ambiguous date, the message is about the date, and otherwise about the time.
 pub(super) fn not_an_entry(cell: &str) -> String {
     let first = cell.split(' ').next().unwrap_or(cell);
@@ -83,32 +103,17 @@ pub(super) fn not_an_entry(cell: &str) -> String {
     }
 }
 
-pub(super) fn ambiguous(cell: &str, time: Time, other: Time) -> String {
-    let literal = match time.hour() {
-        0 => format_time(time),
-        _ => format!("{} AM", format_time(time).trim_start_matches('0')),
-    };
-    format!(
-        "{} can mean {} or {}; write {} or {literal}",
-        quoted(cell),
-        format_time(other),
-        format_time(time),
-        format_time(other)
-    )
-}
-
 /// Why a cell is refused as a time, and the remedy.
 pub(super) fn not_a_time(cell: &str) -> String {
-    let is_number = cell.replace(',', ".").parse::<f64>().is_ok();
-    if is_number {
-        format!(
-            "the number {} can mean several times; format the cell as a time, such as 08:05",
-            quoted(cell)
-        )
-    } else {
-        format!(
-            "{} is not a time; write it like 08:05 or 8:05 AM",
-            quoted(cell)
-        )
+    let text = quoted(cell);
+    match cell.replace(',', ".").parse::<f64>() {
+        // Only a fraction of a day turns into the right time when its format is changed.
+        Ok(0.0..1.0) => format!(
+            "the number {text} can mean several times; format the cell as a time, such as 08:05"
+        ),
+        Ok(_) => {
+            format!("the number {text} can mean several times; write it with a colon, like 08:05")
+        }
+        Err(_) => format!("{text} is not a time; write it like 08:05 or 8:05 AM"),
     }
 }

@@ -4,15 +4,16 @@ use std::collections::BTreeSet;
 
 use super::cells::not_an_entry;
 use super::days::{self, DayText, Unreadable};
-use super::grid::Row;
-use super::headings::{Column, declares_24_hours};
+use super::grid::{Row, column_letters};
+use super::headings::{Column, declares_24_hours, without_24h};
+use super::layout::{
+    ONE_TABLE, check_one_table, has_time, header_index, is_comment, is_time, undated_time,
+};
 use super::times::{ClockStyle, Entry, mentions_time};
 use crate::days::{DayType, Weekdays};
 use crate::refusal::{Refusal, quoted};
 use crate::table::BUILT_IN_SOUNDS;
 
-/// The header must be within this many rows of the top.
-const HEADER_ROWS: usize = 50;
 /// The maximum number of lines that a warning lists.
 const LISTED_LINES: usize = 8;
 /// In a column of times, a text of up to this length with a digit in it is a mistyped time, and not a title.
@@ -31,6 +32,7 @@ pub(super) struct Table<'a> {
 
 impl<'a> Table<'a> {
     pub(super) fn find(all: &'a [Row], warnings: &mut Vec<String>) -> Result<Table<'a>, Refusal> {
+        check_one_table(all)?;
         let at = header_index(all);
         let header = at.map(|at| &all[at]);
         let (titles, rest) = all.split_at(at.map_or(0, |at| at + 1));
@@ -80,14 +82,25 @@ impl<'a> Table<'a> {
         self.header.map_or("", |header| header.cell(at))
     }
 
+    /// Whether a row has nothing but a title, which may be in a column of times.
+    pub(super) fn is_title(&self, row: &Row) -> bool {
+        let mut cells = row.filled();
+        let (Some(cell), None) = (cells.next(), cells.next()) else {
+            return false;
+        };
+        let has_word = cell
+            .split(|c: char| !c.is_alphabetic())
+            .any(|word| word.len() > 3);
+        // In a plain list of times, `Monday 25:00` is a faulty time.
+        has_word && !is_time(cell) && (self.columns.len() > 1 || !mentions_time(cell))
+    }
+
     pub(super) fn style(&self) -> ClockStyle {
         let columns = || (0..self.columns.len()).filter(|at| self.columns[*at].can_hold_times());
         let mut entries = columns()
             .flat_map(|at| self.values(at))
             .filter_map(Entry::parse);
-        // The heading of a date may have a 24 in it too.
-        let is_date = |at: usize| matches!(&self.columns[at], Column::On(days) if days.has_dates());
-        if columns().any(|at| !is_date(at) && declares_24_hours(self.heading(at))) {
+        if columns().any(|at| declares_24_hours(self.heading(at))) {
             ClockStyle::Declared
         } else if entries.any(|entry| {
             entry
@@ -148,11 +161,7 @@ impl<'a> Table<'a> {
                 .iter()
                 .position(|other| *other == column && !can_repeat)
             {
-                return Err(self.header.unwrap_or(self.rows[0]).refuse(format_args!(
-                    "{} and {} mean the same; keep one of them, and put tables below each other",
-                    self.name(first),
-                    self.name(at)
-                )));
+                return Err(self.refuse_repeated(first, at, &named));
             }
             self.columns.push(column.clone());
             named[at] = Some(column);
@@ -168,6 +177,28 @@ impl<'a> Table<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Refuses two columns of the same kind. `named` has the kinds of all columns.
+    fn refuse_repeated(&self, first: usize, second: usize, named: &[Option<Column>]) -> Refusal {
+        let times = Vec::from_iter(
+            named
+                .iter()
+                .flatten()
+                .filter(|column| column.can_hold_times()),
+        );
+        let repeats_times = (1..times.len()).any(|at| times[..at].contains(&times[at]));
+        let remedy = if repeats_times {
+            format!("if they belong to two tables, {ONE_TABLE}")
+        } else {
+            "delete one of them".into()
+        };
+        self.header.unwrap_or(self.rows[0]).refuse(format_args!(
+            "columns {} and {}, with the heading {}, mean the same; {remedy}",
+            column_letters(first),
+            column_letters(second),
+            quoted(self.heading(second))
+        ))
     }
 
     /// Refuses a column such as "Friday" beside "Regular", unless `default_days` leave Friday out. The author means it as an exception,
@@ -247,13 +278,13 @@ impl<'a> Table<'a> {
         };
         column.ok_or_else(|| {
             let row = self.header.filter(|_| !heading.is_empty()).unwrap_or(first);
-            let headings = if self.is_mostly(at, is_time) {
-"rename it to start, end, its weekdays, or a day type such as Regular or Late Start"
-} else {
-"give it one of the headings start, end, days, day type, sound, rooms and label"
-};
+            let remedy = if self.is_mostly(at, is_time) {
+                remedy_for_times(named)
+            } else {
+                "give it one of the headings start, end, days, day type, sound, rooms and label, or the heading notes to ignore it".into()
+            };
             row.refuse(format_args!(
-                "it is unclear what {} with {} means; {headings}, or give it the heading notes to ignore it",
+                "it is unclear what {} with {} means; {remedy}",
                 self.name(at),
                 quoted(first.cell(at))
             ))
@@ -271,11 +302,9 @@ impl<'a> Table<'a> {
 
     /// Names a column for a message: by its heading, or else by its letter.
     fn name(&self, at: usize) -> String {
-        let letter = |at: usize| char::from(b'A' + (at % 26) as u8);
-        match (self.heading(at), at / 26) {
-            ("", 0) => format!("column {}", letter(at)),
-            ("", prefix) => format!("column {}{}", letter(prefix - 1), letter(at)),
-            (heading, _) => format!("the column {}", quoted(heading)),
+        match self.heading(at) {
+            "" => format!("column {}", column_letters(at)),
+            heading => format!("the column {}", quoted(heading)),
         }
     }
 
@@ -286,14 +315,9 @@ impl<'a> Table<'a> {
 
     /// Refuses a rule above the header.
     fn check_title(row: &Row) -> Result<(), Refusal> {
-        // A time with a date says when the sheet was printed.
-        let has_date = |text: &str| days::read(text).is_ok_and(|days| days.has_dates());
-        let is_rule = |cell: &&str| {
-            Entry::parse(cell).is_some_and(|entry| !entry.days.as_deref().is_some_and(has_date))
-        };
-        match row.filled().find(is_rule).filter(|_| !is_comment(row)) {
+        match undated_time(row).filter(|_| !is_comment(row)) {
             Some(cell) => Err(row.refuse(format_args!(
-                "the time {} is above the header; keep one header at the top, or start the line with \"# \" if it is a title",
+                "the time {} is above the header; start the line with \"# \" if it is a title, or else move it below the header",
                 quoted(cell)
             ))),
             None => Ok(()),
@@ -307,7 +331,9 @@ impl<'a> Table<'a> {
             return Ok(());
         }
         let is_typo = |cell: &&str| {
-            cell.contains(|c: char| c.is_ascii_digit()) && cell.chars().count() <= TYPO_CHARS
+            // The errors of formulas, such as #REF!, start with a hash.
+            cell.contains(|c: char| c.is_ascii_digit() || c == '#')
+                && cell.chars().count() <= TYPO_CHARS
         };
         let typo = self.time_cells(row).find(is_typo);
         match typo.or_else(|| row.filled().find(|cell| mentions_time(cell))) {
@@ -322,48 +348,34 @@ impl<'a> Table<'a> {
 
 /// Reads the unknown heading of a column of times as a day type, if the other times are under day types too.
 fn new_day_type(heading: &str, named: &[Option<Column>]) -> Option<Column> {
-    let mut others = named
-        .iter()
-        .flatten()
-        .filter(|column| column.can_hold_times());
-    let is_type = |column: &Column| matches!(column, Column::On(days) if days.day_type.is_some());
-    let name = days::day_type(heading);
-    (others.all(is_type) && name.parse::<DayType>().is_ok()).then_some(Column::On(DayText {
+    let name = days::day_type(without_24h(heading));
+    (has_only_day_types(named) && name.parse::<DayType>().is_ok()).then_some(Column::On(DayText {
         day_type: Some(name),
         days: None,
     }))
 }
 
-/// The row with the most known headings. Failing that, a row of several cells directly above the first time.
-fn header_index(rows: &[Row]) -> Option<usize> {
-    let is_text = |row: &Row| !has_time(row) && !row.filled().any(mentions_time);
-    let score = |at: &usize| {
-        let row = &rows[*at];
-        let columns: Vec<Column> = row.filled().filter_map(Column::named).collect();
-        let is_title = row.filled().count() == 1 && !columns.iter().any(Column::can_hold_times);
-        if is_title || !is_text(row) {
-            0
-        } else {
-            columns.len()
-        }
+/// Whether all columns of times are headed by day types.
+fn has_only_day_types(named: &[Option<Column>]) -> bool {
+    let mut times = named
+        .iter()
+        .flatten()
+        .filter(|column| column.can_hold_times());
+    times.all(|column| matches!(column, Column::On(days) if days.day_type.is_some()))
+}
+
+/// The remedy for a column of times whose heading is not recognised. It offers only the headings that fit beside the others.
+fn remedy_for_times(named: &[Option<Column>]) -> String {
+    let rename = if has_only_day_types(named) {
+        "rename it to a day type, such as Late Start, or to notes to ignore it"
+    } else if !named.contains(&Some(Column::Start)) {
+        "rename it to its weekdays, or to notes to ignore it"
+    } else if !named.contains(&Some(Column::End)) {
+        "give it the heading end if it ends the periods, or notes to ignore it"
+    } else {
+        "give it the heading notes to ignore it"
     };
-    let first_time = rows.iter().position(has_time);
-    let last_time = rows.iter().rposition(has_time).unwrap_or(rows.len());
-    // A single known word below the first time, such as "Friday", starts a section and is not a header.
-    let is_header =
-        |at: &usize| score(at) > usize::from(first_time.is_some_and(|first| first < *at));
-    let best = (0..last_time.min(HEADER_ROWS))
-        .rev()
-        .filter(is_header)
-        .max_by_key(score);
-    best.or_else(|| {
-        let above = first_time?.checked_sub(1)?;
-        let row = &rows[above];
-        let has_digits = row
-            .filled()
-            .any(|cell| cell.contains(|c: char| c.is_ascii_digit()));
-        (row.filled().count() > 1 && !has_digits && !is_comment(row)).then_some(above)
-    })
+    format!("{rename}. If it belongs to a second table, {ONE_TABLE}")
 }
 
 /// The refusal of a file without any valid time. It names the first cell that was probably meant as one.
@@ -412,26 +424,12 @@ fn skipped_warning(rows: &[&Row]) -> Option<String> {
     }
 }
 
-fn is_time(cell: &str) -> bool {
-    Entry::parse(cell).is_some()
-}
-
 /// False only for two sets of weekdays with no day in common.
 fn may_overlap(one: &str, other: &str) -> bool {
     match (one.parse::<Weekdays>(), other.parse()) {
         (Ok(one), Ok(other)) => one.overlaps(other),
         _ => true,
     }
-}
-
-fn has_time(row: &Row) -> bool {
-    row.filled().any(is_time)
-}
-
-/// True if the row starts with `#` and then a space or a time. `#1` is a label, not a comment.
-fn is_comment(row: &Row) -> bool {
-    let rest = row.cell(0).strip_prefix('#');
-    rest.is_some_and(|rest| rest.starts_with(' ') || is_time(rest))
 }
 
 fn is_sound(cell: &str) -> bool {

@@ -1,6 +1,7 @@
 //! Weekdays, dates and day types as people type them, translated to the syntax of rules.
 
 use std::collections::BTreeSet;
+use std::fmt;
 
 use jiff::civil::Date;
 
@@ -36,7 +37,7 @@ const DATE_FORMATS: [&str; 14] = [
     "%Y-%m-%d 00:00:00",
 ];
 /// An earlier year had two digits, or is a spreadsheet's epoch.
-const FIRST_YEAR: i16 = 1971;
+pub(super) const FIRST_YEAR: i16 = 1971;
 /// A longer cell cannot name days.
 const MAX_BYTES: usize = 120;
 
@@ -61,6 +62,13 @@ impl DayText {
         self.days
             .as_ref()
             .is_some_and(|days| days.starts_with(|c: char| c.is_ascii_digit()))
+    }
+}
+
+impl fmt::Display for DayText {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let parts = [&self.day_type, &self.days].into_iter().flatten();
+        f.write_str(&Vec::from_iter(parts.map(String::as_str)).join(" "))
     }
 }
 

@@ -1,34 +1,135 @@
-//! The rows and cells of a CSV text, whatever its separator, and the quoting that keeps a cell from becoming a formula.
+//! The rows and cells of a sheet with their limits, and the quoting that keeps a cell from becoming a formula.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::ops::RangeInclusive;
 
-use super::headings::Column;
-use super::times::{Entry, mentions_time};
 use crate::refusal::Refusal;
 
-/// The separators that are detected. The first wins a tie.
-const SEPARATORS: [u8; 4] = *b",;\t|";
-/// The number of rows from which the separator is detected.
-const SAMPLE_ROWS: usize = 200;
+/// The size of the largest cell. Excel allows 32,767 characters.
+pub(super) const MAX_CELL_BYTES: usize = 32 << 10;
 /// The maximum number of non-empty rows.
 const MAX_ROWS: usize = 10_000;
 /// The maximum number of columns, up to the last non-empty one.
 const MAX_COLUMNS: usize = 52;
+/// The maximum number of cells, up to the last non-empty one of each row. An export of a full timetable has a third of that.
+const MAX_CELLS: usize = 100_000;
+/// The maximum size of all cells together. An export of a full timetable has less than 1.3 MB.
+const MAX_TEXT_BYTES: usize = 2 << 20;
 /// Spreadsheet programs take a cell that starts with one of these for a formula.
 const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
+/// Collects the cells of a sheet, in any order. Empty cells and rows take no memory.
+#[derive(Debug, Default)]
+pub(super) struct Grid {
+    /// The rows by their lines.
+    rows: BTreeMap<usize, Row>,
+    cells: usize,
+    text_bytes: usize,
+}
+
 /// A row that is not empty.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Row {
     /// The line on which it starts, counted from 1.
     pub(super) line: usize,
     /// The trimmed cells, up to the last non-empty one.
     pub(super) cells: Vec<String>,
+    /// The columns of each merged cell. Its text is in the first of them.
+    merged: Vec<RangeInclusive<usize>>,
+}
+
+impl Grid {
+    /// Stores a cell, unless that exceeds a limit.
+    pub(super) fn put(&mut self, line: usize, column: usize, text: &str) -> Result<(), Refusal> {
+        if text.len() > MAX_CELL_BYTES {
+            let most = MAX_CELL_BYTES >> 10;
+            return Err(refuse(
+                line,
+                format_args!("a cell is longer than {most} KiB; shorten it"),
+            ));
+        }
+        let text = unescape(trimmed(&text.replace(char::is_control, " ")));
+        if text.is_empty() {
+            return Ok(());
+        }
+        if column >= MAX_COLUMNS {
+            return Err(refuse(
+                line,
+                format_args!(
+                    "there are more than {MAX_COLUMNS} columns; delete those after column {}, and write one row for each time",
+                    column_letters(MAX_COLUMNS - 1)
+                ),
+            ));
+        }
+        let row = self.rows.entry(line).or_default();
+        row.line = line;
+        let added = (column + 1).saturating_sub(row.cells.len());
+        row.cells.reserve_exact(added);
+        row.cells.resize(row.cells.len() + added, String::new());
+        self.cells += added;
+        self.text_bytes += text.len();
+        row.cells[column] = text;
+        self.check_size(line)
+    }
+
+    /// Merges a range of cells. Its text is repeated in each of its rows that has cells of its own.
+    pub(super) fn merge(
+        &mut self,
+        lines: RangeInclusive<usize>,
+        columns: RangeInclusive<usize>,
+    ) -> Result<(), Refusal> {
+        let column = *columns.start();
+        let first = self.rows.get(lines.start()).map(|row| row.cell(column));
+        let Some(text) = first.filter(|text| !text.is_empty() && !lines.is_empty()) else {
+            return Ok(());
+        };
+        let text = escape(text);
+        for line in Vec::from_iter(self.rows.range(lines).map(|(line, _)| *line)) {
+            // Ranges may overlap in a damaged file, so each takes up a cell of the limit.
+            self.cells += 1;
+            self.put(line, column, &text)?;
+            self.rows
+                .entry(line)
+                .and_modify(|row| row.merged.push(columns.clone()));
+        }
+        Ok(())
+    }
+
+    /// The number of rows that are not empty.
+    pub(super) fn height(&self) -> usize {
+        self.rows.len()
+    }
+
+    pub(super) fn into_rows(self) -> Vec<Row> {
+        self.rows.into_values().collect()
+    }
+
+    fn check_size(&self, line: usize) -> Result<(), Refusal> {
+        let limit = if self.rows.len() > MAX_ROWS {
+            format!("{MAX_ROWS} rows")
+        } else if self.cells > MAX_CELLS {
+            format!("{MAX_CELLS} cells")
+        } else if self.text_bytes > MAX_TEXT_BYTES {
+            format!("{} MiB of text", MAX_TEXT_BYTES >> 20)
+        } else {
+            return Ok(());
+        };
+        Err(Refusal::Full(format!(
+            "line {line}: the file has more than {limit}; save only the rows and columns with the times"
+        )))
+    }
 }
 
 impl Row {
     pub(super) fn cell(&self, column: usize) -> &str {
         self.cells.get(column).map_or("", String::as_str)
+    }
+
+    /// Like [`Row::cell`], but a merged cell counts in all of its columns.
+    pub(super) fn merged_cell(&self, column: usize) -> &str {
+        let merged = self.merged.iter().find(|columns| columns.contains(&column));
+        self.cell(merged.map_or(column, |columns| *columns.start()))
     }
 
     /// The cells that are not empty.
@@ -41,41 +142,23 @@ impl Row {
 
     /// Refuses the file because of this row.
     pub(super) fn refuse(&self, reason: impl Display) -> Refusal {
-        Refusal::Invalid(format!("line {}: {reason}", self.line))
+        refuse(self.line, reason)
     }
 }
 
-/// Splits a text into rows.
-pub(super) fn rows(text: &str) -> Result<Vec<Row>, Refusal> {
-    let declared = declared_separator(text);
-    let separator = declared.unwrap_or_else(|| detect_separator(text));
-    let mut rows = Vec::new();
-    for (line, record) in records(text, separator).skip(usize::from(declared.is_some())) {
-        let Some(row) = row(line, &record) else {
-            continue;
-        };
-        // A stray quotation mark makes one cell of all the rows up to the next one.
-        let has_rows = |cell: &str| {
-            cell.contains(char::from(separator))
-                && cell.trim().contains('\n')
-                && mentions_time(cell)
-        };
-        if record.iter().any(has_rows) {
-            return Err(row.refuse("a quotation mark is not closed on this line; remove it"));
-        }
-        if row.cells.len() > MAX_COLUMNS {
-            return Err(row.refuse(format_args!(
-                "there are more than {MAX_COLUMNS} columns; write one row for each time"
-            )));
-        }
-        if rows.len() == MAX_ROWS {
-            return Err(Refusal::Full(format!(
-                "line {line}: the file has more than {MAX_ROWS} rows; save only the rows with the times"
-            )));
-        }
-        rows.push(row);
-    }
-    Ok(rows)
+/// Refuses the file because of this line.
+pub(super) fn refuse(line: usize, reason: impl Display) -> Refusal {
+    Refusal::Invalid(format!("line {line}: {reason}"))
+}
+
+/// The letters by which spreadsheet programs name a column, counted from 0.
+pub(super) fn column_letters(column: usize) -> String {
+    let mut letters = (column / 26)
+        .checked_sub(1)
+        .map(column_letters)
+        .unwrap_or_default();
+    letters.push(char::from(b'A' + (column % 26) as u8));
+    letters
 }
 
 /// A text without the spaces and invisible characters at its ends.
@@ -116,67 +199,4 @@ fn is_formula(text: &str) -> bool {
 /// Zero-width spaces, direction marks and byte order marks, which come along when text is pasted.
 fn is_invisible(c: char) -> bool {
     matches!(c, '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{feff}')
-}
-
-/// The separator in a first line such as `sep=;`, which Excel reads and writes.
-fn declared_separator(text: &str) -> Option<u8> {
-    let line = text.lines().next()?.trim_start_matches('"').as_bytes();
-    let key = line.get(..4)?;
-    let separator = *line.get(4)?;
-    (key.eq_ignore_ascii_case(b"sep=") && separator.is_ascii()).then_some(separator)
-}
-
-/// The separator that yields a header, or else the most times and headings. Counting separators would be misled by `mon,tue,wed;8:00`.
-fn detect_separator(text: &str) -> u8 {
-    let score = |separator: &u8| {
-        let rows = records(text, *separator).filter_map(|(line, record)| row(line, &record));
-        let mut has_header = false;
-        let mut times = 0;
-        let mut headings = 0;
-        for row in rows.take(SAMPLE_ROWS) {
-            let cells = || row.filled().take(MAX_COLUMNS);
-            let columns: Vec<Column> = cells().filter_map(Column::named).collect();
-            has_header |= columns.len() > 2 && columns.contains(&Column::Start);
-            headings += columns.len();
-            for entry in cells().filter_map(Entry::parse) {
-                times += 1 + usize::from(entry.days.is_none());
-            }
-        }
-        (has_header, times, headings)
-    };
-    let best = SEPARATORS.into_iter().rev().max_by_key(score);
-    best.unwrap_or(SEPARATORS[0])
-}
-
-/// The records, each with the line on which it starts.
-fn records(text: &str, separator: u8) -> impl Iterator<Item = (usize, csv::StringRecord)> {
-    let reader = csv::ReaderBuilder::new()
-        .delimiter(separator)
-        .has_headers(false)
-        .flexible(true)
-        .from_reader(text.as_bytes());
-    // Reading valid UTF-8 from memory, with any number of cells in a row, cannot fail.
-    reader.into_records().flatten().map(|record| {
-        let position = record.position();
-        let (line, byte) = position.map_or((1, 0), |at| (at.line() as usize, at.byte() as usize));
-        // The reported position is before any empty lines that precede the record.
-        let rest = text.as_bytes().iter().skip(byte);
-        (
-            line + rest.take_while(|byte| **byte == b'\n').count(),
-            record,
-        )
-    })
-}
-
-fn row(line: usize, record: &csv::StringRecord) -> Option<Row> {
-    let cells = record
-        .iter()
-        .map(|cell| unescape(trimmed(&cell.replace(char::is_control, " "))));
-    // One cell beyond the limit is enough to refuse the row.
-    let cells = cells
-        .enumerate()
-        .filter(|(at, cell)| *at < MAX_COLUMNS || !cell.is_empty());
-    let mut cells: Vec<String> = cells.map(|(_, cell)| cell).take(MAX_COLUMNS + 1).collect();
-    cells.truncate(cells.iter().rposition(|cell| !cell.is_empty())? + 1);
-    Some(Row { line, cells })
 }

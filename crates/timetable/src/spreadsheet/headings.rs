@@ -98,7 +98,7 @@ impl Column {
         find(&words)
             .or_else(|| find(&essential))
             .or_else(|| find(first?))
-            .or_else(|| days::read(heading).ok().map(Column::On))
+            .or_else(|| days::read(without_24h(heading)).ok().map(Column::On))
     }
 
     /// The kinds of all columns in a header row. In `M T W T F`, the order tells the days apart.
@@ -138,6 +138,16 @@ pub(super) fn declares_24_hours(heading: &str) -> bool {
         || units
             .iter()
             .any(|unit| text.contains(&format!(" 24{unit} ")))
+}
+
+/// A heading such as "Friday (24h)" without its note about the clock.
+pub(super) fn without_24h(heading: &str) -> &str {
+    match heading.rsplit_once('(') {
+        Some((name, _)) if declares_24_hours(heading) && !declares_24_hours(name) => {
+            name.trim_end()
+        }
+        _ => heading,
+    }
 }
 
 /// Splits a heading into lower-case words. It also splits `start_time` and `StartTime`.

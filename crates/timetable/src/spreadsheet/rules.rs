@@ -2,15 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use super::afternoon::{Afternoons, Source};
 use super::cells::{
-    UNNAMED_STATION, ambiguous, day_text, is_blank, means_all_rooms, not_a_time, not_an_entry,
-    rooms, switch,
+    UNNAMED_STATION, day_text, is_blank, means_all_rooms, not_a_time, not_an_entry, rooms, switch,
+    volume,
 };
 use super::columns::Table;
 use super::days::{self, ANY_TYPE, DayText};
 use super::grid::Row;
 use super::headings::Column;
-use super::times::{ClockStyle, Entry, TypedTime};
+use super::layout::{ONE_TABLE, is_time};
+use super::times::Entry;
 use crate::days::DayType;
 use crate::refusal::{Refusal, quoted};
 use crate::rule::{Action, Rule};
@@ -43,8 +45,7 @@ pub(super) fn read(
         table,
         defaults,
         default_days,
-        style: table.style(),
-        previous: vec![None; table.columns.len()],
+        afternoons: Afternoons::new(table.style()),
         has_seen_days: false,
         has_seen_type: false,
         found: Vec::new(),
@@ -63,6 +64,7 @@ pub(super) fn read(
             "line {line}: the file has more than {MAX_RULES} rules; combine days, as in mon-fri, or use day types instead of dates"
         )));
     }
+    warnings.extend(reader.afternoons.warnings());
     warnings.extend(reader.warnings);
     Ok(rules)
 }
@@ -80,9 +82,7 @@ struct Reader<'a> {
     table: &'a Table<'a>,
     defaults: &'a Defaults,
     default_days: DayText,
-    style: ClockStyle,
-    /// The latest time in each column.
-    previous: Vec<Option<TypedTime>>,
+    afternoons: Afternoons,
     has_seen_days: bool,
     has_seen_type: bool,
     found: Vec<Found>,
@@ -96,20 +96,31 @@ impl<'a> Reader<'a> {
         let mut entries = Vec::new();
         let mut marks = Vec::new();
         for (at, column) in table.columns.iter().enumerate() {
-            match (column, row.cell(at)) {
-                (_, cell) if is_blank(cell) => {}
-                (Column::On(days), cell) if is_marked => {
+            // A cell that is merged across several days applies to each of them.
+            let cell = match column {
+                Column::On(_) => row.merged_cell(at),
+                _ => row.cell(at),
+            };
+            match column {
+                _ if is_blank(cell) || table.is_title(row) => {}
+                Column::On(_) if is_marked && is_time(cell) => {
+                    return Err(format!(
+                        "{} under {} is a time, where a mark such as x belongs; if it is in a second table, {ONE_TABLE}",
+                        quoted(cell),
+                        quoted(table.heading(at))
+                    ));
+                }
+                Column::On(days) if is_marked => {
                     marks.extend(switch(cell, table.heading(at))?.then_some(days));
                 }
-                (Column::On(days), cell) => entries.push((self.entry(row, at, cell)?, Some(days))),
-                (Column::Start, cell) => entries.push((self.entry(row, at, cell)?, None)),
+                Column::On(days) => entries.push((self.entry(row, cell)?, Some(days))),
+                Column::Start => entries.push((self.entry(row, cell)?, None)),
                 _ => {}
             }
         }
         if entries.is_empty() {
             return Err(format!(
-                "the row with {} has no start time; add one, or delete the row. If it is the title of a section, \
-                 use a column \"days\" or \"day type\" instead",
+                "the row with {} has no start time; add one, or delete the row. If it is the title of a section, {ONE_TABLE}",
                 quoted(row.filled().next().unwrap_or_default())
             ));
         }
@@ -121,22 +132,20 @@ impl<'a> Reader<'a> {
         if has_marks && marks.is_empty() {
             return Err("no day is marked; put an x under its days, or delete the row".into());
         }
-        for (entry, heading) in entries {
+        for ((mut entry, source), heading) in entries {
             let mut named: Vec<DayText> = heading.into_iter().cloned().collect();
             named.extend(entry.days.as_deref().map(day_text).transpose()?);
             named.extend(joined(&marks)?);
             let days = self.days(row, named)?;
-            self.add(row, &days, &entry)?;
+            self.afternoons.settle(&mut entry, &days, source)?;
+            self.add(row, &days.to_string(), &entry)?;
         }
         Ok(())
     }
 
-    /// Reads the times of a row whose start is in column `at`.
-    fn entry(&mut self, row: &'a Row, at: usize, cell: &str) -> Result<Entry, String> {
+    /// Reads the times of a row whose start is in `cell`, as they are written.
+    fn entry(&self, row: &'a Row, cell: &'a str) -> Result<(Entry, Source<'a>), String> {
         let mut entry = Entry::parse(cell).ok_or_else(|| not_an_entry(cell))?;
-        if let Some(other) = entry.start.alternative(self.previous[at], self.style) {
-            return Err(ambiguous(cell, entry.start.time, other));
-        }
         let mut end_cell = self.table.cell(row, &Column::End);
         if is_blank(end_cell) {
             end_cell = cell;
@@ -152,22 +161,18 @@ impl<'a> Reader<'a> {
             }
             entry.end = Some(end.start);
         }
-        if let Some(end) = entry.end {
-            if let Some(other) = entry.start.alternative_start(end, self.style) {
-                return Err(ambiguous(cell, entry.start.time, other));
-            }
-            if let Some(other) = end.alternative_end(entry.start, self.style) {
-                return Err(ambiguous(end_cell, end.time, other));
-            }
-        }
         let every = self.table.cell(row, &Column::Every);
         entry.every = entry.every.or((!is_blank(every)).then(|| every.to_owned()));
-        self.previous[at] = Some(entry.start);
-        Ok(entry)
+        let source = Source {
+            line: row.line,
+            start_cell: cell,
+            end_cell,
+        };
+        Ok((entry, source))
     }
 
-    /// The days of a row, in the syntax of rules. `named` holds the days that its times and marks name.
-    fn days(&mut self, row: &'a Row, mut named: Vec<DayText>) -> Result<String, String> {
+    /// The days of a row, with the defaults filled in. `named` holds the days that its times and marks name.
+    fn days(&mut self, row: &'a Row, mut named: Vec<DayText>) -> Result<DayText, String> {
         let [days_cell, type_cell] =
             [Column::Days, Column::DayType].map(|column| self.table.cell(row, &column));
         if !is_blank(days_cell) {
@@ -222,7 +227,10 @@ impl<'a> Reader<'a> {
                 quoted(name)
             ));
         }
-        Ok(Vec::from_iter(day_type.into_iter().chain([days])).join(" "))
+        Ok(DayText {
+            day_type,
+            days: Some(days),
+        })
     }
 
     /// Adds the rule of an entry, or two if it is a period with a bell at either end.
@@ -325,16 +333,7 @@ impl<'a> Reader<'a> {
                 music: music.to_owned(),
                 shuffle,
             }),
-            ["", "", volume] => {
-                let digits = volume.trim_end_matches('%').trim_end();
-                let percent = digits.strip_suffix(".0").unwrap_or(digits).parse();
-                percent.map(Action::Volume).map_err(|_| {
-                    format!(
-                        "{} is not a volume; write it in per cent, like 30",
-                        quoted(volume)
-                    )
-                })
-            }
+            ["", "", percent] => volume(percent).map(Action::Volume),
             _ => Err(
                 "a row can have only one of sound, play and volume; write a row for each".into(),
             ),

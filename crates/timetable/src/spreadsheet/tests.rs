@@ -1,5 +1,10 @@
 //! Tests of spreadsheets: files as people write them, files that are refused, and exports.
 
+mod memory;
+mod remedies;
+mod workbooks;
+mod xlsx;
+
 use proptest::prelude::*;
 
 use super::*;
@@ -179,25 +184,113 @@ fn period_rings_at_both_ends_and_adjacent_periods_share_a_bell() {
 }
 
 #[test]
+fn times_that_continue_the_day_are_read_as_pm_with_a_warning() {
+    let cases = [
+        ("12:25\n1:15", "mon-fri 12:25|mon-fri 13:15"),
+        ("12:30:00\n01:15:00", "mon-fri 12:30|mon-fri 13:15"),
+        ("8:00\n3:00", "mon-fri 08:00|mon-fri 15:00"),
+        ("8.00 AM\n3.00", "mon-fri 08:00|mon-fri 15:00"),
+        (
+            "12:30\n1:15\n14:00",
+            "mon-fri 12:30|mon-fri 13:15|mon-fri 14:00",
+        ),
+        (
+            "12:25-1:15\n1:20-2:10",
+            "mon-fri 12:25|mon-fri 13:15|mon-fri 13:20|mon-fri 14:10",
+        ),
+        (
+            "start,end\n12:25,1:15\n5:30,6:15",
+            "mon-fri 12:25|mon-fri 13:15|mon-fri 17:30|mon-fri 18:15",
+        ),
+        (
+            "4:00 PM\n5:00\n6:00",
+            "mon-fri 16:00|mon-fri 17:00|mon-fri 18:00",
+        ),
+        ("time,play\n9:00-5:00,Jazz", "mon-fri 09:00-17:00"),
+        ("sat 10:00-4:00 every 20m", "sat 10:00-16:00 every 20m"),
+        // Sittings of lunch overlap the periods.
+        (
+            "11:00\n1:20\n11:30\n1:05",
+            "mon-fri 11:00|mon-fri 13:20|mon-fri 11:30|mon-fri 13:05",
+        ),
+        // Each day starts again in the morning.
+        (
+            "days,time\nmon,8:00\nmon,3:00\ntue,8:00\ntue,2:00",
+            "mon 08:00|mon 15:00|tue 08:00|tue 14:00",
+        ),
+        ("days,time\nmon,12:25\nfri,1:15", "mon 12:25|fri 13:15"),
+        (
+            "day type,time\nnormal,8:00\nnormal,3:00\nshort,8:00\nshort,1:00",
+            "mon-fri 08:00|mon-fri 15:00|short mon-fri 08:00|short mon-fri 13:00",
+        ),
+        (
+            "period,mon-thu,fri\n1,12:25,8:00\n2,1:15,9:00",
+            "mon-thu 12:25|fri 08:00|mon-thu 13:15|fri 09:00",
+        ),
+        ("time\n12:25\ntime\n1:15", "mon-fri 12:25|mon-fri 13:15"),
+    ];
+    assert_read(&cases);
+    for (text, _) in cases {
+        let warnings = sheet(text).unwrap().warnings.join("\n");
+        assert!(warnings.contains("are read as PM"), "{text:?}: {warnings}");
+    }
+    assert_eq!(
+        sheet("days,start,end\nmon,12:25,1:15\nmon,1:20,2:10 PM")
+            .unwrap()
+            .warnings,
+        [
+            "Times without AM or PM are read as PM where they continue the day: 1:15 as 13:15 (line 2), 1:20 as 13:20 (line 3). \
+          If that is wrong, write AM after them, or add (24h) to the heading."
+        ]
+    );
+}
+
+#[test]
+fn repeated_header_is_skipped_if_the_table_continues() {
+    assert_read(&[
+        (
+            "period,time\n1,8:00\nperiod,time\n2,9:00",
+            "mon-fri 08:00|mon-fri 09:00",
+        ),
+        (
+            "days,time\nmon,9:00\n\ndays,time\nfri,8:00",
+            "mon 09:00|fri 08:00",
+        ),
+        ("time\nmon 9:00\ntime\nfri 8:00", "mon 09:00|fri 08:00"),
+        (
+            "rooms,time\nGym,9:00\nrooms,time\nHall,8:00",
+            "mon-fri 09:00|mon-fri 08:00",
+        ),
+        (
+            "Schedule,Regular\nPrinted,2026-09-01 10:30\nperiod,start,end\n1,8:00,8:45",
+            "mon-fri 08:00|mon-fri 08:45",
+        ),
+    ]);
+}
+
+#[test]
 fn ambiguous_values_are_refused_with_line_value_and_remedy() {
     assert_refused(&[
         (
-            "time\n\n\n12:30\n\n1:15",
+            "time\n\n\n22:30\n\n1:15",
             6,
             "\"1:15\" can mean 13:15 or 01:15; write 13:15 or 1:15 AM",
         ),
-        ("12:30:00\n01:15:00", 2, "13:15"),
+        ("1:15\n2:00", 1, "13:15"),
+        ("6:00 PM\n1:15", 2, "13:15"),
+        ("8:00\n15:00\n5:30", 3, "17:30"),
+        ("days,time\nmon,8:00\nmon,3:00\ntue,5:30", 4, "17:30"),
+        ("7:00\n12:00\n5:30\n8:00", 4, "20:00"),
+        ("days,time\nmon-fri,3:00 PM\nfri,6:30", 3, "18:30"),
         ("12:30\n01:15\n14:00", 2, "13:15"),
-        ("8:00\n2:00", 2, "14:00"),
         ("3:00 PM\n6:30", 2, "18:30"),
         ("11:30 AM\n12:15 AM", 2, "write 12:15 or 00:15"),
-        ("start,end\n12:30,1:15", 2, "13:15"),
         ("time,play\n8:00-6:00,Jazz", 2, "18:00"),
         ("start,end\n7:00,7:45 PM", 2, "write 19:00 or 7:00 AM"),
         ("start,end\n07:00,07:45 PM", 2, "19:00"),
         ("time,play\n10:00-2:00 AM,Jazz", 2, "22:00"),
         ("time,play\n08:00-10 PM,Jazz", 2, "20:00"),
-        ("period,2027-05-24\n1,9:00\n2,1:15", 3, "13:15"),
+        ("period,2027-05-24\n1,1:15", 2, "13:15"),
         ("time\n8:00\n8.5\n9:00", 3, "the number \"8.5\""),
         ("8:00\n8.5", 2, "the number \"8.5\""),
         ("0.336\n0.375", 1, "the number \"0.336\""),
@@ -255,13 +348,16 @@ fn faulty_rows_are_not_taken_for_titles_or_notes() {
             3,
             "\"Lunch\" has no start time",
         ),
+        ("label,time\nStart,8:00\nEnd,#REF!", 3, "\"#REF!\""),
+        ("label,time\nSta\0rt,8:00", 2, "zero byte"),
+        ("8:00\nMonday 25:00\n9:00", 2, "is not a time"),
         ("8:00\nFriday\n8:30", 2, "\"Friday\""),
         ("label,time\nShort day\nStart,8:00", 2, "title of a section"),
         ("Start,7:00\nlabel,time\nBreak,8:00", 1, "above the header"),
         (
             "start,end\n8:00,8:45\nday,period,start,end\nfri,1,8:30,9:00",
-            2,
-            "above the header",
+            3,
+            "a second table",
         ),
         (
             "time,label\n8:00,\"Start\n9:00,Break\n",
@@ -281,7 +377,7 @@ fn faulty_rows_are_not_taken_for_titles_or_notes() {
             1,
             "above the header",
         ),
-        ("period,times 2023-24\n1,11:00\n2,1:15", 3, "13:15"),
+        ("period,times 2023-24\n1,1:15", 2, "13:15"),
         ("time,play\n05:00-09:00 PM,Jazz", 2, "17:00"),
         (
             "time,play\n03:00-05:30 PM,Jazz\n18:00-22:00,Rock",
@@ -309,6 +405,10 @@ fn whatever_is_assumed_or_skipped_gets_a_warning() {
     for (text, part) in [
         ("8:00", "Monday to Friday"),
         ("8:00,Start\n9:00,Break", "column B as labels"),
+        (
+            "12:25 PM\n1:15 AM",
+            "would continue the day as PM: 01:15 (line 2)",
+        ),
         (
             "time,label,notes\n8:00,Start,only in winter",
             "ignores the column \"notes\"",
@@ -398,8 +498,20 @@ fn files_beyond_the_limits_or_of_another_kind_are_refused() {
         ),
         (rows(10_001), "more than 10000 rows"),
         ("8:00,".repeat(60), "columns"),
+        (
+            format!("8:00{}x\n", ",".repeat(50)).repeat(2_000),
+            "100000 cells",
+        ),
+        (
+            format!("8:00,{}\n", "x".repeat(30_000)).repeat(100),
+            "2 MiB of text",
+        ),
+        ("x".repeat(40_000), "longer than 32 KiB"),
         (" ".repeat(MAX_BYTES + 1), "4 MiB"),
         ("PK\x03\x04".into(), "Save As"),
+        ("%PDF-1.7".into(), "PDF file; copy its table"),
+        ("\n<HTML><table><td>8:00".into(), "web page"),
+        ("{\\rtf1 8:00}".into(), ".rtf"),
         ("BEGIN:VCALENDAR\nVERSION:2.0\n".into(), "schedule holidays"),
         (String::new(), "no times"),
         ("time,label\n".into(), "no times"),

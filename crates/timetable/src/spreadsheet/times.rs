@@ -14,6 +14,8 @@ const LAST_NIGHT_HOUR: i8 = 5;
 const NEXT_ROW_WITHIN: SignedDuration = SignedDuration::from_hours(6);
 /// The longest span that is taken for a lesson, as `01:15-02:00 PM` is.
 const MAX_LESSON: SignedDuration = SignedDuration::from_hours(2);
+/// Until this hour, the day goes on into the afternoon. A later time is followed by the night.
+const EVENING_HOUR: i8 = 18;
 const HALF_DAY: SignedDuration = SignedDuration::from_hours(12);
 
 /// A cell with a time: `8:05`, `8:05-8:50`, or everything that a rule can say, as in `sat 10:00-18:00 every 20m`.
@@ -77,7 +79,41 @@ impl TypedTime {
         !self.has_am_pm && self.time.hour() > 12
     }
 
-    /// The time 12 hours later, if the author may have meant that. `previous` is the preceding time in the file.
+    /// True from 1:00 to 5:59, when few bells ring.
+    pub(super) fn is_at_night(self) -> bool {
+        (1..=LAST_NIGHT_HOUR).contains(&self.time.hour())
+    }
+
+    /// The time that this is in a school day, where `1:15` comes after `12:25`.
+    pub(super) fn by_day(self) -> Time {
+        if self.is_at_night() && !self.has_am_pm {
+            self.with_pm().time
+        } else {
+            self.time
+        }
+    }
+
+    /// True if the time, with PM, would be at most a lesson after `previous`.
+    pub(super) fn would_follow(self, previous: TypedTime) -> bool {
+        let gap = self.with_pm().time.duration_since(previous.time);
+        self.time.hour() < 12 && (SignedDuration::ZERO..=MAX_LESSON).contains(&gap)
+    }
+
+    /// The time with PM, if it has no AM and `previous` leaves no real doubt. A file that also uses the 24-hour clock may well mean the
+    /// night, so it needs more evidence.
+    pub(super) fn afternoon(self, previous: TypedTime, style: ClockStyle) -> Option<TypedTime> {
+        let is_after_daytime = (LAST_NIGHT_HOUR + 1..EVENING_HOUR).contains(&previous.time.hour());
+        let is_evident = match style {
+            ClockStyle::Unknown => {
+                self.would_follow(previous) || self.is_at_night() && is_after_daytime
+            }
+            ClockStyle::Has24Hours => self.would_follow(previous) && !self.has_leading_zero,
+            ClockStyle::Declared => false,
+        };
+        (is_evident && !self.has_am_pm).then(|| self.with_pm())
+    }
+
+    /// The time 12 hours later, if the author may have meant that. `previous` is the preceding time on the same day.
     pub(super) fn alternative(
         self,
         previous: Option<TypedTime>,
@@ -90,10 +126,10 @@ impl TypedTime {
                 && self.time < previous.time
         });
         let is_doubtful = match (self.has_am_pm, hour) {
+            _ if style == ClockStyle::Declared => false,
             // Many people write 12:15 AM for a quarter past noon.
             (true, 0) => continues.is_some(),
             (true, _) | (false, 0 | 12..) => false,
-            _ if style == ClockStyle::Declared => false,
             (false, ..=LAST_NIGHT_HOUR) => {
                 continues.is_some() || !self.is_written_as_24_hour(style)
             }
@@ -117,6 +153,14 @@ impl TypedTime {
         let may_be_pm = !self.has_am_pm && (1..12).contains(&self.time.hour());
         let is_doubtful = may_be_pm && self.time <= start.time && later > start.time;
         (is_doubtful && !self.is_written_as_24_hour(style)).then_some(later)
+    }
+
+    fn with_pm(self) -> TypedTime {
+        TypedTime {
+            time: self.time.wrapping_add(HALF_DAY),
+            has_am_pm: true,
+            ..self
+        }
     }
 
     /// True if the time is evidently written in the file's 24-hour clock.

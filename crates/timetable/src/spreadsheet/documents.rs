@@ -1,0 +1,96 @@
+//! The documents that people mistake for a spreadsheet that can be imported, each with its remedy.
+//!
+//! calamine could read xls and ods too, but it lays out their sheets as full rectangles, so that a small file can take any amount of memory.
+
+use super::grid;
+use crate::refusal::Refusal;
+
+const SAVE_AS: &str = "in your spreadsheet program, choose Save As and then .xlsx or CSV";
+const COPY: &str = "copy its table into a spreadsheet, and save that as .xlsx or CSV";
+/// The start of Microsoft's compound files: xls, doc, and any workbook with a password.
+const COMPOUND_FILE: &[u8] = b"\xd0\xcf\x11\xe0";
+const PICTURES: [&[u8]; 2] = [b"\x89PNG", b"\xff\xd8\xff"];
+/// In UTF-16, each digit and separator has a zero byte. A sheet has one in at least this many bytes, whatever its language.
+const UTF_16_BYTES_PER_ZERO: usize = 10;
+/// The starts of web pages and of XML, which some programs export under the name of a workbook.
+const MARKUP: [&str; 4] = ["<?xml", "<!doctype", "<html", "<table"];
+
+/// Refuses a file that is not a text.
+pub(super) fn check_bytes(file: &[u8]) -> Result<(), Refusal> {
+    if file.starts_with(COMPOUND_FILE) {
+        refuse(
+            "an old Office file (.xls), or has a password",
+            &format!("{SAVE_AS}, without a password"),
+        )
+    } else if file.starts_with(b"%PDF-") {
+        refuse("a PDF file", COPY)
+    } else if PICTURES.iter().any(|start| file.starts_with(start)) {
+        refuse(
+            "a picture",
+            "type its times into a spreadsheet, and save that as .xlsx or CSV",
+        )
+    } else {
+        check_zeros(file)
+    }
+}
+
+/// Refuses a stray zero byte, which the decoder would take for a sign of UTF-16.
+fn check_zeros(file: &[u8]) -> Result<(), Refusal> {
+    let count = |bytes: &[u8], wanted: u8| bytes.iter().filter(|byte| **byte == wanted).count();
+    let has_mark = matches!(file, [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..]);
+    let is_utf_16 = has_mark || count(file, 0) * UTF_16_BYTES_PER_ZERO >= file.len();
+    match file.iter().position(|byte| *byte == 0) {
+        Some(at) if !is_utf_16 => Err(grid::refuse(
+            1 + count(&file[..at], b'\n'),
+            format_args!(
+                "there is a zero byte, so the file is damaged or is not a text; {SAVE_AS}"
+            ),
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a ZIP archive by the name of a file in it.
+pub(super) fn check_part(name: &str) -> Result<(), Refusal> {
+    match name {
+        "content.xml" => refuse("an OpenDocument file (.ods)", SAVE_AS),
+        "xl/workbook.bin" => refuse("a binary workbook (.xlsb)", SAVE_AS),
+        "Index/Document.iwa" => refuse(
+            "a Numbers file",
+            "in Numbers, choose File, Export To, and then Excel or CSV",
+        ),
+        "word/document.xml" => refuse("a Word document", COPY),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a text by its first characters.
+pub(super) fn check_text(text: &str) -> Result<(), Refusal> {
+    let starts_with = |start: &str| {
+        let first = text.trim_start().get(..start.len());
+        first.is_some_and(|first| first.eq_ignore_ascii_case(start))
+    };
+    if starts_with("BEGIN:VCALENDAR") {
+        refuse(
+            "a calendar, not a spreadsheet",
+            "import it as holidays, with lanradio schedule holidays FILE",
+        )
+    } else if MARKUP.into_iter().any(starts_with) {
+        refuse("a web page or an XML file", SAVE_AS)
+    } else if starts_with("{\\rtf") {
+        refuse("a text document (.rtf)", COPY)
+    } else {
+        Ok(())
+    }
+}
+
+/// The refusal of an archive that cannot be read as a workbook.
+pub(super) fn damaged() -> Refusal {
+    Refusal::Invalid(format!(
+        "this file is damaged, or is not an Excel workbook; {SAVE_AS}"
+    ))
+}
+
+fn refuse(what: &str, remedy: &str) -> Result<(), Refusal> {
+    Err(Refusal::Invalid(format!("this is {what}; {remedy}")))
+}
