@@ -27,7 +27,15 @@ const WORDS: [&str; 23] = [
     "Heart", "Señor", "Dance", "Winter", "Little", "Street", "Dream", "Fire", "Garden", "Moon",
     "Paris", "Shadow", "Waltz",
 ];
-const SEARCHES: [&str; 5] = ["night", "garden", "blue train", "4711", "nothing"];
+const SEARCHES: [&str; 7] = [
+    "night",
+    "garden",
+    "blue train",
+    "4711",
+    "nothing",
+    "gardin",
+    "golden rain by winter",
+];
 
 /// One run's results for one program.
 struct Costs {
@@ -105,7 +113,7 @@ fn compare(size: &str, [scan, search, restart, memory]: [[Vec<f64>; 2]; 4]) -> [
             ),
         };
     let scanning = "From the start of a resident listener until all songs are listed. They are short, tagged MP3 files in the page cache.";
-    let searching = "The mean of five searches over HTTP, for the best 100 songs of each. MPD returns its first 100, unranked.";
+    let searching = "The mean of seven searches over HTTP, one of them with a wrong letter, for the best 100 songs of each. MPD returns its first 100, unranked.";
     let restarting = "From the start of a resident with a stored index until all songs are listed.";
     let growing = "Anonymous resident memory after the first scan and the searches, less that with an empty folder.";
     [

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeBuilder, VolumeError, VolumeId};
+use lanradio_catalog::{Catalog, PlaylistEntry, PlaylistRecord, Record, SongId, Years};
+use lanradio_catalog::{Volume, VolumeBuilder, VolumeError, VolumeId};
 
 /// Reads a volume and checks a catalog with it. Returns the number of its songs.
 pub(crate) fn run(input: &[u8]) -> Result<usize, VolumeError> {
@@ -12,7 +13,8 @@ pub(crate) fn run(input: &[u8]) -> Result<usize, VolumeError> {
         Volume::from_bytes(&volume.to_bytes()).as_ref(),
         Ok(&*volume)
     );
-    let volumes = vec![(Arc::clone(&volume), true), (Arc::new(example(100)), false)];
+    let other = Arc::new(example(100, true));
+    let volumes = vec![(Arc::clone(&volume), true), (other, false)];
     let catalog = Catalog::new(volumes, &BTreeSet::new());
     for record in volume.records() {
         let song = catalog.song(record.id).expect("every song is listed");
@@ -28,13 +30,43 @@ pub(crate) fn run(input: &[u8]) -> Result<usize, VolumeError> {
             catalog.artist(&record.artist).is_some(),
             !record.artist.is_empty()
         );
-        assert!(catalog.search(&record.title).songs.len() <= catalog.len());
+        assert!(song.artists().all(|name| catalog.artist(name).is_some()));
+        assert!(song.genres().all(|name| catalog.genre(name).is_some()));
+        assert!(song.disc().or(song.track()).is_some() || record.track.is_none());
+        if let Ok(years) = record.date.parse::<Years>() {
+            assert_eq!(years.to_string().parse(), Ok(years));
+            let mut songs = catalog.songs_from(years);
+            assert!(songs.all(|song| song.year().is_some_and(|year| years.contains(year))));
+        }
+        for text in [&record.title, &record.artist, &record.genre] {
+            let matches = catalog.search(text);
+            let distinct: BTreeSet<SongId> = matches.songs.iter().map(|song| song.id()).collect();
+            assert!(distinct.len() == matches.songs.len() && matches.exact_songs <= distinct.len());
+        }
     }
+    check_playlists(&catalog);
     Ok(volume.len())
 }
 
+/// Every playlist is found by its name and by its path, and has only songs of the catalog.
+fn check_playlists(catalog: &Catalog) {
+    for playlist in catalog.playlists() {
+        for name in [playlist.name(), playlist.path()] {
+            let found = catalog.playlist(name).expect("every playlist is found");
+            assert_eq!(found.path(), playlist.path());
+        }
+        assert_eq!(playlist.entries().count(), playlist.entry_count());
+        for entry in playlist.entries() {
+            match entry {
+                PlaylistEntry::Song(song) => assert!(catalog.song(song.id()).is_some()),
+                PlaylistEntry::Missing(_) => assert!(playlist.missing() > 0),
+            }
+        }
+    }
+}
+
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
-    let good = example(0).to_bytes();
+    let good = example(0, false).to_bytes();
     let slash = good.iter().position(|byte| *byte == b'/').expect("a path");
     let mut bad_path = good.clone();
     bad_path[slash + 1] = b'/';
@@ -44,10 +76,12 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         good[1..].to_vec(),
         bad_path,
         good,
+        example(0, true).to_bytes(),
     ]
 }
 
-fn example(first_id: u64) -> Volume {
+/// Without a supplement, it is a volume of release 16134ff4.
+fn example(first_id: u64, has_supplement: bool) -> Volume {
     let mut builder = VolumeBuilder::new(VolumeId(first_id));
     let songs = [
         ("a/CD1/1.mp3", "Édith"),
@@ -56,7 +90,7 @@ fn example(first_id: u64) -> Volume {
         ("x", ""),
     ];
     for (number, (path, artist)) in (0..).zip(songs) {
-        let record = Record {
+        let mut record = Record {
             id: SongId(first_id + u64::from(number)),
             path: path.into(),
             artist: artist.into(),
@@ -64,7 +98,25 @@ fn example(first_id: u64) -> Volume {
             track: Some(number),
             ..Record::default()
         };
+        if has_supplement {
+            record.artists = vec![artist.into(), "Guest".into()];
+            record.genre = "Jazz, Soul".into();
+            record.genres = vec!["Jazz".into(), "Soul".into()];
+            record.date = "1961".into();
+            record.is_compilation = true;
+            record.bytes = 1_000;
+            record.stamp = 7;
+        }
         builder.push(&record).expect("it fits");
+    }
+    if has_supplement {
+        let entries = ["2.mp3", "../x", "/music/a/cd1/%31.mp3", "CD2", "gone"];
+        let playlist = PlaylistRecord {
+            path: "a/Hits (Disc 1).m3u".into(),
+            stamp: 1,
+            entries: entries.map(String::from).into(),
+        };
+        builder.push_playlist(&playlist).expect("it fits");
     }
     builder.build()
 }

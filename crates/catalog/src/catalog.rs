@@ -1,34 +1,42 @@
 //! The union of a site's volumes, with its lookups and lists.
 
+pub(crate) mod playlist;
 pub(crate) mod search;
 #[cfg(test)]
 mod tests;
 pub(crate) mod views;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
 use crate::albums::Albums;
-use crate::artists::Artists;
+use crate::credits::Credits;
 use crate::ids::{AlbumId, SongId, VolumeId};
+use crate::playlists::Playlists;
+use crate::text::{fold, search_key};
 use crate::tree::Tree;
 use crate::union::{Ranks, Union};
 use crate::volume::Volume;
-use views::{Album, Artist, Folder, Song};
+use crate::years::{YearIndex, Years};
+use playlist::Playlist;
+use views::{Album, Artist, Folder, Genre, Song};
 
 /// All songs of a site. It is immutable: a change to any volume makes a new catalog.
 pub struct Catalog {
     union: Union,
     tree: Tree,
     albums: Albums,
-    artists: Artists,
+    artists: Credits,
+    genres: Credits,
+    years: YearIndex,
+    playlists: Playlists,
     /// Song indexes, sorted by location and then by id.
     by_location: Vec<u32>,
 }
 
-/// An iterator over songs, albums, artists or folders. It knows its length and skips in constant time, which makes paging cheap.
+/// An iterator over songs, albums or the like. It knows its length and skips in constant time, which makes paging cheap.
 #[derive(Clone)]
 pub struct List<'a, T> {
     catalog: &'a Catalog,
@@ -47,7 +55,11 @@ impl Catalog {
         let tree = Tree::new(&mut union);
         let ranks = Ranks::new(&union);
         let albums = Albums::new(&union, &ranks);
-        let artists = Artists::new(&union, &ranks, &albums);
+        let credits = |fields| Credits::new(&union, &ranks, &albums, fields);
+        let artists = credits(&[|row| row.artist, |row| row.album_artist]);
+        let genres = credits(&[|row| row.genre]);
+        let years = YearIndex::new(&union, &albums);
+        let playlists = Playlists::new(&union, &tree);
         let mut by_location: Vec<u32> = (0..union.entries.len() as u32).collect();
         by_location.sort_by_cached_key(|song| location_first(SongId(union.row(*song).id)));
         Catalog {
@@ -55,6 +67,9 @@ impl Catalog {
             tree,
             albums,
             artists,
+            genres,
+            years,
+            playlists,
             by_location,
         }
     }
@@ -102,9 +117,15 @@ impl Catalog {
         self.albums.find(id).map(|album| Album::new(self, album))
     }
 
+    /// The albums that have this [name](Album::is_named), by artist.
+    pub fn albums_named(&self, name: &str) -> impl Iterator<Item = Album<'_>> {
+        let name = search_key(name);
+        self.albums().filter(move |album| album.has_key(&name))
+    }
+
     /// All artists and album artists, by name.
     pub fn artists(&self) -> List<'_, Artist<'_>> {
-        self.range(0..self.artists.names.len() as u32, Artist::new)
+        self.list(&self.artists.listed, Artist::new)
     }
 
     /// The artist of this name, regardless of case and accents.
@@ -113,10 +134,65 @@ impl Catalog {
         Some(Artist::new(self, artist))
     }
 
+    /// All genres, by name.
+    pub fn genres(&self) -> List<'_, Genre<'_>> {
+        self.list(&self.genres.listed, Genre::new)
+    }
+
+    /// The genre of this name, regardless of case and accents.
+    pub fn genre(&self, name: &str) -> Option<Genre<'_>> {
+        let genre = self.genres.find(&self.union, name)?;
+        Some(Genre::new(self, genre))
+    }
+
+    /// The years that have songs in ascending order, each with the number of its songs.
+    pub fn years(&self) -> impl ExactSizeIterator<Item = (u16, usize)> {
+        let years = self.years.years.iter().enumerate();
+        years.map(|(index, year)| (*year, self.years.songs.get(index as u32).len()))
+    }
+
+    /// The songs from these years: year by year, and album by album.
+    pub fn songs_from(&self, years: Years) -> List<'_, Song<'_>> {
+        self.list(self.years.songs_from(years), Song::new)
+    }
+
+    /// All playlist files, by name.
+    pub fn playlists(&self) -> List<'_, Playlist<'_>> {
+        self.range(0..self.playlists.list.len() as u32, Playlist::new)
+    }
+
+    /// The playlist file with this name or path, regardless of case and accents.
+    pub fn playlist(&self, name: &str) -> Option<Playlist<'_>> {
+        let playlist = self.playlists.find(name)?;
+        Some(Playlist::new(self, playlist))
+    }
+
     /// The folder with this path, where `""` is the root. Slashes at either end are ignored.
     pub fn folder(&self, path: &str) -> Option<Folder<'_>> {
         let folder = self.tree.find_folder(&self.union, path.trim_matches('/'))?;
         Some(Folder::new(self, folder))
+    }
+
+    /// The folders with this name, or with this path if it has a slash, regardless of case and accents. The one with exactly this path comes
+    /// first, and then the shallowest.
+    pub fn folders_named(&self, name: &str) -> Vec<Folder<'_>> {
+        let path = name.trim_matches('/');
+        let wanted = fold(path);
+        let mut named = Vec::new();
+        let mut waiting = VecDeque::from_iter(self.folder(""));
+        while let Some(folder) = waiting.pop_front() {
+            let own = if name.contains('/') {
+                folder.path()
+            } else {
+                folder.name()
+            };
+            if fold(own) == wanted {
+                named.push(folder);
+            }
+            waiting.extend(folder.folders());
+        }
+        named.sort_by_key(|folder| folder.path() != path);
+        named
     }
 
     /// The volumes that have this song, the available ones first.

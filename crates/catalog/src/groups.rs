@@ -1,5 +1,7 @@
 //! Many lists of indexes in one allocation, such as the songs of each album.
 
+use std::ops::Range;
+
 #[derive(Debug, Default)]
 pub(crate) struct Groups {
     members: Vec<u32>,
@@ -26,7 +28,11 @@ impl Groups {
     }
 
     pub(crate) fn get(&self, group: u32) -> &[u32] {
-        let group = group as usize;
-        &self.members[self.starts[group] as usize..self.starts[group + 1] as usize]
+        self.span(group as usize..group as usize + 1)
+    }
+
+    /// The members of neighbouring groups.
+    pub(crate) fn span(&self, groups: Range<usize>) -> &[u32] {
+        &self.members[self.starts[groups.start] as usize..self.starts[groups.end] as usize]
     }
 }

@@ -1,4 +1,4 @@
-//! The description of one song, as it is written to and read from a volume.
+//! The descriptions of songs and playlist files, as they are written to and read from a volume.
 
 use crate::ids::SongId;
 
@@ -15,14 +15,22 @@ pub struct Record {
     pub locator: String,
     /// Its title.
     pub title: String,
-    /// Its artists.
+    /// Its artists, as they are shown.
     pub artist: String,
+    /// Each of these artists, if there are several.
+    pub artists: Vec<String>,
     /// The title of its album.
     pub album: String,
     /// The artists of its album.
     pub album_artist: String,
+    /// Each of these artists, if there are several.
+    pub album_artists: Vec<String>,
+    /// True if it is tagged as part of a compilation.
+    pub is_compilation: bool,
     /// Its genres.
     pub genre: String,
+    /// Each of these genres, if there are several.
+    pub genres: Vec<String>,
     /// The date or year, as the tag has it.
     pub date: String,
     /// The number of its disc.
@@ -33,10 +41,25 @@ pub struct Record {
     pub frames: u64,
     /// When the file was modified, in seconds since 1970.
     pub modified_s: i64,
+    /// The size of the whole file, or 0 if that is unknown, as in a volume of release 16134ff4.
+    pub bytes: u64,
+    /// The state of the file when it was read, or 0 if that is unknown. Only the offering node can interpret it.
+    pub stamp: u32,
     /// True if the file contains artwork.
     pub has_embedded_cover: bool,
     /// True if there is a picture file for it, such as `cover.jpg`.
     pub has_cover_file: bool,
+}
+
+/// One playlist file.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PlaylistRecord {
+    /// Its path relative to the offered folder, with `/` as the separator.
+    pub path: String,
+    /// As [`Record::stamp`].
+    pub stamp: u32,
+    /// The paths in it, with `/` as the separator. Each is relative to the playlist's folder, unless it begins with a slash.
+    pub entries: Vec<String>,
 }
 
 impl Record {

@@ -1,4 +1,6 @@
-//! Text normalisation for comparing, searching and sorting.
+//! Text normalisation for comparing, searching and sorting, and the parts of paths.
+
+use std::borrow::Cow;
 
 use unicode_normalization::UnicodeNormalization;
 
@@ -24,21 +26,14 @@ pub fn fold(text: &str) -> String {
     }
 }
 
-/// The number in a folder name such as `CD1`, `Disc 2` or `disk_03 - Live`.
-pub fn disc_number(folder_name: &str) -> Option<u16> {
-    let after = |word: &str| {
-        let (start, rest) = folder_name.split_at_checked(word.len())?;
-        start.eq_ignore_ascii_case(word).then_some(rest)
-    };
-    let rest = ["cd", "disc", "disk"].into_iter().find_map(after)?;
-    let rest = rest.trim_start_matches([' ', '_', '-', '.']);
-    let digits = rest.split(|c: char| !c.is_ascii_digit()).next()?;
-    digits.parse().ok()
+/// True if two names differ at most in what a search ignores: case, accents, punctuation, and "and" for "&".
+pub fn is_alike(one: &str, other: &str) -> bool {
+    search_key(one) == search_key(other)
 }
 
 /// The folded words of a text with one space between them, and without punctuation, so that "acdc" finds AC/DC.
 ///
-/// A word that is all punctuation stays, since it may be the whole name.
+/// A word that is all punctuation stays, since it may be the whole name. Only "&" is spelled out.
 pub(crate) fn search_key(text: &str) -> String {
     let folded = fold(text);
     let mut key = String::with_capacity(folded.len());
@@ -47,7 +42,9 @@ pub(crate) fn search_key(text: &str) -> String {
         if !key.is_empty() {
             key.push(' ');
         }
-        if is_all_punctuation(word) {
+        if word == "&" {
+            key.push_str("and");
+        } else if is_all_punctuation(word) {
             key.push_str(word);
         } else {
             key.extend(word.chars().filter(|c| !is_punctuation(*c)));
@@ -91,6 +88,34 @@ pub(crate) fn sort_key(text: &str) -> Vec<u8> {
 pub(crate) fn cut(text: &str, max_bytes: usize) -> &str {
     let mut ends = (0..=max_bytes.min(text.len())).rev();
     ends.find_map(|end| text.get(..end)).unwrap_or_default()
+}
+
+/// Replaces control characters with spaces. A line break in a file name would end a line of MPD's protocol, and an escape sequence would
+/// reach the user's terminal.
+pub(crate) fn printable(text: &str) -> Cow<'_, str> {
+    if text.contains(char::is_control) {
+        text.replace(char::is_control, " ").into()
+    } else {
+        text.into()
+    }
+}
+
+/// The path of `name` within `folder`, which is empty for the root.
+pub(crate) fn join(folder: &str, name: &str) -> String {
+    match folder {
+        "" => name.to_owned(),
+        _ => [folder, name].join("/"),
+    }
+}
+
+/// The folder and the name in a path.
+pub(crate) fn split(path: &str) -> (&str, &str) {
+    path.rsplit_once('/').unwrap_or(("", path))
+}
+
+/// Splits a name before its last dot.
+pub(crate) fn split_extension(name: &str) -> (&str, &str) {
+    name.split_at(name.rfind('.').unwrap_or(name.len()))
 }
 
 /// The combining accents of Latin, Greek and Cyrillic, and the optional vowel points of Hebrew and Arabic.
@@ -149,12 +174,5 @@ mod tests {
     fn numbers_sort_by_value() {
         let sorted = ["0", "02 b", "2 b", "10", "a", "A 9", "a 10", "Ébène", "z"];
         assert!(sorted.map(sort_key).is_sorted_by(|a, b| a < b));
-    }
-
-    #[test]
-    fn disc_folders_have_a_number() {
-        let names = ["CD1", "Disc 2", "disk_03 - Live", "Discovery", "cé"];
-        let numbers = [Some(1), Some(2), Some(3), None, None];
-        assert_eq!(names.map(disc_number), numbers);
     }
 }

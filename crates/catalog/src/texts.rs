@@ -1,8 +1,9 @@
 //! A list of strings in one allocation, which costs 4 bytes for each string instead of about 40.
 
+use memchr::memmem::Finder;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Texts {
     text: String,
     ends: Vec<u32>,
@@ -24,6 +25,26 @@ impl Texts {
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &str> {
         (0..self.len()).map(|index| self.get(index))
+    }
+
+    /// Calls `found` for each occurrence of `needle`, with the string's index and the bytes just before and after it in that string. One
+    /// search through the whole text is many times as fast as one in each string.
+    pub(crate) fn find_all(&self, needle: &str, mut found: impl FnMut(u32, [Option<u8>; 2])) {
+        let (text, finder) = (self.text.as_bytes(), Finder::new(needle));
+        let (mut from, mut index, mut start) = (0, 0, 0);
+        while let Some(offset) = finder.find(&text[from..]).filter(|_| !needle.is_empty()) {
+            let at = from + offset;
+            while self.ends[index] as usize <= at {
+                start = self.ends[index] as usize;
+                index += 1;
+            }
+            let (after, end) = (at + needle.len(), self.ends[index] as usize);
+            if after <= end {
+                let neighbours = [text[start..at].last(), text[after..end].first()];
+                found(index as u32, neighbours.map(Option::<&u8>::copied));
+            }
+            from = at + 1;
+        }
     }
 
     pub(crate) fn len(&self) -> u32 {

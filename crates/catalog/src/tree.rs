@@ -6,9 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use crate::groups::Groups;
-use crate::text::sort_key;
+use crate::text::{sort_key, split, split_extension};
 use crate::union::{Entry, Union};
-use crate::volume::split;
 
 #[derive(Debug)]
 pub(crate) struct Tree {
@@ -187,9 +186,4 @@ fn name_of<'a>(union: &'a Union, renamed: &'a BTreeMap<u32, String>, song: u32) 
         Some(name) => name,
         None => union.file_name(union.entry(song)),
     }
-}
-
-/// Splits a name before its last dot.
-fn split_extension(name: &str) -> (&str, &str) {
-    name.split_at(name.rfind('.').unwrap_or(name.len()))
 }

@@ -1,4 +1,4 @@
-//! The distinct songs of several volumes, and a common order for their artists and albums.
+//! The distinct songs of several volumes, and a common order for their names.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -23,7 +23,7 @@ pub(crate) struct Entry {
     pub(crate) is_available: bool,
 }
 
-/// An artist's name or an album's title, as an index into the names of one volume.
+/// A tag or one of its values, as an index into the names of one volume.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Name {
     pub(crate) volume: u32,
@@ -31,7 +31,14 @@ pub(crate) struct Name {
 }
 
 /// The position of each name in alphabetical order. Names that are equal after folding share a rank, and the empty name has rank 0.
-pub(crate) struct Ranks(Vec<Vec<u32>>);
+pub(crate) struct Ranks {
+    of_volumes: Vec<Vec<u32>>,
+    /// One more than the highest rank.
+    pub(crate) count: usize,
+}
+
+/// Selects a tag of a song.
+pub(crate) type Field = fn(&Row) -> u32;
 
 impl Union {
     /// Merges the volumes. A song that is in several is taken from an available one, since that is up to date. Among those the largest
@@ -85,7 +92,7 @@ impl Union {
     }
 
     /// The name in one field of a song.
-    pub(crate) fn name(&self, song: u32, field: fn(&Row) -> u32) -> Name {
+    pub(crate) fn name(&self, song: u32, field: Field) -> Name {
         Name {
             volume: self.entry(song).volume,
             index: field(self.row(song)),
@@ -93,7 +100,19 @@ impl Union {
     }
 
     pub(crate) fn text(&self, name: Name) -> &str {
-        self.volume(name.volume).table.names.get(name.index)
+        self.volume(name.volume).name(name.index)
+    }
+
+    /// The values of a tag. There are none unless it has several.
+    pub(crate) fn values(&self, tag: Name) -> impl ExactSizeIterator<Item = Name> + use<> {
+        let values = self.volume(tag.volume).values(tag.index);
+        values.map(move |index| Name { index, ..tag })
+    }
+
+    pub(crate) fn is_compilation(&self, song: u32) -> bool {
+        let entry = self.entry(song);
+        let supplement = &self.volume(entry.volume).supplement;
+        supplement.compilations.get(entry.row)
     }
 
     /// The search key of a name.
@@ -107,24 +126,27 @@ impl Ranks {
         let mut ranks = Vec::new();
         let mut keys = Vec::new();
         for (volume, (contents, _)) in union.volumes.iter().enumerate() {
-            let names = &contents.table.names;
-            ranks.push(vec![0; names.len() as usize]);
-            let names = names
-                .iter()
-                .enumerate()
-                .filter(|(_, name)| !name.is_empty());
+            let count = contents.keys.names.len();
+            ranks.push(vec![0; count as usize]);
+            let names = (0..count).map(|index| contents.name(index));
+            let names = names.enumerate().filter(|(_, name)| !name.is_empty());
             keys.extend(names.map(|(index, name)| (sort_key(name), volume, index)));
         }
         keys.sort_unstable();
-        for (rank, alike) in (1..).zip(keys.chunk_by(|a, b| a.0 == b.0)) {
+        let mut count = 1;
+        for alike in keys.chunk_by(|a, b| a.0 == b.0) {
             for (_, volume, index) in alike {
-                ranks[*volume][*index] = rank;
+                ranks[*volume][*index] = count;
             }
+            count += 1;
         }
-        Ranks(ranks)
+        Ranks {
+            of_volumes: ranks,
+            count: count as usize,
+        }
     }
 
     pub(crate) fn of(&self, name: Name) -> u32 {
-        self.0[name.volume as usize][name.index as usize]
+        self.of_volumes[name.volume as usize][name.index as usize]
     }
 }

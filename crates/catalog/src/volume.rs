@@ -1,39 +1,36 @@
 //! The immutable index of one offered folder, and its serialised form.
 //!
-//! The bytes are a version line followed by a [`Table`] in postcard. Songs are sorted by id, so equal contents give equal bytes.
+//! The bytes are a version line followed by a [`Table`] in postcard, whose locators also carry the [`Supplement`]. Songs are sorted by id, so
+//! equal contents give equal bytes.
 
 pub(crate) mod builder;
+pub(crate) mod limits;
+pub(crate) mod playlist_file;
+mod supplement;
 #[cfg(test)]
 mod tests;
 
 use std::fmt;
+use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{LOCATION_BITS, SongId, VolumeId};
-use crate::record::Record;
-use crate::text::search_key;
+use crate::record::{PlaylistRecord, Record};
+use crate::text::{join, printable, search_key};
 use crate::texts::Texts;
-
-/// The maximum number of songs in one volume: twice the capacity of a queue.
-pub const MAX_VOLUME_SONGS: usize = 200_000;
-/// The maximum size of a serialised volume: its text, plus at most 100 bytes of numbers for each song.
-pub const MAX_VOLUME_BYTES: usize = 64 << 20;
+use limits::{MAX_NAME_BYTES, MAX_PATH_BYTES, MAX_TEXT_BYTES, MAX_VOLUME_BYTES, MAX_VOLUME_SONGS};
+use limits::{is_folder, is_name};
+use playlist_file::PlaylistFile;
+use supplement::Supplement;
 
 const VERSION_LINE: &[u8] = b"lanradio volume 1\n";
-/// The maximum total size of a volume's text.
-const MAX_TEXT_BYTES: usize = 40 << 20;
-/// The maximum length of a tag. The tag reader's own limit is lower.
-const MAX_NAME_BYTES: usize = 256;
-/// The maximum length of a folder's path, a file name or a locator: Linux's longest path, with every byte escaped.
-const MAX_PATH_BYTES: usize = 3 * 4096;
-/// The maximum number of components in a folder's path.
-const MAX_DEPTH: usize = 32;
 
-/// The songs of one offered folder or list of files.
+/// The songs and playlist files of one offered folder or list of files.
 #[derive(PartialEq, Eq)]
 pub struct Volume {
     pub(crate) table: Table,
+    pub(crate) supplement: Supplement,
     pub(crate) keys: Keys,
     digest: u64,
 }
@@ -57,8 +54,8 @@ pub enum VolumeError {
     Path,
 }
 
-/// The part of a volume that is sent and stored.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The part of a volume that every release reads. Its layout and its limits must never change.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub(crate) struct Table {
     id: u64,
     /// The distinct paths of folders.
@@ -99,6 +96,7 @@ pub(crate) struct Row {
 #[derive(PartialEq, Eq)]
 pub(crate) struct Keys {
     pub(crate) folders: Texts,
+    /// Indexed like [`Volume::name`].
     pub(crate) names: Texts,
     pub(crate) titles: Texts,
     /// The words of each file name that are not in the song's title.
@@ -116,16 +114,22 @@ impl Volume {
         if bytes.len() > MAX_VOLUME_BYTES {
             return Err(VolumeError::TooLarge);
         }
-        let Ok((table, [])) = postcard::take_from_bytes::<Table>(body) else {
+        let Ok((mut table, [])) = postcard::take_from_bytes::<Table>(body) else {
             return Err(VolumeError::Damaged);
         };
         table.check()?;
-        Ok(Volume::of(table))
+        let (supplement, locators) =
+            Supplement::detach(&table.locators).ok_or(VolumeError::Damaged)?;
+        if !supplement.is_valid(table.rows.len(), table.names.len()) {
+            return Err(VolumeError::Damaged);
+        }
+        table.locators = locators;
+        Ok(Volume::of(table, supplement))
     }
 
     /// Serialises the volume for sending or storing.
     pub fn to_bytes(&self) -> Vec<u8> {
-        self.table.to_bytes()
+        self.table.to_bytes(&self.supplement)
     }
 
     /// The volume's id, which identifies the folder and does not depend on its contents.
@@ -166,12 +170,71 @@ impl Volume {
 
     /// A copy of a song's record.
     pub fn record(&self, song: SongId) -> Option<Record> {
-        self.row_of(song).map(|row| self.table.record(row))
+        self.row_of(song).map(|row| self.record_in(row))
     }
 
     /// Copies of all its records, by id.
     pub fn records(&self) -> impl ExactSizeIterator<Item = Record> {
-        (0..self.len() as u32).map(|row| self.table.record(row))
+        (0..self.len() as u32).map(|row| self.record_in(row))
+    }
+
+    /// A copy of the record of the playlist file with this path.
+    pub fn playlist(&self, path: &str) -> Option<PlaylistRecord> {
+        let playlists = &self.supplement.playlists;
+        let path = printable(path);
+        let found = playlists.binary_search_by(|playlist| playlist.path.as_str().cmp(&path));
+        found.ok().map(|at| playlists[at].record())
+    }
+
+    /// Copies of the records of all its playlist files, by path.
+    pub fn playlists(&self) -> impl ExactSizeIterator<Item = PlaylistRecord> {
+        self.supplement.playlists.iter().map(PlaylistFile::record)
+    }
+
+    /// A tag of the table, or with a higher index one of the [values](Volume::values) of such a tag.
+    pub(crate) fn name(&self, index: u32) -> &str {
+        match index.checked_sub(self.table.names.len()) {
+            None => self.table.names.get(index),
+            Some(value) => self.supplement.values.texts.get(value),
+        }
+    }
+
+    /// The indexes of the names that a tag consists of. There are none unless it has several values.
+    pub(crate) fn values(&self, tag: u32) -> Range<u32> {
+        let values = self.supplement.values.of(tag);
+        let first = self.table.names.len();
+        first + values.start..first + values.end
+    }
+
+    fn record_in(&self, index: u32) -> Record {
+        let (table, supplement) = (&self.table, &self.supplement);
+        let row = &table.rows[index as usize];
+        let name = |name| self.name(name).to_owned();
+        let values = |tag| self.values(tag).map(name).collect();
+        Record {
+            id: SongId(row.id),
+            source: row.source(),
+            path: join(table.folders.get(row.folder), table.file_names.get(index)),
+            locator: table.locators.get(index).to_owned(),
+            title: table.titles.get(index).to_owned(),
+            artist: name(row.artist),
+            artists: values(row.artist),
+            album: name(row.album),
+            album_artist: name(row.album_artist),
+            album_artists: values(row.album_artist),
+            is_compilation: supplement.compilations.get(index),
+            genre: name(row.genre),
+            genres: values(row.genre),
+            date: name(row.date),
+            disc: (row.disc > 0).then_some(row.disc),
+            track: (row.track > 0).then_some(row.track),
+            frames: row.frames.into(),
+            modified_s: row.modified_s,
+            bytes: supplement.sizes.get(index),
+            stamp: supplement.stamps.get(index),
+            has_embedded_cover: row.has_embedded_cover,
+            has_cover_file: row.has_cover_file,
+        }
     }
 
     fn row_of(&self, song: SongId) -> Option<u32> {
@@ -179,12 +242,14 @@ impl Volume {
         found.ok().map(|row| row as u32)
     }
 
-    fn of(mut table: Table) -> Volume {
+    fn of(mut table: Table, mut supplement: Supplement) -> Volume {
         table.shrink_to_fit();
-        let digest = crate::ids::hash(&table.to_bytes());
-        let keys = Keys::of(&table);
+        supplement.shrink_to_fit();
+        let digest = crate::ids::hash(&table.to_bytes(&supplement));
+        let keys = Keys::of(&table, &supplement);
         Volume {
             table,
+            supplement,
             keys,
             digest,
         }
@@ -218,34 +283,22 @@ impl Row {
 }
 
 impl Table {
-    fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(self.text_bytes() + 64 * (self.rows.len() + 1));
+    fn to_bytes(&self, supplement: &Supplement) -> Vec<u8> {
+        let carriers = supplement.attach(&self.locators);
+        let capacity = self.text_bytes() + carriers.bytes() + 64 * (self.rows.len() + 1);
+        let mut bytes = Vec::with_capacity(capacity);
         bytes.extend(VERSION_LINE);
+        let fields = (
+            self.id,
+            &self.folders,
+            &self.names,
+            &self.file_names,
+            &self.titles,
+            &carriers,
+            &self.rows,
+        );
         // Writing numbers and strings to a vector cannot fail.
-        postcard::to_io(self, bytes).unwrap_or_default()
-    }
-
-    fn record(&self, index: u32) -> Record {
-        let row = &self.rows[index as usize];
-        let name = |name| self.names.get(name).to_owned();
-        Record {
-            id: SongId(row.id),
-            source: row.source(),
-            path: join(self.folders.get(row.folder), self.file_names.get(index)),
-            locator: self.locators.get(index).to_owned(),
-            title: self.titles.get(index).to_owned(),
-            artist: name(row.artist),
-            album: name(row.album),
-            album_artist: name(row.album_artist),
-            genre: name(row.genre),
-            date: name(row.date),
-            disc: (row.disc > 0).then_some(row.disc),
-            track: (row.track > 0).then_some(row.track),
-            frames: row.frames.into(),
-            modified_s: row.modified_s,
-            has_embedded_cover: row.has_embedded_cover,
-            has_cover_file: row.has_cover_file,
-        }
+        postcard::to_io(&fields, bytes).unwrap_or_default()
     }
 
     /// Checks everything that the rest of the crate relies on.
@@ -306,7 +359,7 @@ impl Table {
 }
 
 impl Keys {
-    fn of(table: &Table) -> Keys {
+    fn of(table: &Table, supplement: &Supplement) -> Keys {
         let titles: Texts = table.titles.iter().map(search_key).collect();
         let further_words = |(name, title): (&str, &str)| {
             let key = search_key(&name.replace('.', " "));
@@ -315,33 +368,12 @@ impl Keys {
         };
         let file_names = table.file_names.iter().zip(titles.iter());
         let folders = table.folders.iter().map(|path| path.replace('/', " "));
+        let names = table.names.iter().chain(supplement.values.texts.iter());
         Keys {
             folders: folders.map(|words| search_key(&words)).collect(),
-            names: table.names.iter().map(search_key).collect(),
+            names: names.map(search_key).collect(),
             file_names: file_names.map(further_words).collect(),
             titles,
         }
     }
-}
-
-/// The path of `name` within `folder`, which is empty for the root.
-pub(crate) fn join(folder: &str, name: &str) -> String {
-    match folder {
-        "" => name.to_owned(),
-        _ => [folder, name].join("/"),
-    }
-}
-
-/// The folder and the name in a path.
-pub(crate) fn split(path: &str) -> (&str, &str) {
-    path.rsplit_once('/').unwrap_or(("", path))
-}
-
-fn is_folder(path: &str) -> bool {
-    let fits = path.len() <= MAX_PATH_BYTES && path.split('/').count() <= MAX_DEPTH;
-    path.is_empty() || (fits && path.split('/').all(is_name))
-}
-
-fn is_name(name: &str) -> bool {
-    !matches!(name, "" | "." | "..") && !name.contains('/') && name.len() <= MAX_PATH_BYTES
 }

@@ -1,53 +1,60 @@
 //! Search by words, and the ranking of its results.
 //!
 //! There is no inverted index: it would cost more memory than the songs, and could not find a part of a word. Instead each word is looked
-//! up once in the names that songs share, and then in the title of each song that still matches.
+//! up in all search keys, which lie together in memory, and each song then adds up how its own keys fit. If that finds little, a second
+//! pass allows for one mistake.
+
+mod pattern;
 
 use std::cmp::Reverse;
 
-use memchr::memmem::Finder;
-
 use super::Catalog;
-use super::views::{Album, Artist, Song};
+use super::views::{Album, Artist, Genre, Song};
+use crate::credits::Credits;
 use crate::text::{cut, fold, is_all_punctuation, is_punctuation, search_key};
-use crate::texts::Texts;
 use crate::union::Name;
+use crate::years::{Years, year_of_song};
+use pattern::{Fit, Pattern};
 
 /// Further words are ignored, since each costs a pass over the library.
 const MAX_WORDS: usize = 16;
 /// Longer queries are truncated. This is enough for a whole title with its artist and album.
 const MAX_QUERY_BYTES: usize = 1024;
 
+/// Near matches are added only to fewer exact ones than this. After a full screen of songs, nobody would see them.
+const FEW_SONGS: usize = 10;
+/// A shorter query is near to too many words.
+const MIN_NEAR_LETTERS: usize = 4;
+/// Words that join others, as in "Simon and Garfunkel" or "Yesterday by the Beatles". A song need not have them.
+const FILLERS: [&str; 2] = ["and", "by"];
+
 /// A word's score in a title, indexed by [`Fit`]. The following constants score the other fields.
 const TITLE_POINTS: [u32; 4] = [0, 3, 8, 10];
 const ARTIST_POINTS: [u32; 4] = [0, 3, 7, 9];
 const ALBUM_POINTS: [u32; 4] = [0, 2, 4, 5];
+const GENRE_POINTS: [u32; 4] = [0, 0, 2, 2];
+const YEAR_POINTS: u32 = 2;
 const PATH_POINTS: u32 = 1;
 
 /// The results of a search, each list with the best first.
 #[derive(Clone, Debug, Default)]
 pub struct Matches<'a> {
-    /// The songs that have every word in their title, artist, album artist, album or path.
+    /// The songs that have every word in their title, artist, album artist, album, genre, year or path.
     pub songs: Vec<Song<'a>>,
+    /// How many of `songs` have the words as they were typed. The others follow them, and are near matches.
+    pub exact_songs: usize,
     /// The albums that have every word in their title or artist.
     pub albums: Vec<Album<'a>>,
     /// The artists that have every word in their name.
     pub artists: Vec<Artist<'a>>,
-}
-
-/// How well a word matches a text.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Fit {
-    Absent,
-    Inside,
-    Start,
-    Whole,
+    /// The genres that have every word in their name.
+    pub genres: Vec<Genre<'a>>,
 }
 
 /// The sort key of a result. The fields are in order of importance.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Ranking {
-    is_inexact: bool,
+    likeness: Likeness,
     is_unavailable: bool,
     points: Reverse<u32>,
     /// The length of a title that matches, since a shorter title is a closer match. It is 0 for matches in other fields, so that an
@@ -56,56 +63,91 @@ struct Ranking {
     index: u32,
 }
 
-struct Query {
-    phrase: String,
-    words: Vec<Word>,
+/// How a title or a name compares with the whole query, best first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Likeness {
+    Equal,
+    /// The query is this title followed by "by".
+    Credited,
+    /// It contains the query together with its fillers.
+    Contains,
+    Other,
 }
 
-/// A word, and where it occurs in the shared texts of each volume.
+struct Query {
+    phrase: String,
+    has_fillers: bool,
+    words: Vec<Word>,
+    /// For the second pass, the near form of each word that has one.
+    near: Option<Vec<Option<Word>>>,
+}
+
+/// A word, and where it occurs.
 struct Word {
-    finder: Finder<'static>,
-    names: Vec<Vec<Fit>>,
-    folders: Vec<Vec<Fit>>,
+    /// The years that it names, such as "1985" or "80s".
+    years: Option<Years>,
+    volumes: Vec<Fits>,
+}
+
+/// How well a word matches each search key of one volume.
+struct Fits {
+    names: Vec<Fit>,
+    folders: Vec<Fit>,
+    titles: Vec<Fit>,
+    file_names: Vec<Fit>,
 }
 
 impl Catalog {
-    /// Finds the songs, albums and artists that match every word of `text`, ignoring case, accents and punctuation. A word also matches
-    /// part of a longer word.
+    /// Finds the songs, albums, artists and genres that match every word of `text`, ignoring case, accents and punctuation. A word also
+    /// matches part of a longer word. If there are few such songs, the matches with one mistake follow.
     ///
-    /// Exact titles rank first, and then available results. Beyond that, titles score higher than artists, albums and paths, and whole
-    /// words higher than parts of words.
+    /// Exact titles rank first, and then available results. Beyond that, titles score higher than artists, albums, genres and paths, and
+    /// whole words higher than parts of words.
     pub fn search(&self, text: &str) -> Matches<'_> {
         let text = fold(cut(text, MAX_QUERY_BYTES));
-        let matches = self.matches(&text);
+        let mut query = Query::new(self, &text);
+        let mut matches = self.matches(&query);
         // Punctuation may also stand for a space, as in "jay-z" or in a path.
         if matches.songs.is_empty() && text.contains(is_punctuation) {
-            self.matches(&text.replace(is_punctuation, " "))
-        } else {
-            matches
+            let spaced = Query::new(self, &text.replace(is_punctuation, " "));
+            matches = self.matches(&spaced);
+            if !matches.songs.is_empty() {
+                query = spaced;
+            }
         }
+        matches.exact_songs = matches.songs.len();
+        if matches.exact_songs < FEW_SONGS && query.allow_mistake(self) {
+            let near = self.matches(&query);
+            matches.songs.extend(near.songs);
+            matches.albums.extend(near.albums);
+            matches.artists.extend(near.artists);
+            matches.genres.extend(near.genres);
+        }
+        matches
     }
 
-    fn matches(&self, text: &str) -> Matches<'_> {
-        let query = Query::new(self, text);
+    fn matches(&self, query: &Query) -> Matches<'_> {
         if query.words.is_empty() {
             return Matches::default();
         }
-        let albums = self.albums.list.len();
-        let artists = self.artists.names.len();
+        let songs = (0..self.len() as u32).filter_map(|song| query.song(self, song));
+        let albums =
+            (0..self.albums.list.len() as u32).filter_map(|album| query.album(self, album));
         Matches {
-            songs: self.best_first(self.len(), |song| query.song(self, song), Song::new),
-            albums: self.best_first(albums, |album| query.album(self, album), Album::new),
-            artists: self.best_first(artists, |artist| query.artist(self, artist), Artist::new),
+            songs: self.best_first(songs, Song::new),
+            exact_songs: 0,
+            albums: self.best_first(albums, Album::new),
+            artists: self.best_first(query.names(self, &self.artists), Artist::new),
+            genres: self.best_first(query.names(self, &self.genres), Genre::new),
         }
     }
 
     fn best_first<'a, T>(
         &'a self,
-        count: usize,
-        rank: impl Fn(u32) -> Option<Ranking>,
+        rankings: impl Iterator<Item = Ranking>,
         view: fn(&'a Catalog, u32) -> T,
     ) -> Vec<T> {
-        let mut rankings: Vec<Ranking> = (0..count as u32).filter_map(rank).collect();
+        let mut rankings: Vec<Ranking> = rankings.collect();
         rankings.sort_unstable();
         rankings
             .iter()
@@ -117,40 +159,63 @@ impl Catalog {
 impl Query {
     fn new(catalog: &Catalog, text: &str) -> Query {
         let phrase = search_key(text);
-        let mut words: Vec<&str> = phrase.split_terminator(' ').collect();
-        // Ignore words that are only punctuation, such as the dash in "Artist - Title", unless there are no others.
-        if !words.iter().all(|word| is_all_punctuation(word)) {
-            words.retain(|word| !is_all_punctuation(word));
+        let word = |word: &str| Word::new(catalog, Pattern::Exact(word), word.parse().ok());
+        Query {
+            has_fillers: phrase
+                .split(' ')
+                .skip(1)
+                .any(|word| FILLERS.contains(&word)),
+            words: words_in(&phrase).into_iter().map(word).collect(),
+            near: None,
+            phrase,
         }
-        let words = words.iter().take(MAX_WORDS);
-        let words = words.map(|word| Word::new(catalog, word)).collect();
-        Query { phrase, words }
+    }
+
+    /// Changes the query to find what differs from it in one word. Returns false if nothing can.
+    fn allow_mistake(&mut self, catalog: &Catalog) -> bool {
+        let words = words_in(&self.phrase);
+        if words.concat().chars().count() < MIN_NEAR_LETTERS {
+            return false;
+        }
+        let near = |word| Some(Word::new(catalog, Pattern::near(word)?, None));
+        let near = self.near.insert(words.into_iter().map(near).collect());
+        near.iter().any(Option::is_some)
     }
 
     fn song(&self, catalog: &Catalog, index: u32) -> Option<Ranking> {
         let entry = catalog.union.entry(index);
         let row = catalog.union.row(index);
-        let keys = &catalog.union.volume(entry.volume).keys;
-        let title = keys.titles.get(entry.row);
         let mut is_in_title = false;
         let points = self.points(|word| {
-            let names = &word.names[entry.volume as usize];
+            let fits = &word.volumes[entry.volume as usize];
+            let names = &fits.names;
             let artist = names[row.artist as usize].max(names[row.album_artist as usize]);
-            let in_title = TITLE_POINTS[fit(&word.finder, title) as usize];
+            let in_title = TITLE_POINTS[fits.titles[entry.row as usize] as usize];
             let in_names = ARTIST_POINTS[artist as usize]
-                .max(ALBUM_POINTS[names[row.album as usize] as usize]);
+                .max(ALBUM_POINTS[names[row.album as usize] as usize])
+                .max(GENRE_POINTS[names[row.genre as usize] as usize]);
             is_in_title |= in_title > in_names;
+            let is_of_year = |years: Years| {
+                year_of_song(&catalog.union, index).is_some_and(|year| years.contains(year))
+            };
             let is_in_path = || {
-                word.folders[entry.volume as usize][row.folder as usize] != Fit::Absent
-                    || fit(&word.finder, keys.file_names.get(entry.row)) != Fit::Absent
+                fits.folders[row.folder as usize] != Fit::Absent
+                    || fits.file_names[entry.row as usize] != Fit::Absent
             };
             match in_title.max(in_names) {
+                0 if word.years.is_some_and(is_of_year) => YEAR_POINTS,
                 0 if is_in_path() => PATH_POINTS,
                 points => points,
             }
         })?;
+        let title = catalog
+            .union
+            .volume(entry.volume)
+            .keys
+            .titles
+            .get(entry.row);
         Some(Ranking {
-            is_inexact: title != self.phrase,
+            likeness: self.likeness(title),
             is_unavailable: !entry.is_available,
             points,
             title_bytes: if is_in_title { title.len() as u32 } else { 0 },
@@ -165,7 +230,7 @@ impl Query {
             TITLE_POINTS[word.fit(album.title) as usize].max(ARTIST_POINTS[artist as usize])
         })?;
         Some(Ranking {
-            is_inexact: catalog.union.key(album.title) != self.phrase,
+            likeness: self.likeness(catalog.union.key(album.title)),
             is_unavailable: !Album::new(catalog, index).is_available(),
             points,
             title_bytes: 0,
@@ -173,58 +238,72 @@ impl Query {
         })
     }
 
-    fn artist(&self, catalog: &Catalog, index: u32) -> Option<Ranking> {
-        let name = catalog.artists.names[index as usize];
-        let points = self.points(|word| ARTIST_POINTS[word.fit(name) as usize])?;
-        let mut songs = Artist::new(catalog, index).songs();
-        Some(Ranking {
-            is_inexact: catalog.union.key(name) != self.phrase,
-            is_unavailable: !songs.any(|song| song.is_available()),
-            points,
-            title_bytes: 0,
-            index,
+    /// The artists or the genres that match.
+    fn names(&self, catalog: &Catalog, credits: &Credits) -> impl Iterator<Item = Ranking> {
+        credits.listed.iter().filter_map(move |&index| {
+            let name = credits.names[index as usize];
+            let points = self.points(|word| ARTIST_POINTS[word.fit(name) as usize])?;
+            let mut songs = credits.songs.get(index).iter();
+            Some(Ranking {
+                likeness: self.likeness(catalog.union.key(name)),
+                is_unavailable: !songs.any(|song| catalog.union.entry(*song).is_available),
+                points,
+                title_bytes: 0,
+                index,
+            })
         })
     }
 
-    /// The sum of the words' points, or `None` as soon as a word has none.
-    fn points(&self, of_word: impl FnMut(&Word) -> u32) -> Option<Reverse<u32>> {
-        let points = self.words.iter().map(of_word);
-        let sum: Option<u32> = points.map(|points| (points > 0).then_some(points)).sum();
-        sum.map(Reverse)
+    /// The sum of the words' points, or `None` as soon as a word has none. In the second pass, exactly one word must be a near match.
+    fn points(&self, mut of_word: impl FnMut(&Word) -> u32) -> Option<Reverse<u32>> {
+        let mut unused = self.near.as_ref();
+        let mut sum = 0;
+        for (index, word) in self.words.iter().enumerate() {
+            let mut points = of_word(word);
+            if points == 0 {
+                points = of_word(unused.take()?[index].as_ref()?);
+            }
+            sum += (points > 0).then_some(points)?;
+        }
+        unused.is_none().then_some(Reverse(sum))
+    }
+
+    fn likeness(&self, key: &str) -> Likeness {
+        match self.phrase.strip_prefix(key) {
+            Some("") => Likeness::Equal,
+            Some(rest) if rest.starts_with(" by ") => Likeness::Credited,
+            _ if self.has_fillers && key.contains(&self.phrase) => Likeness::Contains,
+            _ => Likeness::Other,
+        }
     }
 }
 
 impl Word {
-    fn new(catalog: &Catalog, word: &str) -> Word {
-        let finder = Finder::new(word).into_owned();
-        let fits = |keys: &Texts| keys.iter().map(|key| fit(&finder, key)).collect();
-        let keys = || catalog.union.volumes.iter().map(|(volume, _)| &volume.keys);
-        Word {
-            names: keys().map(|keys| fits(&keys.names)).collect(),
-            folders: keys().map(|keys| fits(&keys.folders)).collect(),
-            finder,
-        }
+    fn new(catalog: &Catalog, pattern: Pattern<'_>, years: Option<Years>) -> Word {
+        let volumes = catalog.union.volumes.iter().map(|(volume, _)| Fits {
+            names: pattern.fits(&volume.keys.names),
+            folders: pattern.fits(&volume.keys.folders),
+            titles: pattern.fits(&volume.keys.titles),
+            file_names: pattern.fits(&volume.keys.file_names),
+        });
+        let volumes = volumes.collect();
+        Word { years, volumes }
     }
 
     fn fit(&self, name: Name) -> Fit {
-        self.names[name.volume as usize][name.index as usize]
+        self.volumes[name.volume as usize].names[name.index as usize]
     }
 }
 
-/// The best occurrence of a word in a search key.
-fn fit(word: &Finder<'_>, key: &str) -> Fit {
-    let key = key.as_bytes();
-    let mut best = Fit::Absent;
-    let mut from = 0;
-    while let Some(found) = word.find(&key[from..]) {
-        let start = from + found;
-        from = start + word.needle().len();
-        let is_start = start == 0 || key[start - 1] == b' ';
-        best = best.max(match key.get(from) {
-            None | Some(b' ') if is_start => Fit::Whole,
-            _ if is_start => Fit::Start,
-            _ => Fit::Inside,
-        });
+/// The words of a search key that a result must have.
+fn words_in(phrase: &str) -> Vec<&str> {
+    let words = phrase.split_terminator(' ').enumerate();
+    let words = words.filter(|(index, word)| *index == 0 || !FILLERS.contains(word));
+    let mut words: Vec<&str> = words.map(|(_, word)| word).collect();
+    // Ignore words that are only punctuation, such as the dash in "Artist - Title", unless there are no others.
+    if !words.iter().all(|word| is_all_punctuation(word)) {
+        words.retain(|word| !is_all_punctuation(word));
     }
-    best
+    words.truncate(MAX_WORDS);
+    words
 }

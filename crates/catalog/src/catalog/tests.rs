@@ -1,21 +1,35 @@
 //! Tests of browsing and searching.
 
+mod playlists;
+mod searching;
+mod tags;
+
 use super::*;
 use crate::ids::hash;
 use crate::record::Record;
 use crate::volume::builder::VolumeBuilder;
 
-/// A song from `path|title|artist|album|track|album artist`. Later fields may be left out.
+/// A song from `path|title|artist|album|track|album artist|genre|date|compilation`. Later fields may be left out, and `;` separates values.
 fn record(computer: u64, line: &str) -> Record {
     let field = |index| line.split('|').nth(index).unwrap_or_default().to_owned();
+    let values = |index| match field(index) {
+        text if text.contains(';') => text.split(';').map(String::from).collect(),
+        _ => Vec::new(),
+    };
     Record {
         id: SongId(hash(field(0).as_bytes()) ^ computer),
         path: field(0),
         title: field(1),
-        artist: field(2),
+        artist: field(2).replace(';', ", "),
+        artists: values(2),
         album: field(3),
         track: field(4).parse().ok(),
-        album_artist: field(5),
+        album_artist: field(5).replace(';', ", "),
+        album_artists: values(5),
+        genre: field(6).replace(';', ", "),
+        genres: values(6),
+        date: field(7),
+        is_compilation: field(8) == "1",
         ..Record::default()
     }
 }

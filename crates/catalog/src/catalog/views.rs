@@ -1,9 +1,13 @@
-//! Songs, albums, artists and folders as cheap references into a catalog.
+//! Songs, albums, artists, genres and folders as cheap references into a catalog.
 
 use super::{Catalog, List};
 use crate::albums::{AlbumEntry, VARIOUS_ARTISTS};
+use crate::discs::Position;
 use crate::ids::{AlbumId, SongId};
-use crate::volume::{Row, join, split};
+use crate::text::{join, search_key, split};
+use crate::union::Field;
+use crate::volume::Row;
+use crate::years::year_of_song;
 
 macro_rules! view {
     ($(#[$doc:meta])* $name:ident) => {
@@ -33,6 +37,10 @@ view! {
 view! {
     /// An artist or album artist. Spellings that differ only in case and accents are one artist.
     Artist
+}
+view! {
+    /// A genre. Spellings that differ only in case and accents are one genre.
+    Genre
 }
 view! {
     /// A folder of the merged tree. Every folder except the root has songs in or below it.
@@ -72,9 +80,20 @@ impl<'a> Song<'a> {
         table.titles.get(entry.row)
     }
 
-    /// Its artists.
+    /// True if `name` is its title, or "title by artist", apart from what a search ignores.
+    pub fn is_named(&self, name: &str) -> bool {
+        let artists = self.artists().chain([self.artist()]).map(search_key);
+        is_title(&search_key(name), &search_key(self.title()), artists)
+    }
+
+    /// Its artists, as they are shown.
     pub fn artist(&self) -> &'a str {
         self.text(|row| row.artist)
+    }
+
+    /// Each of its artists.
+    pub fn artists(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        self.values(|row| row.artist)
     }
 
     /// The title of its album.
@@ -87,14 +106,29 @@ impl<'a> Song<'a> {
         self.text(|row| row.album_artist)
     }
 
-    /// Its genres.
+    /// Each of the artists in that tag.
+    pub fn album_artists(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        self.values(|row| row.album_artist)
+    }
+
+    /// Its genres, as they are shown.
     pub fn genre(&self) -> &'a str {
         self.text(|row| row.genre)
+    }
+
+    /// Each of its genres.
+    pub fn genres(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        self.values(|row| row.genre)
     }
 
     /// The date or year, as the tag has it.
     pub fn date(&self) -> &'a str {
         self.text(|row| row.date)
+    }
+
+    /// The year in its date.
+    pub fn year(&self) -> Option<u16> {
+        year_of_song(&self.catalog.union, self.index)
     }
 
     /// Its album, if it has an album tag.
@@ -103,14 +137,14 @@ impl<'a> Song<'a> {
         Some(Album::new(self.catalog, album).id())
     }
 
-    /// The number of its disc.
+    /// The number of its disc, from its tags or else from the name of its folder or file.
     pub fn disc(&self) -> Option<u16> {
-        Some(self.row().disc).filter(|disc| *disc > 0)
+        Some(self.position().disc).filter(|disc| *disc > 0)
     }
 
     /// Its number on that disc.
     pub fn track(&self) -> Option<u16> {
-        Some(self.row().track).filter(|track| *track > 0)
+        Some(self.position().track).filter(|track| *track > 0)
     }
 
     /// Its length in frames of 20 ms, or 0 if that is unknown.
@@ -121,6 +155,13 @@ impl<'a> Song<'a> {
     /// When the file was modified, in seconds since 1970.
     pub fn modified_s(&self) -> i64 {
         self.row().modified_s
+    }
+
+    /// The size of its file, or 0 if that is unknown.
+    pub fn bytes(&self) -> u64 {
+        let entry = self.catalog.union.entry(self.index);
+        let supplement = &self.catalog.union.volume(entry.volume).supplement;
+        supplement.sizes.get(entry.row)
     }
 
     /// True if there is artwork in the file or beside it.
@@ -143,9 +184,22 @@ impl<'a> Song<'a> {
         self.catalog.union.row(self.index)
     }
 
-    fn text(&self, field: fn(&Row) -> u32) -> &'a str {
+    fn position(&self) -> Position {
+        Position::of(&self.catalog.union, self.index)
+    }
+
+    fn text(&self, field: Field) -> &'a str {
         let union = &self.catalog.union;
         union.text(union.name(self.index, field))
+    }
+
+    fn values(&self, field: Field) -> impl Iterator<Item = &'a str> + use<'a> {
+        let union = &self.catalog.union;
+        let tag = union.name(self.index, field);
+        let values = union.values(tag);
+        let only = (values.len() == 0).then_some(tag);
+        let texts = values.chain(only).map(|name| union.text(name));
+        texts.filter(|text| !text.is_empty())
     }
 }
 
@@ -164,6 +218,11 @@ impl<'a> Album<'a> {
     pub fn artist(&self) -> &'a str {
         let name = self.entry().artist;
         name.map_or(VARIOUS_ARTISTS, |name| self.catalog.union.text(name))
+    }
+
+    /// True if `name` is its title, or "title by artist", apart from what a search ignores.
+    pub fn is_named(&self, name: &str) -> bool {
+        self.has_key(&search_key(name))
     }
 
     /// The first date among its songs. It is empty if they have none.
@@ -190,6 +249,11 @@ impl<'a> Album<'a> {
         self.catalog.list(songs, Song::new)
     }
 
+    pub(super) fn has_key(&self, key: &str) -> bool {
+        let artist = std::iter::once_with(|| search_key(self.artist()));
+        is_title(key, self.catalog.union.key(self.entry().title), artist)
+    }
+
     fn entry(&self) -> &'a AlbumEntry {
         &self.catalog.albums.list[self.index as usize]
     }
@@ -211,6 +275,26 @@ impl<'a> Artist<'a> {
     /// The songs with this artist or album artist: album by album, and then those without an album.
     pub fn songs(&self) -> List<'a, Song<'a>> {
         let songs = self.catalog.artists.songs.get(self.index);
+        self.catalog.list(songs, Song::new)
+    }
+}
+
+impl<'a> Genre<'a> {
+    /// The name, as its first song spells it.
+    pub fn name(&self) -> &'a str {
+        let name = self.catalog.genres.names[self.index as usize];
+        self.catalog.union.text(name)
+    }
+
+    /// The albums that have a song of this genre.
+    pub fn albums(&self) -> List<'a, Album<'a>> {
+        let albums = self.catalog.genres.albums.get(self.index);
+        self.catalog.list(albums, Album::new)
+    }
+
+    /// Its songs: album by album, and then those without an album.
+    pub fn songs(&self) -> List<'a, Song<'a>> {
+        let songs = self.catalog.genres.songs.get(self.index);
         self.catalog.list(songs, Song::new)
     }
 }
@@ -243,4 +327,11 @@ impl<'a> Folder<'a> {
         let songs = self.catalog.tree.all_songs(self.index);
         self.catalog.range(songs, Song::new)
     }
+}
+
+/// True if `key` is the title, alone or followed by "by" and one of the artists. All of them are search keys.
+fn is_title(key: &str, title: &str, mut artists: impl Iterator<Item = String>) -> bool {
+    let rest = key.strip_prefix(title);
+    let by = rest.and_then(|rest| rest.strip_prefix(" by "));
+    rest == Some("") || by.is_some_and(|by| artists.any(|artist| artist == by))
 }

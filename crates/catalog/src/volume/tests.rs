@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::builder::VolumeBuilder;
+use super::limits::{MAX_DEPTH, MAX_PLAYLIST_ENTRIES, MAX_VALUES};
 use super::*;
 use crate::catalog::Catalog;
 
@@ -15,23 +16,55 @@ fn record(number: u64) -> Record {
         locator: "%FF".repeat(number as usize % 2),
         title: format!("Song {number}"),
         artist: format!("Artist {}", number % 3),
+        artists: Vec::from_iter(
+            ["Ann", "Bob"]
+                .map(String::from)
+                .into_iter()
+                .filter(|_| number == 4),
+        ),
         album: "Album".into(),
         album_artist: "Édith".into(),
-        genre: "Chanson".into(),
+        album_artists: Vec::new(),
+        is_compilation: number == 2,
+        genre: "Chanson, Pop".into(),
+        genres: vec!["Chanson".into(), "Pop".into()],
         date: "1960".into(),
         disc: None,
         track: Some(number as u16),
         frames: 9_000,
         modified_s: -5,
+        bytes: number << 31,
+        stamp: number as u32 - 1,
         has_embedded_cover: number == 1,
         has_cover_file: number == 2,
     }
 }
 
 fn volume(records: impl IntoIterator<Item = Record>) -> Volume {
+    with_playlists(records, &[])
+}
+
+/// A playlist with this many different entries.
+fn playlist(path: &str, entries: usize) -> PlaylistRecord {
+    PlaylistRecord {
+        path: path.into(),
+        stamp: 9,
+        entries: (0..entries)
+            .map(|number| format!("Édith/1/{number}.mp3"))
+            .collect(),
+    }
+}
+
+fn with_playlists(
+    records: impl IntoIterator<Item = Record>,
+    playlists: &[PlaylistRecord],
+) -> Volume {
     let mut builder = VolumeBuilder::new(VolumeId(7));
     for record in records {
         builder.push(&record).unwrap();
+    }
+    for playlist in playlists {
+        builder.push_playlist(playlist).unwrap();
     }
     builder.build()
 }
@@ -106,7 +139,7 @@ fn other_versions_and_wrong_lengths_are_refused() {
 
 #[test]
 fn any_changed_byte_gives_an_error_or_a_usable_volume() {
-    let bytes = volume((1..4).map(record)).to_bytes();
+    let bytes = with_playlists((1..4).map(record), &[playlist("a.m3u", 3)]).to_bytes();
     for at in 0..bytes.len() {
         for value in [0, 1, 2, b'\n', b'.', b'/', 0x7f, 0x80, 0xff, bytes[at] ^ 1] {
             let mut changed = bytes.clone();
@@ -120,9 +153,110 @@ fn any_changed_byte_gives_an_error_or_a_usable_volume() {
                 catalog.search("mp").songs.len(),
                 catalog.search("MP").songs.len()
             );
+            assert!(
+                catalog
+                    .playlists()
+                    .all(|list| list.entries().count() >= list.missing())
+            );
             for song in catalog.songs() {
                 assert_eq!(catalog.by_path(&song.path()).unwrap().id(), song.id());
             }
         }
     }
+}
+
+/// The table of release 16134ff4, which must never change here.
+type Released = (u64, [(String, Vec<u32>); 5], Vec<ReleasedRow>);
+type ReleasedRow = (u64, i64, [u32; 8], [u16; 2], [bool; 2]);
+
+/// Checks a volume as that release does, and returns the bytes that it would pass on.
+fn passed_on_by_released_node(bytes: &[u8]) -> Vec<u8> {
+    let body = bytes.strip_prefix(b"lanradio volume 1\n").unwrap();
+    let (table, rest) = postcard::take_from_bytes::<Released>(body).unwrap();
+    let (_, texts, rows) = &table;
+    assert!(rest.is_empty() && texts[1].1.len() <= 5 * rows.len());
+    assert!(
+        texts
+            .iter()
+            .all(|(text, _)| !text.contains(char::is_control))
+    );
+    let ends = [&[0], &texts[4].1[..]].concat();
+    assert!(ends.len() == rows.len() + 1 && ends.windows(2).all(|two| two[1] - two[0] <= 3 * 4096));
+    postcard::to_io(&table, b"lanradio volume 1\n".to_vec()).unwrap()
+}
+
+#[test]
+fn volume_is_complete_after_a_released_node_has_passed_it_on() {
+    let playlists = [playlist("a/long.m3u", 1_000), playlist("b.pls", 0)];
+    let built = with_playlists((1..5).map(record), &playlists);
+    let bytes = passed_on_by_released_node(&built.to_bytes());
+    assert_eq!(crate::ids::hash(&bytes), built.digest());
+    let read = Volume::from_bytes(&bytes).unwrap();
+    assert!(read.records().eq((1..5).map(record)));
+    assert!(read.playlists().eq(playlists));
+}
+
+#[test]
+fn volume_of_a_released_node_keeps_its_digest_and_has_no_further_facts() {
+    let one = |text: &str| (text.to_owned(), vec![text.len() as u32]);
+    let row = (5, 0, [0; 8], [0, 3], [false; 2]);
+    let table: Released = (7, ["f", "", "a.mp3", "A", "%FF"].map(one), vec![row]);
+    let bytes = postcard::to_io(&table, b"lanradio volume 1\n".to_vec()).unwrap();
+    let volume = Volume::from_bytes(&bytes).unwrap();
+    assert_eq!(volume.digest(), crate::ids::hash(&bytes));
+    let expected = Record {
+        id: SongId(5),
+        source: 5,
+        path: "f/a.mp3".into(),
+        locator: "%FF".into(),
+        title: "A".into(),
+        track: Some(3),
+        ..Record::default()
+    };
+    assert!(volume.records().eq([expected]));
+}
+
+#[test]
+fn largest_song_carries_its_own_facts() {
+    let values = |letter: &str| vec![letter.repeat(7); 2 * MAX_VALUES];
+    let largest = Record {
+        locator: "x".repeat(2 * 4096),
+        artists: values("ä"),
+        album_artists: values("ö"),
+        genres: values("ü"),
+        bytes: u64::MAX,
+        stamp: u32::MAX,
+        ..record(2)
+    };
+    let built = volume([largest]);
+    let read = Volume::from_bytes(&passed_on_by_released_node(&built.to_bytes())).unwrap();
+    assert_eq!(read.records().next().unwrap().genres.len(), MAX_VALUES);
+    assert_eq!(read, built);
+}
+
+#[test]
+fn playlist_that_does_not_fit_is_left_out_alone() {
+    let repeating = PlaylistRecord {
+        entries: vec!["x.mp3".into(); 5_000],
+        ..playlist("b.m3u", 0)
+    };
+    let built = with_playlists([record(1)], &[playlist("a.m3u", 5_000), repeating.clone()]);
+    let read = Volume::from_bytes(&built.to_bytes()).unwrap();
+    assert_eq!(
+        (read.playlist("a.m3u"), read.playlist("b.m3u")),
+        (None, Some(repeating))
+    );
+    assert_eq!(
+        with_playlists([], &[playlist("a.m3u", 1)])
+            .playlists()
+            .len(),
+        0
+    );
+    let mut builder = VolumeBuilder::new(VolumeId(7));
+    let long = playlist("a.m3u", MAX_PLAYLIST_ENTRIES + 1);
+    assert_eq!(builder.push_playlist(&long), Err(VolumeError::TooLarge));
+    assert_eq!(
+        builder.push_playlist(&playlist("../a", 1)),
+        Err(VolumeError::Path)
+    );
 }

@@ -1,0 +1,90 @@
+//! Tests of searches as guests type them.
+
+use super::*;
+
+fn titles<'a>(catalog: &'a Catalog, text: &str) -> Vec<&'a str> {
+    catalog.search(text).songs.iter().map(Song::title).collect()
+}
+
+#[test]
+fn search_forgives_fillers_spaces_and_one_letter() {
+    let catalog = catalog(&[
+        "a|Paper Boats|Sim & Garf",
+        "b|Bohemian Raspberry|Quince",
+        "c|Sugar Town|Tom and Jo",
+        "d|Walkin' Home|Nina",
+        "e|Hey Jude|R&B Stars",
+    ]);
+    for (text, title) in [
+        ("sim and garf", "Paper Boats"),
+        ("sim amd garf", "Paper Boats"),
+        ("tom & jo", "Sugar Town"),
+        ("r and b stars", "Hey Jude"),
+        ("bohemian raspberry by quince", "Bohemian Raspberry"),
+        ("bohemian rasberry", "Bohemian Raspberry"),
+        ("Bohemain Raspberry by Quince", "Bohemian Raspberry"),
+        ("kuince", "Bohemian Raspberry"),
+        ("sugartown", "Sugar Town"),
+        ("walking home", "Walkin' Home"),
+        ("hay jude", "Hey Jude"),
+    ] {
+        assert_eq!(titles(&catalog, text), [title], "{text}");
+    }
+    for text in ["paper boats by quince", "bohemain rasberry", "hay"] {
+        assert!(titles(&catalog, text).is_empty(), "{text}");
+    }
+    assert!(
+        catalog
+            .search("quinse")
+            .artists
+            .iter()
+            .map(Artist::name)
+            .eq(["Quince"])
+    );
+}
+
+#[test]
+fn exact_matches_come_before_near_ones_even_if_unavailable() {
+    let volumes = vec![
+        (on(1, &["a|Hallo", "b|Take 6"]), true),
+        (on(2, &["c|Othello", "d|Hello", "e|Take 5"]), false),
+    ];
+    let catalog = Catalog::new(volumes, &BTreeSet::new());
+    assert_eq!(titles(&catalog, "hello"), ["Hello", "Othello", "Hallo"]);
+    assert_eq!(catalog.search("hello").exact_songs, 2);
+    assert_eq!(titles(&catalog, "take 5"), ["Take 5"]);
+}
+
+#[test]
+fn filler_in_a_title_still_counts() {
+    let catalog = catalog(&[
+        "a|Me Stand|X",
+        "b|Stand by Me (Live)|X",
+        "c|Stand by Me|X",
+        "d|Stand|Me Too",
+    ]);
+    let best_first = ["Stand by Me", "Stand", "Stand by Me (Live)", "Me Stand"];
+    assert_eq!(titles(&catalog, "stand by me"), best_first);
+    let song = catalog.by_path("d").unwrap();
+    assert!(song.is_named("stand by me too") && !song.is_named("stand by me"));
+}
+
+#[test]
+fn search_finds_genres_and_years_after_titles() {
+    let catalog = catalog(&[
+        "a|A|||||Jazz|1961-03-01",
+        "b|All That Jazz|||||Pop|1979",
+        "c|1961",
+    ]);
+    assert_eq!(titles(&catalog, "jazz"), ["All That Jazz", "A"]);
+    assert_eq!(titles(&catalog, "1961"), ["1961", "A"]);
+    assert_eq!(titles(&catalog, "60's jazz"), ["A"]);
+    assert!(
+        catalog
+            .search("jaz")
+            .genres
+            .iter()
+            .map(Genre::name)
+            .eq(["Jazz"])
+    );
+}
