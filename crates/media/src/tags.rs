@@ -2,6 +2,8 @@
 //!
 //! A file may have several tags, and a tag several artists. The best tag that names any artist is used, and all of its artists are shown.
 
+mod values;
+
 use std::sync::Arc;
 
 use symphonia::core::formats::FormatReader;
@@ -33,16 +35,24 @@ pub struct Tags {
 pub struct AllTags {
     /// Title and artist.
     pub names: Tags,
+    /// Each of the track's artists, if there are several.
+    pub artists: Vec<String>,
     /// The album's title.
     pub album: Option<String>,
     /// The album's artists, joined by commas.
     pub album_artist: Option<String>,
+    /// Each of them, if there are several.
+    pub album_artists: Vec<String>,
+    /// True if the album is marked as a compilation.
+    pub is_compilation: bool,
     /// The number of its disc in the album.
     pub disc: Option<u32>,
     /// Its number on that disc.
     pub track: Option<u32>,
     /// Its genres, joined by commas.
     pub genre: Option<String>,
+    /// Each of them, if there are several.
+    pub genres: Vec<String>,
     /// The date or year of its recording or release, as written.
     pub date: Option<String>,
     /// The front cover, or else another picture.
@@ -82,7 +92,12 @@ impl AllTags {
 
     /// Fills in the missing values from `others`.
     pub(super) fn or(self, others: AllTags) -> AllTags {
+        let values = |tag: &Option<String>, own, others| if tag.is_some() { own } else { others };
         AllTags {
+            artists: values(&self.names.artist, self.artists, others.artists),
+            album_artists: values(&self.album_artist, self.album_artists, others.album_artists),
+            genres: values(&self.genre, self.genres, others.genres),
+            is_compilation: self.is_compilation || others.is_compilation,
             names: Tags {
                 title: self.names.title.or(others.names.title),
                 artist: self.names.artist.or(others.names.artist),
@@ -115,8 +130,15 @@ pub(super) enum Field {
     TrackNumber,
     Genre,
     Date,
+    Compilation,
     /// Any other, as `NAME=value`.
     Other,
+}
+
+/// True if a field of this name is worth passing on as [`Field::Other`].
+pub(super) fn is_other_key(name: &str) -> bool {
+    let is_named = |known: &&str| name.eq_ignore_ascii_case(known);
+    GainTags::is_key(name) || ["ARTISTS", "COMPILATION", "TCMP"].iter().any(is_named)
 }
 
 /// Converts the fields that one of our readers found to symphonia's form.
@@ -143,6 +165,7 @@ pub(super) fn revision(
                 builder.add_tag(Tag::new_from_parts(name, text, None));
                 continue;
             }
+            Field::Compilation => StandardTag::CompilationFlag(is_set(&text)),
             Field::Title => StandardTag::TrackTitle(text.clone()),
             Field::WholeTitle | Field::Album => StandardTag::Album(text.clone()),
             Field::Genre => StandardTag::Genre(text.clone()),
@@ -202,6 +225,8 @@ struct Names {
     titles: Vec<String>,
     whole_titles: Vec<String>,
     artists: Vec<String>,
+    /// The field `ARTISTS`, in which taggers list each artist of a credit such as "Ann & Bob".
+    single_artists: Vec<String>,
     whole_artists: Vec<String>,
     album_artists: Vec<String>,
     albums: Vec<String>,
@@ -209,6 +234,7 @@ struct Names {
     dates: Vec<String>,
     disc: Option<u32>,
     track: Option<u32>,
+    is_compilation: bool,
     gains: GainTags,
     /// The name of the first field with artists. Another field may list them again.
     artists_key: Option<String>,
@@ -238,6 +264,10 @@ impl Names {
             (Some(StandardTag::TrackNumber(number)), _) => {
                 return self.add_text(Field::TrackNumber, &number.to_string());
             }
+            (Some(StandardTag::CompilationFlag(is_set)), _) => {
+                self.is_compilation |= is_set;
+                return;
+            }
             // A Matroska title belongs to a track, to an album or video (the key then starts with its type and an @), or has no target.
             (_, RawValue::String(text)) if key == "TITLE" => (Field::Title, text),
             (_, RawValue::String(text)) if key.ends_with("@TITLE") => (Field::WholeTitle, text),
@@ -254,11 +284,13 @@ impl Names {
 
     /// Reads a field that symphonia has not recognised as a name or a number.
     fn add_other(&mut self, key: &str, text: &str) {
-        let name = key.rsplit('@').next().unwrap_or(key);
+        let name = key.rsplit(['@', ':']).next().unwrap_or(key);
         match &*name.to_ascii_uppercase() {
             "ALBUM_ARTIST" => self.add_text(Field::AlbumArtist, text),
             "DISCNUMBER" | "DISC" => self.add_text(Field::DiscNumber, text),
             "TRACKNUMBER" | "PART_NUMBER" => self.add_text(Field::TrackNumber, text),
+            "ARTISTS" => self.single_artists.extend(clean(text)),
+            "COMPILATION" | "TCMP" | "WM/ISCOMPILATION" => self.add_text(Field::Compilation, text),
             "GENRE" => self.add_text(Field::Genre, text),
             "DATE" | "YEAR" => self.add_text(Field::Date, text),
             _ => self.gains.read(key, text),
@@ -272,6 +304,7 @@ impl Names {
             "artist" => Field::Artist,
             "album artist" | "albumartist" => Field::AlbumArtist,
             "album" => Field::Album,
+            "genre" => Field::Genre,
             _ => return,
         };
         for text in texts {
@@ -300,6 +333,10 @@ impl Names {
                 self.track = self.track.or(number(text));
                 return;
             }
+            Field::Compilation => {
+                self.is_compilation |= is_set(text);
+                return;
+            }
             Field::Other => {
                 let (key, value) = text.split_once('=').unwrap_or_default();
                 return self.add_other(key, value);
@@ -311,11 +348,13 @@ impl Names {
     fn override_with(&mut self, later: Names) {
         self.disc = later.disc.or(self.disc);
         self.track = later.track.or(self.track);
+        self.is_compilation |= later.is_compilation;
         self.gains = later.gains.or(self.gains);
         let kinds = [
             (&mut self.titles, later.titles),
             (&mut self.whole_titles, later.whole_titles),
             (&mut self.artists, later.artists),
+            (&mut self.single_artists, later.single_artists),
             (&mut self.whole_artists, later.whole_artists),
             (&mut self.album_artists, later.album_artists),
             (&mut self.albums, later.albums),
@@ -338,7 +377,17 @@ impl Names {
         let (artist, whole_artist) = (joined(&self.artists), joined(&self.whole_artists));
         let album_artist =
             joined(&self.album_artists).or(whole_artist.clone().filter(|_| artist.is_some()));
+        let credits = [&self.artists, &self.whole_artists, &self.album_artists];
+        let credit = credits.into_iter().find(|names| !names.is_empty());
+        let mut artists = values::artists(&self.single_artists);
+        if artists.is_empty() {
+            artists = values::artists(credit.unwrap_or(&self.artists));
+        }
         AllTags {
+            artists,
+            album_artists: values::artists(&self.album_artists),
+            genres: values::genres(&self.genres),
+            is_compilation: self.is_compilation,
             album: album.or_else(|| whole.clone().filter(|_| title.is_some())),
             names: Tags {
                 title: title.or(segment_title).or(whole),
@@ -359,6 +408,10 @@ impl Names {
 fn number(text: &str) -> Option<u32> {
     let number = text.split('/').next()?.trim().parse().ok()?;
     (number > 0).then_some(number)
+}
+
+fn is_set(flag: &str) -> bool {
+    matches!(&*flag.trim().to_ascii_lowercase(), "1" | "true" | "yes")
 }
 
 fn joined(names: &[String]) -> Option<String> {

@@ -20,8 +20,7 @@ use symphonia::core::meta::{MetadataInfo, Visual};
 use symphonia::core::packet::Packet;
 use symphonia::core::units::{Duration, Timestamp};
 
-use super::super::loudness::gain_tags::GainTags;
-use super::super::tags::{Field, revision, visual};
+use super::super::tags::{Field, is_other_key, revision, visual};
 use super::super::text::{code_page, decode};
 use super::{Container, Input, Opened, track};
 
@@ -309,7 +308,7 @@ fn texts(comments: &[u8]) -> Vec<(Field, String)> {
             b"DATE" | b"YEAR" => Field::Date,
             b"DISCNUMBER" | b"DISC" => Field::DiscNumber,
             b"TRACKNUMBER" | b"TRACK" => Field::TrackNumber,
-            name if str::from_utf8(name).is_ok_and(GainTags::is_key) => {
+            name if str::from_utf8(name).is_ok_and(is_other_key) => {
                 found.push((Field::Other, comment));
                 continue;
             }

@@ -17,8 +17,7 @@ use symphonia::core::meta::{
     MetadataBuffer, MetadataInfo, MetadataOptions, MetadataReader, MetadataRevision, Visual,
 };
 
-use super::super::loudness::gain_tags::GainTags;
-use super::super::tags::{Field, revision, visual};
+use super::super::tags::{Field, is_other_key, revision, visual};
 use super::super::text::{code_page, decode, utf_16};
 
 /// The length of an ID3v2 header.
@@ -143,15 +142,16 @@ fn picture((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<Visual> {
     ))
 }
 
-/// A user-defined text, if it is a gain tag.
+/// A user-defined text, if it is one that is read. Its values are joined by semicolons.
 fn user_text((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<(Field, String)> {
     let (kind, text) = content
         .split_first()
         .filter(|_| matches!(name, b"TXXX" | b"TXX"))?;
     let text = read_text(*kind, text, encoding_rs::UTF_8)
         .replacen('\0', "=", 1)
-        .replace(['\0', '\u{FEFF}'], "");
-    GainTags::is_key(&text).then_some((Field::Other, text))
+        .replace('\u{FEFF}', "");
+    let text = text.trim_end_matches('\0').replace('\0', ";");
+    is_other_key(text.split('=').next()?).then_some((Field::Other, text))
 }
 
 /// A field and its frame's content, which is an encoding byte followed by the text.
@@ -166,6 +166,7 @@ fn texts<'a>(frames: impl Iterator<Item = (&'a [u8], Cow<'a, [u8]>)>) -> Vec<(Fi
             b"TALB" | b"TAL" => Field::Album,
             b"TCON" | b"TCO" => Field::Genre,
             b"TDRC" | b"TYER" | b"TYE" => Field::Date,
+            b"TCMP" | b"TCP" => Field::Compilation,
             b"TPOS" | b"TPA" => Field::DiscNumber,
             b"TRCK" | b"TRK" => Field::TrackNumber,
             _ => return None,
