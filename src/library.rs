@@ -6,6 +6,7 @@ pub(crate) mod commands;
 pub(crate) mod documents;
 pub(crate) mod link;
 pub mod offer;
+pub mod omissions;
 pub mod request;
 pub(crate) mod routes;
 pub mod scan;

@@ -84,6 +84,8 @@ fn judge_list(survey: &Survey, probe: &Probe, findings: &mut Findings) {
 fn is_tolerated(problem: &Problem, report: &Report, probe: &Probe) -> bool {
     match (problem.code, &problem.computer) {
         (Code::RoomOffline | Code::EditOverruled | Code::ClockWrong, _) => true,
+        // The rest of such a playlist plays.
+        (Code::PlaylistIncomplete, _) => true,
         (Code::FolderUnavailable, Some(computer)) => !is_running(computer, report, probe),
         _ => false,
     }

@@ -1,9 +1,11 @@
 //! The scanner: a thread that keeps the volume of one offered folder up to date.
 //!
 //! It polls, because change notifications miss network shares and differ on every system. A poll only hashes the names, sizes and times
-//! of the files (`stamp`). If that hash has changed, a pass finds the songs (`walk`), and reads the tags of the new ones (`reading`).
+//! of the files (`stamp`). If that hash has changed, a pass finds the songs (`walk`), and reads the tags of the new ones (`reading`)
+//! and the playlist files (`playlists`).
 
 mod pass;
+mod playlists;
 mod pulse;
 mod reading;
 mod root;
@@ -17,6 +19,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 
+use super::omissions::Omissions;
 use lanradio_catalog::{Volume, VolumeBuilder};
 use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_sys::clock::Clock;
@@ -44,8 +47,8 @@ pub struct Scan {
     pub is_available: bool,
     /// True during the first pass, and during a later one that takes long.
     pub is_scanning: bool,
-    /// The folder has more songs than a volume holds, and the rest are left out.
-    pub is_full: bool,
+    /// What the latest finished pass has left out.
+    pub omissions: Omissions,
 }
 
 /// The handle of a scanner's thread. Dropping it ends the thread without waiting for it, since a disk can hang.
@@ -73,7 +76,7 @@ struct Follower<R> {
 impl Scanner {
     /// Starts following `root`. `report` is called on the thread: at once, and then after each change.
     ///
-    /// The first report has the `stored` volume, whose files are read again only if their size or time has changed.
+    /// The first report has the `stored` volume, whose files are read again only if they have changed, or if an older release has read them.
     ///
     /// # Errors
     /// If the system refuses a thread.
@@ -111,7 +114,7 @@ impl Scanner {
                 volume: stored.unwrap_or_else(|| Arc::new(VolumeBuilder::new(id).build())),
                 is_available: root.seems_present(),
                 is_scanning: true,
-                is_full: false,
+                omissions: Omissions::default(),
             };
             let follower = Follower {
                 root,
@@ -149,7 +152,8 @@ impl<R: FnMut(Scan)> Follower<R> {
                     Err(RecvTimeoutError::Disconnected) => return None,
                 };
             }
-            if std::mem::take(&mut self.is_forced) {
+            self.pulse.beat();
+            if std::mem::take(&mut self.is_forced) || self.memory.has_ffmpeg_arrived() {
                 self.memory.forget_refusals();
                 self.stamp = None;
             }
@@ -176,35 +180,42 @@ impl<R: FnMut(Scan)> Follower<R> {
             if clock.now() >= report_at
                 && let Some(volume) = pass.progress()
             {
-                self.publish(Some(volume), true, true);
+                self.publish(Some(volume), true, true, None);
                 report_at = clock.now() + intervals.advance();
             }
         }
-        self.scan.is_full = pass.is_full;
-        let outcome = pass.finish(&mut self.memory);
+        let (outcome, omissions) = pass.finish(&mut self.memory);
         self.stamp = stamp.filter(|_| matches!(outcome, Outcome::Complete(_)));
         match outcome {
             Outcome::Complete(volume) | Outcome::Incomplete(volume) => {
-                self.publish(Some(volume), true, false);
+                self.publish(Some(volume), true, false, Some(omissions));
                 trim_heap();
             }
-            Outcome::Away => self.publish(None, false, false),
+            Outcome::Away => self.publish(None, false, false, Some(omissions)),
         }
         Some(())
     }
 
-    /// Reports the state if it has changed. Without a `volume`, the songs stay as they are.
-    fn publish(&mut self, volume: Option<Volume>, is_available: bool, is_scanning: bool) {
-        let scan = &mut self.scan;
-        let changed = volume.filter(|volume| volume.digest() != scan.volume.digest());
-        if changed.is_some() || (scan.is_available, scan.is_scanning) != (is_available, is_scanning)
-        {
-            if let Some(volume) = changed {
-                scan.volume = Arc::new(volume);
-            }
-            scan.is_available = is_available;
-            scan.is_scanning = is_scanning;
-            (self.report)(scan.clone());
+    /// Reports the state if it has changed. Without a `volume` or `omissions`, those stay as they are.
+    fn publish(
+        &mut self,
+        volume: Option<Volume>,
+        is_available: bool,
+        is_scanning: bool,
+        omissions: Option<Omissions>,
+    ) {
+        let old = &self.scan;
+        let volume = volume.filter(|volume| volume.digest() != old.volume.digest());
+        let omissions = omissions.filter(|omissions| *omissions != old.omissions);
+        let is_same_state = (old.is_available, old.is_scanning) == (is_available, is_scanning);
+        if volume.is_some() || omissions.is_some() || !is_same_state {
+            self.scan = Scan {
+                volume: volume.map_or_else(|| Arc::clone(&old.volume), Arc::new),
+                is_available,
+                is_scanning,
+                omissions: omissions.unwrap_or_else(|| old.omissions.clone()),
+            };
+            (self.report)(self.scan.clone());
         }
     }
 }

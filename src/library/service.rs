@@ -30,6 +30,7 @@ use std::sync::{Arc, Weak};
 use crossbeam_channel::{Receiver, Sender, bounded};
 use tokio::sync::{Semaphore, oneshot, watch};
 
+use super::omissions::Omissions;
 use super::scan::{Pulse, Root, Scan};
 use super::upload_folder::UploadFolder;
 use crate::key::passphrase::Passphrase;
@@ -141,6 +142,10 @@ pub(crate) struct Snapshot {
     pub(crate) unavailable: usize,
     pub(crate) is_scanning: bool,
     pub(crate) volumes: BTreeMap<VolumeId, (Listing, Arc<Volume>)>,
+    /// What the volumes of the running nodes leave out.
+    pub(crate) omissions: BTreeMap<VolumeId, Omissions>,
+    /// Some offered volume is missing for lack of room.
+    pub(crate) is_full: bool,
     /// This node's manifest, and its digest.
     pub(crate) manifest: (Vec<u8>, u64),
     /// The locations of the copies in that manifest, in ascending order.

@@ -72,6 +72,10 @@ pub enum Code {
     RuleUnheard,
     /// An old alarm is held back.
     AlarmHeld,
+    /// The library leaves out files or folders.
+    FilesLeftOut,
+    /// A playlist file has entries that are not in the library.
+    PlaylistIncomplete,
     /// An edit has lost to one that was made elsewhere at about the same time.
     EditOverruled,
     /// A problem that only a later release can name.
@@ -125,7 +129,7 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 19] = [
+    pub(crate) const ALL: [Code; 21] = [
         Code::RoomOffline,
         Code::NoDevice,
         Code::NoSignal,
@@ -143,6 +147,8 @@ impl Code {
         Code::CannotRing,
         Code::RuleUnheard,
         Code::AlarmHeld,
+        Code::FilesLeftOut,
+        Code::PlaylistIncomplete,
         Code::EditOverruled,
         Code::Other,
     ];

@@ -1,21 +1,23 @@
 //! The library's scanner on real folders: what it lists, how it follows changes, and that it stays inside the folder.
 
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs::{self, File, Permissions};
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, mpsc};
 
+use lanradio::library::omissions::Reason;
 use lanradio::library::scan::{Root, Scan, Scanner};
 use lanradio::sources::files::music_files;
 use lanradio::sources::files::origin::Origins;
 use lanradio::sources::item::Item;
-use lanradio_catalog::{Record, Volume};
+use lanradio_catalog::{Catalog, PlaylistEntry, Record, Volume, VolumeBuilder};
 use nix::sys::stat::Mode;
 use testkit::music::tagged_mp3;
-use testkit::{Studio, TIMEOUT};
+use testkit::{Studio, TIMEOUT, wait_until};
 
 const JPEG: &[u8] = b"\xFF\xD8\xFF picture";
 const SHEET: &str = "TITLE Live\nPERFORMER Band\nFILE image.mp3 MP3\nTRACK 01 AUDIO\nTITLE One\nINDEX 01 00:00:00\n\
@@ -90,6 +92,59 @@ fn record(scan: &Scan, title: &str) -> Record {
         .unwrap()
 }
 
+/// Each reason with the paths that are left out for it, sorted.
+fn left_out(scan: &Scan) -> Vec<(Reason, String)> {
+    let omissions = scan.omissions.iter().map(|omission| {
+        let mut paths = omission.paths.clone();
+        paths.sort();
+        (omission.reason, paths.join(" "))
+    });
+    omissions.collect()
+}
+
+/// Gives a song another title of the same length, and restores the file's time.
+fn retitle(path: &Path, title: &str) {
+    let before = fs::metadata(path).unwrap();
+    let changed = |file: &fs::Metadata| (file.ctime(), file.ctime_nsec());
+    // The kernel's clock for files advances only every few milliseconds.
+    wait_until("the change time to advance", || {
+        fs::write(path, tagged_mp3(&[("TIT2", title)])).unwrap();
+        let file = File::open(path).unwrap();
+        file.set_modified(before.modified().unwrap()).unwrap();
+        changed(&file.metadata().unwrap()) != changed(&before)
+    });
+    assert_eq!(fs::metadata(path).unwrap().len(), before.len());
+}
+
+/// A copy of a volume in which every record is changed.
+fn edited(volume: &Volume, edit: impl Fn(Record) -> Record) -> Option<Arc<Volume>> {
+    let mut builder = VolumeBuilder::new(volume.id());
+    for record in volume.records() {
+        builder.push(&edit(record)).unwrap();
+    }
+    Some(Arc::new(builder.build()))
+}
+
+/// The titles in a playlist file, and `?` before the name of a missing entry.
+fn playlist(scan: &Scan, name: &str) -> String {
+    let catalog = Catalog::new(vec![(scan.volume.clone(), true)], &BTreeSet::new());
+    let entries = catalog.playlist(name).unwrap().entries();
+    let titles = entries.map(|entry| match entry {
+        PlaylistEntry::Song(song) => song.title().into(),
+        PlaylistEntry::Missing(name) => format!("?{name}"),
+    });
+    titles.collect::<Vec<_>>().join(" ")
+}
+
+/// Root may read anything, so the scanner inherits another user from the thread that starts it.
+fn watch_as_nobody(studio: &Studio) -> Watch {
+    let start = || {
+        nix::unistd::setfsuid(65_534.into());
+        Watch::music(studio)
+    };
+    std::thread::scope(|scope| scope.spawn(start).join().unwrap())
+}
+
 #[test]
 fn tags_and_lengths_of_the_common_formats_are_listed() {
     let studio = Studio::new();
@@ -99,7 +154,7 @@ fn tags_and_lengths_of_the_common_formats_are_listed() {
     ffmpeg.args("-nostdin -v error -f lavfi -i sine=d=1".split(' '));
     for format in formats {
         let tags = format!(
-            "title={format} artist=Édith album=A album_artist=B genre=Jazz date=1960 track=3 disc=2"
+            "title={format} artist=Édith album=A album_artist=B genre=Jazz date=1960 track=3 disc=2 compilation=1"
         );
         ffmpeg.args(tags.split(' ').flat_map(|tag| ["-metadata", tag]));
         ffmpeg.arg(studio.path(&format!("music/song.{format}")));
@@ -117,6 +172,9 @@ fn tags_and_lengths_of_the_common_formats_are_listed() {
         ];
         assert_eq!(texts, ["Édith", "A", "B", "Jazz", "1960"], "{song:?}");
         assert_eq!((song.disc, song.track), (Some(2), Some(3)), "{song:?}");
+        assert!(song.is_compilation, "{song:?}");
+        let file = fs::metadata(studio.path("music").join(&song.path)).unwrap();
+        assert_eq!(song.bytes, file.len());
         assert!((48..=56).contains(&song.frames), "{song:?}");
     }
 }
@@ -189,16 +247,154 @@ fn new_changed_and_deleted_files_are_followed() {
 #[test]
 fn stored_volume_comes_first_and_spares_reading_unchanged_files() {
     let studio = Studio::new();
-    let path = song(&studio, "music/a.mp3", "Old");
-    let stored = Watch::music(&studio).settled().volume;
-    let modified = fs::metadata(&path).unwrap().modified().unwrap();
-    song(&studio, &path, "New");
-    File::open(path).unwrap().set_modified(modified).unwrap();
+    song(&studio, "music/a.mp3", "On disk");
+    let stored = edited(&Watch::music(&studio).settled().volume, |record| Record {
+        title: "Stored".into(),
+        ..record
+    });
     song(&studio, "music/b.mp3", "Added");
-    let watch = Watch::start(Root::Folder(studio.path("music/")), Some(stored));
+    let watch = Watch::start(Root::Folder(studio.path("music/")), stored);
     let first = watch.scans.recv_timeout(TIMEOUT).unwrap();
-    assert!(first.is_available && listed(&first) == ["a.mp3=Old"]);
-    assert_eq!(listed(&watch.settled()), ["a.mp3=Old", "b.mp3=Added"]);
+    assert!(first.is_available && listed(&first) == ["a.mp3=Stored"]);
+    assert_eq!(listed(&watch.settled()), ["a.mp3=Stored", "b.mp3=Added"]);
+}
+
+#[test]
+fn edit_that_keeps_time_and_size_is_read_also_after_a_restart() {
+    let studio = Studio::new();
+    let path = song(&studio, "music/a.mp3", "One");
+    let watch = Watch::music(&studio);
+    assert_eq!(listed(&watch.settled()), ["a.mp3=One"]);
+    retitle(&path, "Two");
+    let stored = watch.rescanned();
+    assert_eq!(listed(&stored), ["a.mp3=Two"]);
+    retitle(&path, "Six");
+    let restarted = Watch::start(watch.root.clone(), Some(stored.volume));
+    assert_eq!(listed(&restarted.settled()), ["a.mp3=Six"]);
+}
+
+#[test]
+fn volume_of_an_older_release_gains_the_facts_that_it_lacks() {
+    let studio = Studio::new();
+    let tags = [
+        ("TIT2", "Duet"),
+        ("TPE1", "Ann\0Bob"),
+        ("TCON", "Jazz; Soul"),
+        ("TCMP", "1"),
+    ];
+    put(&studio, "music/a.mp3", tagged_mp3(&tags));
+    let tags = [
+        ("TIT2", "Credit"),
+        ("TPE1", "Cy & Di"),
+        ("TXXX", "ARTISTS\0Cy\0Di"),
+    ];
+    put(&studio, "music/b.mp3", tagged_mp3(&tags));
+    let fresh = Watch::music(&studio).settled();
+    let duet = record(&fresh, "Duet");
+    assert!(duet.artist == "Ann, Bob" && duet.is_compilation);
+    assert_eq!(
+        [duet.artists, duet.genres],
+        [["Ann", "Bob"], ["Jazz", "Soul"]]
+    );
+    assert_eq!(record(&fresh, "Credit").artists, ["Cy", "Di"]);
+    let released = edited(&fresh.volume, |record| Record {
+        artists: Vec::new(),
+        genres: Vec::new(),
+        is_compilation: false,
+        bytes: 0,
+        stamp: 0,
+        ..record
+    });
+    let upgraded = Watch::start(Root::Folder(studio.path("music")), released);
+    assert_eq!(upgraded.settled().volume, fresh.volume);
+}
+
+#[test]
+fn files_that_are_left_out_are_named_until_they_are_mended() {
+    let studio = Studio::new();
+    let allow =
+        |name, mode| fs::set_permissions(studio.path(name), Permissions::from_mode(mode)).unwrap();
+    for name in ["open", "locked", "shut/a", &format!("{}a", "d/".repeat(40))] {
+        song(&studio, format!("music/{name}.mp3"), "A");
+    }
+    put(&studio, "music/empty.flac", "");
+    put(&studio, "music/locked.m3u", "open.mp3");
+    symlink(studio.path("nowhere"), studio.path("music/link.mp3")).unwrap();
+    testkit::run(
+        Command::new("chmod")
+            .args(["-R", "a+rX"])
+            .arg(studio.path("")),
+    );
+    let locked = ["music/locked.m3u", "music/locked.mp3", "music/shut"];
+    for name in locked {
+        allow(name, 0);
+    }
+    let watch = watch_as_nobody(&studio);
+    let scan = watch.settled();
+    assert_eq!(listed(&scan), ["open.mp3=A"]);
+    let expected = [
+        (Reason::NoPermission, "locked.m3u locked.mp3 shut".into()),
+        (Reason::Damaged, "empty.flac".into()),
+        (Reason::BadLink, "link.mp3".into()),
+        (Reason::PathTooLong, ["d"; 32].join("/")),
+    ];
+    assert_eq!(left_out(&scan), expected);
+    for name in locked {
+        allow(name, 0o755);
+    }
+    let scan = watch.rescanned();
+    assert_eq!(
+        (scan.volume.len(), &left_out(&scan)[..]),
+        (3, &expected[1..])
+    );
+}
+
+#[test]
+fn folder_without_a_readable_song_says_why() {
+    let studio = Studio::new();
+    put(&studio, "music/empty.mp3", "");
+    let scan = Watch::music(&studio).settled();
+    assert!(!scan.is_available);
+    assert_eq!(left_out(&scan), [(Reason::Damaged, "empty.mp3".into())]);
+}
+
+#[test]
+fn playlist_files_are_read_in_any_encoding_and_follow_the_disk() {
+    let studio = Studio::new();
+    let one = song(&studio, "music/Band/Café del Mar.mp3", "One");
+    song(&studio, "music/Band/2.mp3", "Two");
+    song(&studio, OsStr::from_bytes(b"music/\xE9t\xE9.mp3"), "Odd");
+    let absolute = format!("#EXTM3U\n{}\n../Band/3.mp3\nfile://{0}\n", one.display());
+    put(&studio, "music/Lists/Here.m3u8", absolute);
+    put(
+        &studio,
+        "music/Old.M3U",
+        b"C:\\Music\\Band\\Caf\xE9 del Mar.mp3\r\n\xE9t\xE9.mp3\r\n",
+    );
+    let wide = "\u{FEFF}[playlist]\nFile2=Band\\2.mp3\nFile1=http://me:secret@radio.test/a\n";
+    let wide: Vec<u8> = wide.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let wide = put(&studio, "music/Wide.pls", wide);
+    put(&studio, "music/Huge.m3u", "a\n".repeat(100_001));
+    let watch = Watch::music(&studio);
+    let scan = watch.settled();
+    let all = ["Here", "Old", "Wide"].map(|name| playlist(&scan, name));
+    assert_eq!(all, ["One ?3.mp3 One", "One Odd", "?radio.test Two"]);
+    assert_eq!(
+        left_out(&scan),
+        [(Reason::PlaylistTooLarge, "Huge.m3u".into())]
+    );
+    let public = String::from_utf8_lossy(&scan.volume.to_bytes()).into_owned();
+    assert!(!public.contains("secret") && !public.contains(&*studio.path("").to_string_lossy()));
+
+    song(&studio, "music/Band/3.mp3", "Three");
+    put(&studio, "music/Old.M3U", "Band/2.mp3");
+    fs::remove_file(wide).unwrap();
+    let scan = watch.rescanned();
+    assert_eq!(
+        ["Here", "Old"].map(|name| playlist(&scan, name)),
+        ["One Three One", "Two"]
+    );
+    assert_eq!(scan.volume.playlists().len(), 2);
 }
 
 #[test]
@@ -233,12 +429,7 @@ fn unreadable_folders_keep_their_songs() {
     for name in ["", "music", "music/a", "music/a/a.mp3"] {
         allow(name, 0o755);
     }
-    // Root may read anything, so the scanner inherits another user from the thread that starts it.
-    let start = || {
-        nix::unistd::setfsuid(65_534.into());
-        Watch::music(&studio)
-    };
-    let watch = std::thread::scope(|scope| scope.spawn(start).join().unwrap());
+    let watch = watch_as_nobody(&studio);
     assert_eq!(listed(&watch.settled()), ["a/a.mp3=A"]);
     allow("music/a", 0);
     song(&studio, "music/b.mp3", "B");
@@ -278,6 +469,10 @@ fn nothing_outside_the_folder_is_listed_and_a_fifo_does_not_block() {
     let watch = Watch::music(&studio);
     let scan = watch.settled();
     assert_eq!(listed(&scan), ["annexed.mp3=Annexed", "image.mp3=Own"]);
+    assert_eq!(
+        left_out(&scan),
+        [(Reason::BadLink, "file.mp3 folder".into())]
+    );
     let item = watch.item(&scan, "Own");
     assert!(!record(&scan, "Own").has_cover_file && watch.root.cover(&item).is_none());
     assert!(watch.root.confine(&item).is_ok());

@@ -52,7 +52,9 @@ impl FromStr for Years {
         let (first, last) = if let Some(decade) = text.strip_suffix(['s', 'S']) {
             let decade = decade.trim_matches(['\'', '’']);
             let short = digits(decade, 2).map(|two| FIRST_SHORT_DECADE + (two + 70) % 100);
-            let first = year(decade).or(short).filter(|first| first % 10 == 0);
+            let first = year(decade)
+                .or(short)
+                .filter(|first| first.is_multiple_of(10));
             (first, first.map(|first| first + 9))
         } else {
             let (first, last) = text.split_once(['-', '–']).unwrap_or((text, text));

@@ -1,11 +1,12 @@
 //! Reading of a file's tags, length and artwork for the library.
 
 use std::fs::{self, Metadata};
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
-use crate::sources::ffmpeg::{self, Trust};
+use crate::library::omissions::Reason;
+use crate::sources::ffmpeg::{self, OpenError, Trust};
 use crate::sources::files::artwork;
 use crate::sources::files::origin::Origins;
 use crate::sources::item::Item;
@@ -14,6 +15,7 @@ use lanradio_media::picture::Picture;
 use lanradio_media::source::SourceError;
 use lanradio_media::summary::Summary;
 use lanradio_media::tags::clean;
+use lanradio_sys::system::files::change_time;
 
 const FRAME: Duration = Duration::from_millis(20);
 
@@ -21,9 +23,26 @@ const FRAME: Duration = Duration::from_millis(20);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Failure {
     /// It is not music, or may not be read. Trying again is pointless until it changes.
-    Refused,
+    Refused(Reason),
     /// The disk has failed, perhaps only this once.
     Disk,
+}
+
+impl Failure {
+    pub(super) fn of(error: &io::Error) -> Failure {
+        match error.kind() {
+            ErrorKind::PermissionDenied => Failure::Refused(Reason::NoPermission),
+            ErrorKind::InvalidFilename => Failure::Refused(Reason::PathTooLong),
+            _ => Failure::Disk,
+        }
+    }
+
+    pub(super) fn reason(self) -> Reason {
+        match self {
+            Failure::Refused(reason) => reason,
+            Failure::Disk => Reason::DiskError,
+        }
+    }
 }
 
 /// Describes a single file, such as an upload, with `name` as its path in the library. `None` if it is not music. It blocks.
@@ -64,8 +83,25 @@ pub(super) fn identify(
         id: SongId(id),
         source: source.0,
         modified_s: modified_s.unwrap_or(0),
+        bytes: file.len(),
+        stamp: stamp_of(file),
         ..Record::default()
     })
+}
+
+/// A hash of a file's size and times, which is never 0 and the same in every process.
+///
+/// It includes the change time, which the system sets even if a tag editor keeps the size and restores the modification time. It leaves out
+/// the numbers of the device and the inode, because those can differ with every mount of a FAT disk or a share.
+pub(super) fn stamp_of(file: &Metadata) -> u32 {
+    let modified = file
+        .modified()
+        .ok()
+        .and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+    let modified_ns = modified.unwrap_or_default().as_nanos() as u64;
+    let state = [file.len(), modified_ns, change_time(file)].map(u64::to_be_bytes);
+    let hash = blake3::hash(state.as_flattened());
+    u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at])).max(1)
 }
 
 /// Reads only the headers where that is enough. Other files are opened as for playing, which may run ffmpeg.
@@ -77,12 +113,14 @@ pub(super) fn summary_of(item: &Item) -> Result<Summary, Failure> {
     };
     match Summary::read(&item.path) {
         Ok(summary) => Ok(summary),
-        Err(SourceError::Unreadable(error)) if error.kind() != ErrorKind::PermissionDenied => {
-            Err(Failure::Disk)
-        }
+        Err(SourceError::Unreadable(error)) => Err(Failure::of(&error)),
         Err(_) => match ffmpeg::open_file(&item.path, trust) {
             Ok(source) => Ok(Summary::of(&source)),
-            Err(_) => Err(Failure::Refused),
+            Err(OpenError::NeedsFfmpeg { .. }) => Err(Failure::Refused(Reason::NeedsFfmpeg)),
+            Err(OpenError::Source(SourceError::Protected)) => {
+                Err(Failure::Refused(Reason::Protected))
+            }
+            Err(_) => Err(Failure::Refused(Reason::Damaged)),
         },
     }
 }
@@ -98,9 +136,13 @@ pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Re
         .clone()
         .unwrap_or_else(|| title_of(&record.path));
     record.artist = text(&tags.names.artist);
+    record.artists.clone_from(&tags.artists);
     record.album_artist = text(&tags.album_artist);
+    record.album_artists.clone_from(&tags.album_artists);
+    record.is_compilation = tags.is_compilation;
     record.album = text(&tags.album);
     record.genre = text(&tags.genre);
+    record.genres.clone_from(&tags.genres);
     record.date = text(&tags.date);
     record.disc = number(tags.disc);
     record.has_embedded_cover = tags.cover.is_some();
@@ -130,6 +172,13 @@ pub(super) fn title_of(path: &str) -> String {
 /// Replaces the names in the record of a part with those that its cue sheet has.
 pub(super) fn apply_sheet(record: &mut Record, item: &Item) {
     let Some(part) = &item.part else { return };
+    if item
+        .artist
+        .as_ref()
+        .is_some_and(|artist| **artist != record.artist)
+    {
+        record.artists.clear();
+    }
     for (field, name) in [
         (&mut record.title, &item.title),
         (&mut record.artist, &item.artist),

@@ -1,4 +1,4 @@
-//! The songs of a root, one folder at a time, so that a large library is never in memory as a list of paths.
+//! The songs and playlist files of a root, one folder at a time, so that a large library is never in memory as a list of paths.
 
 use std::collections::VecDeque;
 use std::ffi::OsStr;
@@ -6,15 +6,18 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use super::reading::identify;
+use super::playlists;
+use super::reading::{Failure, identify};
 use super::root::{Root, locator};
+use crate::library::omissions::{Omissions, Reason};
 use crate::library::upload_folder::{LISTED_IN, StoredUpload, library_path};
 use crate::sources::files::artwork::Pictures;
-use crate::sources::files::music_files::{Contents, MAX_DEPTH};
+use crate::sources::files::mirror;
+use crate::sources::files::music_files::{Contents, MAX_DEPTH, MusicError};
+use crate::sources::files::names::is_clutter;
 use crate::sources::files::origin::Origins;
 use crate::sources::item::Item;
 use lanradio_catalog::Record;
-use lanradio_sys::system::files::change_time;
 
 /// A song, before its file is read.
 pub(super) struct Found {
@@ -22,8 +25,13 @@ pub(super) struct Found {
     pub(super) item: Item,
     /// The song's record, without the fields that come from tags.
     pub(super) record: Record,
-    /// The file's change time, which also reflects changes of its permissions.
-    pub(super) change_time: u64,
+}
+
+/// A playlist file, before it is read.
+pub(super) struct FoundPlaylist {
+    pub(super) real: PathBuf,
+    /// Its path in the library.
+    pub(super) path: String,
 }
 
 pub(super) struct Walk<'a> {
@@ -43,6 +51,9 @@ pub(super) struct Walk<'a> {
     root: &'a Root,
     /// The paths in the library, with a final slash, of folders and files that exist but could not be examined.
     pub(super) unreadable: Vec<String>,
+    /// The playlist files that have been found, for the caller to take.
+    pub(super) playlists: Vec<FoundPlaylist>,
+    pub(super) omissions: Omissions,
 }
 
 impl<'a> Walk<'a> {
@@ -76,7 +87,19 @@ impl<'a> Walk<'a> {
             pictures: None,
             root,
             unreadable,
+            playlists: Vec::new(),
+            omissions: Omissions::default(),
         }
+    }
+
+    /// The ways in which a playlist may spell the offered folder's path: as it was offered, and without links.
+    pub(super) fn tops(&self) -> Vec<String> {
+        let offered = match self.root {
+            Root::Folder(folder) => std::path::absolute(folder).ok(),
+            Root::Files(_) | Root::Uploads(_) => None,
+        };
+        let text = |top: &PathBuf| mirror::original(top).to_string_lossy().replace('\\', "/");
+        offered.iter().chain([&self.top]).map(text).collect()
     }
 
     fn enter(&mut self, folder: &Path) {
@@ -89,6 +112,44 @@ impl<'a> Walk<'a> {
         }
         if folder.components().count() + 1 < self.top.components().count() + MAX_DEPTH {
             self.folders.extend(contents.folders.into_iter().rev());
+        } else {
+            for deep in &contents.folders {
+                self.omit(Reason::PathTooLong, deep);
+            }
+        }
+        for entry in fs::read_dir(folder)
+            .into_iter()
+            .flatten()
+            .map_while(Result::ok)
+        {
+            self.examine_other(&entry);
+        }
+    }
+
+    /// Notes an entry of a folder if it is a playlist, or a link that hides music.
+    fn examine_other(&mut self, entry: &fs::DirEntry) {
+        let name = entry.file_name();
+        let is_playlist = playlists::kind_of(name.as_ref()).is_some();
+        let is_link = entry.file_type().is_ok_and(|kind| kind.is_symlink());
+        if !(is_playlist || is_link) || is_clutter(&name) {
+            return;
+        }
+        let path = entry.path();
+        let real = if is_link {
+            fs::canonicalize(&path).ok()
+        } else {
+            Some(path.clone())
+        };
+        match real {
+            Some(real) if real.starts_with(&self.top) => {
+                if is_playlist {
+                    let path = self.library_path(&path);
+                    self.playlists.push(FoundPlaylist { real, path });
+                }
+            }
+            // A link to a song is examined with the songs, and other files do not matter.
+            Some(real) if !is_playlist && !real.is_dir() => {}
+            Some(_) | None => self.omit(Reason::BadLink, &path),
         }
     }
 
@@ -107,6 +168,7 @@ impl<'a> Walk<'a> {
         item.path = std::path::absolute(&item.path).ok()?;
         let real = fs::canonicalize(&item.path).ok()?;
         if matches!(self.root, Root::Folder(_)) && !real.starts_with(&self.top) {
+            self.omit(Reason::BadLink, &item.path);
             return None;
         }
         let file = fs::metadata(&real).ok()?;
@@ -123,11 +185,7 @@ impl<'a> Walk<'a> {
             locator: format!("{}{}", Record::UPLOADED, upload.file_name),
             ..identify(&self.origins, &item, &item.path, &upload.metadata)?
         };
-        Some(Found {
-            item,
-            record,
-            change_time: change_time(&upload.metadata),
-        })
+        Some(Found { item, record })
     }
 
     fn found(
@@ -173,11 +231,7 @@ impl<'a> Walk<'a> {
             .get_or_insert_with(|| Pictures::of(folder, within));
         record.has_cover_file = pictures.has_one_for(&item.path);
         item.path = real;
-        Some(Found {
-            item,
-            record,
-            change_time: change_time(file),
-        })
+        Some(Found { item, record })
     }
 
     /// The bytes of a path below the top, with `/` on every system.
@@ -197,12 +251,28 @@ impl<'a> Walk<'a> {
         }
     }
 
+    fn library_path(&self, path: &Path) -> String {
+        String::from_utf8_lossy(&self.relative(path)).into_owned()
+    }
+
     fn note_unreadable(&mut self, path: &Path, error: &io::Error) {
-        if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) {
-            let path = self.relative(path);
-            self.unreadable
-                .push(format!("{}/", String::from_utf8_lossy(&path)));
+        if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) {
+            return;
         }
+        let reason = match error
+            .get_ref()
+            .and_then(|inner| inner.downcast_ref::<MusicError>())
+        {
+            Some(MusicError::TooMany(_)) => Reason::TooManySongs,
+            Some(_) => Reason::PlaylistTooLarge,
+            None => Failure::of(error).reason(),
+        };
+        self.omit(reason, path);
+        self.unreadable.push(self.library_path(path) + "/");
+    }
+
+    fn omit(&mut self, reason: Reason, path: &Path) {
+        self.omissions.add(reason, &self.library_path(path));
     }
 }
 

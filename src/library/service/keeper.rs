@@ -9,19 +9,19 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender};
 
 use super::client::Holder;
-use super::manifest::{Listing, MAX_COPIES, MAX_LABEL_BYTES, Manifest, State};
+use super::manifest::{Listing, MAX_COPIES, MAX_LABEL_BYTES, Manifest, State, listed_omissions};
 use super::replica::{Replica, Version};
 use super::uploads::Uploads;
 use super::writer::Writer;
 use super::{Config, Input, Offered, Output, Shared, Snapshot};
+use crate::library::omissions::Omissions;
 use crate::library::scan::{self, Pulse, Root, Scan, Scanner};
 use crate::library::upload_folder::{LISTED_IN, UploadFolder, library_path};
 use crate::sources::files::mirror;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
-use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeError, VolumeId};
+use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeId};
 use lanradio_sys::clock::Clock;
-use lanradio_sys::terminal::sanitize;
 use lanradio_sys::thread::{self, ThreadError};
 use lanradio_wire::clip;
 use lanradio_wire::time::Instant;
@@ -64,6 +64,7 @@ struct Followed {
     offered: Option<Offered>,
     /// The scanner has yet to report.
     is_starting: bool,
+    omissions: Omissions,
 }
 
 /// The digest and availability of each volume, and the locations of the copies.
@@ -77,6 +78,7 @@ impl Followed {
             scanner: None,
             offered: None,
             is_starting: true,
+            omissions: Omissions::default(),
         }
     }
 
@@ -257,15 +259,16 @@ impl Keeper {
             Root::Files(_) => "".into(),
             Root::Uploads(_) => LISTED_IN.into(),
         };
-        if scan.is_full && !scan.is_scanning {
-            let folder = sanitize(&folder.to_string_lossy());
-            self.shared.emit(Output::Warning(format!(
-                "{folder}: {}",
-                VolumeError::TooLarge
-            )));
-        }
+        let folder = folder.to_string_lossy();
         let is_lasting = followed.is_lasting;
-        self.offer(scan.volume, &folder.to_string_lossy(), is_lasting, state);
+        // A `send` warns of its own files when it queues them.
+        if is_lasting {
+            for warning in scan.omissions.warnings_since(&followed.omissions, &folder) {
+                self.shared.emit(Output::Warning(warning));
+            }
+            followed.omissions = scan.omissions;
+        }
+        self.offer(scan.volume, &folder, is_lasting, state);
     }
 
     fn offer(&mut self, volume: Arc<Volume>, folder: &str, is_lasting: bool, state: State) {
@@ -373,8 +376,10 @@ impl Keeper {
     }
 
     fn publish(&mut self) {
+        let roots = self.roots.iter();
         let manifest = Manifest {
             copies: self.useful_copies(),
+            omissions: listed_omissions(roots.map(|(id, root)| (*id, &root.omissions))),
             ..self.replica.manifest()
         };
         let before = self.shared.snapshot.borrow().clone();
@@ -393,6 +398,15 @@ impl Keeper {
             offer.by_path = Some(by_path(&offer.volume, &catalog));
             revision = before.revision + 1;
         }
+        let manifests = self
+            .replica
+            .manifests()
+            .map(|(_, one)| &**one)
+            .chain([&manifest]);
+        let omissions: BTreeMap<_, _> = manifests.flat_map(|one| one.omissions.clone()).collect();
+        if omissions != before.omissions {
+            revision = before.revision + 1;
+        }
         let versions = || self.replica.versions();
         let peers = self.replica.manifests();
         let snapshot = Snapshot {
@@ -404,6 +418,8 @@ impl Keeper {
             volumes: versions()
                 .map(|one| (one.listing.id, (one.listing.clone(), one.volume.clone())))
                 .collect(),
+            omissions,
+            is_full: self.replica.is_full(),
             manifest: manifest.encode(),
             copies: manifest.copies,
             peers: peers.map(|(addr, one)| (addr, Arc::clone(one))).collect(),

@@ -1,13 +1,18 @@
 //! The manifest, in which a node lists what others can fetch from it. Its beacon carries the manifest's digest.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
+use crate::library::omissions::Omissions;
 use lanradio_catalog::VolumeId;
 
 /// The most volumes in a site, and in each list of a manifest.
 pub(crate) const MAX_VOLUMES: usize = 512;
 /// The most cached copies in a manifest: a full song cache.
 pub(crate) const MAX_COPIES: usize = 10_000;
+/// The most paths of left-out files in a manifest. Further files are only counted.
+const MAX_OMITTED_PATHS: usize = 500;
 /// The longest manifest.
 pub(crate) const MAX_MANIFEST_BYTES: usize = 1 << 20;
 /// The longest name of a computer or folder in a listing.
@@ -22,6 +27,9 @@ pub(crate) struct Manifest {
     pub(crate) gone: Vec<VolumeId>,
     /// The locations of the unavailable songs of which the node has a copy, in ascending order.
     pub(crate) copies: Vec<u64>,
+    /// What the node's own folders leave out. Release 16134ff4 ignores it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) omissions: BTreeMap<VolumeId, Omissions>,
 }
 
 /// The description of one version of a volume.
@@ -86,6 +94,17 @@ impl Manifest {
     }
 }
 
+/// The omissions of a node's folders, as far as they fit into its manifest.
+pub(crate) fn listed_omissions<'a>(
+    folders: impl Iterator<Item = (VolumeId, &'a Omissions)>,
+) -> BTreeMap<VolumeId, Omissions> {
+    let mut budget = MAX_OMITTED_PATHS;
+    let folders = folders.filter(|(_, omissions)| !omissions.is_empty());
+    folders
+        .map(|(id, omissions)| (id, omissions.within(&mut budget)))
+        .collect()
+}
+
 impl Listing {
     pub(crate) fn is_offered(&self) -> bool {
         self.state != State::Away
@@ -116,6 +135,22 @@ mod tests {
             assert_eq!(Manifest::parse(&bytes), Some((manifest.clone(), digest)));
             manifest.copies.push(7);
         }
+    }
+
+    #[test]
+    fn omissions_are_optional_and_may_have_later_reasons() {
+        let read = |omissions: &str| {
+            let text = format!(r#"{{"volumes":[],"gone":[],"copies":[]{omissions}}}"#);
+            Manifest::parse(text.as_bytes()).unwrap().0.omissions
+        };
+        assert!(read("").is_empty());
+        let later =
+            r#","omissions":{"0000000000000007":[{"reason":"wet","count":2,"paths":["a"]}]}"#;
+        let text = read(later)[&VolumeId(7)].iter().next().unwrap().text();
+        assert!(
+            text.starts_with("left out a and 1 more (for a reason"),
+            "{text}"
+        );
     }
 
     #[test]

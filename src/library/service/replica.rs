@@ -254,7 +254,7 @@ impl<V: Clone> Replica<V> {
         Some(fetch)
     }
 
-    /// This node's manifest, without its copies.
+    /// This node's manifest, without its copies and omissions.
     pub(crate) fn manifest(&self) -> Manifest {
         let listed = self.best_listings(|_| true);
         let volumes = self.versions().map(|version| &version.listing);
@@ -267,7 +267,7 @@ impl<V: Clone> Replica<V> {
                 .cloned()
                 .collect(),
             gone: gone.collect(),
-            copies: Vec::new(),
+            ..Manifest::default()
         }
     }
 

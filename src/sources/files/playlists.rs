@@ -12,6 +12,8 @@ mod xml;
 
 use std::path::Path;
 
+use encoding_rs::Encoding;
+
 use super::names::{has_extension, has_scheme};
 pub use crate::error::music::PlaylistError;
 use text::Text;
@@ -88,6 +90,11 @@ pub fn parse(kind: Kind, bytes: &[u8], max_entries: usize) -> Result<Vec<Entry>,
     }?;
     drafts.retain(|draft| (1..=text::MAX_VALUE_BYTES).contains(&draft.entry.location.len()));
     Ok(mirrors::group(drafts, kind))
+}
+
+/// The code page of those locations in a playlist that are not UTF-8.
+pub(crate) fn code_page(bytes: &[u8]) -> &'static Encoding {
+    Text::new(bytes).page()
 }
 
 /// An entry before mirrors are grouped.

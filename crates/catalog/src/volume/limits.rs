@@ -14,7 +14,7 @@ pub(super) const MAX_NAME_BYTES: usize = 256;
 /// The maximum number of values in a tag.
 pub(super) const MAX_VALUES: usize = 16;
 /// The maximum length of a folder's path, a file name or a locator: Linux's longest path, with every byte escaped.
-pub(super) const MAX_PATH_BYTES: usize = 3 * 4096;
+pub(super) const MAX_PATH_BYTES: usize = 12 << 10;
 /// The maximum number of components in a folder's path.
 pub(super) const MAX_DEPTH: usize = 32;
 /// The maximum number of playlist files. Many collections have one for each album.
