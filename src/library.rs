@@ -2,11 +2,13 @@
 //!
 //! The index itself is `lanradio_catalog`. `docs/library.md` describes the feature, and `docs/library-protocol.md` its replication.
 
+pub mod choice;
 pub(crate) mod commands;
 pub(crate) mod documents;
 pub(crate) mod link;
 pub mod offer;
 pub mod omissions;
+pub(crate) mod playlists;
 pub mod request;
 pub(crate) mod routes;
 pub mod scan;

@@ -35,6 +35,8 @@ stand_ins! {
     ShortId = { "type": "string", "pattern": "^[0-9a-f]{16}$" };
     /// The id of a song in a queue, an announcement or a sound.
     LongId = { "type": "string", "pattern": "^[0-9a-f]{32}$" };
+    /// `lanradio_catalog::Years`.
+    Years = { "type": ["string", "integer"], "examples": [1985, "1980s", "1975-1985"] };
     /// `jiff::civil::Date`.
     Date = { "type": "string", "format": "date" };
     /// `jiff::Timestamp`.

@@ -99,7 +99,7 @@ pub struct AddArgs {
     /// Music files, folders, playlists or cue sheets.
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// Add the library's best match for these words: a song, or an album or artist of this name.
+    /// Add the library's best match for these words: a song, or an album, artist, genre, year or decade of this name.
     #[arg(long, env = "LANRADIO_FIND", value_name = "TEXT")]
     pub find: Option<String>,
     /// With --find: play it now, and keep the songs that were waiting.

@@ -321,7 +321,10 @@ pub(super) fn run(
         }
         Command::Library(args) => with_client(console, connect, |client| match args.what {
             None => print(&library::show(client, args.json)?),
-            Some(what) => library::rescan(client, what == LibraryCommand::Forget),
+            Some(LibraryCommand::Genres) => print(&library::genres(client, args.json)?),
+            Some(LibraryCommand::Years) => print(&library::years(client, args.json)?),
+            Some(LibraryCommand::Rescan) => library::rescan(client, false),
+            Some(LibraryCommand::Forget) => library::rescan(client, true),
         }),
         Command::Playlist(args) => {
             let action = saved::playlist_action(args).map_err(AppError::Refused)?;

@@ -1,12 +1,19 @@
 //! The commands `search` and `library`, which ask any node of the site.
 
 use super::documents::{Song, Source, Summary};
-use super::routes::{RESCAN, Rescan, SEARCH, SUMMARY, SearchQuery};
+use super::routes::{GENRES, Paging, RESCAN, Rescan, SEARCH, SUMMARY, SearchQuery, YEARS};
 use crate::client::Client;
 use crate::client::ClientError;
 use crate::console::title_of;
 use crate::error::AppError;
+use crate::monitor::table::columns;
 use lanradio_sys::terminal::sanitize;
+
+/// The longest page that a node returns. Hardly any library has more genres or years.
+const WHOLE_LIST: Paging = Paging {
+    offset: None,
+    limit: Some(1_000),
+};
 
 /// The text of `lanradio search`: one line for each song of a page.
 ///
@@ -46,6 +53,44 @@ pub(crate) fn show(client: &mut Client<'_>, as_json: bool) -> Result<String, App
     } else {
         response.parse()?.text()
     })
+}
+
+/// The text of `lanradio library genres`.
+///
+/// # Errors
+/// If no node answers.
+pub(crate) fn genres(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+    let response = client
+        .ask_site(GENRES, &WHOLE_LIST)
+        .map_err(with_library_advice)?;
+    if as_json {
+        return Ok(response.verbatim());
+    }
+    let page = response.parse()?;
+    let rows = page
+        .genres
+        .iter()
+        .map(|genre| (sanitize(&genre.name), genre.songs));
+    Ok(table("genre", rows, page.total))
+}
+
+/// The text of `lanradio library years`.
+///
+/// # Errors
+/// If no node answers.
+pub(crate) fn years(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+    let response = client
+        .ask_site(YEARS, &WHOLE_LIST)
+        .map_err(with_library_advice)?;
+    if as_json {
+        return Ok(response.verbatim());
+    }
+    let page = response.parse()?;
+    let rows = page
+        .years
+        .iter()
+        .map(|year| (year.year.to_string(), year.songs));
+    Ok(table("year", rows, page.total))
 }
 
 /// Makes all nodes rescan their folders. With `forget`, they also drop the folders that are unavailable.
@@ -92,7 +137,7 @@ impl Summary {
             return "the library is empty; offer a folder with lanradio listen --library FOLDER\n"
                 .into();
         }
-        let lines: String = self.sources.iter().map(Source::line).collect();
+        let lines: String = self.sources.iter().map(Source::lines).collect();
         format!(
             "{}, {}, {}\n{lines}",
             count(self.songs, "song"),
@@ -103,7 +148,7 @@ impl Summary {
 }
 
 impl Source {
-    fn line(&self) -> String {
+    fn lines(&self) -> String {
         // Single files have no folder, and guests are shown none.
         let folder = if self.folder.is_empty() {
             "files"
@@ -115,12 +160,28 @@ impl Source {
             (true, true) => ", scanning",
             (true, false) => "",
         };
-        sanitize(&format!(
-            "{folder} on {}: {}{state}",
-            self.computer,
-            count(self.songs, "song")
-        )) + "\n"
+        let songs = count(self.songs, "song");
+        let first = format!("{folder} on {}: {songs}{state}", self.computer);
+        let left_out = self
+            .left_out
+            .iter()
+            .map(|omission| format!("  {}", omission.text()));
+        let lines = std::iter::once(first).chain(left_out);
+        lines.map(|line| sanitize(&line) + "\n").collect()
     }
+}
+
+/// Names with the numbers of their songs. `total` counts those beyond the page too.
+fn table(kind: &str, rows: impl ExactSizeIterator<Item = (String, usize)>, total: usize) -> String {
+    let more = match total.saturating_sub(rows.len()) {
+        _ if total == 0 => return format!("no song has a {kind} in its tags\n"),
+        0 => String::new(),
+        more => format!("and {more} more\n"),
+    };
+    let rows = rows.map(|(name, songs)| [name, songs.to_string()]);
+    columns(&Vec::from_iter(
+        [[kind.into(), "songs".into()]].into_iter().chain(rows),
+    )) + &more
 }
 
 fn count(number: usize, noun: &str) -> String {

@@ -1,14 +1,15 @@
-//! Requests to play from the library, and their resolution to songs.
+//! Requests to play from the library.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub use super::choice::Choice;
 use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
 use crate::api::endpoint::set_fields;
 use crate::api::error::RequestError;
 use crate::api::request::{Done, Request};
-use lanradio_catalog::{AlbumId, Catalog, Song, SongId, fold};
+use lanradio_catalog::{AlbumId, Catalog, SongId, Years};
 use lanradio_core::site::Saved;
 use lanradio_core::station::queue::EntryId;
 
@@ -24,28 +25,6 @@ calls! {
 
 /// The route of [`Withdraw`].
 pub(crate) const WITHDRAW_PATH: &str = "/api/v1/withdraw";
-
-/// What is to be played.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Choice {
-    /// These songs, in this order.
-    Songs(Vec<SongId>),
-    /// An album, by disc and track.
-    Album(AlbumId),
-    /// All songs of an artist.
-    Artist(String),
-    /// The songs in and below a folder.
-    Folder(String),
-    /// The best match for these words.
-    Find(String),
-    /// A saved playlist.
-    Playlist(String),
-    /// A saved radio.
-    Radio(String),
-    /// A stream or a file on the internet.
-    Address(String),
-}
 
 /// Where the songs go in the queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,17 +90,22 @@ pub(crate) struct EnqueueBody {
     pub(crate) album: Option<AlbumId>,
     /// All songs of this artist.
     pub(crate) artist: Option<String>,
+    /// All songs of this genre.
+    pub(crate) genre: Option<String>,
+    /// The songs from this year, decade or span of years.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Years>"))]
+    pub(crate) year: Option<Years>,
     /// The songs in and below this folder.
     pub(crate) folder: Option<String>,
     /// The best match for these words.
     pub(crate) find: Option<String>,
-    /// The saved playlist of this name.
+    /// The saved playlist or the playlist file of this name.
     pub(crate) playlist: Option<String>,
     /// The saved radio of this name.
     pub(crate) radio: Option<String>,
     /// A stream or a file on the internet.
     pub(crate) address: Option<String>,
-    /// With `songs`, `album`, `artist`, `folder` or `playlist`: add only this song and those after it. With `repeat`, the earlier ones follow.
+    /// Except with `find`, `radio` and `address`: add only this song and those after it. With `repeat`, the earlier ones follow.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub(crate) start_at: Option<SongId>,
     /// Where the songs go; by default, at the end.
@@ -242,69 +226,6 @@ pub struct Added {
     pub(crate) artist: String,
 }
 
-impl Choice {
-    /// Checks that the chosen music exists.
-    ///
-    /// # Errors
-    /// If it does not.
-    pub fn check(&self, catalog: &Catalog, saved: &Saved) -> Result<(), RequestError> {
-        match self {
-            Choice::Radio(name) if saved.radio(name).is_none() => {
-                Err(RequestError::NoSuchRadio(name.clone()))
-            }
-            Choice::Radio(_) | Choice::Address(_) => Ok(()),
-            _ => self.songs(catalog, saved).map(drop),
-        }
-    }
-
-    /// The chosen songs, whether or not they are available. Those of a playlist may have left the library.
-    ///
-    /// # Errors
-    /// If there are none, as for a radio or an address.
-    pub fn songs(&self, catalog: &Catalog, saved: &Saved) -> Result<Vec<SongId>, RequestError> {
-        let (songs, wanted) = match self {
-            Choice::Songs(songs) => {
-                let has_any = songs.iter().any(|id| catalog.song(*id).is_some());
-                (has_any.then(|| songs.clone()), "this song".into())
-            }
-            Choice::Album(id) => (
-                catalog.album(*id).map(|album| ids(album.songs())),
-                "this album".into(),
-            ),
-            Choice::Artist(name) => (
-                catalog.artist(name).map(|artist| ids(artist.songs())),
-                format!("the artist {name:?}"),
-            ),
-            Choice::Folder(path) => (
-                catalog
-                    .folder(path.trim_matches('/'))
-                    .map(|folder| ids(folder.all_songs())),
-                format!("the folder {path:?}"),
-            ),
-            Choice::Find(words) => (best_match(catalog, words), format!("{words:?}")),
-            Choice::Playlist(name) => {
-                let playlist = saved
-                    .playlist(name)
-                    .ok_or_else(|| RequestError::NoSuchPlaylist(name.clone()))?;
-                if playlist.songs.is_empty() {
-                    return Err(RequestError::Invalid(
-                        "this playlist is empty; add some songs first".into(),
-                    ));
-                }
-                return Ok(playlist.songs.iter().copied().map(SongId).collect());
-            }
-            Choice::Radio(_) | Choice::Address(_) => {
-                return Err(RequestError::Invalid(
-                    "a radio has no songs; choose something from the library".into(),
-                ));
-            }
-        };
-        songs
-            .filter(|songs| !songs.is_empty())
-            .ok_or(RequestError::NotInLibrary(wanted))
-    }
-}
-
 impl Enqueue {
     /// Adds the choice at the end of the queue.
     pub fn new(number: u64, choice: Choice) -> Enqueue {
@@ -339,10 +260,10 @@ impl Enqueue {
         Ok(songs)
     }
 
-    /// The closest request without the fields that older releases refuse; `None` if it has no such fields. It does not keep wishes.
+    /// The closest request that older releases understand; `None` if they understand this one. It does not keep wishes.
     ///
     /// # Errors
-    /// If `start_at` cannot be resolved.
+    /// If its songs have to be listed, and there are none.
     pub(crate) fn for_older_node(
         &self,
         catalog: &Catalog,
@@ -353,7 +274,7 @@ impl Enqueue {
             keep_wishes: false,
             ..self.clone()
         };
-        if self.start_at.is_some() {
+        if self.start_at.is_some() || !self.choice.is_same_for_older_node(saved) {
             older.choice = Choice::Songs(self.songs(catalog, saved)?);
         }
         Ok((older != *self).then_some(older))
@@ -397,6 +318,8 @@ impl From<Choice> for EnqueueBody {
             Choice::Songs(songs) => body.songs = Some(songs),
             Choice::Album(album) => body.album = Some(album),
             Choice::Artist(artist) => body.artist = Some(artist),
+            Choice::Genre(genre) => body.genre = Some(genre),
+            Choice::Year(years) => body.year = Some(years),
             Choice::Folder(folder) => body.folder = Some(folder),
             Choice::Find(find) => body.find = Some(find),
             Choice::Playlist(playlist) => body.playlist = Some(playlist),
@@ -418,31 +341,4 @@ impl From<Enqueued> for Added {
             artist: enqueued.artist,
         }
     }
-}
-
-/// The song with exactly this title, or else the album or artist of exactly this name, or else the best song.
-fn best_match(catalog: &Catalog, words: &str) -> Option<Vec<SongId>> {
-    let matches = catalog.search(words);
-    let wanted = fold(words.trim());
-    let songs = || matches.songs.iter();
-    let song = songs()
-        .find(|song| song.is_available())
-        .or(songs().next())?;
-    let album = matches
-        .albums
-        .iter()
-        .find(|album| fold(album.title()) == wanted);
-    let artist = matches
-        .artists
-        .iter()
-        .find(|artist| fold(artist.name()) == wanted);
-    Some(match (album, artist) {
-        (Some(album), _) if fold(song.title()) != wanted => ids(album.songs()),
-        (_, Some(artist)) if fold(song.title()) != wanted => ids(artist.songs()),
-        _ => vec![song.id()],
-    })
-}
-
-fn ids<'a>(songs: impl Iterator<Item = Song<'a>>) -> Vec<SongId> {
-    songs.map(|song| song.id()).collect()
 }

@@ -1,6 +1,7 @@
 //! The routes that browse the library. They read its latest catalog, and ask the node's thread only for a client's role.
 
 mod nodes;
+mod selection;
 #[cfg(test)]
 mod tests;
 mod uploads;
@@ -17,8 +18,8 @@ use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 
 use super::documents::{
-    Album, AlbumContents, AlbumPage, Artist, ArtistPage, Folder, FolderContents, Found, Song,
-    SongPage, Source, Summary,
+    Album, AlbumContents, AlbumPage, Artist, ArtistPage, Folder, FolderContents, Found, Genre,
+    GenrePage, Song, SongPage, Source, Summary, Year, YearPage,
 };
 use crate::api::code::ErrorCode;
 #[cfg(test)]
@@ -33,13 +34,13 @@ use crate::api::request::Done;
 use crate::api::schema::ShortId;
 use crate::library::service::manifest::State as VolumeState;
 use crate::library::service::{Input, SiteLibrary};
-use lanradio_catalog::Catalog;
+use selection::Selection;
 
 /// The length of a page without `limit`.
 const DEFAULT_LIMIT: usize = 100;
 /// The longest page.
 const MAX_LIMIT: usize = 1_000;
-/// The most albums, and the most artists, on the first page of a search.
+/// The most albums, artists and genres, each, on the first page of a search.
 const SEARCH_GROUPS: usize = 12;
 /// The timeout for reading a cover for a client, or a file for another node.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
@@ -53,6 +54,12 @@ pub(crate) const SUMMARY: Endpoint<(), Summary> =
 /// Searches the library.
 pub(crate) const SEARCH: Endpoint<SearchQuery, Found> =
     Endpoint::new(Form::Get, "/api/v1/library/search", Timeout::Ordinary);
+/// The genres.
+pub(crate) const GENRES: Endpoint<Paging, GenrePage> =
+    Endpoint::new(Form::Get, "/api/v1/library/genres", Timeout::Ordinary);
+/// The years that have songs.
+pub(crate) const YEARS: Endpoint<Paging, YearPage> =
+    Endpoint::new(Form::Get, "/api/v1/library/years", Timeout::Ordinary);
 /// Makes all nodes rescan their folders.
 pub(crate) const RESCAN: Endpoint<Rescan, Done> =
     Endpoint::new(Form::Json, "/api/v1/library/rescan", Timeout::Ordinary);
@@ -71,7 +78,7 @@ pub(crate) struct SearchQuery {
 }
 
 /// The part of a list that a client wants.
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Paging {
     /// The number of items to skip.
@@ -94,6 +101,8 @@ pub(crate) fn routes() -> Router {
         .route("/api/v1/library/albums", get(albums))
         .route("/api/v1/library/albums/{id}", get(album))
         .route("/api/v1/library/artists", get(artists))
+        .route(&GENRES.path, get(genres))
+        .route(&YEARS.path, get(years))
         .route("/api/v1/library/folders", get(folders))
         .route(&RESCAN.path, post(rescan))
         .merge(nodes::routes())
@@ -107,8 +116,7 @@ pub(crate) fn describe(api: &mut Description) {
     api.endpoint(&SEARCH, "Search the library");
     api.get("/api/v1/library/songs", "The songs, by path")
         .query::<Paging>()
-        .query::<Filter>()
-        .without(&["path"])
+        .query::<Selection>()
         .json::<SongPage>();
     api.get("/api/v1/library/songs/{id}", "One song")
         .segment::<ShortId>("id", "The song's id in the library.")
@@ -118,8 +126,7 @@ pub(crate) fn describe(api: &mut Description) {
         .content(&["image/jpeg", "image/png", "image/webp"]);
     api.get("/api/v1/library/albums", "The albums, by artist and title")
         .query::<Paging>()
-        .query::<Filter>()
-        .without(&["path"])
+        .query::<Selection>()
         .json::<AlbumPage>();
     api.get("/api/v1/library/albums/{id}", "An album and its songs")
         .segment::<ShortId>("id", "The album's id.")
@@ -128,10 +135,11 @@ pub(crate) fn describe(api: &mut Description) {
     api.get("/api/v1/library/artists", "The artists, by name")
         .query::<Paging>()
         .json::<ArtistPage>();
+    api.endpoint(&GENRES, "The genres, by name");
+    api.endpoint(&YEARS, "The years that have songs");
     api.get("/api/v1/library/folders", "The contents of a folder")
         .query::<Paging>()
-        .query::<Filter>()
-        .without(&["artist"])
+        .query::<FolderQuery>()
         .json::<FolderContents>();
     api.endpoint(&RESCAN, "Make every computer check its folders");
     uploads::describe(api);
@@ -149,6 +157,11 @@ impl Paging {
     /// The items of this page.
     pub(crate) fn select<T>(self, items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
         items.skip(self.offset()).take(self.limit())
+    }
+
+    /// The length of a list, and the documents of this page of it.
+    fn page<T, D: From<T>>(self, items: impl ExactSizeIterator<Item = T>) -> (usize, Vec<D>) {
+        (items.len(), self.select(items).map(D::from).collect())
     }
 }
 
@@ -169,12 +182,10 @@ impl FromRequestParts<()> for LocalLibrary {
 
 #[derive(Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Filter {
+struct FolderQuery {
     /// The folder's path; by default, the top level.
     #[serde(default)]
     path: String,
-    /// Lists only the songs or albums of this artist.
-    artist: Option<String>,
 }
 
 /// The body of [`RESCAN`].
@@ -192,6 +203,11 @@ async fn summary(LocalLibrary(library): LocalLibrary, client: Client) -> Respons
     let snapshot = library.snapshot();
     let mut volumes: Vec<_> = snapshot.volumes.values().collect();
     volumes.sort_by_key(|(listing, _)| (&listing.computer, &listing.folder));
+    let left_out = |id| {
+        let omissions = snapshot.omissions.get(&id).cloned().unwrap_or_default();
+        let mut paths = if is_staff { usize::MAX } else { 0 };
+        omissions.within(&mut paths).iter().cloned().collect()
+    };
     let sources = volumes.into_iter().map(|(listing, volume)| Source {
         available: listing.is_offered(),
         computer: listing.computer.clone(),
@@ -200,16 +216,19 @@ async fn summary(LocalLibrary(library): LocalLibrary, client: Client) -> Respons
         } else {
             String::new()
         },
+        left_out: left_out(listing.id),
         scanning: listing.state == VolumeState::Scanning,
         songs: volume.len(),
     });
     json(&Summary {
         albums: snapshot.catalog.albums().len(),
         artists: snapshot.catalog.artists().len(),
+        genres: snapshot.catalog.genres().len(),
         scanning: snapshot.is_scanning,
         songs: snapshot.catalog.len(),
         sources: sources.collect(),
         unavailable: snapshot.unavailable,
+        years: snapshot.catalog.years().len(),
     })
 }
 
@@ -226,18 +245,9 @@ async fn search(LocalLibrary(library): LocalLibrary, Query(query): Query<SearchQ
         0
     };
     json(&Found {
-        albums: matches
-            .albums
-            .into_iter()
-            .take(groups)
-            .map(Album::from)
-            .collect(),
-        artists: matches
-            .artists
-            .into_iter()
-            .take(groups)
-            .map(Artist::from)
-            .collect(),
+        albums: first(matches.albums, groups),
+        artists: first(matches.artists, groups),
+        genres: first(matches.genres, groups),
         offset: paging.offset(),
         total: matches.songs.len(),
         songs: paging
@@ -250,20 +260,19 @@ async fn search(LocalLibrary(library): LocalLibrary, Query(query): Query<SearchQ
 async fn songs(
     LocalLibrary(library): LocalLibrary,
     Query(paging): Query<Paging>,
-    filter: Query<Filter>,
-) -> Response {
+    Query(selection): Query<Selection>,
+) -> HttpResult {
     let catalog = library.catalog();
-    match chosen_artist(&catalog, &filter) {
-        Some(artist) => {
-            let songs = artist.map_or_else(|| catalog.songs(), |artist| artist.songs());
-            json(&SongPage {
-                offset: paging.offset(),
-                total: songs.len(),
-                songs: paging.select(songs).map(Song::from).collect(),
-            })
-        }
-        None => no_artist(),
-    }
+    let (total, songs) = match selection.songs(&catalog)? {
+        Some(selected) => paging.page(selected.into_iter()),
+        None => paging.page(catalog.songs()),
+    };
+    let offset = paging.offset();
+    Ok(json(&SongPage {
+        offset,
+        songs,
+        total,
+    }))
 }
 
 async fn song(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Response {
@@ -303,20 +312,19 @@ async fn cover(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> R
 async fn albums(
     LocalLibrary(library): LocalLibrary,
     Query(paging): Query<Paging>,
-    filter: Query<Filter>,
-) -> Response {
+    Query(selection): Query<Selection>,
+) -> HttpResult {
     let catalog = library.catalog();
-    match chosen_artist(&catalog, &filter) {
-        Some(artist) => {
-            let albums = artist.map_or_else(|| catalog.albums(), |artist| artist.albums());
-            json(&AlbumPage {
-                offset: paging.offset(),
-                total: albums.len(),
-                albums: paging.select(albums).map(Album::from).collect(),
-            })
-        }
-        None => no_artist(),
-    }
+    let (total, albums) = match selection.albums(&catalog)? {
+        Some(selected) => paging.page(selected.into_iter()),
+        None => paging.page(catalog.albums()),
+    };
+    let offset = paging.offset();
+    Ok(json(&AlbumPage {
+        albums,
+        offset,
+        total,
+    }))
 }
 
 async fn album(
@@ -346,14 +354,33 @@ async fn artists(LocalLibrary(library): LocalLibrary, Query(paging): Query<Pagin
     })
 }
 
+async fn genres(LocalLibrary(library): LocalLibrary, Query(paging): Query<Paging>) -> Response {
+    let catalog = library.catalog();
+    json(&GenrePage {
+        offset: paging.offset(),
+        total: catalog.genres().len(),
+        genres: paging.select(catalog.genres()).map(Genre::from).collect(),
+    })
+}
+
+async fn years(LocalLibrary(library): LocalLibrary, Query(paging): Query<Paging>) -> Response {
+    let catalog = library.catalog();
+    let years = paging.select(catalog.years());
+    json(&YearPage {
+        offset: paging.offset(),
+        total: catalog.years().len(),
+        years: years.map(|(year, songs)| Year { songs, year }).collect(),
+    })
+}
+
 /// The subfolders and the songs are one list, which is paged as a whole.
 async fn folders(
     LocalLibrary(library): LocalLibrary,
     Query(paging): Query<Paging>,
-    filter: Query<Filter>,
+    query: Query<FolderQuery>,
 ) -> Response {
     let catalog = library.catalog();
-    let Some(folder) = catalog.folder(&filter.path) else {
+    let Some(folder) = catalog.folder(&query.path) else {
         let why = "the library has no such folder; GET /api/v1/library/folders lists the top level";
         return refused(ErrorCode::NotInLibrary, why);
     };
@@ -398,18 +425,7 @@ fn start_rescan(library: &SiteLibrary, forgets: bool, spreads: bool) -> Response
     }
 }
 
-/// The artist that the client has asked for: `Some(None)` if it has named none, and `None` if there is no such artist.
-fn chosen_artist<'a>(
-    catalog: &'a Catalog,
-    filter: &Filter,
-) -> Option<Option<lanradio_catalog::Artist<'a>>> {
-    filter
-        .artist
-        .as_ref()
-        .map_or(Some(None), |name| catalog.artist(name).map(Some))
-}
-
-fn no_artist() -> Response {
-    let why = "the library has no such artist; GET /api/v1/library/artists lists them";
-    refused(ErrorCode::NotInLibrary, why)
+/// The documents of the first items of a list.
+fn first<T, D: From<T>>(items: Vec<T>, count: usize) -> Vec<D> {
+    items.into_iter().take(count).map(D::from).collect()
 }

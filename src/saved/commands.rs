@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::documents::{Edited, PlaylistPage, PlaylistSong};
+use super::documents::{Edited, Playlist, PlaylistPage, PlaylistSong};
 use super::routes::{PLAYLISTS, PlaylistQuery, RADIOS, SavedBody, playlist_page};
 use crate::address::shown;
 use crate::api::endpoint::{Endpoint, UNNAMED};
@@ -15,7 +15,7 @@ use crate::error::AppError;
 use crate::monitor::health_details::of_length;
 use crate::monitor::table::columns;
 use crate::site::commands::warn_unless_stored;
-use lanradio_core::site::MAX_PLAYLIST_SONGS;
+use lanradio_catalog::MAX_PLAYLIST_ENTRIES;
 use lanradio_sys::terminal::sanitize;
 
 /// The longest page of songs that a node returns.
@@ -31,9 +31,15 @@ pub(crate) fn playlists(client: &mut Client<'_>, as_json: bool) -> Result<String
         return Ok(response.verbatim());
     }
     let playlists = response.parse()?.playlists;
-    let rows = playlists
-        .iter()
-        .map(|one| [sanitize(&one.name), one.songs.to_string()]);
+    let row = |one: &Playlist| {
+        let note = match one.file.as_ref().map(|file| file.missing) {
+            None => String::new(),
+            Some(0) => " (file)".into(),
+            Some(missing) => format!(" (file, {missing} missing)"),
+        };
+        [sanitize(&one.name), format!("{}{note}", one.songs)]
+    };
+    let rows = playlists.iter().map(row);
     let empty = "no playlists; save the queue with lanradio playlist save NAME";
     Ok(list(["playlist", "songs"], rows, empty))
 }
@@ -121,19 +127,20 @@ fn whole_playlist<S: DeserializeOwned>(
         client.call(playlist_page(), &query)
     };
     let mut whole = page(0)?;
-    for offset in (PAGE..whole.total.min(MAX_PLAYLIST_SONGS)).step_by(PAGE) {
+    for offset in (PAGE..whole.total.min(MAX_PLAYLIST_ENTRIES)).step_by(PAGE) {
         whole.songs.extend(page(offset)?.songs);
     }
     Ok(whole)
 }
 
 fn row(number: usize, song: &PlaylistSong) -> [String; 3] {
-    let PlaylistSong::InLibrary(song) = song else {
-        return [
-            number.to_string(),
-            String::new(),
-            "(not in the library)".into(),
-        ];
+    let song = match song {
+        PlaylistSong::InLibrary(song) => song,
+        PlaylistSong::Missing(missing) => {
+            let name = missing.title.as_ref().map(|title| sanitize(title) + " ");
+            let text = name.unwrap_or_default() + "(not in the library)";
+            return [number.to_string(), String::new(), text];
+        }
     };
     let length = song.duration_ms.map(Duration::from_millis).map(of_length);
     let mut title = title_of(&sanitize(&song.title), &sanitize(&song.artist));

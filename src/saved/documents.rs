@@ -4,13 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::api::request::Done;
 use crate::library::documents::Song;
-use lanradio_catalog::SongId;
+use lanradio_catalog::{self as catalog, PlaylistEntry, SongId};
 
-/// All playlists.
+/// The saved playlists, and then the playlist files.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Playlists {
     pub(crate) playlists: Vec<Playlist>,
+    /// The number of all playlists, if only a page of them was asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) total: Option<usize>,
 }
 
 /// A playlist, with the number of its songs.
@@ -19,6 +22,20 @@ pub(crate) struct Playlists {
 pub(crate) struct Playlist {
     pub(crate) name: String,
     pub(crate) songs: usize,
+    /// Only for a file.
+    #[serde(flatten)]
+    pub(crate) file: Option<PlaylistFile>,
+}
+
+/// What is known about a playlist file in the library.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct PlaylistFile {
+    /// How many of its entries are not in the library.
+    pub(crate) missing: usize,
+    pub(crate) path: String,
+    /// Always true.
+    pub(crate) read_only: bool,
 }
 
 /// One page of a playlist's songs. A command that passes them on unchanged reads them as plain JSON.
@@ -29,6 +46,9 @@ pub(crate) struct PlaylistPage<S = PlaylistSong> {
     pub(crate) offset: usize,
     pub(crate) songs: Vec<S>,
     pub(crate) total: usize,
+    /// Only for a file.
+    #[serde(flatten)]
+    pub(crate) file: Option<PlaylistFile>,
 }
 
 /// A song of a playlist.
@@ -40,7 +60,7 @@ pub(crate) enum PlaylistSong {
     InLibrary(Box<Song>),
 }
 
-/// A song that has left the library. It has no other fields.
+/// A song that has left the library, or an entry of a playlist file that is not in it. It has no other fields.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
@@ -49,6 +69,9 @@ pub(crate) struct MissingSong {
     pub(crate) available: bool,
     #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub(crate) id: SongId,
+    /// The name in a playlist file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) title: Option<String>,
 }
 
 /// All radios.
@@ -90,4 +113,27 @@ pub(crate) struct SongsAdded {
     pub(crate) skipped: usize,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) title: Option<String>,
+}
+
+impl From<catalog::Playlist<'_>> for PlaylistFile {
+    fn from(file: catalog::Playlist<'_>) -> PlaylistFile {
+        PlaylistFile {
+            missing: file.missing(),
+            path: file.path().into(),
+            read_only: true,
+        }
+    }
+}
+
+impl From<PlaylistEntry<'_>> for PlaylistSong {
+    fn from(entry: PlaylistEntry<'_>) -> PlaylistSong {
+        match entry {
+            PlaylistEntry::Song(song) => PlaylistSong::InLibrary(Box::new(song.into())),
+            PlaylistEntry::Missing(name) => PlaylistSong::Missing(MissingSong {
+                available: false,
+                id: entry.id(),
+                title: Some(name.into()),
+            }),
+        }
+    }
 }

@@ -19,6 +19,7 @@ use crate::api::http::body;
 use crate::api::http::body::command_number;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
+use crate::library::playlists::Playlist as AnyPlaylist;
 use crate::library::request::Choice;
 use crate::library::routes::Paging;
 use crate::library::service::SiteLibrary;
@@ -28,10 +29,10 @@ use crate::sources::radio::Reach;
 use crate::station::request::GetQueue;
 use crate::station::routes::reading::QUEUE;
 use crate::station::songs::{Selection, SongState};
-use lanradio_catalog::{AlbumId, SongId};
+use lanradio_catalog::{AlbumId, SongId, Years};
 use lanradio_core::site::{Edit, MAX_PLAYLIST_SONGS, Saved, SavedEdit};
 
-/// The saved playlists.
+/// The saved playlists and the playlist files.
 pub(crate) const PLAYLISTS: Endpoint<PlaylistQuery, Playlists> =
     Endpoint::new(Form::Get, "/api/v1/playlists", Timeout::Ordinary);
 /// The saved radios.
@@ -65,6 +66,11 @@ pub(crate) struct SavedBody {
     pub(crate) album: Option<AlbumId>,
     /// All songs of this artist.
     pub(crate) artist: Option<String>,
+    /// All songs of this genre.
+    pub(crate) genre: Option<String>,
+    /// The songs from this year, decade or span of years.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Years>"))]
+    pub(crate) year: Option<Years>,
     /// The songs in and below this folder.
     pub(crate) folder: Option<String>,
     /// The best match for these words.
@@ -91,7 +97,7 @@ pub(crate) struct PlaylistQuery {
     pub(crate) name: Option<String>,
     /// The number of items to skip.
     pub(crate) offset: Option<usize>,
-    /// The most items to list: 100 by default, and at most 1,000.
+    /// The most items to list, up to 1,000. By default, all playlists or 100 songs.
     pub(crate) limit: Option<usize>,
 }
 
@@ -132,11 +138,11 @@ pub(crate) fn describe(api: &mut Description) {
     ] {
         api.command(&EDIT_PLAYLIST, name, summary)
             .details(
-                "Give exactly one of `songs`, `album`, `artist`, `folder`, `find` and `queue`.",
+                "Give exactly one of `songs`, `album`, `artist`, `genre`, `year`, `folder`, `find` and `queue`.",
             )
             .required(&["name"])
             .optional(&[
-                "songs", "album", "artist", "folder", "find", "queue", "station",
+                "songs", "album", "artist", "genre", "year", "folder", "find", "queue", "station",
             ]);
     }
     api.command(&EDIT_PLAYLIST, "remove", "Remove a song from a playlist")
@@ -160,36 +166,51 @@ async fn playlists(
     Query(query): Query<PlaylistQuery>,
 ) -> HttpResult {
     let saved = client.call(GetSaved).await?;
-    let Some(name) = query.name else {
-        let all = saved.playlists.iter().map(|one| Playlist {
-            name: one.name.clone(),
-            songs: one.songs.len(),
-        });
-        return Ok(json(&Playlists {
-            playlists: all.collect(),
-        }));
-    };
-    let playlist = saved
-        .playlist(&name)
-        .ok_or(RequestError::NoSuchPlaylist(name))?;
     let catalog = library.catalog();
     let paging = Paging {
         offset: query.offset,
         limit: query.limit,
     };
-    let ids = paging.select(playlist.songs.iter().copied().map(SongId));
-    let songs = ids.map(|id| match catalog.song(id) {
+    let Some(name) = query.name else {
+        let limit = query.limit.map_or(usize::MAX, |_| paging.limit());
+        let page = AnyPlaylist::all(&catalog, &saved)
+            .skip(paging.offset())
+            .take(limit);
+        let page = page.map(|one| Playlist {
+            name: one.name(&saved).into(),
+            songs: one.song_count(),
+            file: one.file().map(Into::into),
+        });
+        return Ok(json(&Playlists {
+            playlists: page.collect(),
+            total: query
+                .limit
+                .map(|_| saved.playlists.len() + catalog.playlists().len()),
+        }));
+    };
+    let playlist =
+        AnyPlaylist::find(&name, &catalog, &saved).ok_or(RequestError::NoSuchPlaylist(name))?;
+    let saved_song = |id| match catalog.song(id) {
         Some(song) => PlaylistSong::InLibrary(Box::new(song.into())),
         None => PlaylistSong::Missing(MissingSong {
             available: false,
             id,
+            title: None,
         }),
-    });
+    };
+    let songs: Vec<PlaylistSong> = match playlist.file() {
+        Some(file) => paging.select(file.entries()).map(Into::into).collect(),
+        None => paging
+            .select(playlist.songs().into_iter())
+            .map(saved_song)
+            .collect(),
+    };
     Ok(json(&PlaylistPage {
-        name: playlist.name.clone(),
+        name: playlist.name(&saved).into(),
         offset: paging.offset(),
-        songs: songs.collect(),
-        total: playlist.songs.len(),
+        songs,
+        total: playlist.song_count(),
+        file: playlist.file().map(Into::into),
     }))
 }
 
@@ -213,6 +234,11 @@ async fn change_playlist(
     body: Body,
 ) -> HttpResult {
     let (number, name, given) = arguments(&client, &headers, body).await?;
+    // `save` always makes a saved playlist, which then takes over the name of a file.
+    if command != "save" && library.catalog().playlist(&name).is_some() {
+        let saved = client.call(GetSaved).await?;
+        AnyPlaylist::check_editable(&name, &library.catalog(), &saved)?;
+    }
     let needs = |what: &str| RequestError::Invalid(format!("{command} needs {what}"));
     let position = || {
         given
@@ -309,6 +335,8 @@ async fn chosen_songs(
         given.songs.map(Choice::Songs),
         given.album.map(Choice::Album),
         given.artist.map(Choice::Artist),
+        given.genre.map(Choice::Genre),
+        given.year.map(Choice::Year),
         given.folder.map(Choice::Folder),
         given.find.map(Choice::Find),
     ];
@@ -327,7 +355,7 @@ async fn chosen_songs(
             upcoming => Ok(upcoming),
         },
         _ => Err(RequestError::Invalid(
-            "give exactly one of songs, album, artist, folder, find and queue".into(),
+            "give exactly one of songs, album, artist, genre, year, folder, find and queue".into(),
         )),
     }
 }

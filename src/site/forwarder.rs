@@ -17,6 +17,7 @@ use crate::api::json_list::MAX_LIST_BYTES;
 use crate::api::request::{Call, Reply};
 use crate::library::request::{Added, Enqueue, EnqueueAt};
 use crate::network::http_client::{FetchError, Fetched, Job, MAX_JOBS};
+use lanradio_catalog::Catalog;
 use lanradio_core::site::{Refusal, Site};
 use lanradio_core::station::random::Random;
 use lanradio_wire::at_port;
@@ -63,6 +64,7 @@ impl Forwarder {
         &mut self,
         mut call: ForwardCall,
         site: &Site,
+        catalog: &Catalog,
         own: Option<SocketAddr>,
     ) {
         let nodes = match &mut call {
@@ -83,6 +85,18 @@ impl Forwarder {
             {
                 self.outputs
                     .push_back(Output::Enqueue(without_station(call)));
+            }
+            ForwardCall::EnqueueAt(mut call) if is_older(nodes.last(), site) => {
+                let enqueue = &mut call.request.enqueue;
+                // If this node lacks the music, the other one may still find it.
+                if let Ok(Some(older)) = enqueue.for_older_node(catalog, &site.saved()) {
+                    *enqueue = older;
+                }
+                self.forward(
+                    ForwardCall::EnqueueAt(call),
+                    nodes,
+                    RequestError::NothingOnAir,
+                );
             }
             ForwardCall::GetDevices(call) if nodes.is_empty() => {
                 self.outputs.push_back(Output::Devices(call.reply));
@@ -188,6 +202,14 @@ fn nodes_of(
 fn rank(node: &Presence) -> (Option<bool>, bool) {
     let off_air = (node.playback == Playback::Waiting).then_some(node.speaker.is_some());
     (off_air, node.version.is_empty())
+}
+
+/// Whether the API at this address is that of a node of release 16134ff4, which reports no version.
+fn is_older(api: Option<&SocketAddr>, site: &Site) -> bool {
+    let mut older = site
+        .neighbours()
+        .filter(|node| node.presence.version.is_empty());
+    older.any(|node| api == Some(&at_port(node.addr, node.presence.http_port)))
 }
 
 /// The address of the node that has the speaker; `None` if this node has. The request is changed to name the speaker by its id.

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
+use testkit::music::tagged_mp3;
 use testkit::sound::{tone, wav};
 use testkit::{Process, Studio, wait_until};
 
@@ -44,6 +45,17 @@ impl Node {
         let body = body.to_string();
         let (status, answer) = request(self.at, &format!("/api/v1/{path}"), Some(body.as_bytes()));
         assert_eq!(status, 200, "{}", String::from_utf8_lossy(&answer));
+    }
+
+    /// The status and the body of the response to any request.
+    fn api(&self, path: &str, body: Option<Value>) -> (u16, Value) {
+        let body = body.map(|body| body.to_string());
+        let (status, answer) = request(
+            self.at,
+            &format!("/api/v1/{path}"),
+            body.as_deref().map(str::as_bytes),
+        );
+        (status, serde_json::from_slice(&answer).unwrap())
     }
 
     /// Sends a file of the studio, and returns the status and the last line of the response.
@@ -89,6 +101,10 @@ fn studio_with_music() -> Studio {
     put(&studio, "music/loose.wav", "Loose");
     fs::write(studio.path("music/live/cover.jpg"), JPEG).unwrap();
     studio
+}
+
+fn text_of(studio: &Studio, line: &str) -> String {
+    String::from_utf8(studio.run(line).stdout).unwrap()
 }
 
 fn column(page: &Value, list: &str, field: &str) -> Value {
@@ -142,6 +158,114 @@ fn any_node_browses_the_whole_site_and_rescans_it() {
     put(&studio, "music/new.wav", "New");
     bar.post("library/rescan", &json!({}));
     bar.wait_songs(4, 0);
+}
+
+#[test]
+fn genres_years_and_playlist_files_are_browsed_and_played_on_another_node() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("music")).unwrap();
+    for (title, genre, date) in [("a", "Jazz\0Soul", "1961"), ("b", "Jazz", "1959-08-17")] {
+        let tags = [
+            ("TIT2", title),
+            ("TALB", title),
+            ("TCON", genre),
+            ("TDRC", date),
+        ];
+        fs::write(
+            studio.path(&format!("music/{title}.mp3")),
+            tagged_mp3(&tags),
+        )
+        .unwrap();
+    }
+    fs::write(studio.path("music/Mix.m3u"), "b.mp3\ngone.mp3\na.mp3\n").unwrap();
+    let _attic = Node::room(&studio, "attic", "--library music");
+    let bar = Node::room(&studio, "bar", "");
+    bar.wait_songs(2, 0);
+    assert_eq!(
+        column(&bar.get("/genres"), "genres", "songs"),
+        json!([2, 1])
+    );
+    assert_eq!(
+        column(&bar.get("/years"), "years", "year"),
+        json!([1959, 1961])
+    );
+    assert_eq!(
+        column(&bar.get("/songs?genre=jazz&year=50s"), "songs", "title"),
+        json!(["b"])
+    );
+    assert_eq!(
+        column(&bar.get("/albums?genre=Soul"), "albums", "title"),
+        json!(["a"])
+    );
+    assert!(text_of(&studio, "library genres").contains("Soul"));
+
+    let file =
+        json!({ "name": "Mix", "songs": 3, "missing": 1, "path": "Mix.m3u", "read_only": true });
+    assert_eq!(
+        bar.api("playlists", None),
+        (200, json!({ "playlists": [file] }))
+    );
+    let (_, mix) = bar.api("playlists?name=mix", None);
+    assert_eq!(
+        column(&mix, "songs", "title"),
+        json!(["b", "gone.mp3", "a"])
+    );
+    assert_eq!(
+        bar.api("playlists/delete", Some(json!({ "name": "Mix" })))
+            .0,
+        409
+    );
+    for (choice, expected) in [
+        (json!({ "playlist": "Mix" }), [2, 1]),
+        (json!({ "genre": "soul" }), [1, 0]),
+        (json!({ "year": 1959 }), [1, 0]),
+    ] {
+        let (_, added) = bar.api("enqueue", Some(choice));
+        assert_eq!(
+            json!([added["added"], added["skipped"]]),
+            json!(expected),
+            "{added}"
+        );
+    }
+    wait_until("the missing entry to be a problem", || {
+        column(&bar.api("problems", None).1, "problems", "code") == json!(["playlist_incomplete"])
+    });
+}
+
+#[test]
+fn files_that_are_left_out_are_a_problem_on_every_node_until_they_are_gone() {
+    let studio = studio_with_music();
+    fs::write(studio.path("music/live/torn.flac"), "").unwrap();
+    let attic = Node::room(&studio, "attic", "--library music");
+    let bar = Node::room(&studio, "bar", "");
+    let problems = |node: &Node| column(&node.api("problems", None).1, "problems", "text");
+    let text = "The library leaves out torn.flac in the music folder music of attic (damaged, or no audio).";
+    wait_until("both nodes to list it", || {
+        problems(&attic) == json!([text]) && problems(&bar) == json!([text])
+    });
+    let left_out = json!([{ "reason": "damaged", "count": 1, "paths": ["live/torn.flac"] }]);
+    assert_eq!(bar.get("")["sources"][0]["left_out"], left_out);
+    for output in [text_of(&studio, "library"), attic.process.stderr()] {
+        assert!(
+            output.contains("left out live/torn.flac (damaged"),
+            "{output}"
+        );
+    }
+    fs::remove_file(studio.path("music/live/torn.flac")).unwrap();
+    bar.post("library/rescan", &json!({}));
+    wait_until("the problem to end", || problems(&bar) == json!([]));
+}
+
+#[test]
+fn file_that_needs_a_missing_ffmpeg_is_named() {
+    let studio = studio_with_music();
+    testkit::music::piece(48_000, 2, 1.0).save(&studio.path("music/a.wma"), &[]);
+    let line = "listen --output null --library music";
+    let room = studio.start_with(&[("PATH", studio.dir.to_str().unwrap())], line);
+    wait_until("the warning", || {
+        room.stderr()
+            .contains("left out a.wma (cannot be read without ffmpeg)")
+    });
 }
 
 #[test]

@@ -20,7 +20,7 @@ pub struct OfferArgs {
 /// `lanradio search`.
 #[derive(Debug, Args)]
 pub struct SearchArgs {
-    /// Words from the title, artist, album or file name; case and accents do not matter.
+    /// Words from the title, artist, album, genre, year or file name; case and accents do not matter.
     #[arg(value_name = "TEXT", required = true)]
     pub words: Vec<String>,
     /// List at most this many songs.
@@ -40,7 +40,7 @@ pub struct SearchArgs {
 /// `lanradio library`.
 #[derive(Debug, Args)]
 pub struct LibraryArgs {
-    /// What to do; omit it to list the library's folders.
+    /// What to do; omit it to list the library's folders and what they leave out.
     #[arg(value_name = "WHAT")]
     pub what: Option<LibraryCommand>,
     /// Print JSON, for scripts.
@@ -54,6 +54,10 @@ pub struct LibraryArgs {
 /// What `library` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum LibraryCommand {
+    /// List the genres.
+    Genres,
+    /// List the years.
+    Years,
     /// Look for new, changed and deleted files now.
     Rescan,
     /// Drop the folders whose computer or disk is away.

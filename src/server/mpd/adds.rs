@@ -69,12 +69,12 @@ pub(super) async fn resolve(
             ))
         }
         Source::Playlist(name, range) => {
-            let ids = playlists::songs(saved, name)?
-                .iter()
+            let ids = playlists::songs(&database.catalog, saved, name)?
+                .into_iter()
                 .take(range.end)
                 .skip(range.start);
             usable(
-                ids.filter_map(|id| database.catalog.song(SongId(*id)))
+                ids.filter_map(|id| database.catalog.song(id))
                     .map(Track::Library),
                 add,
             )

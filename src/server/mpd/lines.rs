@@ -69,9 +69,13 @@ impl Lines {
             self.put_modified(seconds);
         }
         for tag in tags {
-            let value = tag.field.map(|field| track.field(field));
-            if let Some(value) = value.filter(|value| !value.is_empty()) {
-                self.put_value(*tag, &value);
+            let Some(field) = tag.field else { continue };
+            let (whole, several) = (track.field(field), track.several(field));
+            if several.is_empty() && !whole.is_empty() {
+                self.put_value(*tag, &whole);
+            }
+            for value in several {
+                self.put_value(*tag, value);
             }
         }
         if let Some(ms) = track.duration_ms() {

@@ -8,6 +8,9 @@ use super::lines::{Lines, Response, listing, whole};
 use super::protocol::{Ack, Field, Filter, Listing, Lookup, Tag, Tagged};
 use super::track::Track;
 
+/// The most combinations of values under which one song is listed.
+const MAX_COMBINATIONS: usize = 256;
+
 /// The response to a lookup. Songs are listed with `tags`.
 pub(super) async fn answer<'a>(
     database: &'a Database,
@@ -34,7 +37,7 @@ pub(super) async fn answer<'a>(
 fn values<'a>(songs: &[Track<'_>], tags: Vec<Tag>) -> Response<'a> {
     let mut rows = BTreeSet::new();
     for song in songs {
-        rows.insert(Vec::from_iter(tags.iter().map(|tag| tag.of(song))));
+        rows.extend(combinations(song, &tags));
     }
     let rows = rows
         .into_iter()
@@ -54,6 +57,21 @@ fn values<'a>(songs: &[Track<'_>], tags: Vec<Tag>) -> Response<'a> {
     })
 }
 
+/// Each way to choose one of a song's values for every tag.
+fn combinations<'a>(song: &'a Track<'_>, tags: &[Tag]) -> Vec<Vec<Cow<'a, str>>> {
+    let mut rows: Vec<Vec<Cow<'a, str>>> = vec![Vec::new()];
+    for tag in tags {
+        let values = tag.each(song);
+        let longer = rows.iter().flat_map(|row| {
+            values
+                .iter()
+                .map(move |value| [&row[..], std::slice::from_ref(value)].concat())
+        });
+        rows = longer.take(MAX_COMBINATIONS).collect();
+    }
+    rows
+}
+
 /// The number and the total length of the songs, either overall or for each value of the tag `by`.
 fn count<'a>(songs: &[Track<'_>], by: Option<Tag>) -> Response<'a> {
     let mut groups: BTreeMap<String, (usize, u64)> = BTreeMap::new();
@@ -61,10 +79,11 @@ fn count<'a>(songs: &[Track<'_>], by: Option<Tag>) -> Response<'a> {
         groups.insert(String::new(), (0, 0));
     }
     for song in songs {
-        let group = by.map(|tag| tag.of(song)).unwrap_or_default();
-        let (count, ms) = groups.entry(group.into_owned()).or_default();
-        *count += 1;
-        *ms = ms.saturating_add(song.duration_ms().unwrap_or_default());
+        for group in by.map_or_else(|| vec![Cow::default()], |tag| tag.each(song)) {
+            let (count, ms) = groups.entry(group.into_owned()).or_default();
+            *count += 1;
+            *ms = ms.saturating_add(song.duration_ms().unwrap_or_default());
+        }
     }
     listing(groups, move |lines, (group, (count, ms))| {
         if let Some(tag) = by {
@@ -78,12 +97,13 @@ fn count<'a>(songs: &[Track<'_>], by: Option<Tag>) -> Response<'a> {
 fn statistics<'a>(songs: &[Track<'_>]) -> Response<'a> {
     let distinct = |field| {
         let mut values = BTreeSet::new();
-        values.extend(
-            songs
-                .iter()
-                .map(|song| song.field(field))
-                .filter(|value| !value.is_empty()),
-        );
+        for song in songs {
+            match song.several(field) {
+                several if several.is_empty() => values.extend([song.field(field)]),
+                several => values.extend(several.into_iter().map(Cow::Borrowed)),
+            }
+        }
+        values.remove("");
         values.len()
     };
     let ms = songs
@@ -132,7 +152,15 @@ fn folder<'a>(
     match (start, style) {
         (Item::Folder(folder), Listing::Info | Listing::Names) => {
             let songs = database.songs_in(folder).map(Item::Song);
-            listing(songs.chain(folder.folders().map(Item::Folder)), put)
+            let items = listing(songs.chain(folder.folders().map(Item::Folder)), put);
+            // In the top folder, the session lists all playlists.
+            let has_playlists = style == Listing::Info && !folder.path().is_empty();
+            let playlists = database.catalog.playlists();
+            let playlists =
+                playlists.filter(move |one| has_playlists && one.folder_path() == folder.path());
+            Box::new(items.chain(listing(playlists, |lines, one| {
+                lines.put("playlist", one.path())
+            })))
         }
         _ => listing(database.walk(start), put),
     }

@@ -1,4 +1,4 @@
-//! MPD's stored playlists, which are the site's saved playlists and one more for its radios.
+//! MPD's stored playlists, which are the site's saved playlists, the playlist files of its library, and one more for its radios.
 
 use super::database::Database;
 use super::lines::{Lines, Response, listing, whole};
@@ -6,23 +6,33 @@ use super::protocol::{Ack, AckCode, OneLine, Place, Stored, Tag};
 use super::stamps::Stamps;
 use super::track::Track;
 use super::view::View;
-use lanradio_catalog::SongId;
+use crate::library::playlists::Playlist;
+use lanradio_catalog::{Catalog, SongId};
 use lanradio_core::site::{Saved, SavedEdit};
 
 /// The playlist in which Cantata keeps its radios. Their URIs are `ADDRESS#NAME`.
 pub(super) const RADIOS: &str = "[Radio Streams]";
 
 /// The names of the playlists. Only staff see the radios, because an address may contain a password.
-pub(super) fn names<'a>(saved: &Saved, stamps: &Stamps, is_staff: bool) -> Response<'a> {
-    let names = saved
-        .playlists
-        .iter()
-        .map(|playlist| playlist.name.as_str());
-    let radios = (is_staff && !saved.radios.is_empty()).then_some(RADIOS);
+pub(super) fn names<'a>(
+    catalog: &Catalog,
+    saved: &Saved,
+    stamps: &Stamps,
+    is_staff: bool,
+) -> Response<'a> {
+    let names = Playlist::all(catalog, saved).map(|playlist| {
+        let name = playlist.name(saved);
+        let changed_s = playlist
+            .file()
+            .map_or_else(|| stamps.playlist_s(name), |_| stamps.database_s);
+        (name, changed_s)
+    });
+    let radios =
+        (is_staff && !saved.radios.is_empty()).then(|| (RADIOS, stamps.playlist_s(RADIOS)));
     let mut lines = Lines::default();
-    for name in names.filter(|name| *name != RADIOS).chain(radios) {
+    for (name, changed_s) in names.filter(|(name, _)| *name != RADIOS).chain(radios) {
         lines.put("playlist", OneLine(name));
-        lines.put_modified(stamps.playlist_s(name).cast_signed());
+        lines.put_modified(changed_s.cast_signed());
     }
     whole(lines.0)
 }
@@ -48,31 +58,31 @@ pub(super) fn contents<'a>(
         }
         return Ok(whole(lines.0));
     }
-    let songs = songs(saved, name)?.to_vec();
+    let songs = songs(&database.catalog, saved, name)?;
     Ok(listing(songs, move |lines, id| {
-        match (database.catalog.song(SongId(id)), &tags) {
+        match (database.catalog.song(id), &tags) {
             (Some(song), Some(tags)) => lines.put_track(&Track::Library(song), tags),
             (Some(song), None) => lines.put_file(&Track::Library(song)),
-            (None, _) => lines.put("file", format_args!("{}.missing", SongId(id))),
+            (None, _) => lines.put("file", format_args!("{id}.missing")),
         }
     }))
 }
 
-/// The songs of a saved playlist.
-pub(super) fn songs<'a>(saved: &'a Saved, name: &str) -> Result<&'a [u64], Ack> {
-    let playlist = saved.playlist(name);
-    let playlist = playlist.ok_or_else(|| {
-        Ack::not_there(format!(
-            "there is no playlist {name}; listplaylists lists them"
-        ))
-    })?;
-    Ok(&playlist.songs)
+/// The songs of a saved playlist or a playlist file.
+pub(super) fn songs(catalog: &Catalog, saved: &Saved, name: &str) -> Result<Vec<SongId>, Ack> {
+    let playlist = Playlist::find(name, catalog, saved);
+    Ok(playlist.ok_or_else(|| no_playlist(name))?.songs())
 }
 
 /// The edits of the site that carry out a command; none if it only reads.
-pub(super) fn edits(view: &View, saved: &Saved, command: &Stored) -> Result<Vec<SavedEdit>, Ack> {
+pub(super) fn edits(
+    view: &View,
+    catalog: &Catalog,
+    saved: &Saved,
+    command: &Stored,
+) -> Result<Vec<SavedEdit>, Ack> {
     let unused = |name: &String| {
-        if saved.playlist(name).is_some() || name == RADIOS {
+        if Playlist::find(name, catalog, saved).is_some() || name == RADIOS {
             Err(Ack::new(
                 AckCode::Exists,
                 format!("the playlist {name} exists already; remove it first"),
@@ -81,7 +91,8 @@ pub(super) fn edits(view: &View, saved: &Saved, command: &Stored) -> Result<Vec<
             Ok(name.clone())
         }
     };
-    let used = |name: &String| songs(saved, name).map(|_| name.clone());
+    let songs = |name: &String| editable(catalog, saved, name)?.ok_or_else(|| no_playlist(name));
+    let used = |name: &String| songs(name).map(|_| name.clone());
     let radios = || {
         saved
             .radios
@@ -110,13 +121,13 @@ pub(super) fn edits(view: &View, saved: &Saved, command: &Stored) -> Result<Vec<
         Stored::Rename(name, new) => SavedEdit::RenamePlaylist(used(name)?, unused(new)?),
         Stored::Clear(name) => SavedEdit::SavePlaylist(used(name)?, Vec::new()),
         Stored::Remove(name, range) => {
-            let songs = songs(saved, name)?;
+            let songs = songs(name)?;
             check_position(range.start, songs.len())?;
             let rest = songs.get(range.end..).unwrap_or_default();
             SavedEdit::SavePlaylist(name.clone(), [&songs[..range.start], rest].concat())
         }
         Stored::Move(name, from, to) => {
-            check_position(*from.max(to), songs(saved, name)?.len())?;
+            check_position(*from.max(to), songs(name)?.len())?;
             SavedEdit::MoveInPlaylist(name.clone(), *from, *to)
         }
     }])
@@ -124,19 +135,20 @@ pub(super) fn edits(view: &View, saved: &Saved, command: &Stored) -> Result<Vec<
 
 /// The edit that adds songs to a playlist, which need not exist yet.
 pub(super) fn addition(
+    catalog: &Catalog,
     saved: &Saved,
     name: &str,
     added: &[SongId],
     place: Option<Place>,
 ) -> Result<SavedEdit, Ack> {
     let added: Vec<u64> = added.iter().map(|song| song.0).collect();
+    let songs = editable(catalog, saved, name)?.unwrap_or_default();
     match place {
         _ if name == RADIOS => Err(Ack::argument(format!(
             "{RADIOS} takes only addresses; choose another playlist"
         ))),
         None => Ok(SavedEdit::AddToPlaylist(name.into(), added)),
         Some(Place::At(at)) => {
-            let songs = songs(saved, name).unwrap_or_default();
             let (before, after) = songs
                 .split_at_checked(at)
                 .ok_or_else(|| no_position(at, songs.len()))?;
@@ -161,6 +173,19 @@ pub(super) fn radio_of(uri: &str) -> (&str, &str) {
         }
         name => (address, name),
     }
+}
+
+/// The songs of the saved playlist with this name, if there is one. The name of a playlist file is refused.
+fn editable<'a>(catalog: &Catalog, saved: &'a Saved, name: &str) -> Result<Option<&'a [u64]>, Ack> {
+    Playlist::check_editable(name, catalog, saved)
+        .map_err(|error| Ack::new(AckCode::Permission, error.to_string()))?;
+    Ok(saved.playlist(name).map(|playlist| &playlist.songs[..]))
+}
+
+fn no_playlist(name: &str) -> Ack {
+    Ack::not_there(format!(
+        "there is no playlist {name}; listplaylists lists them"
+    ))
 }
 
 fn check_position(position: usize, length: usize) -> Result<(), Ack> {

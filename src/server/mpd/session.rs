@@ -165,6 +165,7 @@ impl Session {
         let saved = self.link.saved().await?;
         let role = self.link.role().await?;
         Ok(playlists::names(
+            &self.link.station.library.catalog(),
             &saved,
             &self.link.station.stamps(),
             role == Role::Staff,
@@ -186,7 +187,12 @@ impl Session {
             }
             _ => {
                 let saved = self.link.saved().await?;
-                let edits = playlists::edits(&self.link.station.view(), &saved, command)?;
+                let edits = playlists::edits(
+                    &self.link.station.view(),
+                    &database.catalog,
+                    &saved,
+                    command,
+                )?;
                 self.link
                     .act(edits.into_iter().map(Action::Saved).collect())
                     .await?;
@@ -263,7 +269,7 @@ impl Session {
             (Addition::Songs(songs), _) => {
                 let batch = Batch::gather(database, add, songs, following);
                 (
-                    playlists::addition(saved, name, &batch.songs, add.place)?,
+                    playlists::addition(&database.catalog, saved, name, &batch.songs, add.place)?,
                     batch.commands.len(),
                 )
             }

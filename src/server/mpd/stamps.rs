@@ -16,6 +16,8 @@ pub(super) struct Stamps {
     pub(super) database_s: u64,
     /// The revision of each playlist, and when it changed.
     playlists: BTreeMap<String, (u64, u64)>,
+    /// The library had playlist files when it last changed.
+    has_files: bool,
     /// The names of the radios, and when they changed.
     radios: (Vec<String>, u64),
     /// The number of the latest scan.
@@ -56,6 +58,13 @@ impl Stamps {
         let radios = Vec::from_iter(news.site.radios.iter().map(|radio| radio.name.clone()));
         if radios != self.radios.0 {
             self.radios = (radios, later(self.radios.1, now_s));
+            self.count(Subsystem::StoredPlaylist);
+        }
+    }
+
+    /// Records a change of the library, with which its playlist files may have changed.
+    pub(super) fn handle_library(&mut self, has_files: bool) {
+        if std::mem::replace(&mut self.has_files, has_files) || has_files {
             self.count(Subsystem::StoredPlaylist);
         }
     }

@@ -80,8 +80,12 @@ impl Station {
         if !Arc::ptr_eq(&news.queue, &view.news().queue) || revision != view.revision() {
             stamps.handle_database(revision, &news, now_s);
         }
+        let catalog = library.catalog();
+        if revision != view.revision() {
+            stamps.handle_library(catalog.playlists().next().is_some());
+        }
         stamps.handle_scanning(library.is_scanning());
-        view.update(news, &library.catalog(), revision);
+        view.update(news, &catalog, revision);
     }
 
     /// Changes what clients see, and notifies those that are idle.

@@ -65,6 +65,15 @@ impl Tagged for Track<'_> {
         })
     }
 
+    fn several(&self, field: Field) -> Vec<&str> {
+        match (self, field) {
+            (Track::Library(song), Field::Artist) => if_several(song.artists()),
+            (Track::Library(song), Field::AlbumArtist) => if_several(song.album_artists()),
+            (Track::Library(song), Field::Genre) => if_several(song.genres()),
+            _ => Vec::new(),
+        }
+    }
+
     fn modified_s(&self) -> Option<i64> {
         match self {
             Track::Library(song) => Some(song.modified_s()),
@@ -76,4 +85,12 @@ impl Tagged for Track<'_> {
 /// The entry of the queue that a URI of the form `ID.opus` names.
 pub(super) fn entry_of(uri: &str) -> Option<TrackId> {
     track_id(uri.strip_suffix(".opus")?)
+}
+
+/// Collects the values unless there is at most one, as for nearly all songs.
+fn if_several<'a>(mut values: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    match (values.next(), values.next()) {
+        (Some(first), Some(second)) => [first, second].into_iter().chain(values).collect(),
+        _ => Vec::new(),
+    }
 }

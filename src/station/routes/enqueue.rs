@@ -47,7 +47,7 @@ pub(super) fn routes() -> Router {
 
 #[cfg(test)]
 pub(super) fn describe(api: &mut Description) {
-    let choice = "Give exactly one of `songs`, `album`, `artist`, `folder`, `find`, `playlist`, `radio` and `address`.";
+    let choice = "Give exactly one of `songs`, `album`, `artist`, `genre`, `year`, `folder`, `find`, `playlist`, `radio` and `address`.";
     api.post("/api/v1/enqueue", "Add music to this station's queue")
         .details(choice)
         .body::<EnqueueBody>()
@@ -128,6 +128,8 @@ fn to_request(given: EnqueueBody) -> HttpResult<Enqueue> {
         given.songs.map(Choice::Songs),
         given.album.map(Choice::Album),
         given.artist.map(Choice::Artist),
+        given.genre.map(Choice::Genre),
+        given.year.map(Choice::Year),
         given.folder.map(Choice::Folder),
         given.find.map(Choice::Find),
         given.playlist.map(Choice::Playlist),
@@ -137,7 +139,7 @@ fn to_request(given: EnqueueBody) -> HttpResult<Enqueue> {
     let mut choices = choices.into_iter().flatten();
     let (Some(choice), None) = (choices.next(), choices.next()) else {
         return invalid(
-            "give exactly one of songs, album, artist, folder, find, playlist, radio and address",
+            "give exactly one of songs, album, artist, genre, year, folder, find, playlist, radio and address",
         );
     };
     let when = match (given.when, given.before.as_deref().map(track_id)) {
@@ -151,7 +153,9 @@ fn to_request(given: EnqueueBody) -> HttpResult<Enqueue> {
             choice,
             Choice::Find(_) | Choice::Radio(_) | Choice::Address(_)
         ) {
-            return invalid("start_at needs one of songs, album, artist, folder and playlist");
+            return invalid(
+                "start_at needs one of songs, album, artist, genre, year, folder and playlist",
+            );
         }
         if given.shuffle {
             return invalid("give either start_at or shuffle, not both");
@@ -184,6 +188,8 @@ mod tests {
             Choice::Songs(vec![SongId(u64::MAX)]),
             Choice::Album(AlbumId(7)),
             Choice::Find("édith".into()),
+            Choice::Genre("Jazz".into()),
+            Choice::Year("80s".parse().unwrap()),
             Choice::Folder(String::new()),
         ];
         for choice in choices {
@@ -228,6 +234,8 @@ mod tests {
         for (body, why) in [
             ("{}", "exactly one"),
             (r#"{"find":"a","artist":"b"}"#, "exactly one"),
+            (r#"{"genre":"a","year":1985}"#, "exactly one"),
+            (r#"{"year":"soon"}"#, "such as 1985"),
             (r#"{"find":"a","when":"soon"}"#, "unknown variant"),
             (r#"{"find":"a","before":"x"}"#, "a song id"),
             (r#"{"find":"a","when":"now","before":"x"}"#, "not both"),

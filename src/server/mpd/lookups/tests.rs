@@ -161,3 +161,42 @@ fn a_large_library_is_searched_in_turns_and_listed_in_pieces() {
     assert!(pieces.iter().all(|piece| piece.len() < 32 << 10));
     assert_eq!(pieces.concat().matches("file: ").count(), 5_000);
 }
+
+#[test]
+fn duet_is_listed_and_found_under_both_artists() {
+    let duet = Record {
+        path: "a.flac".into(),
+        artist: "Ann, Bob".into(),
+        artists: vec!["Ann".into(), "Bob".into()],
+        ..Record::default()
+    };
+    let database = Database {
+        catalog: catalog_of(&[duet], &[]).into(),
+        ..database("")
+    };
+    let said = |line| said(&database, line).unwrap();
+    assert_eq!(said("list artist"), "Artist: Ann|Artist: Bob");
+    for line in [
+        "find artist Bob",
+        "find albumartist Ann",
+        "find any Bob",
+        "find artist \"Ann, Bob\"",
+    ] {
+        assert!(said(line).contains("|Artist: Ann|Artist: Bob|"), "{line}");
+    }
+    assert!(said("stats").starts_with("artists: 2|"));
+}
+
+#[test]
+fn folder_lists_its_playlist_files_last() {
+    let database = Database {
+        catalog: crate::library::choice::tests::catalog().into(),
+        ..database("")
+    };
+    assert!(
+        said(&database, "lsinfo Sim")
+            .unwrap()
+            .ends_with("|playlist: Sim/Mix.m3u")
+    );
+    assert!(!said(&database, "lsinfo Vee").unwrap().contains("playlist"));
+}

@@ -48,7 +48,12 @@ fn only_staff_see_the_radios() {
     );
     assert_eq!(radios(false), Err(AckCode::NotThere));
     for is_staff in [true, false] {
-        let listed = text(names(&saved, &Stamps::default(), is_staff));
+        let listed = text(names(
+            &database.catalog,
+            &saved,
+            &Stamps::default(),
+            is_staff,
+        ));
         assert!(
             listed.starts_with("playlist: Mix\nLast-Modified: "),
             "{listed}"
@@ -88,11 +93,20 @@ fn commands_become_edits_of_the_site() {
         let Ok(Command::Stored(command)) = Command::read(line).1 else {
             panic!("{line}")
         };
-        let edits = edits(&view("aZ"), &saved(), &command).map_err(|ack| ack.code);
+        let edits =
+            edits(&view("aZ"), &Catalog::default(), &saved(), &command).map_err(|ack| ack.code);
         assert_eq!(edits, expected.map(|edit| vec![edit]), "{line}");
     }
-    let added =
-        |at| addition(&saved(), "Mix", &[SongId(5)], Some(Place::At(at))).map_err(|ack| ack.code);
+    let added = |at| {
+        addition(
+            &Catalog::default(),
+            &saved(),
+            "Mix",
+            &[SongId(5)],
+            Some(Place::At(at)),
+        )
+        .map_err(|ack| ack.code)
+    };
     assert_eq!(added(1), save("Mix", &[3, 5, 99, 1, 3]));
     assert_eq!(added(5), Err(AckCode::Argument));
 }
@@ -107,4 +121,35 @@ fn a_radio_is_named_by_its_fragment_or_else_by_its_host() {
         radio_of("http://me:secret@a.test?key=1"),
         ("http://me:secret@a.test?key=1", "a.test")
     );
+}
+
+#[test]
+fn playlist_files_are_listed_and_read_but_not_changed() {
+    let database = Database {
+        catalog: crate::library::choice::tests::catalog().into(),
+        ..database("")
+    };
+    let (catalog, saved) = (&database.catalog, saved());
+    let listed = text(names(catalog, &saved, &Stamps::default(), false));
+    let listed = listed
+        .lines()
+        .filter_map(|line| line.strip_prefix("playlist: "));
+    assert_eq!(Vec::from_iter(listed), ["Mix", "Gone", "Sim/Mix.m3u"]);
+    let files = text(contents(&database, &saved, "Sim/Mix.m3u", None, false).unwrap());
+    assert!(files.starts_with("file: Sim/2.flac\n"), "{files}");
+    assert!(files.ends_with(".missing\nfile: Vee/1.flac\n"), "{files}");
+    for (line, code) in [
+        ("rm Gone", AckCode::Permission),
+        ("playlistclear Gone", AckCode::Permission),
+        ("playlistdelete Gone 0", AckCode::Permission),
+        ("rename Gone New", AckCode::Permission),
+        ("save Gone", AckCode::Exists),
+    ] {
+        let Ok(Command::Stored(command)) = Command::read(line).1 else {
+            panic!("{line}")
+        };
+        let refusal = edits(&view("aZ"), catalog, &saved, &command).unwrap_err();
+        assert_eq!(refusal.code, code, "{line}");
+    }
+    assert!(addition(catalog, &saved, "Gone", &[SongId(1)], None).is_err());
 }

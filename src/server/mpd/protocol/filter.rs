@@ -72,12 +72,14 @@ impl Filter {
                     }
                 };
                 match tag {
-                    Some(tag) => is_like(&tag.of(song)),
-                    None => {
-                        let mut texts =
-                            Tag::supported().filter_map(|tag| Some(song.field(tag.field?)));
-                        texts.any(|text| !text.is_empty() && is_like(&text))
+                    Some(tag) => {
+                        is_like(&tag.of(song)) || tag.several(song).into_iter().any(is_like)
                     }
+                    None => Tag::supported().filter_map(|tag| tag.field).any(|field| {
+                        let text = song.field(field);
+                        !text.is_empty()
+                            && (is_like(&text) || song.several(field).into_iter().any(is_like))
+                    }),
                 }
             }
         }

@@ -25,6 +25,11 @@ pub trait Tagged {
     /// The text of a field; empty if the song has none.
     fn field(&self, field: Field) -> Cow<'_, str>;
 
+    /// The single values of a field. There are none unless it has several, like the artists of a duet.
+    fn several(&self, _: Field) -> Vec<&str> {
+        Vec::new()
+    }
+
     /// The modification time of the song's file, in seconds since 1970.
     fn modified_s(&self) -> Option<i64>;
 }
@@ -125,5 +130,20 @@ impl Tag {
         let fields = self.field.iter().chain(self.fallbacks);
         let mut values = fields.map(|field| song.field(*field));
         values.find(|value| !value.is_empty()).unwrap_or_default()
+    }
+
+    /// The single values in [`Tag::of`], if there are several.
+    pub fn several<'a>(&self, song: &'a impl Tagged) -> Vec<&'a str> {
+        let mut fields = self.field.iter().chain(self.fallbacks);
+        let field = fields.find(|field| !song.field(**field).is_empty());
+        field.map(|field| song.several(*field)).unwrap_or_default()
+    }
+
+    /// Each of a song's values. A song without the tag has one, which is empty.
+    pub fn each<'a>(&self, song: &'a impl Tagged) -> Vec<Cow<'a, str>> {
+        match self.several(song) {
+            several if several.is_empty() => vec![self.of(song)],
+            several => several.into_iter().map(Cow::Borrowed).collect(),
+        }
     }
 }
