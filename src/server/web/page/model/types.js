@@ -20,12 +20,15 @@
  * @typedef {Pick<Api.Site, 'name' | 'stations' | 'playlists' | 'radios' | 'library' | 'rooms' | 'problems' | 'key' | 'guests'
  *   | 'guest_uploads' | 'wish_limit' | 'max_volume_percent' | 'host_name'> & Partial<Pick<Api.Site, 'timetable'>>} Site
  *
- * @typedef {Api.MissingSong & Partial<Api.Song>} Song A song that has left the library has only `id` and `available`.
+ * @typedef {Api.MissingSong & Partial<Api.Song>} Song A song that is not in the library has only `id`, `available` and perhaps `title`.
  * @typedef {Api.Album} Album
  * @typedef {Api.Artist} Artist
+ * @typedef {Api.Genre} Genre
+ * @typedef {Api.Year} Year
  * @typedef {Api.Folder} Folder
  * @typedef {Api.LibrarySource} Source
- * @typedef {{ songs: string[] } | { album: string } | { artist: string } | { folder: string } | { playlist: string } | { radio: string }} Choice
+ * @typedef {{ songs: string[] } | { album: string } | { artist: string } | { genre: string } | { year: string } | { folder: string }
+ *   | { playlist: string } | { radio: string }} Choice
  */
 
 export {};

@@ -1,13 +1,13 @@
-// The views of the library's albums, artists and folders, and of a search.
+// The views of the library's albums, artists, genres, years and folders, and of a search.
 
-/** @import { Album, Folder, Song } from '../model/types.js' */
+/** @import { Album, Folder, Song, Year } from '../model/types.js' */
 
 import { linkTo } from '../model/route.js';
 import { isGuest, state } from '../model/store.js';
 import { count, dotted } from '../model/text.js';
 import { html } from '../vendor.js';
-import { albumGrid, artistList, songList, songRow } from './items.js';
-import { useList } from './loading.js';
+import { albumGrid, artistList, choiceOf, genreList, groupCover, groupRow, songList, songRow } from './items.js';
+import { useJson, useList } from './loading.js';
 import { cover, empty, row } from './parts.js';
 import { heading, menuButton } from './play-menu.js';
 
@@ -48,17 +48,45 @@ export function Artists() {
   return [list && (list.total ? artistList(list.artists) : empty('artist', 'No artists', untagged())), footer];
 }
 
-/** @param {{ name: string }} props */
-export function ArtistView({ name }) {
-  const albums = useLibrary(`albums?artist=${encodeURIComponent(name)}`, 'albums');
-  const { list, footer } = useLibrary(`songs?artist=${encodeURIComponent(name)}`, 'songs');
+export function Genres() {
+  const { list, footer } = useLibrary('genres', 'genres');
+  return [list && (list.total ? genreList(list.genres) : empty('song', 'No genres', untagged())), footer];
+}
+
+/** Each decade, newest first, followed by its years. */
+export function Years() {
+  const { value, error } = useJson('library/years?limit=1000', state.site.library.revision);
+  if (!value) return html`<p class=${error ? 'hint' : 'hint pending'}>${error || 'Loading…'}</p>`;
+  /** @type {Year[]} */
+  const years = [...value.years].reverse();
+  const decadeOf = (/** @type {Year} */ { year }) => `${year - year % 10}s`;
+  const section = (/** @type {string} */ name) => {
+    const own = years.filter(year => decadeOf(year) === name);
+    return html`<h2>${name}</h2><ul class="columns">
+      ${groupRow('year', { name, songs: own.reduce((sum, { songs }) => sum + songs, 0) })}
+      ${own.map(({ year, songs }) => groupRow('year', { name: String(year), songs }))}
+    </ul>`;
+  };
+  return years.length ? [...new Set(years.map(decadeOf))].map(section) : empty('calendar', 'No years', untagged());
+}
+
+/**
+ * The view of the albums and songs of one artist, genre, year or decade.
+ * @param {'artist' | 'genre' | 'year'} kind
+ */
+const groupView = kind => function GroupView(/** @type {{ name: string }} */ { name }) {
+  const [choice, query] = [choiceOf(kind, name), `${kind}=${encodeURIComponent(name)}`];
+  const albums = useLibrary(`albums?${query}`, 'albums');
+  const { list, footer } = useLibrary(`songs?${query}`, 'songs');
   return [
-    heading({ choice: { artist: name }, name, details: list ? count(list.total, 'song') : '', art: cover('artist', name) }),
+    heading({ choice, name, details: list ? count(list.total, 'song') : '', art: groupCover(kind, name) }),
     albums.list?.total > 0 && html`<h2>Albums</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
-    list && html`<h2>Songs</h2>${songList(list.songs, { artist: name })}`,
+    list && html`<h2>Songs</h2>${songList(list.songs, choice)}`,
     footer,
   ];
-}
+};
+
+export const [ArtistView, GenreView, YearView] = [groupView('artist'), groupView('genre'), groupView('year')];
 
 /** @param {Folder} folder */
 function folderRow({ name, path, songs }) {
@@ -82,15 +110,17 @@ export function FolderView({ name: path = '' }) {
 function Results({ text }) {
   const { list, footer } = useLibrary(`search?q=${encodeURIComponent(text)}`, 'songs');
   if (!list) return footer;
-  const { songs, albums = [], artists = [] } = list;
-  if (!songs.length && !albums.length && !artists.length) {
+  const { songs, albums = [], artists = [], genres = [] } = list;
+  const groups = albums.length + artists.length + genres.length;
+  if (!songs.length && !groups) {
     return empty('search', 'No songs found', state.site.library.scanning ? 'The library is still being scanned.' : 'Try fewer or shorter words.');
   }
-  // The best songs come first, but the endless rest of them must not bury the albums and artists.
-  const best = albums.length || artists.length ? 5 : Infinity;
+  // The best songs come first, but the endless rest of them must not bury the other results.
+  const best = groups ? 5 : Infinity;
   return [
     songs.length > 0 && html`<h2>Songs</h2>${songList(songs.slice(0, best))}`,
     artists.length > 0 && html`<h2>Artists</h2>${artistList(artists)}`,
+    genres.length > 0 && html`<h2>Genres</h2>${genreList(genres)}`,
     albums.length > 0 && html`<h2>Albums</h2>${albumGrid(albums)}`,
     songs.length > best && html`<h2>More songs</h2>${songList(songs.slice(best))}`,
     footer,
@@ -100,5 +130,5 @@ function Results({ text }) {
 export function Search() {
   const text = state.route[1]?.trim();
   return html`<h1 class="unseen">Search</h1>
-    ${text ? html`<${Results} text=${text} />` : empty('search', 'Search the library', 'Type a title, an artist or an album.')}`;
+    ${text ? html`<${Results} text=${text} />` : empty('search', 'Search the library', 'Type a title, an artist, an album, a genre or a year.')}`;
 }

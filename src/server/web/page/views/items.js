@@ -1,7 +1,7 @@
-// The library's songs, albums and artists as they appear in lists.
+// The library's songs, albums, artists and genres as they appear in lists.
 
 /** @import { View } from '../vendor.js' */
-/** @import { Album, Artist, Choice, Song } from '../model/types.js' */
+/** @import { Album, Artist, Choice, Genre, Song } from '../model/types.js' */
 
 import { enqueue } from '../model/library.js';
 import { play } from '../model/play.js';
@@ -23,13 +23,13 @@ import { item } from './sheet.js';
  * @param {{ within?: Choice, key?: string, leading?: View, details?: string, trailing?: View, extras?: () => View }} options
  */
 export function songRow(song, { within, key = song.id, leading, details = dotted(song.artist, song.album), trailing, extras } = {}) {
-  const { id, artist, album_id, available: isAvailable } = song;
+  const { id, artist, artists = artist ? [artist] : [], album_id, available: isAvailable } = song;
   const name = song.title === undefined ? 'A song that has left the library' : titleOf(song);
   const choice = { songs: [id] };
   const art = () => cover('song', song.album || name, song.cover);
   const links = () => [
     album_id && item('album', 'Go to the album', () => go('library', 'albums', album_id)),
-    artist && item('artist', 'Go to the artist', () => go('library', 'artists', artist)),
+    artists.map(one => item('artist', `Go to ${artists.length > 1 ? one : 'the artist'}`, () => go('library', 'artists', one))),
     extras?.(),
   ];
   const playable = { choice, name, details: dotted(artist, song.album), art: art(), isAvailable, extras: links };
@@ -63,9 +63,25 @@ export const albumGrid = albums => html`<ul class="albums">${albums.map(album =>
   </a>
 </li>`)}</ul>`;
 
-/** @param {Artist[]} artists */
-export const artistList = artists => html`<ul class="columns">${artists.map(({ name, albums, songs }) => {
+/**
+ * The row of an artist, a genre or some years.
+ * @param {'artist' | 'genre' | 'year'} kind
+ * @param {{ name: string, albums?: number, songs: number }} group
+ */
+export function groupRow(kind, { name, albums, songs }) {
   const details = dotted(albums && count(albums, 'album'), count(songs, 'song'));
-  const trailing = menuButton({ choice: { artist: name }, name, details });
-  return row({ key: name, open: linkTo('library', 'artists', name), leading: cover('artist', name), title: name, details, trailing });
-})}</ul>`;
+  const trailing = menuButton({ choice: choiceOf(kind, name), name, details });
+  return row({ key: name, open: linkTo('library', `${kind}s`, name), leading: groupCover(kind, name), title: name, details, trailing });
+}
+
+/** @type {(kind: 'artist' | 'genre' | 'year', name: string) => Choice} */
+export const choiceOf = (kind, name) => ({ artist: { artist: name }, genre: { genre: name }, year: { year: name } })[kind];
+
+/** @type {(kind: 'artist' | 'genre' | 'year', name: string) => View} */
+export const groupCover = (kind, name) => cover(/** @type {const} */ ({ artist: 'artist', genre: 'song', year: 'calendar' })[kind], name);
+
+/** @param {Artist[]} artists */
+export const artistList = artists => html`<ul class="columns">${artists.map(artist => groupRow('artist', artist))}</ul>`;
+
+/** @param {Genre[]} genres */
+export const genreList = genres => html`<ul class="columns">${genres.map(genre => groupRow('genre', genre))}</ul>`;

@@ -6,7 +6,7 @@ import { go, linkTo } from '../model/route.js';
 import { EMPTY_SITE, isGuest, isStaff, state } from '../model/store.js';
 import { count, digits } from '../model/text.js';
 import { html } from '../vendor.js';
-import { Albums, AlbumView, Artists, ArtistView, FolderView } from './browse.js';
+import { Albums, AlbumView, Artists, ArtistView, FolderView, Genres, GenreView, Years, YearView } from './browse.js';
 import { useJson } from './loading.js';
 import { button, empty, iconButton } from './parts.js';
 import { menuButton } from './play-menu.js';
@@ -14,10 +14,12 @@ import { Playlists, PlaylistView, Radios } from './saved.js';
 import { item } from './sheet.js';
 import { uploadButton } from './uploads.js';
 
-/** `all` is the section's list, and `one` the view of one of its items. */
+/** `all` is the section's list, and `one` the view of one of its items. A section that `needsTags` is shown only if some song has them. */
 const SECTIONS = [
   { id: 'albums', label: 'Albums', all: Albums, one: AlbumView, needsSongs: true },
   { id: 'artists', label: 'Artists', all: Artists, one: ArtistView, needsSongs: true },
+  { id: 'genres', label: 'Genres', all: Genres, one: GenreView, needsSongs: true, needsTags: true },
+  { id: 'years', label: 'Years', all: Years, one: YearView, needsSongs: true, needsTags: true },
   { id: 'folders', label: 'Folders', all: FolderView, one: FolderView, needsSongs: true, isOffered: () => !isGuest() },
   { id: 'playlists', label: 'Playlists', all: Playlists, one: PlaylistView },
   { id: 'radios', label: 'Radios', all: Radios, one: Radios, isOffered: isStaff },
@@ -25,9 +27,12 @@ const SECTIONS = [
 
 const addMusic = () => go('settings', 'music');
 
-function Summary() {
+/** @param {{ sections: typeof SECTIONS, current: string }} props */
+function Summary({ sections, current }) {
   const { songs, scanning, revision } = state.site.library;
-  const unavailable = useJson('library', revision).value?.unavailable;
+  const summary = useJson('library', revision).value;
+  const unavailable = summary?.unavailable;
+  const shown = sections.filter(({ id, needsTags }) => !needsTags || id === current || summary?.[id] > 0);
   const [choice, name] = [{ folder: '' }, 'All songs'];
   const extras = () => item('repeat', 'Check the folders for changes', rescan);
   return html`<header class="title">
@@ -36,7 +41,10 @@ function Summary() {
       ${songs > 0 && menuButton({ choice, name, details: count(songs, 'song'), extras })}
     </header>
     ${scanning && html`<p class="note" role="status">Scanning the folders. More songs may appear.</p>`}
-    ${unavailable > 0 && html`<p class="note">${digits(unavailable)} of these songs cannot play while their computer or disk is away.</p>`}`;
+    ${unavailable > 0 && html`<p class="note">${digits(unavailable)} of these songs cannot play while their computer or disk is away.</p>`}
+    <nav class="switch sections" aria-label="Library">
+      ${shown.map(({ id, label }) => html`<a key=${id} href=${linkTo('library', id)} aria-current=${id === current ? 'page' : null}>${label}</a>`)}
+    </nav>`;
 }
 
 const noSongs = () => [
@@ -54,9 +62,6 @@ export function Library() {
   const { songs, scanning } = state.site.library;
   if (state.site === EMPTY_SITE) return html`<p class="hint pending">Loading…</p>`;
   if (name && section.id === id) return html`<${section.one} key=${name} name=${name} />`;
-  return html`<${Summary} />
-    <nav class="switch sections" aria-label="Library">
-      ${sections.map(({ id, label }) => html`<a href=${linkTo('library', id)} aria-current=${id === section.id ? 'page' : null}>${label}</a>`)}
-    </nav>
+  return html`<${Summary} sections=${sections} current=${section.id} />
     ${section.needsSongs && !songs ? !scanning && noSongs() : html`<${section.all} />`}`;
 }

@@ -1,4 +1,4 @@
-// The views of the saved playlists and radios.
+// The views of the playlists and radios.
 
 /** @import { Radio, Song } from '../model/types.js' */
 
@@ -7,7 +7,7 @@ import {
 } from '../model/library.js';
 import { linkTo, replace } from '../model/route.js';
 import { isStaff, notify, state } from '../model/store.js';
-import { count, isSameName, titleOf } from '../model/text.js';
+import { count, digits, dotted, isSameName, titleOf } from '../model/text.js';
 import { html, useState } from '../vendor.js';
 import { songRow } from './items.js';
 import { useJson, useList } from './loading.js';
@@ -19,27 +19,36 @@ import { item, openForm, openSheet } from './sheet.js';
 /**
  * @param {string} name
  * @param {number} songs
+ * @param {{ read_only?: boolean, missing?: number }} file What the node says about a playlist file.
  */
-function playablePlaylist(name, songs) {
+function playablePlaylist(name, songs, { read_only: isFile, missing }) {
   const leave = (/** @type {string[]} */ ...to) => state.route[2] === name && replace('library', 'playlists', ...to);
   const rename = async (/** @type {string} */ newName) => await renamePlaylist(name, newName) && (leave(newName), true);
   const discard = async () => await deletePlaylist(name) && leave();
-  const extras = () => [
+  const extras = () => !isFile && [
     item('edit', 'Rename', () => askPlaylistName('Rename the playlist', 'Rename', rename, name)),
     item('remove', 'Delete', () => openSheet(`Delete “${name}”?`, 'Its songs stay in the library.', () => item('remove', 'Delete the playlist', discard))),
   ];
-  return { choice: { playlist: name }, name, details: count(songs, 'song'), art: cover('playlist', name), extras };
+  const details = dotted(count(songs, 'song'), isFile && 'File', missing && `${digits(missing)} missing`);
+  return { choice: { playlist: name }, name, details, art: cover('playlist', name), extras };
+}
+
+/** @param {{ name: string, songs: number, read_only?: boolean, missing?: number }} playlist */
+function playlistRow({ name, songs, ...file }) {
+  const playable = playablePlaylist(name, songs, file);
+  return row({ key: name, open: linkTo('library', 'playlists', name), leading: playable.art, title: name, details: playable.details, trailing: menuButton(playable) });
 }
 
 export function Playlists() {
-  const { playlists } = state.site;
+  // The site's report has only the saved playlists, because a library can have thousands of files.
+  const { playlists: saved, library } = state.site;
+  const { list, footer } = useList('playlists', ['playlists'], JSON.stringify([saved.map(({ name }) => name), library.revision]));
+  const files = list?.playlists.filter((/** @type {{ read_only?: boolean }} */ playlist) => playlist.read_only) ?? [];
   return [
     isStaff() && html`<div class="tools">${button('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', createPlaylist))}</div>`,
-    html`<ul class="columns">${playlists.map(({ name, songs }) => row({
-      key: name, open: linkTo('library', 'playlists', name), leading: cover('playlist', name), title: name, details: count(songs, 'song'),
-      trailing: menuButton(playablePlaylist(name, songs)),
-    }))}</ul>`,
-    !playlists.length && empty('playlist', 'No playlists yet', isStaff() && 'Add songs or albums from their menus, or save the queue.'),
+    html`<ul class="columns">${[...saved, ...files].map(playlistRow)}</ul>`,
+    list && !saved.length && !files.length && empty('playlist', 'No playlists yet', isStaff() && 'Add songs or albums from their menus, or save the queue.'),
+    footer,
   ];
 }
 
@@ -59,12 +68,13 @@ export function PlaylistView({ name }) {
     setEdited({ of: list, songs: to === null ? others : [...others.slice(0, to), songs[from], ...others.slice(to)] });
     if (!await (to === null ? removeFromPlaylist(name, from, songs[from]) : moveInPlaylist(name, from, to))) setEdited(null);
   };
+  const isEditable = isStaff() && !list.read_only;
   /** A song can be in a playlist twice. @type {Record<string, number>} */
   const seen = {};
   const editableRow = (/** @type {Song} */ song, /** @type {number} */ at) => songRow(song, {
     within: { playlist: name },
     key: `${song.id} ${seen[song.id] = (seen[song.id] ?? 0) + 1}`,
-    ...isStaff() && {
+    ...isEditable && {
       trailing: handle(titleOf(song), to => edit(at, to)),
       extras: () => [
         at > 0 && item('up', 'Move up', () => edit(at, at - 1)),
@@ -74,9 +84,9 @@ export function PlaylistView({ name }) {
     },
   });
   return [
-    heading({ ...playablePlaylist(name, list.total), isAvailable: list.total > 0 }),
+    heading({ ...playablePlaylist(name, list.total, list), isAvailable: list.total > 0 }),
     html`<ol class="songs">${songs.map(editableRow)}</ol>`,
-    !songs.length && empty('playlist', 'This playlist is empty', isStaff() && 'Choose “Add to a playlist” in the menu of a song or an album.'),
+    !songs.length && empty('playlist', 'This playlist is empty', isEditable && 'Choose “Add to a playlist” in the menu of a song or an album.'),
     footer,
   ];
 }
