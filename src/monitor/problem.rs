@@ -74,6 +74,10 @@ pub enum Code {
     RuleUnheard,
     /// An old alarm is held back.
     AlarmHeld,
+    /// The library leaves out files or folders.
+    FilesLeftOut,
+    /// A playlist file has entries that are not in the library.
+    PlaylistIncomplete,
     /// An edit has lost to one that was made elsewhere at about the same time.
     EditOverruled,
     /// A problem that only a later release can name.
@@ -127,7 +131,7 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 20] = [
+    pub(crate) const ALL: [Code; 22] = [
         Code::RoomOffline,
         Code::NoDevice,
         Code::NoSignal,
@@ -146,6 +150,8 @@ impl Code {
         Code::BellRangEarly,
         Code::RuleUnheard,
         Code::AlarmHeld,
+        Code::FilesLeftOut,
+        Code::PlaylistIncomplete,
         Code::EditOverruled,
         Code::Other,
     ];
