@@ -1,4 +1,4 @@
-//! The operating system as lanradio uses it: clock, sockets, network interfaces, threads and terminal.
+//! The operating system as lanradio uses it: clock, sockets, network interfaces, threads, terminal, and file operations with a timeout.
 //!
 //! Nothing here knows the protocol's rules, and only [`system`] knows which operating system this is.
 
@@ -12,6 +12,7 @@ pub mod lines;
 pub mod process;
 pub mod querier;
 pub mod random;
+pub mod shares;
 pub mod signals;
 pub mod sockets;
 pub mod sound;
