@@ -7,10 +7,15 @@ use std::io;
 use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus};
 use std::time::Duration;
 
-use crossbeam_channel::{Sender, bounded};
+use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use super::system::process::{Group, prepare};
 use super::thread;
+
+/// How long a program may take to start. Starting closes its copies of this process's files, which hangs if their share does.
+const START_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a killed program is waited for. It cannot die while it reads from some shares that hang.
+const REAP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Resource limits of a child process.
 #[derive(Clone, Copy, Debug)]
@@ -24,10 +29,13 @@ pub struct Limits {
 /// A running program. Dropping it kills and reaps the program, and kills any processes that it has started.
 #[derive(Debug)]
 pub struct Child {
-    process: std::process::Child,
+    /// `None` only while it is dropped.
+    process: Option<std::process::Child>,
     /// `None` once the process is reaped, because its id may then be reused.
     group: Option<Group>,
-    _keeps_thread: Sender<()>,
+    /// Hands the process back to the thread that started it, which reaps it and then closes `reaped`.
+    to_reap: Sender<std::process::Child>,
+    reaped: Receiver<()>,
 }
 
 impl Child {
@@ -37,32 +45,46 @@ impl Child {
     /// [`io::ErrorKind::NotFound`] if the program is not installed, or whatever else prevents its start.
     pub fn spawn(mut command: Command, limits: Limits) -> io::Result<Child> {
         prepare(&mut command, limits.memory_bytes, limits.cpu);
-        let (report, started) = bounded(1);
-        let (keeps_thread, dropped) = bounded::<()>(0);
+        let (report, started) = bounded(0);
+        let (to_reap, dropped) = bounded(1);
+        let (is_running, reaped) = bounded::<()>(0);
         // Linux kills the child when the thread that started it ends, so that thread must live as long as the child.
         thread::spawn("child", move || {
-            _ = report.send(command.spawn());
+            let reported = report.send(command.spawn());
             drop(command);
-            _ = dropped.recv();
+            let process = match reported {
+                Ok(()) => dropped.recv().ok(),
+                Err(SendError(too_late)) => too_late.ok(),
+            };
+            if let Some(mut process) = process {
+                _ = process.kill();
+                _ = process.wait();
+            }
+            drop(is_running);
         })
         .map_err(io::Error::other)?;
+        let started = started.recv_timeout(START_TIMEOUT);
+        let process = started.map_err(|_| io::ErrorKind::TimedOut)??;
+        let group = Group::of(&process, limits.memory_bytes, limits.cpu);
         let mut child = Child {
-            process: started.recv().map_err(io::Error::other)??,
+            process: Some(process),
             group: None,
-            _keeps_thread: keeps_thread,
+            to_reap,
+            reaped,
         };
-        child.group = Some(Group::of(&child.process, limits.memory_bytes, limits.cpu)?);
+        child.group = Some(group?);
         Ok(child)
     }
 
     /// Takes the pipe to its standard input, if the command asked for one.
     pub fn take_stdin(&mut self) -> Option<ChildStdin> {
-        self.process.stdin.take()
+        self.process.as_mut()?.stdin.take()
     }
 
     /// Takes the pipes from its standard output and standard error, if the command asked for both.
     pub fn take_outputs(&mut self) -> Option<(ChildStdout, ChildStderr)> {
-        self.process.stdout.take().zip(self.process.stderr.take())
+        let process = self.process.as_mut()?;
+        process.stdout.take().zip(process.stderr.take())
     }
 
     /// Waits for the program to exit, and returns `None` if it is still running after `timeout`.
@@ -71,8 +93,9 @@ impl Child {
     /// If the system cannot report its status.
     pub fn wait(&mut self, timeout: Duration) -> io::Result<Option<ExitStatus>> {
         const STEP: Duration = Duration::from_millis(2);
+        let process = self.process.as_mut().ok_or(io::ErrorKind::NotFound)?;
         for _ in 0..=timeout.as_millis() / STEP.as_millis() {
-            if let Some(status) = self.process.try_wait()? {
+            if let Some(status) = process.try_wait()? {
                 self.group = None;
                 return Ok(Some(status));
             }
@@ -87,8 +110,11 @@ impl Drop for Child {
         if let Some(group) = self.group.take() {
             group.kill();
         }
-        _ = self.process.kill();
-        _ = self.process.wait();
+        if let Some(mut process) = self.process.take() {
+            _ = process.kill();
+            _ = self.to_reap.send(process);
+            _ = self.reaped.recv_timeout(REAP_TIMEOUT);
+        }
     }
 }
 
@@ -101,6 +127,10 @@ mod tests {
     use super::*;
 
     const TIMEOUT: Duration = Duration::from_secs(60);
+
+    fn id_of(child: &Child) -> u32 {
+        child.process.as_ref().unwrap().id()
+    }
 
     fn shell(script: &str) -> (Child, BufReader<ChildStdout>) {
         let mut command = Command::new("sh");
@@ -118,7 +148,7 @@ mod tests {
     #[test]
     fn child_has_its_limits_and_a_session_of_its_own() {
         let (mut child, out) = shell("ulimit -d; ulimit -t; cut -d ' ' -f 6 /proc/$$/stat; exit 3");
-        let expected = format!("65536\n7\n{}\n", child.process.id());
+        let expected = format!("65536\n7\n{}\n", id_of(&child));
         assert_eq!(io::read_to_string(out).unwrap(), expected);
         assert_eq!(child.wait(TIMEOUT).unwrap().unwrap().code(), Some(3));
     }
@@ -128,7 +158,7 @@ mod tests {
         let (mut child, mut out) = shell("(sleep 60; echo survived) & echo ready; wait");
         out.read_line(&mut String::new()).unwrap();
         assert!(child.wait(Duration::ZERO).unwrap().is_none());
-        let entry = format!("/proc/{}", child.process.id());
+        let entry = format!("/proc/{}", id_of(&child));
         drop(child);
         assert!(!std::fs::exists(entry).unwrap());
         assert_eq!(out.read(&mut [0]).unwrap(), 0);

@@ -20,6 +20,7 @@ use nix::sys::stat::Mode;
 use nix::unistd::{Uid, setfsuid, syncfs};
 
 use super::super::files::identity;
+use crate::shares;
 
 /// The interval at which created or replaced folders are noticed. A change of the mount table is noticed at once.
 const CHECK_EVERY_MS: u16 = 5_000;
@@ -88,9 +89,17 @@ impl Mirror {
     }
 
     fn follow_source(&mut self) -> io::Result<()> {
-        // An empty folder is usually a mount point without its disk.
-        let is_empty = fs::read_dir(&self.source).is_ok_and(|mut all| all.next().is_none());
-        let source = fs::metadata(&self.source).ok().filter(|_| !is_empty);
+        let source = shares::glance(&self.source, |source| {
+            // An empty folder is usually a mount point without its disk.
+            let is_empty = fs::read_dir(source).is_ok_and(|mut all| all.next().is_none());
+            Ok(fs::metadata(source).ok().filter(|_| !is_empty))
+        });
+        // A share that hangs stays as it is, and must not hold up the service or the other folders.
+        let source = match source {
+            Ok(source) => source,
+            Err(_) if self.mounted.is_some() => return Ok(()),
+            Err(_) => None,
+        };
         let wanted = source.as_ref().map(identity);
         if self.mounted.is_some() {
             if self.mounted == wanted {
@@ -111,9 +120,8 @@ impl Mirror {
 
     fn unmount(&mut self) -> io::Result<()> {
         // This mount has kept the user's own `umount` from flushing the disk, and an open song may keep the file system alive.
-        if let Ok(folder) = File::open(&self.target) {
-            let _ = syncfs(&folder); // This fails if the disk is already gone.
-        }
+        let flush = |target: &Path| Ok(syncfs(File::open(target)?)?);
+        let _ = shares::run(&self.target, flush); // This fails if the disk is already gone.
         umount2(&self.target, MntFlags::MNT_DETACH)?;
         self.mounted = None;
         Ok(())
