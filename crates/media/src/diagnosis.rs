@@ -3,17 +3,15 @@
 //! The codec may be identified only by a number, or an MP4 may be protected by DRM, in which case its sample entry is called `drms`,
 //! `enca` (ISO/IEC 14496-12, 8.12) or, in Audible's books, `aavd`.
 
-use std::fs::File;
 use std::io::{Read, Seek};
-use std::path::Path;
 
 use super::atoms::{Atom, atoms, content, find, top};
 use super::format_hints::describe_windows_codec;
 use super::source_error::SourceError;
 
 /// Explains why a file has no playable track. `head` holds its first bytes.
-pub(super) fn diagnose(path: &Path, head: &[u8]) -> SourceError {
-    let names = File::open(path).map_or(Vec::new(), |mut file| entry_names(&mut file));
+pub(super) fn diagnose(file: Option<impl Read + Seek>, head: &[u8]) -> SourceError {
+    let names = file.map_or(Vec::new(), |mut file| entry_names(&mut file));
     let is_protected = |name: &[u8; 4]| matches!(name, b"drms" | b"enca" | b"aavd");
     let codec = names.iter().find_map(|name| match name {
         b"samr" | b"sawb" => Some("AMR"),

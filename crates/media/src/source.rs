@@ -5,14 +5,14 @@
 //! that can be decoded is delivered, and an error is returned once, after the last good sample.
 
 mod external;
+mod file;
 mod opening;
 mod part;
-mod seekable;
+pub(crate) mod seekable;
 mod survey;
 
 use std::collections::VecDeque;
-use std::fs::File;
-use std::io::{Cursor, ErrorKind, Read, Seek};
+use std::io::{Cursor, ErrorKind, Read};
 use std::path::Path;
 
 use symphonia::core::audio::AudioSpec;
@@ -27,7 +27,7 @@ use super::SAMPLE_RATE;
 use super::container::{Chosen, check_rate, choose, is_mp4, probe};
 use super::downmix::Downmix;
 use super::edits::{Edit, Window};
-use super::format_hints::{FILE_HEAD_BYTES, HEAD_BYTES, read_head};
+use super::format_hints::{HEAD_BYTES, read_head};
 use super::guard::guarded;
 use super::loudness::Leveller;
 use super::resample::{Resampler, interleave, samples_at_48k};
@@ -94,45 +94,6 @@ enum Step {
 }
 
 impl Source {
-    /// Opens a file and decodes its first packet.
-    ///
-    /// # Errors
-    /// Any [`SourceError`] except `Broken` and `Truncated`.
-    pub fn open(path: &Path) -> Result<Source, SourceError> {
-        let metadata = std::fs::metadata(path).map_err(SourceError::of_opening)?;
-        if metadata.is_dir() {
-            return Err(SourceError::Directory);
-        }
-        // Check this first, because opening a named pipe would wait for a writer.
-        if !metadata.is_file() {
-            return Err(SourceError::NotAFile);
-        }
-        let mut file = File::open(path).map_err(SourceError::of_opening)?;
-        let head = read_head(&mut file, FILE_HEAD_BYTES)?;
-        let edits = guarded(|| super::edits::read(&mut file)).unwrap_or_default();
-        let extra_tags = guarded(|| super::quicktime_tags::read(&mut file)).unwrap_or_default();
-        let extension = path.extension().and_then(|extension| extension.to_str());
-        file.rewind().map_err(SourceError::Unreadable)?;
-        let opened = Source::new(Box::new(file), &head, extension);
-        let mut source = match opened {
-            Err(error @ (SourceError::NotAudio { .. } | SourceError::IndexMissing)) => {
-                Source::open_as_pipe(path, &head, extension).ok_or(error)?
-            }
-            Err(SourceError::NoAudioTrack) => return Err(super::diagnosis::diagnose(path, &head)),
-            opened => opened?,
-        };
-        source.apply(&edits);
-        source.tags = std::mem::take(&mut source.tags).or(extra_tags);
-        Ok(source)
-    }
-
-    /// Opens a file as if it were a pipe. Several readers seek to the end first and reject a truncated file, but play what there is of a
-    /// pipe.
-    fn open_as_pipe(path: &Path, head: &[u8], extension: Option<&str>) -> Option<Source> {
-        let media = ReadOnlySource::new(File::open(path).ok()?);
-        Source::new(Box::new(media), head, extension).ok()
-    }
-
     /// Decodes `reader` from its beginning, without seeking. `name` may end in an extension that helps to guess the format. Blocks until
     /// the first packet has arrived.
     ///

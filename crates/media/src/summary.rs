@@ -2,8 +2,8 @@
 //!
 //! Opening a [`Source`] also builds a decoder and a resampler, which takes many times as long. That matters when a library is scanned.
 
-use std::fs::{self, File};
-use std::io::Seek;
+use std::fs::{self, File, Metadata};
+use std::io::{self, Read, Seek};
 use std::path::Path;
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use super::SAMPLE_RATE;
 use super::container::{check_rate, length_of, probe};
 use super::format_hints::{FILE_HEAD_BYTES, begins_like_mp4, read_head};
 use super::guard::guarded;
+use super::source::seekable::Seekable;
 use super::source::{Source, SourceError};
 use super::tags::AllTags;
 
@@ -32,14 +33,24 @@ impl Summary {
     /// # Errors
     /// If the file cannot be read, or its headers do not describe an audio track. [`Source::open`] or ffmpeg may still play it.
     pub fn read(path: &Path) -> Result<Summary, SourceError> {
+        Summary::read_with(path, fs::metadata(path), || File::open(path))
+    }
+
+    /// Like [`Summary::read`], for a caller that accesses the file itself. `path` only helps to guess the format.
+    ///
+    /// # Errors
+    /// As [`Summary::read`].
+    pub fn read_with<F: Read + Seek + Send + Sync + 'static>(
+        path: &Path,
+        metadata: io::Result<Metadata>,
+        open: impl FnOnce() -> io::Result<F>,
+    ) -> Result<Summary, SourceError> {
+        let metadata = metadata.map_err(SourceError::of_opening)?;
         // Opening a FIFO would block.
-        if !fs::metadata(path)
-            .map_err(SourceError::of_opening)?
-            .is_file()
-        {
+        if !metadata.is_file() {
             return Err(SourceError::NotAFile);
         }
-        let file = File::open(path).map_err(SourceError::of_opening)?;
+        let file = Seekable(open().map_err(SourceError::of_opening)?, metadata.len());
         let extension = path.extension().and_then(|extension| extension.to_str());
         let summary = guarded(|| Summary::of_file(file, extension));
         summary.unwrap_or_else(|what| Err(SourceError::NotAudio { what }))
@@ -55,7 +66,10 @@ impl Summary {
         Summary { tags, length }
     }
 
-    fn of_file(mut file: File, extension: Option<&str>) -> Result<Summary, SourceError> {
+    fn of_file(
+        mut file: Seekable<impl Read + Seek + Send + Sync + 'static>,
+        extension: Option<&str>,
+    ) -> Result<Summary, SourceError> {
         let head = read_head(&mut file, FILE_HEAD_BYTES)?;
         let extra_tags = if begins_like_mp4(&head) || head.starts_with(b"caff") {
             super::quicktime_tags::read(&mut file)

@@ -10,7 +10,7 @@ use crate::format_hints::{FILE_HEAD_BYTES, read_head};
 use crate::guard::guarded;
 
 /// A file and its length.
-struct Seekable<F>(F, u64);
+pub(crate) struct Seekable<F>(pub(crate) F, pub(crate) u64);
 
 impl Source {
     /// Opens a file like [`Source::open`], without trying it as a pipe. `name` may end in an extension that helps to guess the format.
