@@ -280,6 +280,13 @@ impl Operation<'_> {
         self
     }
 
+    /// Responds without the content if `If-None-Match` has its `ETag`.
+    pub(crate) fn revalidated(mut self) -> Self {
+        self.fields()["responses"]["304"] =
+            json!({ "description": "The client's copy is current." });
+        self
+    }
+
     /// Responds with a part of the content to some requests with a `Range` header.
     pub(crate) fn ranges(mut self) -> Self {
         let responses = &mut self.fields()["responses"];

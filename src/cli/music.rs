@@ -1,11 +1,13 @@
 //! The music that a command line names: the files to send, and the folders to offer.
 
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::args::SendArgs;
 use crate::address::address_of;
 use crate::console::Console;
 use crate::error::AppError;
+use crate::error::music::MusicError;
 use crate::library::offer::Offer;
 use crate::sources::encoder::is_stdin;
 use crate::sources::files::{mirror, music_files};
@@ -13,13 +15,16 @@ use crate::sources::item::Item;
 use crate::station::music_source::MAX_FALLBACK;
 use lanradio_core::station::random::Random;
 use lanradio_sys::random;
+use lanradio_sys::shares::{self, Unresponsive};
 
 /// The most skipped files that are listed by name.
 const MAX_NAMED: usize = 3;
 /// A sender watches at most this many folders, each on a thread. With more, it offers their files instead.
 const MAX_WATCHED: usize = 32;
 
-/// The folders of `--library`. One that is missing gets only a warning, because its disk may be mounted later.
+const PLAYS_LATER: &str = "Its music plays once it is back";
+
+/// The folders of `--library`. One that is missing or hangs gets only a warning, because its disk may be mounted later.
 pub(super) fn library_folders(
     words: &[PathBuf],
     console: &mut dyn Console,
@@ -27,14 +32,17 @@ pub(super) fn library_folders(
     let mut folders = Vec::new();
     for folder in words {
         let name = folder.display();
-        if folder.is_file() {
+        let examine = |folder: &Path| Ok((fs::canonicalize(folder), folder.is_file()));
+        let (real, is_file) =
+            shares::glance(folder, examine).unwrap_or_else(|error| (Err(error), false));
+        if is_file {
             return Err(AppError::Files(format!(
                 "--library: {name} is a file; name the folder that holds the music"
             )));
         }
-        let path = folder.canonicalize().or_else(|error| {
+        let path = real.or_else(|error| {
             console.warn(&format!("--library: cannot open {name} ({error}); its music appears once the folder is there"));
-            std::path::absolute(folder)
+            std::path::absolute(Unresponsive::of(&error).map_or(folder, |hang| &hang.path))
         });
         folders.extend(path.ok().filter(|path| !folders.contains(path)));
     }
@@ -44,7 +52,7 @@ pub(super) fn library_folders(
 /// The folders that the values of `--library` list. A variable or a setting has one value, which may list several as PATH does.
 pub(super) fn split_library(words: &[PathBuf]) -> Vec<PathBuf> {
     let split = |word: &PathBuf| {
-        if mirror::readable(word).exists() {
+        if shares::glance(&mirror::readable(word), |path| fs::metadata(path)).is_ok() {
             vec![word.clone()]
         } else {
             std::env::split_paths(word).collect()
@@ -55,15 +63,24 @@ pub(super) fn split_library(words: &[PathBuf]) -> Vec<PathBuf> {
 
 /// The folders among a sender's arguments that it watches, as canonical paths.
 pub(super) fn watched_folders(words: &[PathBuf]) -> Vec<PathBuf> {
-    let folders = words.iter().filter(|word| word.is_dir());
-    let folders: Vec<_> = folders
-        .filter_map(|word| word.canonicalize().ok())
-        .collect();
+    let folders: Vec<_> = words.iter().filter_map(|word| real_folder(word)).collect();
     if folders.len() > MAX_WATCHED {
         Vec::new()
     } else {
         folders
     }
+}
+
+/// The canonical path of an argument that is a folder. While its share hangs, its name has to tell.
+fn real_folder(word: &Path) -> Option<PathBuf> {
+    if is_stdin(word) || address_of(word).is_some() {
+        return None;
+    }
+    let examine = |word: &Path| word.is_dir().then(|| fs::canonicalize(word)).transpose();
+    shares::run(word, examine).unwrap_or_else(|error| {
+        let hang = Unresponsive::of(&error).filter(|_| music_files::may_be_folder(word))?;
+        Some(hang.path.clone())
+    })
 }
 
 /// The folders and files that a sender of `items` offers to the library.
@@ -78,8 +95,8 @@ pub(super) fn offer<'a>(
     ]
     .concat();
     let is_watched = |word: &&PathBuf| {
-        word.canonicalize()
-            .is_ok_and(|path| sent_folders.contains(&path))
+        !sent_folders.is_empty()
+            && real_folder(word).is_some_and(|path| sent_folders.contains(&path))
     };
     let words: Vec<_> = args
         .files
@@ -105,13 +122,29 @@ pub(super) fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec
     let Some(folder) = &args.order.fallback else {
         return Ok(Vec::new());
     };
-    let music = music_files::find(std::slice::from_ref(folder))?;
+    let has_other_work = !args.files.is_empty()
+        || !args.offer.library.is_empty()
+        || args.order.live.is_some()
+        || args.order.input.is_some();
+    let music = match music_files::find(std::slice::from_ref(folder)) {
+        // A fallback follows its folder, so the songs join it later.
+        Err(error) if error.is_hang() && has_other_work && music_files::may_be_folder(folder) => {
+            console.warn(&format!("--fallback: {error}. {PLAYS_LATER}"));
+            return Ok(Vec::new());
+        }
+        music => music?,
+    };
     for text in &music.warnings {
         console.warn(text);
     }
     let mut files = shuffled_if(args.shuffle, music.files)?;
     // Check now, because a missing fallback would otherwise go unnoticed until it is needed.
-    if !files.iter().any(|item| item.path.exists()) {
+    let may_exist = |item: &Item| {
+        shares::metadata(&item.path)
+            .err()
+            .is_none_or(|error| shares::is_hang(&error))
+    };
+    if !files.iter().any(may_exist) {
         return Err(AppError::Files(format!(
             "--fallback: there is no music in {}; name a folder on this computer",
             folder.display()
@@ -127,18 +160,32 @@ pub(super) fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec
     Ok(files)
 }
 
-pub(super) fn shuffled_if(shuffles: bool, mut items: Vec<Item>) -> Result<Vec<Item>, AppError> {
+fn shuffled_if(shuffles: bool, mut items: Vec<Item>) -> Result<Vec<Item>, AppError> {
     if shuffles {
         Random::new(random::node_id()?).shuffle(&mut items);
     }
     Ok(items)
 }
 
+/// The songs that `send` starts with, and the arguments that it waits for. A loop waits if a share that hangs has all of its music.
+pub(super) fn to_send(
+    args: &SendArgs,
+    console: &mut dyn Console,
+) -> Result<(Vec<Item>, Vec<PathBuf>), AppError> {
+    match find_music(&args.files, console) {
+        Err(error) if error.is_hang() && args.r#loop => {
+            console.warn(&format!("{error}. {PLAYS_LATER}"));
+            Ok((Vec::new(), args.files.clone()))
+        }
+        items => Ok((shuffled_if(args.shuffle, items?)?, Vec::new())),
+    }
+}
+
 /// Finds the music files that the arguments name, and reports the files that it skips.
 pub(super) fn find_music(
     words: &[PathBuf],
     console: &mut dyn Console,
-) -> Result<Vec<Item>, AppError> {
+) -> Result<Vec<Item>, MusicError> {
     if words.is_empty() {
         return Ok(Vec::new());
     }

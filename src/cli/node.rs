@@ -8,7 +8,7 @@ use super::args::{
     AddArgs, AnnounceArgs, CommonArgs, EncoderArgs, ListenArgs, LoudnessArgs, RemoteArgs,
     ResidentArgs, SendArgs,
 };
-use super::music::{self, fallback, find_music, shuffled_if};
+use super::music::{self, fallback, find_music};
 use super::settings::Source;
 use super::values::Buffer;
 use crate::announce::commands as announce;
@@ -57,11 +57,12 @@ pub(super) fn send(
         ..options(&args.encoder)
     };
     let fallback = fallback(args, console)?;
-    let items = shuffled_if(args.shuffle, find_music(&args.files, console)?)?;
+    let (items, awaited) = music::to_send(args, console)?;
     let offer = music::offer(args, items.iter().chain(&fallback), console)?;
     let extras = Extras {
         fallback,
         items,
+        awaited,
         folders: music::watched_folders(&args.files),
         fallback_folders: music::watched_folders(order.fallback.as_slice()),
         is_shuffled: args.shuffle,

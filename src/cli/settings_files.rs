@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use lanradio_media::text::as_text;
+use lanradio_sys::shares;
 use lanradio_sys::system::files::settings_folders;
 
 /// The name of a settings file.
@@ -23,15 +24,16 @@ pub(super) struct Unreadable {
 /// Reads the system's file and then the user's, if they exist, and returns each path with its text. Line ends are normalised to `\n`.
 ///
 /// # Errors
-/// If a file is unreadable, is not a regular file, or is larger than 1 MiB.
+/// If a file is unreadable or hangs, is not a regular file, or is larger than 1 MiB.
 pub(super) fn read() -> Result<Vec<(PathBuf, String)>, Unreadable> {
     let folders = settings_folders().into_iter().flatten();
     let paths = folders.map(|folder| folder.join(NAME));
-    let with_text = |path: PathBuf| match text_of(&path) {
-        Ok(text) => Ok((path, text)),
-        Err(source) => Err(Unreadable { path, source }),
+    let read = |path: &Path| path.exists().then(|| text_of(path)).transpose();
+    let with_text = |path: PathBuf| match shares::run(&path, read) {
+        Ok(text) => text.map(|text| Ok((path, text))),
+        Err(source) => Some(Err(Unreadable { path, source })),
     };
-    paths.filter(|path| path.exists()).map(with_text).collect()
+    paths.filter_map(with_text).collect()
 }
 
 fn text_of(path: &Path) -> io::Result<String> {

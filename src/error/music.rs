@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::address::{pipe_of, shown};
+use lanradio_sys::shares;
 use lanradio_sys::system::console::quoted;
 use lanradio_sys::terminal::sanitize;
 
@@ -103,6 +104,13 @@ pub enum MusicError {
         "too many playlists and entries, counting each time that one includes another: name fewer or shorter playlists"
     )]
     TooManyLists,
+}
+
+impl MusicError {
+    /// Whether the cause is a share that hangs, so that the music may yet appear.
+    pub fn is_hang(&self) -> bool {
+        matches!(self, MusicError::Unreadable { source, .. } if shares::is_hang(source))
+    }
 }
 
 /// Why a playlist cannot be used.

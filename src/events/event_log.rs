@@ -10,6 +10,7 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use lanradio_sys::Written;
+use lanradio_sys::shares;
 use lanradio_sys::system::files::{self, until_writable};
 
 /// An open event log.
@@ -61,7 +62,9 @@ impl EventLog {
         let opened = if path == Path::new("-") {
             files::file_of(io::stdout())
         } else {
-            files::never_waiting().append(true).create(true).open(path)
+            shares::run(path, |path| {
+                files::never_waiting().append(true).create(true).open(path)
+            })
         };
         let out = opened.map_err(|source| EventLogError::Open {
             path: path.to_owned(),
@@ -125,9 +128,9 @@ impl EventLog {
 
 /// What the user can do about a log that cannot be opened.
 fn remedy(path: &Path, source: &io::Error) -> String {
-    let folder = path
-        .parent()
-        .filter(|folder| !folder.as_os_str().is_empty() && !folder.is_dir());
+    let folder = path.parent().filter(|folder| {
+        !shares::is_hang(source) && !folder.as_os_str().is_empty() && !folder.is_dir()
+    });
     match folder {
         Some(folder) => format!(
             " (the folder {} does not exist: create it first)",

@@ -10,6 +10,7 @@ use crate::atomic_file;
 pub use crate::error::key::KeyError;
 use lanradio_media::text::as_text;
 use lanradio_sys::random::{self, RandomError};
+use lanradio_sys::shares;
 use lanradio_sys::system::files::settings_folders;
 use lanradio_sys::terminal;
 
@@ -52,8 +53,8 @@ pub fn find() -> Option<PathBuf> {
         .into_iter()
         .flatten()
         .map(|folder| folder.join(NAME));
-    // A dangling symlink must cause an error, not an open station.
-    paths.find(|path| path.symlink_metadata().is_ok())
+    // A dangling symlink or a share that hangs must cause an error, not an open station.
+    paths.find(|path| shares::run(path, |path| Ok(path.symlink_metadata().is_ok())).unwrap_or(true))
 }
 
 /// Reads a key file, in whatever encoding an editor saved it. Lines that begin with `#` are comments.

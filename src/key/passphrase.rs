@@ -2,7 +2,7 @@
 //!
 //! One recorded packet is enough to test guesses offline, so each guess must be expensive.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use argon2::{Algorithm, Argon2, Block, Params, Version};
@@ -11,7 +11,7 @@ use tokio::sync::watch;
 
 use super::key_file::{self, KeyError, Phrases};
 use lanradio_sys::system::files::state_folder;
-use lanradio_sys::thread;
+use lanradio_sys::{shares, thread};
 use lanradio_wire::keys::{Key, Keyring};
 
 /// OWASP's minimum, which the smallest Raspberry Pi can afford. Changing these parameters would change every key.
@@ -42,10 +42,13 @@ impl Passphrase {
     /// # Errors
     /// If the file cannot be read now, or a thread cannot be spawned.
     pub fn of_file(path: PathBuf) -> Result<Passphrase, KeyError> {
-        let mut known = key_file::read(&path)?;
-        if !path.is_file() {
-            return Passphrase::of(&known); // a pipe
-        }
+        // A pipe may take as long as it likes, for example to ask for a password.
+        let read_file = |path: &Path| Ok(path.is_file().then(|| key_file::read(path)));
+        let read = shares::run(&path, read_file);
+        let Some(known) = read.map_err(|error| KeyError::Read(path.clone(), error))? else {
+            return Passphrase::of(&key_file::read(&path)?);
+        };
+        let mut known = known?;
         let (key_sender, keys) = watch::channel(cached(&known)?);
         let (error_sender, trouble) = bounded(1);
         let mut reload = move |key_sender: &watch::Sender<Keyring>| {
@@ -109,7 +112,7 @@ pub fn cached(phrases: &Phrases) -> Result<Keyring, KeyError> {
     let path = state_folder().map(|folder| folder.join(CACHE));
     let before = path
         .as_deref()
-        .and_then(|path| key_file::read_short(path).ok())
+        .and_then(|path| shares::glance(path, key_file::read_short).ok())
         .unwrap_or_default();
     let mut after = Vec::new();
     let keys = keyring(phrases, |phrase| {
@@ -126,7 +129,7 @@ pub fn cached(phrases: &Phrases) -> Result<Keyring, KeyError> {
     })?;
     if let Some(path) = path.filter(|_| after != before) {
         // Without the cache, the next start derives the keys again.
-        let _ = key_file::write_private(&path, &after);
+        let _ = shares::glance(&path, move |path| Ok(key_file::write_private(path, &after)));
     }
     Ok(keys)
 }

@@ -14,6 +14,7 @@ use crate::network::session::Session;
 use crate::resident::holdings::Holdings;
 use crate::storage::{SharedFolder, StorageError};
 use lanradio_core::site::Site;
+use lanradio_sys::shares::{self, Hang};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, at_port};
 
@@ -50,6 +51,8 @@ pub(crate) struct LibraryLink {
     copies: (BTreeSet<u64>, Option<(usize, u64)>),
     /// When the cached songs are next checked.
     copies_at: Instant,
+    /// The file operations that were hanging at the last check.
+    hanging: Vec<Hang>,
     outputs: VecDeque<Output>,
 }
 
@@ -104,6 +107,7 @@ impl LibraryLink {
             announced: 0,
             copies: Default::default(),
             copies_at: Instant::default(),
+            hanging: Vec::new(),
             outputs: VecDeque::new(),
         }
     }
@@ -160,6 +164,26 @@ impl LibraryLink {
                 self.outputs.push_back(Output::Digest);
             }
         }
+    }
+
+    /// The names of this process's folders and shares that do not respond. Call it once a second.
+    ///
+    /// Whenever a share begins or ceases to hang, the scanners check their folders, so that all of its songs go or return at once.
+    pub(crate) fn check_shares(&mut self, now: Instant) -> BTreeSet<String> {
+        let hanging = if self.is_own {
+            shares::hanging()
+        } else {
+            Vec::new()
+        };
+        if hanging != self.hanging && self.is_running() {
+            self.library.send(Input::Rescan {
+                forgets: false,
+                spreads: false,
+            });
+        }
+        self.hanging = hanging;
+        let shares = self.hanging.iter().map(name_of);
+        shares.chain(self.library.hanging_folders(now)).collect()
     }
 
     /// Lets a resident write its last changes.
@@ -237,6 +261,13 @@ impl LibraryLink {
             }
         }
     }
+}
+
+/// The name of a share that hangs, without its path. A root has no name, and is known by its top folder.
+fn name_of(hang: &Hang) -> String {
+    let top_folder = || hang.path.strip_prefix(&hang.share).ok()?.iter().next();
+    let name = hang.share.file_name().or_else(top_folder);
+    name.unwrap_or_default().to_string_lossy().into()
 }
 
 impl Drop for LibraryLink {

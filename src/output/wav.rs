@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use super::BLOCK_SAMPLES;
 pub use crate::error::output::WavError;
+use lanradio_sys::shares;
 use lanradio_sys::system::files;
 
 /// Size of the header in bytes.
@@ -74,7 +75,9 @@ impl WavFile {
     /// # Errors
     /// If its folder is missing, it is not a regular file, or it cannot be created.
     pub fn create(path: &Path, max_file_bytes: u64) -> Result<WavFile, WavError> {
-        WavFile::create_in(path, max_file_bytes, open_file)
+        with_timeout(path, move |path| {
+            WavFile::create_in(path, max_file_bytes, open_file)
+        })
     }
 
     fn create_in(path: &Path, max_file_bytes: u64, opener: Opener) -> Result<WavFile, WavError> {
@@ -192,6 +195,22 @@ fn empty(store: &mut dyn Store) -> io::Result<()> {
 /// # Errors
 /// If its folder is missing, or the path names something other than a regular file.
 pub fn check(path: &Path) -> Result<(), WavError> {
+    with_timeout(path, check_path)
+}
+
+/// Runs a step of the start-up, which must not wait for a share that hangs.
+fn with_timeout<T: Send + 'static>(
+    path: &Path,
+    work: impl FnOnce(&Path) -> Result<T, WavError> + Send + 'static,
+) -> Result<T, WavError> {
+    let done = shares::run(path, |path| Ok(work(path)));
+    done.map_err(|source| WavError::Create {
+        path: path.to_owned(),
+        source,
+    })?
+}
+
+fn check_path(path: &Path) -> Result<(), WavError> {
     if let Ok(metadata) = std::fs::metadata(path) {
         refuse_special(path, &metadata)
     } else if let Some(folder) = missing_folder(path) {
@@ -210,7 +229,7 @@ fn open_file(path: &Path) -> Result<Box<dyn Store>, WavError> {
         path: path.to_owned(),
         source,
     };
-    check(path)?;
+    check_path(path)?;
     // Open without blocking, in case a FIFO has taken the name since the check.
     let file = files::never_waiting()
         .write(true)

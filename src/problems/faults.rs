@@ -99,7 +99,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         ),
         Cause::FolderHangs => of_computer(
             Code::FolderUnavailable,
-            format!("the music folder {subject} of {name} does not respond"),
+            format!("the folder {subject} of {name} does not respond"),
             "check its disk, or the server of its share",
         ),
         Cause::EditOverruled => of_computer(

@@ -31,7 +31,7 @@ use lanradio_core::station::outlet::Crossing;
 use lanradio_sys::keys::Keys;
 use lanradio_sys::system::files::state_folder;
 use lanradio_sys::system::interfaces;
-use lanradio_sys::{host, signals};
+use lanradio_sys::{host, shares, signals};
 use lanradio_wire::time::Instant;
 use servers::Servers;
 
@@ -152,7 +152,11 @@ impl<'a> Driver<'a> {
             return self.flush();
         }
         let servers = self.servers.state(&self.services.session);
-        self.services.catch_up(servers, self.is_asked_to_stop());
+        let is_stopping = self.is_asked_to_stop();
+        if is_stopping {
+            shares::hurry();
+        }
+        self.services.catch_up(servers, is_stopping);
         let participant = &mut self.services.participant;
         if let Err(error) = self
             .relays

@@ -7,29 +7,29 @@
 //! Packets pass through a bounded channel one at a time. A full channel blocks the encoder, so the owner of the tracks decides how far
 //! ahead it runs.
 
+mod opening;
 mod radio;
 mod remote;
 
 use std::path::Path;
-use std::time::Duration;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use crate::address::{address_of, shown};
-use crate::sources::ffmpeg::{self, OpenError, Trust};
-use crate::sources::files::artwork;
-use crate::sources::item::{Item, Located, Lookup, Stream};
+use crate::sources::item::{Item, Lookup};
 use lanradio_core::station::queue::Label;
 use lanradio_media::opus::EncoderConfig;
 use lanradio_media::picture::Picture;
 use lanradio_media::source::Source;
 use lanradio_media::source_error::SourceError;
 use lanradio_media::track_encoder::TrackEncoder;
-use lanradio_sys::system::files;
+use lanradio_sys::shares::WatchedFile;
 use lanradio_sys::{terminal, thread};
 use lanradio_wire::apart::Apart;
 use lanradio_wire::control::MAX_TEXT_BYTES;
 use lanradio_wire::{TrackId, clip};
+use opening::Opened;
+pub(crate) use opening::{open, open_item, open_whole};
 
 /// The capacity of an encoder's channel: 20 s, so that a sender that wakes every 20 ms never stalls the encoder.
 const CHANNEL_PACKETS: usize = 1_000;
@@ -99,7 +99,7 @@ pub enum Encoded {
     TrackEnd,
     /// A file cannot be opened, for this reason. It may become available later.
     Unopened(String),
-    /// The rest of a file did not arrive from its computer, for this reason. It may become available later.
+    /// The rest of a file did not arrive from its computer or its share, for this reason. It may become available later.
     Lost(String),
     /// A file was not played, or not to its end.
     Problem {
@@ -172,12 +172,12 @@ fn encode(
         };
         match (encoding.open(&item), &mut sound) {
             (Err(why), _) => to.send(Encoded::Unopened(format!("{}: {why}", name(&item.path))))?,
-            (Ok(source), Some(sound)) => {
-                sound.append(Track::new(track, &item, &source), source, to)?
+            (Ok(opened), Some(sound)) => {
+                sound.append(Track::new(track, &item, &opened), opened.source, to)?
             }
-            (Ok(source), empty) => {
-                let track = Track::new(track, &item, &source);
-                match TrackEncoder::new(source, encoding.config) {
+            (Ok(opened), empty) => {
+                let track = Track::new(track, &item, &opened);
+                match TrackEncoder::new(opened.source, encoding.config) {
                     Ok(encoder) => {
                         let sound = empty.insert(Sound {
                             encoder,
@@ -198,7 +198,8 @@ fn encode(
                 sound = current;
             }
             (Next::Lap(first, item), Some(sound)) => {
-                sound.finish_lap(encoding.open(&item).ok(), first, to)?;
+                let source = encoding.open(&item).ok().map(|opened| opened.source);
+                sound.finish_lap(source, first, to)?;
                 break;
             }
             (Next::End, Some(sound)) => {
@@ -228,18 +229,14 @@ struct Track {
     album: String,
     cover: Option<Picture>,
     lookup: Option<Lookup>,
+    file: Option<WatchedFile>,
     /// The number of packets sent so far.
     frames: u64,
 }
 
 impl Track {
-    fn new(id: TrackId, item: &Item, source: &Source) -> Track {
-        let label = label_of(item, &item.path, source);
-        let has_folder = !item.is_upload && !is_stdin(&item.path);
-        let beside = || match &item.lookup {
-            Some(lookup) => lookup.0.cover(),
-            None => artwork::beside(Some(&item.path).filter(|_| has_folder)?),
-        };
+    fn new(id: TrackId, item: &Item, opened: &Opened) -> Track {
+        let label = label_of(item, &item.path, &opened.source);
         let listed_album = item.lookup.as_ref().and_then(|lookup| lookup.0.album());
         Track {
             name: name(&item.path),
@@ -247,10 +244,22 @@ impl Track {
             title: label.title.into(),
             artist: label.artist.into(),
             album: listed_album.unwrap_or_else(|| label.album.into()),
-            cover: source.artwork().or_else(beside),
+            cover: opening::cover_of(item, &opened.source),
             lookup: item.lookup.clone(),
+            file: opened.file.clone(),
             frames: 0,
         }
+    }
+
+    /// The message for a file whose computer or share has failed while it was read. The decoder's error would blame the file.
+    fn loss(&self) -> Option<Encoded> {
+        let is_lost = self.file.as_ref().is_some_and(WatchedFile::is_lost)
+            || self
+                .lookup
+                .as_ref()
+                .is_some_and(|lookup| lookup.0.is_lost());
+        let why = "its computer, disk or share does not respond";
+        is_lost.then(|| Encoded::Lost(format!("{}: {why}", self.name)))
     }
 
     /// A problem that does not keep the track from playing.
@@ -334,117 +343,17 @@ impl Sound {
                     (Err(error), _) => to.send(track.problem(&error.to_string()))?,
                 }
             }
-            Ok(None) => return Ok(false),
-            Err(error)
-                if track
-                    .lookup
-                    .as_ref()
-                    .is_some_and(|lookup| lookup.0.is_lost()) =>
-            {
-                to.send(Encoded::Lost(format!("{}: {error}", track.name)))?
+            // A decoder may take a failed read for the end of its file.
+            Ok(None) => {
+                track.loss().map(|loss| to.send(loss)).transpose()?;
+                return Ok(false);
             }
             Err(error) => {
-                to.send(track.problem(&format!("{error}; it will play up to that point")))?
+                let damage = || track.problem(&format!("{error}; it will play up to that point"));
+                to.send(track.loss().unwrap_or_else(damage))?
             }
         }
         Ok(true)
-    }
-}
-
-impl Encoding {
-    fn open(self, item: &Item) -> Result<Source, String> {
-        match locate(item)? {
-            Located::File(file) => self.open_file(&Item {
-                is_in_album: item.is_in_album,
-                ..file
-            }),
-            Located::Stream(stream) => self.open_stream(stream, item),
-        }
-    }
-
-    fn open_stream(self, stream: Stream, item: &Item) -> Result<Source, String> {
-        let mut source = with_sound(remote::open(stream.reader, &stream.name, item))?;
-        if let Some(survey) = stream.survey.filter(|_| self.levels) {
-            source.even_out_by(item.is_in_album || stream.part.is_some(), survey);
-        }
-        if let Some(part) = &stream.part {
-            source.limit_to(part.start, part.end);
-        }
-        Ok(source)
-    }
-
-    fn open_file(self, item: &Item) -> Result<Source, String> {
-        let start = item.part.as_ref().map(|part| part.start);
-        let mut source = open_from(&item.path, trust_in(item), start.unwrap_or_default())?;
-        let reopen = || (!is_stdin(&item.path)).then(|| open_item(item).ok())?;
-        if self.levels {
-            if item.is_in_album || item.part.is_some() {
-                source.even_out_as_album(reopen);
-            } else {
-                source.even_out(reopen);
-            }
-        }
-        if let Some(part) = &item.part {
-            source.limit_to(part.start, part.end);
-        }
-        Ok(source)
-    }
-}
-
-/// Opens the whole file of an item; see [`open`].
-pub(crate) fn open_item(item: &Item) -> Result<Source, String> {
-    match locate(item)? {
-        Located::File(file) => open(&file.path, trust_in(&file)),
-        Located::Stream(stream) => with_sound(remote::open(stream.reader, &stream.name, item)),
-    }
-}
-
-fn locate(item: &Item) -> Result<Located, String> {
-    match &item.lookup {
-        Some(lookup) => lookup
-            .0
-            .find()
-            .map_err(|error| terminal::sanitize(&error.to_string())),
-        None => Ok(Located::File(item.clone())),
-    }
-}
-
-fn trust_in(item: &Item) -> Trust {
-    if item.is_upload {
-        Trust::Uploaded
-    } else {
-        Trust::Named
-    }
-}
-
-/// Opens a file, or standard input for `-`. The error says why it cannot be played. A file without sound is an error too.
-pub(crate) fn open(file: &Path, trust: Trust) -> Result<Source, String> {
-    open_from(file, trust, Duration::ZERO)
-}
-
-fn open_from(file: &Path, trust: Trust, start: Duration) -> Result<Source, String> {
-    let source = if is_stdin(file) {
-        // Standard input's lock cannot cross threads, and its buffer is of no use here: read the descriptor itself.
-        let descriptor = files::file_of(std::io::stdin()).map_err(|error| error.to_string())?;
-        ffmpeg::open_stream(Box::new(descriptor), "stdin")
-    } else {
-        ffmpeg::open_file_for(file, trust, start)
-    };
-    match source {
-        Err(OpenError::Source(SourceError::Empty)) if is_stdin(file) => Err(
-            "no data came through the pipe: check the messages of the program that writes to it"
-                .into(),
-        ),
-        source => with_sound(source),
-    }
-}
-
-fn with_sound(opened: Result<Source, OpenError>) -> Result<Source, String> {
-    let mut source = opened.map_err(|error| error.to_string())?;
-    match source.has_sound() {
-        Ok(true) => Ok(source),
-        Ok(false) => Err("contains no audio".into()),
-        Err(error) => Err(error.to_string()),
     }
 }
 

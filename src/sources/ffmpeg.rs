@@ -10,9 +10,8 @@ mod error;
 mod log;
 mod replay;
 
-use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, Read};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -22,8 +21,9 @@ pub use command::Trust;
 use command::{Container, Invocation};
 pub use error::{Failure, OpenError};
 use lanradio_media::format_hints::{self, HEAD_BYTES};
-use lanradio_media::picture::Picture;
+use lanradio_media::picture::{MAX_PICTURE_BYTES, Picture};
 use lanradio_media::source::{Source, SourceError};
+use lanradio_sys::shares::WatchedFile;
 use lanradio_wire::cover::MAX_COVER_BYTES;
 use log::Header;
 use replay::{Input, Replay};
@@ -44,13 +44,26 @@ pub fn open_file(path: &Path, trust: Trust) -> Result<Source, OpenError> {
 /// # Errors
 /// As [`open_file`].
 pub fn open_file_for(path: &Path, trust: Trust, start: Duration) -> Result<Source, OpenError> {
-    let file = Stored {
-        path: path.to_owned(),
+    open_watched(&WatchedFile::new(path), trust, start)
+}
+
+/// Like [`open_file_for`], for a caller that asks `file` whether its share has failed while it was read.
+pub(super) fn open_watched(
+    file: &WatchedFile,
+    trust: Trust,
+    start: Duration,
+) -> Result<Source, OpenError> {
+    let stored = Stored {
+        file: file.clone(),
         trust,
         _spool: None,
     };
     // A whole second is a whole number of samples at any rate.
-    file.open(Duration::from_secs(start.as_secs()))
+    let opened = stored.open(Duration::from_secs(start.as_secs()));
+    match file.loss() {
+        Some(loss) => Err(SourceError::Unreadable(loss).into()),
+        None => opened,
+    }
 }
 
 /// Opens a stream, and waits for its first sound. `name` may end in an extension that helps to guess the format.
@@ -109,6 +122,13 @@ pub fn open_hls(address: &str, proxy: Option<&str>) -> Result<Source, OpenError>
     .map_err(|failure| OpenError::of_format("HLS".into(), failure))
 }
 
+/// A smaller version of a picture, which can travel with its song. `None` if ffmpeg is not installed, or fails.
+pub(super) fn shrink(picture: Picture) -> Option<Picture> {
+    let mut ffmpeg = Ffmpeg::start(command::shrink(picture.media_type())).ok()?;
+    ffmpeg.feed(Box::new(Cursor::new(picture))).ok()?;
+    Picture::from_vec(ffmpeg.output(MAX_COVER_BYTES + 1).ok()?)?.up_to(MAX_COVER_BYTES)
+}
+
 /// The help text of ffmpeg's HLS reader. Its options differ between versions, and an unknown one is an error.
 fn hls_options() -> Result<&'static str, Failure> {
     static HELP: OnceLock<String> = OnceLock::new();
@@ -165,7 +185,7 @@ fn source_of(ffmpeg: Ffmpeg, header: Header) -> Result<Source, Failure> {
 /// A file that can be opened more than once.
 #[derive(Clone)]
 struct Stored {
-    path: PathBuf,
+    file: WatchedFile,
     trust: Trust,
     /// Keeps the temporary file, if any, from being deleted.
     _spool: Option<Arc<Spool>>,
@@ -185,14 +205,15 @@ impl Stored {
             }
         }
         Ok(Stored {
-            path: spool.path().to_owned(),
+            file: WatchedFile::new(spool.path()),
             trust: Trust::Uploaded,
             _spool: Some(Arc::new(spool)),
         })
     }
 
     fn open(self, start: Duration) -> Result<Source, OpenError> {
-        let refusal = match Source::open(&self.path) {
+        let file = &self.file;
+        let refusal = match Source::open_with(file.path(), file.metadata(), || file.open()) {
             Ok(source) => return Ok(self.accept(source)),
             Err(refusal) => refusal,
         };
@@ -219,8 +240,8 @@ impl Stored {
     /// The first bytes of a regular file. Any other file yields none, because opening it could block.
     fn head(&self) -> io::Result<Vec<u8>> {
         let mut head = Vec::new();
-        if self.path.is_file() {
-            let file = File::open(&self.path)?;
+        if self.file.metadata()?.is_file() {
+            let file = self.file.open()?;
             file.take(HEAD_BYTES as u64).read_to_end(&mut head)?;
         }
         Ok(head)
@@ -228,7 +249,7 @@ impl Stored {
 
     /// Decodes the file with ffmpeg, starting at `start`.
     fn decode(&self, start: Duration) -> Result<Source, Failure> {
-        let mut ffmpeg = self.run(|path, trust| command::file(path, trust, start))?;
+        let mut ffmpeg = self.run(|file, trust| command::file(file, trust, start))?;
         let mut header = ffmpeg.wait_for_sound()?;
         header.description.start = start;
         let picture = header.picture;
@@ -241,14 +262,15 @@ impl Stored {
     }
 
     fn artwork(&self, stream: u32) -> Option<Picture> {
-        let ffmpeg = self.run(|path, trust| command::artwork(path, trust, stream));
-        Picture::of(&ffmpeg.ok()?.output(MAX_COVER_BYTES + 1).ok()?)
+        let ffmpeg = self.run(|file, trust| command::artwork(file, trust, stream));
+        Picture::from_vec(ffmpeg.ok()?.output(MAX_PICTURE_BYTES + 1).ok()?)
     }
 
     fn run(
         &self,
-        invocation: impl FnOnce(&Path, Trust) -> io::Result<Invocation>,
+        invocation: impl FnOnce(&WatchedFile, Trust) -> io::Result<Invocation>,
     ) -> Result<Ffmpeg, Failure> {
-        Ffmpeg::start(invocation(&self.path, self.trust).map_err(Failure::Input)?)
+        let invocation = invocation(&self.file, self.trust).map_err(Failure::Input)?;
+        Ok(Ffmpeg::start(invocation)?.watching(self.file.clone()))
     }
 }

@@ -28,6 +28,8 @@ pub struct Item {
     pub is_in_album: bool,
     /// True if it came from another computer, and is in a temporary file.
     pub is_upload: bool,
+    /// True if its file is not offered to the library, as with `lanradio add`.
+    pub is_unlisted: bool,
     /// The hosts that may be contacted for it, if it is an address.
     pub reach: Reach,
     /// Finds its file, if it is a song of the library. [`Item::path`] is then only a name for messages.
@@ -53,7 +55,7 @@ pub struct Lookup(pub(crate) Arc<dyn Find>);
 pub(crate) trait Find: Debug + Send + Sync {
     /// Where the song can be read now.
     fn find(&self) -> io::Result<Located>;
-    /// Its artwork.
+    /// Its artwork, if that is small enough to travel with the song.
     fn cover(&self) -> Option<Picture>;
     /// The title of its album.
     fn album(&self) -> Option<String>;

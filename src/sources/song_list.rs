@@ -3,24 +3,31 @@
 //! A separate thread opens the files one by one, because a disk may be slow or spun down. The queue thus shows every song early, although
 //! most are encoded much later.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use super::album::AlbumPlace;
-use super::encoder::{is_stdin, label_of, name, open_item, stem};
+use super::encoder::{is_stdin, label_of, name, open_whole, stem};
 use super::item::Item;
 use crate::address::address_of;
 use crate::error::AppError;
+use crate::sources::files::music_files;
 use crate::sources::files::origin::Origins;
 use lanradio_core::station::queue::{EntryId, Label, SourceId};
+use lanradio_core::station::random::Random;
 use lanradio_media::SAMPLE_RATE;
 use lanradio_media::source::Source;
 use lanradio_media::track_encoder::frames_of;
+use lanradio_sys::shares::{self, WatchedFile};
 use lanradio_sys::{random, thread};
 
 /// The capacity of the channel of scanned songs. The thread blocks when it is full.
 const CHANNEL_SONGS: usize = 64;
+/// The pause between two searches for music whose share hangs.
+const SEARCH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The result of scanning one item.
 #[derive(Debug)]
@@ -32,6 +39,8 @@ pub enum Found {
     Pipe(EntryId),
     /// Nothing that can be played, with a message for the user.
     Nothing(String),
+    /// Nothing yet, because the share of [`Songs::awaited`] still hangs.
+    Waiting,
 }
 
 /// A file or an address that can be queued.
@@ -47,8 +56,17 @@ pub struct Song {
     pub label: Label,
     /// True if it plays only when there is nothing else.
     pub is_fallback: bool,
-    /// Why it cannot be opened, if its disk has gone away during the scan.
-    pub missing: Option<String>,
+    /// Set if its share hangs, or its disk has gone away during the scan.
+    pub missing: Option<Missing>,
+}
+
+/// What is known about a song whose file cannot be opened for now.
+#[derive(Debug)]
+pub struct Missing {
+    /// The message for the user.
+    pub why: String,
+    /// Has the location under which the library will list the file; `None` if the song need not be recognised.
+    pub location: Option<SourceId>,
 }
 
 /// The music of one command or upload.
@@ -56,6 +74,8 @@ pub struct Song {
 pub struct Songs {
     /// In play order.
     pub files: Vec<Item>,
+    /// Folders and playlists whose share hangs. Their songs follow the files once it answers.
+    pub awaited: Vec<PathBuf>,
     /// What plays when there is nothing else.
     pub fallback: Vec<Item>,
     /// The folders from which [`Songs::files`] came.
@@ -86,11 +106,11 @@ pub fn start(songs: Songs) -> Result<Receiver<Found>, AppError> {
 }
 
 fn scan(songs: Songs, to: &Sender<Found>) -> Result<(), SendError<()>> {
-    let send = |found| to.send(found).map_err(|_| SendError(()));
     let mut scanner = Scanner {
         origins: (!songs.is_new).then(Origins::new),
         name: songs.name.map(PathBuf::from),
         is_looped: songs.is_looped,
+        is_shuffled: songs.is_shuffled,
         last_opened: None,
     };
     // The songs after a pipe are not listed until it has sound, and the fallback must not wait for that.
@@ -99,25 +119,34 @@ fn scan(songs: Songs, to: &Sender<Found>) -> Result<(), SendError<()>> {
     let from = pipe.unwrap_or(files.len());
     let fallback = from..from + songs.fallback.len();
     files.splice(from..from, songs.fallback);
-    // A song of an album waits for the next file, which shows whether the album continues.
-    let mut waiting: Option<(Song, AlbumPlace)> = None;
-    for (at, item) in files.into_iter().enumerate() {
-        let (mut found, place) = scanner.scan(item, fallback.contains(&at));
-        if let Some((mut previous, previous_place)) = waiting.take() {
-            if let (Found::Song(song), Some(place)) = (&mut found, &place)
-                && previous_place.precedes(place)
-            {
-                previous.item.is_in_album = true;
-                song.item.is_in_album = true;
-            }
-            send(Found::Song(previous))?;
-        }
-        match (found, place.filter(|_| !songs.is_shuffled)) {
-            (Found::Song(song), Some(place)) => waiting = Some((song, place)),
-            (found, _) => send(found)?,
-        }
+    scanner.scan_all(files, fallback, to)?;
+    if songs.awaited.is_empty() {
+        return Ok(());
     }
-    waiting.map_or(Ok(()), |(song, _)| send(Found::Song(song)))
+    let mut files = await_music(&songs.awaited, to)?;
+    if songs.is_shuffled {
+        Random::new(random::seed().unwrap_or_default()).shuffle(&mut files);
+    }
+    scanner.scan_all(files, 0..0, to)
+}
+
+/// Finds the music that `words` name, as soon as its share answers.
+fn await_music(words: &[PathBuf], to: &Sender<Found>) -> Result<Vec<Item>, SendError<()>> {
+    loop {
+        match music_files::find(words) {
+            Ok(music) => return Ok(music.files),
+            Err(error) if error.is_hang() => send(to, Found::Waiting)?,
+            Err(error) => {
+                send(to, Found::Nothing(error.to_string()))?;
+                return Ok(Vec::new());
+            }
+        }
+        thread::rest(SEARCH_INTERVAL);
+    }
+}
+
+fn send(to: &Sender<Found>, found: Found) -> Result<(), SendError<()>> {
+    to.send(found).map_err(|_| SendError(()))
 }
 
 struct Scanner {
@@ -126,11 +155,42 @@ struct Scanner {
     /// The name of an upload; see [`Songs::name`].
     name: Option<PathBuf>,
     is_looped: bool,
+    is_shuffled: bool,
     last_opened: Option<PathBuf>,
 }
 
 impl Scanner {
-    fn scan(&mut self, item: Item, is_fallback: bool) -> (Found, Option<AlbumPlace>) {
+    /// Scans a list, in which the positions `fallback` belong to the fallback.
+    fn scan_all(
+        &mut self,
+        files: Vec<Item>,
+        fallback: Range<usize>,
+        to: &Sender<Found>,
+    ) -> Result<(), SendError<()>> {
+        // A song of an album waits for the next file, which shows whether the album continues.
+        let mut waiting: Option<(Song, AlbumPlace)> = None;
+        for (at, item) in files.into_iter().enumerate() {
+            let (mut found, place) = self.scan(item, fallback.contains(&at));
+            if let Some((mut previous, previous_place)) = waiting.take() {
+                if let (Found::Song(song), Some(place)) = (&mut found, &place)
+                    && previous_place.precedes(place)
+                {
+                    previous.item.is_in_album = true;
+                    song.item.is_in_album = true;
+                }
+                send(to, Found::Song(previous))?;
+            }
+            match (found, place.filter(|_| !self.is_shuffled)) {
+                (Found::Song(song), Some(place)) => waiting = Some((song, place)),
+                (found, _) => send(to, found)?,
+            }
+        }
+        waiting.map_or(Ok(()), |(song, _)| send(to, Found::Song(song)))
+    }
+
+    fn scan(&mut self, mut item: Item, is_fallback: bool) -> (Found, Option<AlbumPlace>) {
+        // The library finds a song by its fingerprint, unless it is an upload.
+        item.is_unlisted = self.origins.is_none() && !item.is_upload;
         let shown: &Path = self.name.as_deref().unwrap_or(&item.path);
         let id = match random::track_id().map(EntryId) {
             Ok(id) if is_stdin(&item.path) => return (Found::Pipe(id), None),
@@ -153,7 +213,15 @@ impl Scanner {
             source = origins.map(|origins| origins.of_address(&item.path));
             listed_as(name(&item.path))
         } else {
-            match open_item(&item).map_err(|why| format!("{}: {why}", name(shown))) {
+            let file = WatchedFile::new(&item.path);
+            // If a file that was there a moment ago has gone too, the fault is the disk's and not this file's.
+            let is_away = |last_opened: &Option<PathBuf>| {
+                file.is_lost()
+                    || last_opened
+                        .as_ref()
+                        .is_some_and(|last| !shares::exists(last))
+            };
+            match open_whole(&file, &item).map_err(|why| format!("{}: {why}", name(shown))) {
                 Ok(opened) => {
                     self.last_opened = Some(item.path.clone());
                     source = self.origins.as_mut().and_then(|origins| origins.of(&item));
@@ -163,9 +231,12 @@ impl Scanner {
                         ..label_of(&item, shown, &opened)
                     }
                 }
-                // A file that was there a moment ago has gone too, so the fault is the disk's and not this file's.
-                Err(why) if self.last_opened.as_ref().is_some_and(|last| !last.exists()) => {
-                    missing = Some(why);
+                Err(why) if !item.is_upload && is_away(&self.last_opened) => {
+                    let location = self
+                        .origins
+                        .as_ref()
+                        .map(|origins| origins.of_missing(&item));
+                    missing = Some(Missing { why, location });
                     listed_as(stem(&item.path))
                 }
                 Err(why) => return (Found::Nothing(why), None),
@@ -188,7 +259,7 @@ fn samples_of(item: &Item, file: &Source) -> Option<u64> {
     let Some(part) = &item.part else {
         return file.known_samples();
     };
-    let samples = |time: std::time::Duration| (time.as_secs_f64() * f64::from(SAMPLE_RATE)) as u64;
+    let samples = |time: Duration| (time.as_secs_f64() * f64::from(SAMPLE_RATE)) as u64;
     let ends = part
         .end
         .map(samples)

@@ -3,7 +3,7 @@
 //! Work is started through [`Workers`], and its results arrive in channels that the state machines poll. A test fills the same
 //! channels without threads.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crossbeam_channel::{Receiver, bounded};
 
@@ -13,10 +13,10 @@ use super::song_list::{self, Found, Songs};
 use super::voice::{self, Voice};
 use crate::error::AppError;
 use lanradio_core::station::queue::EntryId;
-use lanradio_sys::thread;
+use lanradio_sys::{shares, thread};
 use lanradio_wire::TrackId;
 
-/// Starts work that may block. Each method fails only if its thread cannot be started.
+/// Starts work that may block. A method fails only if its thread cannot be started.
 pub(crate) trait Workers {
     /// Reads the tags of files, in order.
     fn scan(&self, songs: Songs) -> Result<Receiver<Found>, AppError>;
@@ -32,6 +32,8 @@ pub(crate) trait Workers {
     ) -> Result<Voice, AppError>;
     /// Reports the songs whose files can be opened.
     fn probe(&self, files: Vec<(EntryId, Item)>) -> Result<Receiver<EntryId>, AppError>;
+    /// Whether a file is known to hang, so that opening it is pointless. It never blocks.
+    fn hangs(&self, file: &Path) -> bool;
 }
 
 /// Runs each piece of work on a thread of its own.
@@ -70,5 +72,9 @@ impl Workers for Threads {
             let _ = available.try_for_each(|(song, _)| to.send(song));
         })?;
         Ok(available)
+    }
+
+    fn hangs(&self, file: &Path) -> bool {
+        shares::hangs(file)
     }
 }

@@ -2,10 +2,11 @@
 //!
 //! These functions run on the node's thread, after the client has been authorised.
 
+use super::artwork::library_song_with_cover;
 use super::listing;
 use super::request::{
-    ChangeVolume, Dismiss, FrameRun, GetCover, GetFile, GetFrames, GetPlan, PlanVolumes, TrackFile,
-    VolumePlan,
+    ChangeVolume, CoverAt, Dismiss, FrameRun, GetCover, GetFile, GetFrames, GetPlan, PlanVolumes,
+    TrackFile, VolumePlan,
 };
 use super::view::NodeView;
 use crate::api::error::RequestError;
@@ -15,7 +16,6 @@ use crate::station::publisher;
 use lanradio_core::station::Frames;
 use lanradio_core::station::plan::Origin;
 use lanradio_core::station::queue::MAX_ENTRIES;
-use lanradio_media::picture::Picture;
 use lanradio_wire::TrackId;
 use lanradio_wire::asset::{Asset, Joint};
 
@@ -55,10 +55,14 @@ pub(crate) fn rooms(view: &NodeView<'_>) -> Rooms {
 pub(crate) fn cover(
     view: &NodeView<'_>,
     GetCover(song): GetCover,
-) -> Result<Picture, RequestError> {
+) -> Result<CoverAt, RequestError> {
     let entry = view.engine.node().plan().queue().resolve(song);
     let picture = entry.and_then(|entry| view.library.picture(entry.label.cover?));
-    picture.ok_or(RequestError::NoArtwork(song))
+    let in_library = || library_song_with_cover(entry?, &view.site_library.catalog());
+    let cover = picture
+        .map(CoverAt::Here)
+        .or_else(|| in_library().map(CoverAt::Library));
+    cover.ok_or(RequestError::NoArtwork(song))
 }
 
 pub(crate) fn plan(

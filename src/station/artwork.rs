@@ -1,40 +1,65 @@
-//! Index of the artwork that this node holds, and album names.
+//! Index of the artwork of the queue's songs, and album names.
+//!
+//! A picture that is too large to travel with its song comes from the library instead.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use lanradio_catalog::{Catalog, SongId};
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::Label;
+use lanradio_core::station::queue::{Entry, EntryId};
 use lanradio_media::library::Library;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
 
-/// Maps each picture to the first song that has it, so that a client fetches one picture for a whole album. Clones are cheap.
+/// Where clients find the artwork of the songs that are encoded. Clones are cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Artwork(Arc<BTreeMap<TrackId, TrackId>>);
+pub(crate) struct Artwork(Arc<Index>);
+
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Index {
+    /// Maps each picture that this node holds to the first song that has it, so that a client fetches one picture for a whole album.
+    held: BTreeMap<TrackId, TrackId>,
+    /// The songs whose pictures are only in the library.
+    in_library: BTreeSet<EntryId>,
+}
 
 impl Artwork {
     /// Indexes the pictures that have arrived, and drops those that no song needs. Call it once a second.
-    pub(crate) fn refresh(&mut self, node: &Node, library: &mut Library) {
+    pub(crate) fn refresh(&mut self, node: &Node, library: &mut Library, catalog: &Catalog) {
         let mut needed = BTreeSet::new();
-        let mut songs = BTreeMap::new();
+        let mut held = BTreeMap::new();
         for (entry, cover) in node.covers() {
             if library.has(entry.encoding) && needed.insert(cover.id) {
-                songs.extend(library.picture(cover).map(|_| (cover.id, entry.id.into())));
+                held.extend(library.picture(cover).map(|_| (cover.id, entry.id.into())));
             }
         }
         library.retain_pictures(|id| needed.contains(&id));
-        if songs != *self.0 {
-            self.0 = songs.into();
+        let in_library = node.plan().queue().encoded().filter(|entry| {
+            entry.label.cover.is_none() && library_song_with_cover(entry, catalog).is_some()
+        });
+        let in_library = in_library.map(|entry| entry.id).collect();
+        let index = Index { held, in_library };
+        if index != *self.0 {
+            self.0 = index.into();
         }
     }
 
-    /// A song's album, and the path of its artwork if this node holds the picture.
-    pub(crate) fn labels(&self, label: &Label) -> (Option<String>, Option<String>) {
-        let album = Some(sanitize(&label.album)).filter(|album| !album.is_empty());
-        let song = label.cover.and_then(|cover| self.0.get(&cover.id));
-        (album, song.copied().map(cover_path))
+    /// A song's album, and the path of its artwork if this node can supply the picture.
+    pub(crate) fn labels(&self, entry: &Entry) -> (Option<String>, Option<String>) {
+        let album = Some(sanitize(&entry.label.album)).filter(|album| !album.is_empty());
+        let song = match entry.label.cover {
+            Some(cover) => self.0.held.get(&cover.id).copied(),
+            None => self.0.in_library.get(&entry.id).map(|id| (*id).into()),
+        };
+        (album, song.map(cover_path))
     }
+}
+
+/// The library's song for an entry of the queue, if it has artwork.
+pub(crate) fn library_song_with_cover(entry: &Entry, catalog: &Catalog) -> Option<SongId> {
+    let song = catalog.by_location(entry.source?.location())?;
+    song.has_cover().then(|| song.id())
 }
 
 /// The path of a song's artwork in the HTTP API.

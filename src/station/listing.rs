@@ -83,7 +83,7 @@ pub(crate) fn announcements(node: &Node) -> impl Iterator<Item = TrackId> {
 
 /// An entry's tags and length.
 pub(crate) fn summary(entry: &Entry, artwork: &Artwork) -> SongSummary {
-    let (album, cover) = artwork.labels(&entry.label);
+    let (album, cover) = artwork.labels(entry);
     SongSummary {
         title: sanitize(&entry.label.title),
         artist: sanitize(&entry.label.artist),

@@ -232,7 +232,9 @@ impl Member {
             self.engine.update_attendance();
         }
         self.free_memory();
-        self.artwork.refresh(self.engine.node(), &mut self.library);
+        let catalog = self.site_library.catalog();
+        self.artwork
+            .refresh(self.engine.node(), &mut self.library, &catalog);
         self.report_copies();
     }
 

@@ -161,10 +161,12 @@ impl MusicSource {
         self.schedule(member)?;
         // The station waits for the rest of the list, and briefly for files that may return. A loop does not wait: it never ends, so
         // waiting would only silence it.
-        let waits = (self.missing.may_return() && !self.is_stopped
+        let awaits_share = self.listing.as_ref().is_some_and(Listing::is_waiting);
+        let waits = (awaits_share
+            || self.missing.may_return() && !self.is_stopped
             || self.pending.may_fail() && !self.is_leaving)
             && !member.engine.node().plan().queue().is_looped();
-        let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning)
+        let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning) && !awaits_share
             || self.batches.has_more()
             || waits;
         member.engine.set_listing(is_listing);

@@ -8,6 +8,7 @@ use crate::api::json_list::JsonList;
 use crate::api::request::{Done, Request};
 use crate::sources::upload::uploads::Upload;
 use crate::station::news::{Queue, Rooms};
+use lanradio_catalog::SongId;
 use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
@@ -78,8 +79,17 @@ impl Request for GetRooms {
 #[derive(Debug)]
 pub struct GetCover(pub TrackId);
 
+/// Where the artwork of a song in the queue is.
+#[derive(Debug)]
+pub enum CoverAt {
+    /// It has travelled with the song.
+    Here(Picture),
+    /// It belongs to this song of the library.
+    Library(SongId),
+}
+
 impl Request for GetCover {
-    type Response = Picture;
+    type Response = CoverAt;
     const PERMISSION: Permission = Permission::Read;
 }
 

@@ -4,9 +4,10 @@
 
 use std::sync::Arc;
 
-use lanradio_wire::cover::MAX_COVER_BYTES;
+/// The largest picture that is shown. Only a smaller one travels with its song; see [`lanradio_wire::cover::MAX_COVER_BYTES`].
+pub const MAX_PICTURE_BYTES: usize = 16 << 20;
 
-/// A JPEG, PNG or WebP of at most [`MAX_COVER_BYTES`]. Clones share it.
+/// A JPEG, PNG or WebP of at most [`MAX_PICTURE_BYTES`]. Clones share it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Picture {
     bytes: Arc<Vec<u8>>,
@@ -18,6 +19,17 @@ impl Picture {
     pub fn of(bytes: &[u8]) -> Option<Picture> {
         media_type(bytes)?;
         Picture::shared(Arc::new(bytes.to_vec()))
+    }
+
+    /// Takes `bytes`, if they are an acceptable picture.
+    pub fn from_vec(mut bytes: Vec<u8>) -> Option<Picture> {
+        bytes.shrink_to_fit();
+        Picture::shared(Arc::new(bytes))
+    }
+
+    /// The picture, if it has at most `max_bytes`.
+    pub fn up_to(self, max_bytes: usize) -> Option<Picture> {
+        (self.bytes.len() <= max_bytes).then_some(self)
     }
 
     /// Wraps `bytes` without copying them, if they are an acceptable picture.
@@ -44,7 +56,7 @@ impl AsRef<[u8]> for Picture {
 
 fn media_type(bytes: &[u8]) -> Option<&'static str> {
     match bytes {
-        _ if bytes.len() > MAX_COVER_BYTES => None,
+        _ if bytes.len() > MAX_PICTURE_BYTES => None,
         [0xFF, 0xD8, 0xFF, ..] => Some("image/jpeg"),
         [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1A, b'\n', ..] => Some("image/png"),
         [
@@ -86,7 +98,7 @@ mod tests {
         for (bytes, expected) in table {
             assert_eq!(of(bytes), expected, "{bytes:?}");
         }
-        let mut large = vec![0; MAX_COVER_BYTES];
+        let mut large = vec![0; MAX_PICTURE_BYTES];
         large[..3].copy_from_slice(b"\xFF\xD8\xFF");
         assert!(of(&large).is_some());
         large.push(0);

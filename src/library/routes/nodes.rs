@@ -2,13 +2,15 @@
 //!
 //! With a passphrase, only signed requests get this far. Without one, the client's address must be that of a node of the site.
 
-use std::io;
+use std::io::{self, ErrorKind};
 
 use axum::Router;
+use axum::body::{Body, Bytes};
 use axum::extract::{FromRequestParts, Path, Query};
 use axum::http::request::Parts;
 use axum::response::Response;
 use axum::routing::{get, post};
+use serde::Deserialize;
 
 use super::{LocalLibrary, READ_TIMEOUT, start_rescan};
 use crate::api::code::ErrorCode;
@@ -17,13 +19,21 @@ use crate::api::http::client::Client;
 use crate::api::http::response::{BLOCKS, HttpResult, JSON, content, json, refused};
 use crate::api::request::Done;
 use crate::library::service::serving::{self, Piece};
-use crate::library::service::{SiteLibrary, lasting};
+use crate::library::service::{SiteLibrary, covers, lasting};
 use lanradio_catalog::{SongId, VolumeId};
+use lanradio_wire::cover::MAX_COVER_BYTES;
 
 const MEMBERS_ONLY: &str = "only the site's computers can use this path; see GET /api/v1/library";
 
 /// Extracts the library, and refuses the request unless the client is a node of the site.
 struct ForMember(SiteLibrary);
+
+/// The query of a request for artwork.
+#[derive(Deserialize)]
+struct CoverLimit {
+    /// The largest picture that the node accepts. Older releases send none, and accept only what travels with a song.
+    max_bytes: Option<usize>,
+}
 
 pub(super) fn routes() -> Router {
     Router::new()
@@ -33,6 +43,7 @@ pub(super) fn routes() -> Router {
         .route("/library/songs/{id}/file", get(file))
         .route("/library/songs/{id}/survey", get(survey))
         .route("/library/songs/{id}/cover", get(cover))
+        .route("/library/songs/{id}/cover-version", get(cover_version))
         .route("/library/songs/{id}/copy", get(copy))
         .route("/library/songs/{id}/remove", post(remove))
         .route(
@@ -106,9 +117,22 @@ async fn survey(ForMember(library): ForMember, Path(id): Path<SongId>) -> Respon
     serve(library, JSON, read).await
 }
 
-async fn cover(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
-    let read = move |library: &_| Ok(serving::cover(library, id)?.as_ref().to_vec());
-    serve(library, BLOCKS, read).await
+async fn cover(
+    ForMember(library): ForMember,
+    Path(id): Path<SongId>,
+    Query(limit): Query<CoverLimit>,
+) -> Response {
+    let load = covers::load_for_node(&library, id, limit.max_bytes.unwrap_or(MAX_COVER_BYTES));
+    let loaded = tokio::time::timeout(covers::TIMEOUT, load)
+        .await
+        .ok()
+        .flatten();
+    respond(BLOCKS, loaded.map(|loaded| loaded.map(Bytes::from_owner)))
+}
+
+async fn cover_version(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    let read = move |library: &_| Ok(serde_json::to_vec(&serving::cover_version(library, id)?)?);
+    serve(library, JSON, read).await
 }
 
 async fn copy(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
@@ -129,10 +153,18 @@ async fn serve(
     kind: &'static str,
     read: impl FnOnce(&SiteLibrary) -> io::Result<Vec<u8>> + Send + 'static,
 ) -> Response {
-    match tokio::time::timeout(READ_TIMEOUT, library.serve(read)).await {
-        Ok(Some(Ok(bytes))) => content(kind, bytes),
-        Ok(Some(Err(error))) => refused(ErrorCode::NotFound, &error.to_string()),
-        Ok(None) | Err(_) => refused(
+    let read = tokio::time::timeout(READ_TIMEOUT, library.serve(read)).await;
+    respond(kind, read.ok().flatten())
+}
+
+/// Responds with the result of a read, which is `None` if there was none in time.
+fn respond(kind: &'static str, read: Option<io::Result<impl Into<Body>>>) -> Response {
+    match read {
+        Some(Ok(body)) => content(kind, body),
+        Some(Err(error)) if error.kind() != ErrorKind::TimedOut => {
+            refused(ErrorCode::NotFound, &error.to_string())
+        }
+        Some(Err(_)) | None => refused(
             ErrorCode::Timeout,
             "the disk did not respond in time; try again",
         ),

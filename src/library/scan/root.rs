@@ -1,6 +1,7 @@
 //! The folders and files that a node offers, and the mapping from a song back to its file.
 
-use std::fs;
+use std::fs::{self, Metadata};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -13,8 +14,9 @@ use crate::sources::files::artwork;
 use crate::sources::files::origin::Origins;
 use crate::sources::item::{Item, Part};
 use lanradio_catalog::{Record, SongId, Volume, VolumeId};
-use lanradio_media::picture::Picture;
-use lanradio_sys::system::files::path_of;
+use lanradio_media::picture::{MAX_PICTURE_BYTES, Picture};
+use lanradio_sys::shares;
+use lanradio_sys::system::files::{change_time, path_of};
 
 /// The bytes that are escaped in a locator, beside those that are not ASCII.
 const ESCAPED: &AsciiSet = &CONTROLS.add(b'%').add(b'#');
@@ -61,15 +63,16 @@ impl Root {
     /// The real path of an item. It may block.
     ///
     /// # Errors
-    /// If the item is missing, is not a regular file, or is outside of what is offered, as after a file was replaced by a link.
+    /// If the item is missing, hangs, is not a regular file, or is outside of what is offered, as after a file was replaced by a link.
     pub fn confine(&self, item: &Item) -> io::Result<PathBuf> {
-        let real = fs::canonicalize(&item.path)?;
+        let examine = |path: &Path| Ok((fs::canonicalize(path)?, path.is_file()));
+        let (real, is_file) = shares::run(&item.path, examine)?;
         let is_offered = match self {
-            Root::Folder(folder) => real.starts_with(fs::canonicalize(folder)?),
+            Root::Folder(folder) => real.starts_with(shares::canonicalize(folder)?),
             Root::Files(items) => items.iter().any(|named| named.path == item.path),
-            Root::Uploads(folder) => real.starts_with(fs::canonicalize(folder.path())?),
+            Root::Uploads(folder) => real.starts_with(shares::canonicalize(folder.path())?),
         };
-        if !is_offered || !real.is_file() {
+        if !is_offered || !is_file {
             let why = "it is not a file inside the library's folder; replace the link with the file itself";
             return Err(io::Error::new(ErrorKind::PermissionDenied, why));
         }
@@ -78,21 +81,49 @@ impl Root {
 
     /// The artwork in an item or beside it, if both are inside what is offered. It blocks.
     pub fn cover(&self, item: &Item) -> Option<Picture> {
-        let real = Item::from(self.confine(item).ok()?);
-        let Root::Folder(folder) = self else {
-            return reading::cover_of(item);
+        self.cover_up_to(item, MAX_PICTURE_BYTES)
+    }
+
+    /// Like [`Root::cover`], but returns `None` if the artwork has more than `max_bytes`.
+    pub(crate) fn cover_up_to(&self, item: &Item, max_bytes: usize) -> Option<Picture> {
+        let real = Item {
+            path: self.confine(item).ok()?,
+            ..item.clone()
         };
-        let beside = || artwork::beside_within(&item.path, &fs::canonicalize(folder).ok()?);
-        reading::embedded_cover(&real).or_else(beside)
+        let beside = || artwork::read(&self.picture_beside(item)?, max_bytes);
+        reading::embedded_cover(&real)
+            .or_else(beside)?
+            .up_to(max_bytes)
+    }
+
+    /// A number that changes with an item's artwork. It blocks, but reads neither the tags nor the whole picture.
+    pub(crate) fn cover_version(&self, item: &Item) -> io::Result<u64> {
+        let state = |file: Metadata| (file.len(), file.modified().ok(), change_time(&file));
+        let mut hasher = DefaultHasher::new();
+        for path in std::iter::once(self.confine(item)?).chain(self.picture_beside(item)) {
+            (state(shares::metadata(&path)?), path).hash(&mut hasher);
+        }
+        Ok(hasher.finish())
     }
 
     /// A quick guess at whether the files are there, for the time before the first pass ends.
     pub(super) fn seems_present(&self) -> bool {
+        let has_entries = |folder: &Path| Ok(fs::read_dir(folder)?.next().is_some());
+        let is_file = |item: &Item| shares::metadata(&item.path).is_ok_and(|file| file.is_file());
         match self {
-            Root::Folder(folder) => fs::read_dir(folder).is_ok_and(|mut all| all.next().is_some()),
-            Root::Files(items) => items.iter().any(|item| item.path.is_file()),
+            Root::Folder(folder) => shares::run(folder, has_entries).unwrap_or(false),
+            Root::Files(items) => items.iter().any(is_file),
             Root::Uploads(folder) => folder.path().is_dir(),
         }
+    }
+
+    fn picture_beside(&self, item: &Item) -> Option<PathBuf> {
+        let top = match self {
+            Root::Folder(folder) => Some(shares::canonicalize(folder).ok()?),
+            Root::Files(_) => None,
+            Root::Uploads(_) => return None,
+        };
+        artwork::path_beside(&item.path, top.as_deref())
     }
 }
 

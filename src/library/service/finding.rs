@@ -3,28 +3,26 @@
 //! Another node's file is read in pieces as the decoder needs them, so the sound starts before a large file has arrived.
 
 use std::io::{self, Cursor, ErrorKind, Read, Seek, SeekFrom};
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use super::SiteLibrary;
 use super::client::Holder;
-use super::manifest::Manifest;
+use super::holders::{self, DISK_TIMEOUT, Offering, holders, offering};
 use super::serving::{self, Description, MAX_PIECE_BYTES};
+use super::{SiteLibrary, covers};
 use crate::sources::item::{Find, Item, Located, Lookup, Part, Stream};
 use crate::sources::upload::spool::Spool;
 use lanradio_catalog::SongId;
 use lanradio_media::picture::Picture;
 use lanradio_sys::clock::Clock;
+use lanradio_sys::shares::{self, WatchedFile};
 use lanradio_sys::thread;
-use lanradio_wire::cover::MAX_COVER_BYTES;
+use lanradio_wire::time::Instant;
 
 /// The size of the first piece of a file, and of the first after each seek. Each further piece doubles, up to `MAX_PIECE_BYTES`.
 const FIRST_PIECE_BYTES: u64 = 128 << 10;
-/// The timeout of one request, which allows for a disk to spin up.
-const DISK_TIMEOUT: Duration = Duration::from_secs(8);
-/// How long a song waits for a holder that fails in the middle of its file. A service restarts within this time.
+/// How long a song waits for a holder that fails in the middle of its file, unless it hangs. A service restarts within this time.
 const RESUMES_WITHIN: Duration = Duration::from_secs(15);
 /// The delay between two attempts to continue the file.
 const RESUME_EVERY: Duration = Duration::from_millis(500);
@@ -49,20 +47,20 @@ struct SongLookup {
 /// A file on another node.
 struct RemoteFile {
     lookup: SongLookup,
-    holder: Holder,
+    offering: Offering,
     description: Description,
     piece: Cursor<Vec<u8>>,
     /// The file offset of the end of `piece`.
     next: u64,
 }
 
-/// The item of an available song.
+/// The item of an available song. It never blocks.
 pub(super) fn item(library: &SiteLibrary, id: SongId) -> Option<Item> {
     let snapshot = library.snapshot();
     let song = snapshot
         .catalog
         .song(id)
-        .filter(|song| song.is_available())?;
+        .filter(|song| song.is_available() && !hangs_everywhere(library, id))?;
     let lookup = SongLookup {
         library: library.clone(),
         song: id,
@@ -78,32 +76,26 @@ pub(super) fn item(library: &SiteLibrary, id: SongId) -> Option<Item> {
     })
 }
 
-/// A song's artwork.
-pub(super) fn cover(library: &SiteLibrary, song: SongId) -> Option<Picture> {
-    library
-        .catalog()
-        .song(song)
-        .filter(|song| song.has_cover())?;
-    let fetch = |mut holder: Holder| {
-        let bytes = holder.get(
-            &format!("songs/{song}/cover"),
-            MAX_COVER_BYTES,
-            DISK_TIMEOUT,
-        );
-        Picture::of(&bytes.ok()?)
-    };
-    let local = serving::cover(library, song).ok();
-    local.or_else(|| offering(library, song).into_iter().find_map(fetch))
+/// Whether some nodes offer a song, and all of their files are known to hang.
+fn hangs_everywhere(library: &SiteLibrary, song: SongId) -> bool {
+    let files = [
+        serving::hanging(library, song),
+        holders::hanging(library, song),
+    ]
+    .concat();
+    !files.is_empty() && files.iter().all(|hangs| *hangs)
 }
 
 impl Find for SongLookup {
     fn find(&self) -> io::Result<Located> {
-        let mut failure = match serving::local(&self.library, self.song) {
+        // A share that hangs may still know its files' names, so only a read shows whether another source is needed.
+        let readable = |item: Item| WatchedFile::new(&item.path).check().map(|()| item);
+        let mut failure = match serving::local(&self.library, self.song).and_then(readable) {
             Ok(item) => return Ok(Located::File(item)),
             Err(error) => error,
         };
-        for holder in offering(&self.library, self.song) {
-            match RemoteFile::open(self, holder) {
+        for offering in offering(&self.library, self.song) {
+            match RemoteFile::open(self, offering) {
                 Ok(file) => return Ok(Located::Stream(file.into_stream())),
                 Err(error) => failure = error,
             }
@@ -112,7 +104,7 @@ impl Find for SongLookup {
     }
 
     fn cover(&self) -> Option<Picture> {
-        cover(&self.library, self.song)
+        covers::for_encoder(&self.library, self.song)
     }
 
     fn album(&self) -> Option<String> {
@@ -149,16 +141,12 @@ impl SongLookup {
 
 impl RemoteFile {
     /// Fetches the description and the first piece.
-    fn open(lookup: &SongLookup, mut holder: Holder) -> io::Result<RemoteFile> {
-        let bytes = holder.get(
-            &format!("songs/{}", lookup.song),
-            MAX_JSON_BYTES,
-            DISK_TIMEOUT,
-        );
+    fn open(lookup: &SongLookup, mut offering: Offering) -> io::Result<RemoteFile> {
+        let bytes = offering.get(&format!("songs/{}", lookup.song), MAX_JSON_BYTES)?;
         let mut file = RemoteFile {
             lookup: lookup.clone(),
-            description: serde_json::from_slice(&bytes.map_err(io::Error::other)?)?,
-            holder,
+            description: serde_json::from_slice(&bytes)?,
+            offering,
             piece: Cursor::default(),
             next: 0,
         };
@@ -168,7 +156,7 @@ impl RemoteFile {
 
     fn into_stream(self) -> Stream {
         let path = format!("songs/{}/survey", self.lookup.song);
-        let mut holder = self.holder.another();
+        let mut holder = self.offering.holder.another();
         let survey = move || {
             let bytes = holder.get(&path, MAX_JSON_BYTES, DISK_TIMEOUT).ok()?;
             serde_json::from_slice(&bytes).ok()?
@@ -194,20 +182,23 @@ impl RemoteFile {
         let bytes =
             (2 * self.piece.get_ref().len() as u64).clamp(FIRST_PIECE_BYTES, MAX_PIECE_BYTES);
         let path = format!("songs/{song}/file?version={version}&from={from}&bytes={bytes}");
-        let piece = self.holder.get(&path, bytes as usize, DISK_TIMEOUT);
-        let piece = piece.map_err(io::Error::other)?;
+        let piece = self.offering.get(&path, bytes as usize)?;
         self.next += piece.len() as u64;
         self.piece = Cursor::new(piece);
         Ok(())
     }
 
-    /// Fetches the next piece from any node that offers the song, since its holder may have restarted on another port.
-    fn resume(&mut self, failure: io::Error) -> io::Result<()> {
+    /// Fetches the next piece from any node that offers the song, since its holder may have restarted on another port. The request that
+    /// has ended with `failure` began at `asked_at`.
+    fn resume(&mut self, failure: io::Error, asked_at: Instant) -> io::Result<()> {
         let clock = Clock::new();
-        let until = clock.now() + RESUMES_WITHIN;
+        let until = match failure.kind() {
+            ErrorKind::TimedOut => asked_at + shares::TIMEOUT,
+            _ => asked_at + RESUMES_WITHIN,
+        };
         while clock.now() < until {
-            for holder in offering(&self.lookup.library, self.lookup.song) {
-                self.holder = holder;
+            for offering in offering(&self.lookup.library, self.lookup.song) {
+                self.offering = offering;
                 if self.fetch().is_ok() {
                     return Ok(());
                 }
@@ -227,7 +218,9 @@ impl Read for RemoteFile {
         }
         let is_used_up = self.piece.position() >= self.piece.get_ref().len() as u64;
         if is_used_up && self.next < self.description.bytes {
-            self.fetch().or_else(|failure| self.resume(failure))?;
+            let asked_at = Clock::new().now();
+            self.fetch()
+                .or_else(|failure| self.resume(failure, asked_at))?;
         }
         self.piece.read(buffer)
     }
@@ -251,22 +244,4 @@ impl Seek for RemoteFile {
         }
         Ok(position)
     }
-}
-
-/// The other nodes that offer a song's file.
-fn offering(library: &SiteLibrary, song: SongId) -> Vec<Holder> {
-    let volumes: Vec<_> = library.catalog().volumes_of(song).collect();
-    holders(library, |manifest| {
-        volumes.iter().any(|id| manifest.offers(*id))
-    })
-}
-
-fn holders(library: &SiteLibrary, is_holder: impl Fn(&Manifest) -> bool) -> Vec<Holder> {
-    let snapshot = library.snapshot();
-    let peers = snapshot
-        .peers
-        .iter()
-        .filter(|(_, manifest)| is_holder(manifest));
-    let holder = |(addr, _): &(SocketAddr, _)| Some(Holder::new(library.shared.as_ref()?, *addr));
-    peers.filter_map(holder).collect()
 }

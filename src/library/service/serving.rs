@@ -1,4 +1,4 @@
-//! Read access to this node's files and cached copies, for itself and for other nodes. Everything here blocks.
+//! Read access to this node's files and cached copies, for itself and for other nodes. Everything here blocks, but not for longer than a share may hang.
 //!
 //! A file is named only by its song's id, and is checked against its offered folder each time it is opened.
 
@@ -19,6 +19,7 @@ use lanradio_core::resume::stored_song::StoredSong;
 use lanradio_media::ogg_export::OggOpus;
 use lanradio_media::picture::Picture;
 use lanradio_media::source::Survey;
+use lanradio_sys::shares;
 use lanradio_sys::system::files::never_waiting;
 
 /// The most bytes of a file in one response.
@@ -50,7 +51,9 @@ pub(crate) struct Piece {
 /// Describes a song's file.
 pub(crate) fn describe(library: &SiteLibrary, song: SongId) -> io::Result<Description> {
     let item = local(library, song)?;
-    let (_, bytes, version) = open(&item)?;
+    let (bytes, version) = shares::run(&item.path, |path| {
+        open(path).map(|(_, bytes, version)| (bytes, version))
+    })?;
     // Take the extension from the library path, because the real file may have no name, as with an upload.
     let path = library.catalog().song(song).map(|song| song.path());
     let extension = path.and_then(|path| Some(Path::new(&path).extension()?.to_str()?.to_owned()));
@@ -64,15 +67,17 @@ pub(crate) fn describe(library: &SiteLibrary, song: SongId) -> io::Result<Descri
 
 /// Reads a piece of a song's file. It is shorter than was asked for only at the end, or beyond the limit for one response.
 pub(crate) fn read(library: &SiteLibrary, song: SongId, piece: Piece) -> io::Result<Vec<u8>> {
-    let (mut file, length, version) = open(&local(library, song)?)?;
-    if version != piece.version {
-        return Err(io::Error::other("the file has changed"));
-    }
-    file.seek(SeekFrom::Start(piece.from.min(length)))?;
-    let mut bytes = Vec::new();
-    file.take(piece.bytes.min(MAX_PIECE_BYTES))
-        .read_to_end(&mut bytes)?;
-    Ok(bytes)
+    shares::run(&local(library, song)?.path, move |path| {
+        let (mut file, length, version) = open(path)?;
+        if version != piece.version {
+            return Err(io::Error::other("the file has changed"));
+        }
+        file.seek(SeekFrom::Start(piece.from.min(length)))?;
+        let mut bytes = Vec::new();
+        file.take(piece.bytes.min(MAX_PIECE_BYTES))
+            .read_to_end(&mut bytes)?;
+        Ok(bytes)
+    })
 }
 
 /// Measures a song's loudness. That reads all of its file, which would take too long over the network.
@@ -81,16 +86,35 @@ pub(crate) fn survey(library: &SiteLibrary, song: SongId) -> io::Result<Option<S
     Ok(source.surveyed())
 }
 
-/// The artwork in or beside a song's file.
-pub(crate) fn cover(library: &SiteLibrary, song: SongId) -> io::Result<Picture> {
+/// The artwork in or beside a song's file, unless it has more than `max_bytes`.
+pub(super) fn cover(library: &SiteLibrary, song: SongId, max_bytes: usize) -> io::Result<Picture> {
     let snapshot = library.snapshot();
     let upload = snapshot.uploads.get(&song).and_then(|file| file.upgrade());
-    let in_root = |offer: &Offered| offer.root.cover(&offer.root.item(&offer.volume, song)?);
+    let in_root = |offer: &Offered| {
+        let item = offer.root.item(&offer.volume, song)?;
+        offer.root.cover_up_to(&item, max_bytes)
+    };
     let picture = match upload {
         Some(file) => scan::cover_of(&Item::of_upload(file.path())),
         None => snapshot.offers.iter().find_map(in_root),
     };
-    picture.ok_or_else(|| io::Error::other("the song has no artwork"))
+    let picture = picture.and_then(|picture| picture.up_to(max_bytes));
+    picture.ok_or_else(|| io::Error::other("the song has no artwork of this size"))
+}
+
+/// A number that changes with the artwork of a song that this process offers.
+pub(crate) fn cover_version(library: &SiteLibrary, song: SongId) -> io::Result<u64> {
+    let snapshot = library.snapshot();
+    // An upload never changes.
+    if snapshot.uploads.contains_key(&song) {
+        return Ok(song.0);
+    }
+    let in_root = |offer: &Offered| {
+        let item = offer.root.item(&offer.volume, song)?;
+        offer.root.cover_version(&item).ok()
+    };
+    let version = snapshot.offers.iter().find_map(in_root);
+    version.ok_or_else(|| io::Error::other("its computer or disk is away"))
 }
 
 /// This node's cached copy of a song, as an Ogg Opus file.
@@ -138,9 +162,17 @@ pub(super) fn local(library: &SiteLibrary, song: SongId) -> io::Result<Item> {
     found
 }
 
+/// For each of this process's files of a song, whether it is known to hang. It never blocks.
+pub(super) fn hanging(library: &SiteLibrary, song: SongId) -> Vec<bool> {
+    let snapshot = library.snapshot();
+    let offers = snapshot.offers.iter();
+    let items = offers.filter_map(|offer| offer.root.item(&offer.volume, song));
+    items.map(|item| shares::hangs(&item.path)).collect()
+}
+
 /// A file, its length and its version.
-fn open(item: &Item) -> io::Result<(File, u64, u64)> {
-    let file = never_waiting().read(true).open(&item.path)?;
+fn open(path: &Path) -> io::Result<(File, u64, u64)> {
+    let file = never_waiting().read(true).open(path)?;
     let metadata = file.metadata()?;
     let modified = metadata
         .modified()

@@ -5,12 +5,13 @@
 //! written, the rate is measured again.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
 use crate::atomic_file;
 use crate::output::device::clock::{Learned, MAX_SKEW_PPM};
+use lanradio_sys::shares;
 use lanradio_sys::system::files::state_folder;
 
 /// An estimate with at most this standard deviation, in ppm, may replace any stored one.
@@ -44,10 +45,13 @@ impl DeviceMemory {
     /// The stored estimate for `device` at this sample rate.
     pub fn recall(&self, device: &str, rate_hz: u32) -> Option<Learned> {
         let path = self.path(device, rate_hz)?;
-        if fs::metadata(&path).ok()?.len() > MAX_BYTES {
-            return None;
-        }
-        let stored: Remembered = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
+        let read = |path: &Path| {
+            let is_short = fs::metadata(path)?.len() <= MAX_BYTES;
+            is_short.then(|| fs::read(path)).transpose()
+        };
+        // The sound must not wait for a disk that hangs.
+        let stored: Remembered =
+            serde_json::from_slice(&shares::glance(&path, read).ok()??).ok()?;
         let is_same = stored.device == device && stored.rate_hz == rate_hz;
         // These comparisons also reject NaN.
         let is_sane = stored.slow_ppm.abs() <= MAX_SKEW_PPM && stored.sigma_ppm >= 0.0;
@@ -80,7 +84,7 @@ impl DeviceMemory {
         };
         let mut text = serde_json::to_vec(&stored).map_err(|error| error.to_string())?;
         text.push(b'\n');
-        atomic_file::replace(&path, &text).map_err(|error| {
+        shares::glance(&path, move |path| atomic_file::replace(path, &text)).map_err(|error| {
             format!(
                 "saving the sound device's clock rate in {}: {error}",
                 path.display()

@@ -87,6 +87,8 @@ impl Options {
 pub(crate) struct Extras {
     /// The songs that follow [`SendConfig::files`]. Unlike those paths, they carry the metadata from playlists.
     pub(crate) items: Vec<Item>,
+    /// The folders and playlists whose songs follow the items, once their share no longer hangs.
+    pub(crate) awaited: Vec<PathBuf>,
     /// The songs that follow [`Options::fallback`], with their metadata.
     pub(crate) fallback: Vec<Item>,
     /// The folders from which the items came, as canonical paths.
@@ -109,6 +111,7 @@ impl Default for Extras {
     fn default() -> Extras {
         Extras {
             items: Vec::new(),
+            awaited: Vec::new(),
             fallback: Vec::new(),
             folders: Vec::new(),
             fallback_folders: Vec::new(),
@@ -152,7 +155,9 @@ pub(crate) fn run_with_extras(
 ) -> Result<(), AppError> {
     let has_music = !(config.files.is_empty()
         && extras.items.is_empty()
+        && extras.awaited.is_empty()
         && extras.fallback.is_empty()
+        && extras.fallback_folders.is_empty()
         && options.live.is_none());
     let role = if extras.site.offers_folders() && !has_music {
         Role::Library
@@ -233,6 +238,7 @@ fn start(
         |files: &[PathBuf], more| files.iter().cloned().map(Item::from).chain(more).collect();
     let songs = Songs {
         files: items(&config.files, extras.items),
+        awaited: extras.awaited,
         fallback: items(&options.fallback, extras.fallback),
         folders: extras.folders,
         fallback_folders: extras.fallback_folders,
@@ -242,7 +248,7 @@ fn start(
         name: None,
     };
     let encoding = Encoding {
-        has_fallback: !songs.fallback.is_empty(),
+        has_fallback: !songs.fallback.is_empty() || !songs.fallback_folders.is_empty(),
         ..options.encoding(config.encoder)
     };
     let mut sources = Sources::new(encoding, Rc::new(Threads));

@@ -19,7 +19,7 @@ impl<P: Platform> Services<P> {
         let mut symptoms = self.participant.symptoms(is_playing);
         let disk = self.storage.as_ref().and_then(|disk| disk.failure(now));
         symptoms.extend(disk.map(Symptom::from));
-        let folders = self.library.handle().hanging_folders(now);
+        let folders = self.library.check_shares(now);
         symptoms.extend(
             folders
                 .iter()

@@ -66,6 +66,8 @@ struct Files {
     /// The title of each song, and its length in frames.
     songs: BTreeMap<PathBuf, (String, u64)>,
     is_away: bool,
+    /// The folder whose share hangs.
+    hanging: Option<PathBuf>,
     /// The encoders produce nothing.
     is_stalled: bool,
     /// The number of the frame that every radio is about to broadcast.
@@ -79,7 +81,14 @@ impl Files {
         if let Some(address) = address_of(file) {
             return Some((address.into(), 0));
         }
-        self.songs.get(file).filter(|_| !self.is_away).cloned()
+        let is_readable = !self.is_away && !self.hangs(file);
+        self.songs.get(file).filter(|_| is_readable).cloned()
+    }
+
+    fn hangs(&self, file: &Path) -> bool {
+        self.hanging
+            .as_ref()
+            .is_some_and(|folder| file.starts_with(folder))
     }
 }
 
@@ -89,6 +98,7 @@ struct FakeEncoder {
     waiting: VecDeque<Encoded>,
     /// The song, its next frame and its length.
     reading: Option<(String, u64, u64)>,
+    file: PathBuf,
     has_open_track: bool,
     encoding: Encoding,
 }
@@ -111,6 +121,11 @@ impl Disk {
     /// Unplugs the disk, or plugs it in again. Files that are open stay readable.
     pub(super) fn set_away(&self, is_away: bool) {
         self.0.borrow_mut().files.is_away = is_away;
+    }
+
+    /// Makes the share with this folder hang, or none. Its files fail as they do once the timeout has passed, also those that are open.
+    pub(super) fn set_hanging(&self, folder: Option<&str>) {
+        self.0.borrow_mut().files.hanging = folder.map(PathBuf::from);
     }
 
     /// Holds up all encoders, as an overloaded computer does, or lets them continue.
@@ -197,6 +212,7 @@ impl Workers for Disk {
             next,
             waiting: VecDeque::new(),
             reading: None,
+            file: PathBuf::new(),
             has_open_track: false,
             encoding,
         };
@@ -234,6 +250,10 @@ impl Workers for Disk {
         }
         Ok(back)
     }
+
+    fn hangs(&self, file: &Path) -> bool {
+        self.0.borrow().files.hangs(file)
+    }
 }
 
 impl FakeEncoder {
@@ -252,6 +272,7 @@ impl FakeEncoder {
             ]);
         };
         self.close();
+        self.file = file.into();
         files.encoded.entry(title.clone()).or_default().0 = self.encoding;
         let (first, frames) = match address_of(file) {
             Some(_) => (files.broadcast.saturating_sub(BURST), ENDLESS),
@@ -296,6 +317,10 @@ impl FakeEncoder {
                 return !matches!(self.next.try_recv(), Err(TryRecvError::Disconnected));
             }
             match self.reading.take() {
+                Some((song, ..)) if files.hangs(&self.file) => {
+                    let why = format!("{song}: its share does not respond");
+                    self.waiting.extend([Encoded::Lost(why), Encoded::Read]);
+                }
                 Some((song, number, frames)) if number < frames => {
                     let packet = [&[OPUS_20_MS], format!("{song}#{number}").as_bytes()].concat();
                     self.waiting.push_back(Encoded::Packet(packet.into()));

@@ -42,6 +42,43 @@ fn songs_of_a_folder_that_is_away_are_unavailable_until_it_returns() {
 }
 
 #[test]
+fn thousand_songs_on_a_share_that_hangs_are_skipped_at_once_and_return_with_it() {
+    let mut world = World::new();
+    let mut names = Vec::from_iter((0..1_000).map(|n| format!("nas/{n}")));
+    names.push("local".into());
+    for name in &names {
+        world.disk.put(name, 60);
+    }
+    let room = world.listen("room", &flags());
+    let sender = world.send("kitchen", &names, &looped());
+    world.disk.set_hanging(Some("nas"));
+    world.run(10.0);
+    assert_eq!(world[room].songs(), ["local"]);
+    assert_eq!(world[sender].warnings().len(), 1);
+    world.disk.set_hanging(None);
+    world.run(3.0 * 60.0);
+    assert!(world[room].songs().iter().any(|song| *song == "nas/0"));
+}
+
+#[test]
+fn song_whose_share_hangs_in_its_middle_is_missing_until_the_share_is_back() {
+    let mut world = World::new();
+    world.disk.put("nas/long", 60 * 60);
+    world.disk.put("local", 60);
+    world.listen("room", &flags());
+    let sender = world.send("kitchen", &["nas/long", "local"], &looped());
+    world.run(5.0);
+    let missing_after = |world: &mut World, hanging, seconds| {
+        world.disk.set_hanging(hanging);
+        world.run(seconds);
+        let queue = world[sender].member().engine.node().plan().queue();
+        queue.entries().filter(|entry| entry.is_missing).count()
+    };
+    assert_eq!(missing_after(&mut world, Some("nas"), 60.0), 1);
+    assert_eq!(missing_after(&mut world, None, 5.0), 0);
+}
+
+#[test]
 fn loop_skips_its_missing_end_without_a_pause() {
     let (mut world, names) = folder(4, 2);
     let room = world.listen("room", &flags());

@@ -1,23 +1,39 @@
 //! Artwork for MPD clients, which fetch a picture in parts.
 
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+
 use super::database::{Database, Item};
 use super::lines::Lines;
 use super::link::Link;
 use super::protocol::{Ack, AckCode};
 use super::track::Track;
-use crate::station::request::GetCover;
-use lanradio_media::picture::Picture;
+use crate::library::service::covers::{self, Loaded};
+use crate::station::request::{CoverAt, GetCover};
+use lanradio_catalog::SongId;
 use lanradio_wire::TrackId;
 use lanradio_wire::cover::MAX_COVER_BYTES;
 
 /// The size of one part of a picture, unless the client sets another with `binarylimit`.
 const PART_BYTES: usize = 8_192;
+/// How long a picture is kept for a client that is fetching it. All clients share the memory, so a slower one has it read again.
+const KEPT_FOR: Duration = Duration::from_secs(10);
 
 /// One client's transfer of artwork.
 pub(super) struct Pictures {
-    /// The picture that the client is in the middle of fetching, with its URI. The remaining parts must come from the same picture.
-    held: Option<(String, Picture)>,
+    held: Option<Held>,
     part_bytes: usize,
+}
+
+/// The picture that a client is in the middle of fetching.
+struct Held {
+    uri: String,
+    /// A task owns it, and drops it after `KEPT_FOR` or together with `_release`.
+    picture: Weak<Loaded>,
+    _release: oneshot::Sender<()>,
 }
 
 impl Pictures {
@@ -41,19 +57,17 @@ impl Pictures {
         from: usize,
         is_albumart: bool,
     ) -> Result<Vec<u8>, Ack> {
-        let held = self
-            .held
-            .take()
-            .filter(|(held, _)| *held == uri && from > 0);
-        let picture = match held {
-            Some((_, picture)) => picture,
+        self.held
+            .take_if(|held| held.uri != uri || from == 0 || held.picture.strong_count() == 0);
+        let picture = match self.held.as_ref().and_then(|held| held.picture.upgrade()) {
+            Some(picture) => picture,
             None => match fetch(link, database, &uri, is_albumart).await? {
-                Some(picture) => picture,
+                Some(picture) => Arc::new(picture),
                 None if is_albumart => return Err(Ack::not_there("this song has no artwork")),
                 None => return Ok(Vec::new()),
             },
         };
-        let bytes = picture.as_ref();
+        let bytes: &[u8] = (*picture).as_ref();
         let Some(rest) = bytes.get(from..) else {
             let text = format!(
                 "the offset is past the end of the artwork ({} bytes)",
@@ -69,10 +83,29 @@ impl Pictures {
         }
         lines.put("binary", part.len());
         let response = [lines.0.as_bytes(), part, b"\n"].concat();
-        if part.len() < rest.len() {
-            self.held = Some((uri, picture));
+        if part.len() == rest.len() {
+            self.held = None;
+        } else if self.held.is_none() {
+            self.held = Some(Held::new(uri, picture));
         }
         Ok(response)
+    }
+}
+
+impl Held {
+    fn new(uri: String, picture: Arc<Loaded>) -> Held {
+        let (release, released) = oneshot::channel();
+        let held = Held {
+            uri,
+            picture: Arc::downgrade(&picture),
+            _release: release,
+        };
+        tokio::spawn(async move {
+            // Both outcomes mean that the picture is no longer needed.
+            let _ = timeout(KEPT_FOR, released).await;
+            drop(picture);
+        });
+        held
     }
 }
 
@@ -81,7 +114,7 @@ async fn fetch(
     database: &Database,
     uri: &str,
     is_albumart: bool,
-) -> Result<Option<Picture>, Ack> {
+) -> Result<Option<Loaded>, Ack> {
     // `albumart` looks in the URI's folder, so clients may also name a file that is not a song, such as `cover.jpg`.
     let folder = uri
         .rsplit_once('/')
@@ -96,7 +129,7 @@ async fn fetch(
         Item::Folder(folder) => folder.songs().find(|song| song.has_cover()),
     };
     let Some(song) = song else { return Ok(None) };
-    if let Some(picture) = link.station.library.cover(song.id()).await {
+    if let Some(picture) = of_library(link, song.id()).await {
         return Ok(Some(picture));
     }
     // The station may hold a copy of the artwork of a song whose computer is away.
@@ -114,6 +147,19 @@ async fn fetch(
     })
 }
 
-async fn of_entry(link: &Link, entry: TrackId) -> Option<Picture> {
-    link.call(GetCover(entry)).await.ok()
+async fn of_entry(link: &Link, entry: TrackId) -> Option<Loaded> {
+    match link.call(GetCover(entry)).await.ok()? {
+        CoverAt::Here(picture) => Some(picture.into()),
+        CoverAt::Library(song) => of_library(link, song).await,
+    }
+}
+
+async fn of_library(link: &Link, song: SongId) -> Option<Loaded> {
+    let load = async {
+        covers::find(&link.station.library, song)
+            .await?
+            .load()
+            .await
+    };
+    timeout(covers::TIMEOUT, load).await.ok()?
 }

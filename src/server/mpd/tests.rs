@@ -14,7 +14,7 @@ use crate::server::tests::MockCall;
 use crate::site::request::SiteCall;
 use crate::station::news::Queue;
 use crate::station::request::StationCall;
-use crate::station::request::{ChangeVolume, GetCover, PlanVolumes, VolumePlan};
+use crate::station::request::{ChangeVolume, CoverAt, GetCover, PlanVolumes, VolumePlan};
 use crate::station::songs::Songs;
 use crate::station::songs::tests::{song, states};
 use lanradio_media::picture::Picture;
@@ -76,7 +76,7 @@ fn respond(call: MockCall) {
         MockCall::Station(StationCall::GetCover(call)) => {
             call.respond(|GetCover(song)| {
                 (song.0[0] == b'a')
-                    .then(cover)
+                    .then(|| CoverAt::Here(cover()))
                     .ok_or(RequestError::NoArtwork(song))
             });
         }

@@ -35,6 +35,9 @@ use lanradio_wire::signature::{ANSWER_TAG, Signed, Signer, Verifier};
 /// The paths that need no authentication, because they reveal nothing about the station.
 const PUBLIC_PATHS: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
 
+/// The header in which the web page sends a signature if the URL has to stay the same, so that the browser can cache the response.
+const SIGNATURE: &str = "x-lanradio-signature";
+
 /// The paths to which the command line sends files, which it signs as a whole.
 const FILE_PATHS: [&str; 3] = [
     "/api/v1/schedule/sounds",
@@ -162,15 +165,14 @@ impl Authenticator {
         if reads && (PUBLIC_PATHS.contains(&path) || path.starts_with("/page/")) {
             return Access::Public;
         }
-        let target = request
-            .uri
-            .path_and_query()
-            .map_or(path, |target| target.as_str());
-        let signed =
-            self.verifier
-                .lock()
-                .await
-                .verify(&keys, at, method.as_str(), target, self.clock.now());
+        let target = signed_target(request);
+        let signed = self.verifier.lock().await.verify(
+            &keys,
+            at,
+            method.as_str(),
+            &target,
+            self.clock.now(),
+        );
         let has =
             |password| bearer(request).is_some_and(|given| keys.has_password(password, given));
         match signed {
@@ -200,6 +202,20 @@ pub(super) fn is_for_nodes(path: &str) -> bool {
         || path.starts_with("/library/")
         || path.starts_with("/api/v1/schedule/sounds/")
         || ["/programme", "/queue"].contains(&path)
+}
+
+/// The request's target as it was signed, with the signature at its end.
+fn signed_target(request: &Parts) -> String {
+    let uri = &request.uri;
+    let target = uri
+        .path_and_query()
+        .map_or(uri.path(), |target| target.as_str());
+    let signature = request.headers.get(SIGNATURE);
+    match signature.and_then(|signature| signature.to_str().ok()) {
+        Some(signature) if uri.query().is_some() => format!("{target}&signature={signature}"),
+        Some(signature) => format!("{target}?signature={signature}"),
+        None => target.to_owned(),
+    }
 }
 
 fn bearer(request: &Parts) -> Option<&str> {
@@ -263,6 +279,22 @@ async fn tagged(response: Response, signed: Signed) -> Response {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn signature_in_the_header_counts_as_the_last_parameter() {
+        for (uri, signature, expected) in [
+            ("/cover", Some("n.s..t"), "/cover?signature=n.s..t"),
+            ("/cover?a=b", Some("n.s..t"), "/cover?a=b&signature=n.s..t"),
+            ("/cover?signature=n.s..t", None, "/cover?signature=n.s..t"),
+        ] {
+            let mut request = Request::get(uri);
+            if let Some(signature) = signature {
+                request = request.header(SIGNATURE, signature);
+            }
+            let (head, ()) = request.body(()).unwrap().into_parts();
+            assert_eq!(signed_target(&head), expected);
+        }
+    }
 
     #[test]
     fn requests_between_nodes_are_recognised_by_their_path() {

@@ -2,7 +2,7 @@
 //!
 //! Each pipe has a thread, so that no call blocks without a timeout. The timeout runs only while the caller waits for output and ffmpeg has
 //! input. A caller that stops reading, or an input that pauses, therefore does not count as a stall. The end of the output counts as the
-//! end of the sound only if ffmpeg then exits with success.
+//! end of the sound only if ffmpeg then exits with success. While ffmpeg is silent, its file is checked, because it may be waiting for a share.
 
 use std::io::{self, Cursor, ErrorKind, Read, Write};
 use std::process::Stdio;
@@ -17,6 +17,7 @@ use super::error::Failure;
 use super::log::{self, Header, Report};
 use super::replay::Input;
 use lanradio_sys::process::Child;
+use lanradio_sys::shares::WatchedFile;
 use lanradio_sys::thread;
 
 /// The most that is read from a pipe at once.
@@ -39,6 +40,8 @@ pub(super) struct Ffmpeg {
     /// Incremented before and after each read of the input, so it is odd while a read is in progress.
     input_steps: Arc<AtomicUsize>,
     input_error: Receiver<io::Error>,
+    /// The file that ffmpeg reads by itself, if any.
+    file: Option<WatchedFile>,
     has_ended: bool,
 }
 
@@ -69,8 +72,15 @@ impl Ffmpeg {
             report,
             input_steps: Arc::default(),
             input_error: never(),
+            file: None,
             has_ended: false,
         })
+    }
+
+    /// Names the file that ffmpeg reads by itself. If its share hangs, that is an error of the input.
+    pub(super) fn watching(mut self, file: WatchedFile) -> Ffmpeg {
+        self.file = Some(file);
+        self
     }
 
     /// Copies `input` to ffmpeg's standard input, on another thread. An error of `input` is reported after the sound that preceded it.
@@ -100,7 +110,7 @@ impl Ffmpeg {
         let first = self.collect(FIRST_BYTES);
         // ffmpeg logs the header before it writes anything, but the log's thread may be behind.
         let header = match first {
-            Err(Failure::Stalled(_)) => self.header.try_recv().ok(),
+            Err(Failure::Stalled(_) | Failure::Input(_)) => self.header.try_recv().ok(),
             _ => self.header.recv_timeout(self.timeout).ok(),
         };
         let mut header = header.unwrap_or_default();
@@ -143,10 +153,20 @@ impl Ffmpeg {
                     let lacked_input =
                         steps % 2 == 1 && steps == self.input_steps.load(Ordering::Relaxed);
                     ticks += u32::from(!lacked_input);
+                    self.check_file()?;
                 }
             }
         }
         Err(Failure::Stalled(self.timeout))
+    }
+
+    /// Fails if the file's share hangs. A file that has only been moved or deleted is still open in ffmpeg.
+    fn check_file(&self) -> Result<(), Failure> {
+        let loss = self.file.as_ref().and_then(|file| {
+            file.check().err()?;
+            file.loss()
+        });
+        loss.map_or(Ok(()), |loss| Err(Failure::Input(loss)))
     }
 
     /// Checks why the output has ended. Returns the damage that ffmpeg reported although it succeeded.

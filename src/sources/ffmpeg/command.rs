@@ -8,15 +8,14 @@
 //! a password does not show in the process list.
 
 use std::ffi::OsString;
-use std::fs::File;
 use std::io;
-use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 
 use lanradio_sys::process::Limits;
+use lanradio_sys::shares::WatchedFile;
 use lanradio_sys::system::process::STDIN_PATH;
 
 /// The demuxers for files and streams. MP3 and the formats without a header are left out, because ffmpeg finds them in arbitrary data and
@@ -31,6 +30,9 @@ const HLS_PROTOCOLS: &str = "pipe,http,https,httpproxy,tcp,tls,crypto";
 /// Mono is kept for its gain tags, and 44.1 kHz is kept so that our resampler can join the tracks of an album. The downmix cannot clip.
 const FILTER: &str =
     "aresample=rematrix_maxval=1,aformat=sample_rates=44100|48000:channel_layouts=mono|stereo";
+
+/// The longer side of a picture that is shrunk. It fills a phone's screen, and even noise then takes less than 1 MiB.
+const SHRUNK_PIXELS: u32 = 900;
 
 /// Audio needs less than a tenth of this, but ffmpeg also decodes the first picture of a film.
 const MEMORY_BYTES: u64 = 512 << 20;
@@ -69,8 +71,8 @@ pub(super) struct Invocation {
 }
 
 /// Decodes a file from `start` on.
-pub(super) fn file(path: &Path, trust: Trust, start: Duration) -> io::Result<Invocation> {
-    let mut invocation = Invocation::reading(path, trust)?;
+pub(super) fn file(file: &WatchedFile, trust: Trust, start: Duration) -> io::Result<Invocation> {
+    let mut invocation = Invocation::reading(file, trust)?;
     if !start.is_zero() {
         invocation.add(&format!("-ss {:.6}", start.as_secs_f64()));
     }
@@ -78,12 +80,24 @@ pub(super) fn file(path: &Path, trust: Trust, start: Duration) -> io::Result<Inv
 }
 
 /// Extracts the picture that is stream number `stream` of a file.
-pub(super) fn artwork(path: &Path, trust: Trust, stream: u32) -> io::Result<Invocation> {
-    let mut invocation = Invocation::reading(path, trust)?;
+pub(super) fn artwork(file: &WatchedFile, trust: Trust, stream: u32) -> io::Result<Invocation> {
+    let mut invocation = Invocation::reading(file, trust)?;
     invocation.add(&format!(
         "-map 0:{stream} -c copy -frames:v 1 -f image2pipe pipe:1"
     ));
     Ok(invocation)
+}
+
+/// Turns the picture that is written to its standard input into a JPEG of `SHRUNK_PIXELS`.
+pub(super) fn shrink(media_type: &str) -> Invocation {
+    let format = format!("{}_pipe", media_type.trim_start_matches("image/"));
+    let mut invocation = Invocation::new();
+    invocation.allow("pipe", &format);
+    invocation.add(&format!(
+        "-f {format} -i pipe:0 -vf scale={SHRUNK_PIXELS}:{SHRUNK_PIXELS}:force_original_aspect_ratio=decrease -frames:v 1 \
+         -c:v mjpeg -pix_fmt yuvj420p -q:v 4 -threads 1 -f image2pipe pipe:1"
+    ));
+    invocation
 }
 
 /// Decodes what is written to its standard input.
@@ -175,13 +189,13 @@ impl Invocation {
     }
 
     /// A command whose input is a file.
-    fn reading(path: &Path, trust: Trust) -> io::Result<Invocation> {
+    fn reading(file: &WatchedFile, trust: Trust) -> io::Result<Invocation> {
         let mut invocation = Invocation::new();
-        invocation.command.stdin(File::open(path)?);
+        invocation.command.stdin(file.open_unwatched()?);
         invocation.limits.cpu = (trust == Trust::Uploaded).then_some(UPLOAD_CPU);
         let (protocol, location) = match (STDIN_PATH, trust) {
             (Some(stdin), _) => ("file", stdin.into()),
-            (None, Trust::Named) => ("file", std::path::absolute(path)?.into_os_string()),
+            (None, Trust::Named) => ("file", std::path::absolute(file.path())?.into_os_string()),
             // Windows lets no other program open our temporary files. This protocol needs ffmpeg 6.
             (None, Trust::Uploaded) => ("fd", OsString::new()),
         };
@@ -230,7 +244,7 @@ mod tests {
 
     #[test]
     fn only_uploads_have_a_limit_on_processor_time() {
-        let path = std::env::current_exe().unwrap();
+        let path = WatchedFile::new(&std::env::current_exe().unwrap());
         let cpu = |trust| file(&path, trust, Duration::ZERO).unwrap().limits.cpu;
         assert_eq!(cpu(Trust::Named), None);
         assert_eq!(cpu(Trust::Uploaded), Some(UPLOAD_CPU));

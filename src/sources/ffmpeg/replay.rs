@@ -9,8 +9,8 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 
 use lanradio_media::format_hints::has_signature;
 
-/// A decoder that has read this much without finding sound is stopped. There is room for a tag with a large picture.
-const MAX_RECORDED_BYTES: usize = 20 << 20;
+/// A decoder that has read this much without finding sound is stopped. There is room for a tag with the largest picture.
+const MAX_RECORDED_BYTES: usize = 24 << 20;
 /// The limit for a stream that begins without a header. Frames follow within a few kilobytes, and a radio sends no faster than it plays.
 const MAX_SEARCHED_BYTES: usize = 32 << 10;
 /// The read size while a second decoder may have to take over. It bounds the audio lost in the handover: 0.2 s at 48 kbit/s.

@@ -1,14 +1,14 @@
 //! Artwork in picture files beside a song, for songs whose tags have none.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::Read;
+use std::fs;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use super::names::has_extension;
 use lanradio_catalog::disc_number;
-use lanradio_media::picture::Picture;
-use lanradio_wire::cover::MAX_COVER_BYTES;
+use lanradio_media::picture::{MAX_PICTURE_BYTES, Picture};
+use lanradio_sys::shares::{self, WatchedFile};
 
 /// Names of an album's front picture, the best first. Windows Media Player writes the last.
 const NAMES: [&str; 6] = [
@@ -34,21 +34,38 @@ pub(crate) struct Pictures {
 
 /// The best usable picture for a song. Returns `None` if `song` is not a file.
 pub(crate) fn beside(song: &Path) -> Option<Picture> {
-    best(song, None)
+    read(&path_beside(song, None)?, MAX_PICTURE_BYTES)
 }
 
-/// Like `beside`, but considers only pictures whose real paths are below the real path `top`.
-pub(crate) fn beside_within(song: &Path, top: &Path) -> Option<Picture> {
-    best(song, Some(top))
+/// Reads a picture that [`path_beside`] has found, unless it has more than `max_bytes`.
+pub(crate) fn read(path: &Path, max_bytes: usize) -> Option<Picture> {
+    let file = WatchedFile::new(path);
+    let length = file.metadata().ok()?.len();
+    if length > max_bytes as u64 {
+        return None;
+    }
+    let mut bytes = Vec::with_capacity(length as usize);
+    file.open()
+        .ok()?
+        .take(length)
+        .read_to_end(&mut bytes)
+        .ok()?;
+    Picture::from_vec(bytes)
 }
 
-fn best(song: &Path, top: Option<&Path>) -> Option<Picture> {
-    let song = std::path::absolute(song)
-        .ok()
-        .filter(|song| song.is_file())?;
-    let pictures = Pictures::of(song.parent()?, top);
-    let mut candidates = pictures.candidates(&song).into_iter();
-    candidates.find_map(|path| read(path, MAX_COVER_BYTES + 1))
+/// The path of the best usable picture for a song. With a `top`, it considers only pictures whose real paths are below that real path.
+pub(crate) fn path_beside(song: &Path, top: Option<&Path>) -> Option<PathBuf> {
+    let top = top.map(Path::to_owned);
+    let find = move |song: &Path| {
+        let song = std::path::absolute(song)?;
+        let folder = song.parent().filter(|_| song.is_file());
+        let mut pictures = folder.map(|folder| Pictures::of(folder, top.as_deref()));
+        Ok(pictures
+            .as_mut()
+            .and_then(|pictures| pictures.best(&song))
+            .map(Path::to_owned))
+    };
+    shares::run(song, find).ok()?
 }
 
 impl Pictures {
@@ -57,9 +74,14 @@ impl Pictures {
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         let album = folder.parent().filter(|_| disc_number(&name).is_some());
         let levels = std::iter::once(folder).chain(album);
+        let list_level = |folder| {
+            let top = top.map(Path::to_owned);
+            shares::run_if_remote(folder, move |folder| list(folder, top.as_deref()))
+                .unwrap_or_default()
+        };
         Pictures {
             folder: folder.to_owned(),
-            levels: levels.map(|folder| list(folder, top)).collect(),
+            levels: levels.map(list_level).collect(),
             usable: None,
         }
     }
@@ -71,11 +93,15 @@ impl Pictures {
 
     /// True if one of the pictures is usable for this song, judging by its size and first bytes.
     pub(crate) fn has_one_for(&mut self, song: &Path) -> bool {
+        self.best(song).is_some()
+    }
+
+    fn best(&mut self, song: &Path) -> Option<&Path> {
         let is_usable = |path: &&PathBuf| {
-            self.usable.as_ref() == Some(path) || read(path, HEAD_BYTES).is_some()
+            self.usable.as_ref() == Some(path) || shares::run_if_remote(path, check).is_ok()
         };
         self.usable = self.candidates(song).into_iter().find(is_usable).cloned();
-        self.usable.is_some()
+        self.usable.as_deref()
     }
 
     /// The pictures for a song, the best first. One with the song's own name ranks above `cover.jpg` and the like.
@@ -90,11 +116,9 @@ impl Pictures {
     }
 }
 
-fn list(folder: &Path, top: Option<&Path>) -> BTreeMap<String, Vec<PathBuf>> {
-    let files = fs::read_dir(folder)
-        .into_iter()
-        .flatten()
-        .map_while(Result::ok);
+fn list(folder: &Path, top: Option<&Path>) -> io::Result<BTreeMap<String, Vec<PathBuf>>> {
+    let files = fs::read_dir(folder)?.map_while(Result::ok);
+    let files = files.inspect(|_| shares::step());
     let paths = files.map(|file| file.path());
     let mut paths: Vec<PathBuf> = paths
         .filter(|path| has_extension(path, &EXTENSIONS))
@@ -102,6 +126,7 @@ fn list(folder: &Path, top: Option<&Path>) -> BTreeMap<String, Vec<PathBuf>> {
     paths.sort();
     let mut pictures: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
     for path in paths {
+        shares::step();
         let name = lower_case_stem(&path);
         let allowed = match top {
             Some(top) => fs::canonicalize(path)
@@ -111,7 +136,7 @@ fn list(folder: &Path, top: Option<&Path>) -> BTreeMap<String, Vec<PathBuf>> {
         };
         pictures.entry(name).or_default().extend(allowed);
     }
-    pictures
+    Ok(pictures)
 }
 
 fn lower_case_stem(path: &Path) -> String {
@@ -119,17 +144,19 @@ fn lower_case_stem(path: &Path) -> String {
     stem.to_string_lossy().to_ascii_lowercase()
 }
 
-/// Reads up to `max_bytes` of a picture.
-fn read(path: &Path, max_bytes: usize) -> Option<Picture> {
+/// Checks the size and the first bytes of a picture.
+fn check(path: &Path) -> io::Result<()> {
+    let file = fs::metadata(path)?;
+    let mut head = Vec::new();
     // Opening a FIFO would block.
-    let file = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
-    if file.len() > MAX_COVER_BYTES as u64 {
-        return None;
+    if file.is_file() && file.len() <= MAX_PICTURE_BYTES as u64 {
+        fs::File::open(path)?
+            .take(HEAD_BYTES as u64)
+            .read_to_end(&mut head)?;
     }
-    let mut bytes = Vec::new();
-    let mut file = File::open(path).ok()?.take(max_bytes as u64);
-    file.read_to_end(&mut bytes).ok()?;
-    Picture::of(&bytes)
+    Picture::of(&head)
+        .map(drop)
+        .ok_or(io::ErrorKind::InvalidData.into())
 }
 
 #[cfg(test)]
@@ -169,10 +196,22 @@ mod tests {
         let folder = Folder::new();
         put(&folder, "01.mp3");
         put(&folder, "front.jpg");
-        let huge = [JPEG, &vec![0; MAX_COVER_BYTES]].concat();
+        let huge = [JPEG, &vec![0; MAX_PICTURE_BYTES]].concat();
         fs::write(folder.path("cover.jpg"), huge).unwrap();
         fs::write(folder.path("folder.jpg"), "<html>").unwrap();
         assert_eq!(chosen(&folder, "01.mp3").unwrap(), "front.jpg");
+    }
+
+    #[test]
+    fn largest_picture_is_read_but_not_replaced_by_a_worse_one_that_fits() {
+        let folder = Folder::new();
+        put(&folder, "01.mp3");
+        put(&folder, "albumartsmall.jpg");
+        let largest = [JPEG, &vec![0; MAX_PICTURE_BYTES - JPEG.len()]].concat();
+        fs::write(folder.path("cover.jpg"), largest).unwrap();
+        let song = folder.path("01.mp3");
+        assert_eq!(beside(&song).unwrap().as_ref().len(), MAX_PICTURE_BYTES);
+        assert!(read(&path_beside(&song, None).unwrap(), 1 << 20).is_none());
     }
 
     #[test]

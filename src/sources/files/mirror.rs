@@ -4,8 +4,10 @@
 //! which runs `lanradio --mirror` as root, mounts just the service's music folders below `$LANRADIO_MIRROR`, read-only. The service reads
 //! them there. Ids are still made from the original paths, so they do not depend on how a folder is reached.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::path::{Component, Path, PathBuf};
+
+use lanradio_sys::shares::{self, Unresponsive};
 
 /// The folders that a service cannot see, or whose subfolders belong to single users.
 const PRIVATE: [&str; 3] = ["/home", "/root", "/run/user"];
@@ -30,7 +32,13 @@ impl Mirror {
     /// Where `path` is shown in the mirror, if it is there and cannot be opened directly.
     fn find(&self, path: &Path) -> Option<PathBuf> {
         let shown = self.0.join(path.strip_prefix("/").ok()?);
-        (shown.exists() && File::open(path).is_err()).then_some(shown)
+        let fails = |path: &Path| {
+            let opened = shares::glance(path, |path| File::open(path).map(drop));
+            opened.is_err_and(|error| !shares::is_hang(&error))
+        };
+        let found = shares::glance(&shown, |shown| fs::metadata(shown));
+        let is_shown = found.err().is_none_or(|error| shares::is_hang(&error));
+        (is_shown && fails(path)).then_some(shown)
     }
 
     /// The path of which `path` is the mirror image, or else `path` itself.
@@ -55,11 +63,11 @@ pub(crate) fn original(path: &Path) -> PathBuf {
 pub(crate) fn is_private(path: &Path) -> bool {
     // A path with `..` could map to a place outside the mirror.
     let is_plain = path.has_root() && path.components().all(|part| part != Component::ParentDir);
-    is_plain
-        && (is_private_itself(path)
-            || path
-                .canonicalize()
-                .is_ok_and(|real| is_private_itself(&real)))
+    let leads_there = || match shares::glance(path, |path| fs::canonicalize(path)) {
+        Ok(real) => is_private_itself(&real),
+        Err(error) => Unresponsive::of(&error).is_some_and(|hang| is_private_itself(&hang.path)),
+    };
+    is_plain && (is_private_itself(path) || leads_there())
 }
 
 fn is_private_itself(path: &Path) -> bool {

@@ -7,3 +7,4 @@ pub mod music_files;
 pub(crate) mod names;
 pub mod origin;
 pub mod playlists;
+pub(crate) mod summary;

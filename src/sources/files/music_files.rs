@@ -1,7 +1,8 @@
 //! Expansion of command-line arguments (files, folders, playlists and cue sheets) into a list of things to play.
 //!
 //! A file that is named explicitly is played unless its extension shows that it is not music: `send *` in an album's folder also names the
-//! artwork. A missing file stays in the list, so that the sender reports it like any other file that it cannot play.
+//! artwork. A missing file stays in the list, so that the sender reports it like any other file that it cannot play. So does a song
+//! whose share hangs, whereas such a folder or playlist is left out with a warning.
 
 mod budget;
 mod error;
@@ -14,12 +15,12 @@ mod tests;
 mod words;
 
 use std::collections::HashMap;
-use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use encoding_rs::Encoding;
 
-use super::names::{has_scheme, is_cue_sheet, is_extra, is_system_folder};
+use super::names::{has_scheme, is_cue_sheet, is_extra, is_music, is_system_folder};
 use super::playlists::text::Text;
 use super::playlists::{self, Entry, Kind};
 use crate::address::address_of;
@@ -30,6 +31,7 @@ use budget::{Budget, MAX_FILES};
 use error::Problems;
 pub(crate) use folders::Contents;
 use folders::Folders;
+use lanradio_sys::shares;
 use locator::{Locator, Resolved};
 pub(crate) use words::lacks_scheme;
 
@@ -66,8 +68,11 @@ pub fn find(words: &[PathBuf]) -> Result<MusicFiles, MusicError> {
             continue;
         }
         let start = search.items.len();
-        let role = Role::of(&path);
-        search.add(path.into())?;
+        let role = Role::of(&path).unwrap_or(Role::Single);
+        match search.add(path.into()) {
+            Err(error) if error.is_hang() => search.problems.add(error),
+            added => added?,
+        }
         groups.push((role, search.items.len() - start));
     }
     let files = without_repeats(search.items, &groups);
@@ -83,6 +88,11 @@ pub fn find(words: &[PathBuf]) -> Result<MusicFiles, MusicError> {
     })
 }
 
+/// Whether a path that cannot be examined may be a folder, judging by its name.
+pub(crate) fn may_be_folder(path: &Path) -> bool {
+    !(is_music(path) || is_cue_sheet(path) || is_extra(path) || Kind::of_path(path).is_some())
+}
+
 /// How a path is expanded.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
@@ -96,15 +106,19 @@ enum Role {
 }
 
 impl Role {
-    fn of(path: &Path) -> Role {
-        let is_local = path != Path::new("-") && address_of(path).is_none();
-        match is_local.then(|| fs::metadata(path).ok()).flatten() {
-            None => Role::Single,
-            Some(file) if file.is_dir() => Role::Folder,
-            Some(_) if is_cue_sheet(path) => Role::CueSheet,
-            Some(_) if is_extra(path) => Role::Extra,
-            Some(_) => Kind::of_path(path).map_or(Role::Single, Role::Playlist),
+    /// Fails if the path's share hangs, unless its name is that of a song.
+    fn of(path: &Path) -> io::Result<Role> {
+        if path == Path::new("-") || address_of(path).is_some() {
+            return Ok(Role::Single);
         }
+        Ok(match shares::metadata(path) {
+            Err(error) if shares::is_hang(&error) && !is_music(path) => return Err(error),
+            Err(_) => Role::Single,
+            Ok(file) if file.is_dir() => Role::Folder,
+            Ok(_) if is_cue_sheet(path) => Role::CueSheet,
+            Ok(_) if is_extra(path) => Role::Extra,
+            Ok(_) => Kind::of_path(path).map_or(Role::Single, Role::Playlist),
+        })
     }
 }
 
@@ -128,7 +142,11 @@ impl Search {
         let path = &item.path;
         let budget = &mut self.budget;
         let locator = &mut self.locator;
-        match Role::of(path) {
+        let role = Role::of(path).map_err(|source| MusicError::Unreadable {
+            path: path.clone(),
+            source,
+        })?;
+        match role {
             Role::Single => return self.push(item),
             Role::Extra => {}
             Role::Folder => {
@@ -162,7 +180,7 @@ impl Search {
 
     fn add_playlist(&mut self, path: &Path, kind: Kind) -> Result<(), MusicError> {
         self.budget.spend_list()?;
-        let real = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+        let real = shares::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         if self.open_playlists.contains(&real) || self.open_playlists.len() == MAX_DEPTH {
             return Err(MusicError::Circle(path.to_owned()));
         }
@@ -245,7 +263,9 @@ fn without_repeats(mut items: Vec<Item>, groups: &[(Role, usize)]) -> Vec<Item> 
         .iter()
         .enumerate()
         .flat_map(|(group, (role, count))| std::iter::repeat_n((group, *role), *count));
-    let real_paths = items.iter().map(|item| fs::canonicalize(&item.path).ok());
+    let real_paths = items
+        .iter()
+        .map(|item| shares::canonicalize(&item.path).ok());
     let files: Vec<_> = real_paths.zip(group_of_each).collect();
     // For each file that is named or divided: the argument that divides it, if any.
     let mut claims: HashMap<&Path, Option<usize>> = HashMap::new();

@@ -12,6 +12,7 @@ use super::mirror;
 use crate::sources::item::Item;
 use lanradio_core::station::queue::SourceId;
 use lanradio_sys::host;
+use lanradio_sys::shares::{self, Unresponsive};
 
 /// Makes the fingerprints of one list's items.
 #[derive(Debug)]
@@ -36,13 +37,13 @@ impl Origins {
 
     /// The fingerprint of the next item, or `None` if it is not a file. Each occurrence of an item gets a different fingerprint.
     pub fn of(&mut self, item: &Item) -> Option<SourceId> {
-        let path = fs::canonicalize(&item.path).ok()?;
+        let examine = |path: &Path| Ok((fs::canonicalize(path)?, fs::metadata(path)?));
+        let (path, file) = shares::run(&item.path, examine).ok()?;
         let times = self
             .times
             .entry((path.clone(), start_of(item)))
             .or_default();
         *times += 1;
-        let file = fs::metadata(&path).ok()?;
         origin(&self.machine, item, &path, &file, *times).map(|(_, source)| source)
     }
 
@@ -55,6 +56,17 @@ impl Origins {
         file: &Metadata,
     ) -> Option<(u64, SourceId)> {
         origin(&self.machine, item, real, file, 1)
+    }
+
+    /// The fingerprint of an item's first occurrence while its file is away. Only its location is right.
+    pub(crate) fn of_missing(&self, item: &Item) -> SourceId {
+        let real = shares::canonicalize(&item.path).or_else(|error| {
+            std::path::absolute(Unresponsive::of(&error).map_or(&item.path, |hang| &hang.path))
+        });
+        SourceId::new(
+            location(&self.machine, item, &real.unwrap_or_default(), 1),
+            0,
+        )
     }
 
     /// A hash of this machine and some paths, which need not exist.
@@ -96,16 +108,23 @@ fn origin(
     if !file.is_file() {
         return None;
     }
-    // A whole file gets the same number as in earlier releases, so a restarted sender also recognises the lists that they made.
-    let number = (start_of(item).as_millis() as u64) << 20 | times;
-    let path = mirror::original(path);
-    let place = [machine.as_bytes(), path.as_os_str().as_encoded_bytes()];
     let changed = file.modified().ok()?.duration_since(UNIX_EPOCH);
     let changed = changed.unwrap_or_else(|before| before.duration());
     let changed = [changed.as_secs(), changed.subsec_nanos().into()].map(u64::to_be_bytes);
     let state = [&changed[0][..], &changed[1], &file.len().to_be_bytes()];
-    let place = hash(&[place[0], place[1], &number.to_be_bytes()]);
+    let place = location(machine, item, path, times);
     Some((place, SourceId::new(place, hash(&state))))
+}
+
+fn location(machine: &str, item: &Item, path: &Path, times: u64) -> u64 {
+    // A whole file gets the same number as in earlier releases, so a restarted sender also recognises the lists that they made.
+    let number = (start_of(item).as_millis() as u64) << 20 | times;
+    let path = mirror::original(path);
+    hash(&[
+        machine.as_bytes(),
+        path.as_os_str().as_encoded_bytes(),
+        &number.to_be_bytes(),
+    ])
 }
 
 fn hash(parts: &[&[u8]]) -> u64 {
@@ -160,6 +179,8 @@ mod tests {
             [before[1], before[0]],
             "in any order"
         );
+        let missing = Origins::new().of_missing(&a.clone().into());
+        assert_eq!(Some(missing.location()), before[0].map(SourceId::location));
         fs::write(&a, "other").unwrap();
         let after = of_files(&[a, b]);
         assert!(after[0] != before[0] && after[1] == before[1]);

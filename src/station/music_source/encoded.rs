@@ -268,25 +268,12 @@ impl MusicSource {
                     ..title
                 });
             }
-            (Encoded::Unopened(text), _) | (Encoded::Lost(text), None) => {
-                let has_file = |song: &mut EntryId| {
-                    member.has_file(*song) && self.uploads.name_of(*song).is_none()
-                };
-                match active.next.take_if(has_file) {
-                    Some(song) if member.given_item(song).is_none() => {
-                        self.missing.mark(song, &text, member);
-                        self.pending.handle_failure(song, &text);
-                        self.review.handle_missing();
-                    }
-                    Some(song) => self.missing.insert(song, &text, member),
-                    None => self.handle_problem(active, text, true, member),
-                }
-            }
+            (Encoded::Unopened(text), _) => self.handle_unopened(active, text, member),
             // The song must not be finished, or it would be stored and played cut short from now on.
-            (Encoded::Lost(text), Some(_)) => {
-                if let Some((song, _)) = active.current {
-                    self.missing.mark(song, &text, member);
-                    self.review.handle_missing();
+            (Encoded::Lost(text), _) => {
+                match active.current.filter(|_| active.next.is_none()) {
+                    Some((song, _)) => self.mark_missing(song, &text, member),
+                    None => self.handle_unopened(active, text, member),
                 }
                 return false;
             }
@@ -302,6 +289,29 @@ impl MusicSource {
             _ => {}
         }
         true
+    }
+
+    /// Handles a file that has failed before its first packet.
+    fn handle_unopened(&mut self, active: &mut ActiveEncoder, text: String, member: &mut Member) {
+        let has_file =
+            |song: &mut EntryId| member.has_file(*song) && self.uploads.name_of(*song).is_none();
+        match active.next.take_if(has_file) {
+            Some(song) => {
+                self.mark_missing(song, &text, member);
+                self.pending.handle_failure(song, &text);
+            }
+            None => self.handle_problem(active, text, true, member),
+        }
+    }
+
+    /// Marks a song as missing until its file returns. A file of the command is probed, and one of the library is reviewed.
+    fn mark_missing(&mut self, song: EntryId, why: &str, member: &mut Member) {
+        if member.given_item(song).is_some() {
+            self.missing.insert(song, why, member);
+        } else {
+            self.missing.mark(song, why, member);
+            self.review.handle_missing();
+        }
     }
 
     /// Reports a problem. If nothing of the song can be played, it is `skipped`, and leaves the queue.

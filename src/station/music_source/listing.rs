@@ -9,7 +9,7 @@ use super::batches::deviation;
 use super::folders::Folders;
 use crate::error::AppError;
 use crate::sources::encoder::is_stdin;
-use crate::sources::song_list::{Found, Song, Songs};
+use crate::sources::song_list::{Found, Missing, Song, Songs};
 use crate::sources::workers::Workers;
 use crate::station::member::Member;
 use lanradio_core::station::queue::{EntryId, Label, MAX_ENTRIES, Place, SourceId, Turn};
@@ -25,6 +25,8 @@ pub(super) struct Listing {
     place: Option<Place>,
     turn: Turn,
     reads_stdin: bool,
+    /// The scan has found nothing since it reported that a share hangs.
+    is_waiting: bool,
     /// True if the command is `add`.
     pub(super) is_new: bool,
     /// The folders that the loop follows, and those that the fallback follows.
@@ -51,6 +53,7 @@ impl Listing {
                 Turn::Once
             },
             reads_stdin: songs.files.iter().any(|item| is_stdin(&item.path)),
+            is_waiting: false,
             is_new: songs.is_new,
             found: Some(workers.scan(songs)?),
         })
@@ -58,6 +61,11 @@ impl Listing {
 
     pub(super) fn is_scanning(&self) -> bool {
         self.found.is_some()
+    }
+
+    /// Whether the next songs may take arbitrarily long, because their share hangs.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.is_scanning() && self.is_waiting
     }
 
     /// Stops adding songs.
@@ -136,6 +144,9 @@ impl MusicSource {
             } else {
                 break;
             };
+            if let Ok(found) = &next {
+                listing.is_waiting = matches!(found, Found::Waiting);
+            }
             match next {
                 Ok(Found::Song(Song {
                     id,
@@ -146,7 +157,9 @@ impl MusicSource {
                     missing,
                 })) => {
                     self.playable += 1;
-                    if let (Some(folders), Some(source)) = (&mut listing.folders, source) {
+                    // Otherwise the folder of a missing file would add it a second time when it returns.
+                    let listed = source.or_else(|| missing.as_ref()?.location);
+                    if let (Some(folders), Some(source)) = (&mut listing.folders, listed) {
                         folders[usize::from(is_fallback)].handle_listed(source);
                     }
                     // Residents reuse packets while the source id is unchanged, so the id must reflect the encoder settings if the packets
@@ -162,7 +175,7 @@ impl MusicSource {
                     });
                     listing.add(id, source, label, is_fallback, member);
                     member.files.insert(id, item);
-                    if let Some(why) = missing {
+                    if let Some(Missing { why, .. }) = missing {
                         self.untagged.insert(id);
                         self.missing.insert(id, &why, member);
                     }
@@ -176,7 +189,8 @@ impl MusicSource {
                     self.skipped += 1;
                     member.warn(why);
                 }
-                Err(TryRecvError::Empty) => break,
+                Ok(Found::Waiting) if self.is_stopped => listing.found = None,
+                Ok(Found::Waiting) | Err(TryRecvError::Empty) => break,
                 Err(TryRecvError::Disconnected) => listing.found = None,
             }
         }

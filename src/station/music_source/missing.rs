@@ -33,12 +33,19 @@ pub(super) struct MissingFiles {
     probe_at: Instant,
     /// The times at which the first and the latest file of the current outage went missing.
     outage: Option<(Instant, Instant)>,
+    /// How often a song has been marked so far.
+    marks: u64,
     now: Instant,
 }
 
 impl MissingFiles {
     pub(super) fn len(&self) -> usize {
         self.songs.len()
+    }
+
+    /// A number that grows whenever a song is marked as missing.
+    pub(super) fn marks(&self) -> u64 {
+        self.marks
     }
 
     /// Whether an outage began so recently that the station should wait for it to end.
@@ -56,6 +63,7 @@ impl MissingFiles {
     /// Marks a song as missing without probing for it. That suffices for a song of the library, which reports when the file returns.
     pub(super) fn mark(&mut self, song: EntryId, why: &str, member: &mut Member) {
         member.engine.set_song_missing(song, true);
+        self.marks += 1;
         let outage = self
             .outage
             .filter(|(_, latest)| self.now.since(*latest) < SAME_OUTAGE);

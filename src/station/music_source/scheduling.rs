@@ -7,7 +7,7 @@ use super::MusicSource;
 use super::radio::{CONNECTS_AHEAD, Freshness, has_turn_soon};
 use crate::address::address_of;
 use crate::error::AppError;
-use crate::sources::encoder::{Encoder, Encoding, Next, Title};
+use crate::sources::encoder::{Encoder, Encoding, Next, Title, name};
 use crate::sources::item::Item;
 use crate::station::member::{Member, library_song};
 use lanradio_core::station::queue::EntryId;
@@ -32,6 +32,8 @@ pub(super) const FULL_SPEED: u64 = 1_000;
 /// One encoder works on what comes next, and the others on what users have chosen meanwhile. For a song that is due at once, twice as many
 /// may run. One upload may exceed the limit too.
 const MAX_ENCODERS: usize = 4;
+/// The most songs that are skipped in one turn because their files are known to be away.
+const MAX_SKIPPED: usize = 100;
 
 /// An encoder, and what it is working on.
 pub(super) struct ActiveEncoder {
@@ -152,8 +154,20 @@ impl MusicSource {
         })
     }
 
-    /// Assigns an encoder to the next song of the queue, or of the `fallback`.
+    /// Assigns an encoder to the next song of the queue, or of the `fallback`, that is not known to be away.
     fn schedule_list(&mut self, member: &mut Member, fallback: bool) -> Result<(), AppError> {
+        for _ in 0..MAX_SKIPPED {
+            let marks = self.missing.marks();
+            self.schedule_song(member, fallback)?;
+            if self.missing.marks() == marks {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Assigns an encoder to the next song, or marks it as missing.
+    fn schedule_song(&mut self, member: &mut Member, fallback: bool) -> Result<(), AppError> {
         let is_read = |id: TrackId| {
             self.encoders
                 .iter()
@@ -223,6 +237,12 @@ impl MusicSource {
             }
             return Ok(());
         };
+        let is_named_file = !is_address && !item.is_upload && item.lookup.is_none();
+        if is_named_file && self.workers.hangs(&item.path) {
+            let why = format!("{}: its disk or share does not respond", name(&item.path));
+            self.missing.insert(entry, &why, member);
+            return Ok(());
+        }
         let node = member.engine.node();
         // A radio that is on air has been adopted, and its listeners are using up the reserve.
         let is_on_air = || {

@@ -140,7 +140,7 @@ impl Uploads {
                 Ok(Found::Song(song)) => self.queue(upload, song, place, member, now),
                 Ok(Found::Nothing(why)) => upload.reply.fail(why),
                 Err(TryRecvError::Empty) => self.scanning.push((upload, place, found)),
-                Ok(Found::Pipe(_)) | Err(TryRecvError::Disconnected) => {
+                Ok(Found::Pipe(_) | Found::Waiting) | Err(TryRecvError::Disconnected) => {
                     upload.reply.fail("cannot read the file; send it again")
                 }
             }

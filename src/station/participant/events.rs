@@ -8,7 +8,7 @@ use super::{Participant, Phase, Role};
 use crate::console::title_of;
 use crate::error::AppError;
 use crate::notice::Notice;
-use crate::station::artwork::cover_path;
+use crate::station::artwork::{cover_path, library_song_with_cover};
 use crate::station::member::Output;
 use lanradio_core::engine;
 use lanradio_core::playout::external_rtp::Output as ForeignDecision;
@@ -147,13 +147,17 @@ impl Participant {
         let song = span
             .filter(|span| *span.title == *title)
             .and_then(|span| plan.queue().get(span.entry()?));
+        let catalog = self.member.site_library.catalog();
+        let with_cover = song.filter(|song| {
+            song.label.cover.is_some() || library_song_with_cover(song, &catalog).is_some()
+        });
         self.member.notify(Notice::Track {
             title: sanitize(title),
             artist: sanitize(artist),
             album: song
                 .map(|song| sanitize(&song.label.album))
                 .filter(|album| !album.is_empty()),
-            cover: song.and_then(|song| song.label.cover.map(|_| cover_path(song.id.into()))),
+            cover: with_cover.map(|song| cover_path(song.id.into())),
             first_frame,
         });
     }

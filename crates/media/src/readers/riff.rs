@@ -31,8 +31,8 @@ use super::{Container, Input, Opened, id3, track};
 const PLACEHOLDER_BYTES: u64 = 0x7F00_0000;
 /// The maximum number of chunks examined. There are rarely more than ten.
 const MAX_CHUNKS: usize = 1_000;
-/// The maximum number of bytes read from a chunk of tags. It leaves room for a picture.
-const MAX_TEXT_BYTES: u64 = 16 << 20;
+/// The maximum number of bytes read from a chunk of tags. It leaves room for the largest picture, and for other tags beside it.
+const MAX_TEXT_BYTES: u64 = 20 << 20;
 /// The approximate number of samples per channel in a packet.
 const PACKET_SAMPLES: u64 = 1_152;
 /// The bytes that identify a file or a list: a name, a size and a type.

@@ -3,12 +3,12 @@
 //! Links and nested playlists multiply, so a few small files can describe billions of songs. Work is therefore counted as it is done, over all
 //! arguments together.
 
-use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
 
 use crate::error::music::MusicError;
 use crate::sources::item::Item;
+use lanradio_sys::shares::WatchedFile;
 
 /// The capacity of the queue.
 pub(super) const MAX_FILES: usize = 100_000;
@@ -72,8 +72,9 @@ impl Budget {
             path: path.to_owned(),
             source,
         };
+        let file = WatchedFile::new(path);
         // This comes first, because opening a FIFO blocks.
-        let metadata = fs::metadata(path).map_err(unreadable)?;
+        let metadata = file.metadata().map_err(unreadable)?;
         if !metadata.is_file() {
             return Err(MusicError::NotAFile(path.to_owned()));
         }
@@ -82,7 +83,7 @@ impl Budget {
         }
         // The file may be growing.
         let mut bytes = Vec::with_capacity(metadata.len() as usize);
-        let mut file = File::open(path).map_err(unreadable)?.take(metadata.len());
+        let mut file = file.open().map_err(unreadable)?.take(metadata.len());
         file.read_to_end(&mut bytes).map_err(unreadable)?;
         self.list_bytes += bytes.len();
         self.check_lists().map(|()| bytes)

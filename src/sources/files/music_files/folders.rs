@@ -5,12 +5,10 @@
 use std::cmp::Ordering;
 use std::collections::HashMap;
 use std::ffi::{OsStr, OsString};
-use std::fs;
+use std::fs::{self, DirEntry, FileType};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-
-use walkdir::WalkDir;
 
 use super::budget::{Budget, MAX_DEPTH, MAX_FILES, MAX_FOLDERS};
 use super::error::Problems;
@@ -19,7 +17,11 @@ use super::sheets;
 use crate::error::music::MusicError;
 use crate::sources::files::names::{is_clutter, is_cue_sheet, is_music};
 use crate::sources::item::Item;
+use lanradio_sys::shares;
 use lanradio_sys::system::files::is_marked_hidden;
+
+/// The most songs and subfolders in one folder.
+const MAX_CHILDREN: usize = MAX_FILES + MAX_FOLDERS;
 
 /// The folders that have been read, by their real paths.
 #[derive(Default)]
@@ -69,9 +71,11 @@ impl Folders {
         locator: &mut Locator,
         problems: &mut Problems,
     ) -> Result<Vec<Item>, MusicError> {
-        fs::read_dir(folder).map_err(|source| MusicError::Unreadable {
-            path: folder.to_owned(),
-            source,
+        shares::run(folder, |folder| fs::read_dir(folder).map(drop)).map_err(|source| {
+            MusicError::Unreadable {
+                path: folder.to_owned(),
+                source,
+            }
         })?;
         let mut walk = Walk {
             folders: self,
@@ -82,7 +86,7 @@ impl Folders {
             items: Vec::new(),
         };
         // Some network drives on Windows have no canonical path.
-        let real = fs::canonicalize(folder).unwrap_or_else(|_| folder.to_owned());
+        let real = shares::canonicalize(folder).unwrap_or_else(|_| folder.to_owned());
         walk.visit(folder, &real)?;
         Ok(walk.items)
     }
@@ -91,7 +95,7 @@ impl Folders {
 impl Contents {
     /// Reads the folder with the real path `folder`. Cue sheets whose real paths are not below `top` are ignored.
     pub(crate) fn within(folder: &Path, top: &Path) -> io::Result<Contents> {
-        fs::read_dir(folder)?;
+        let listed = shares::run_if_remote(folder, list)?;
         let mut walk = Walk {
             folders: &mut Folders::default(),
             budget: &mut Budget::default(),
@@ -100,9 +104,9 @@ impl Contents {
             ancestors: Vec::new(),
             items: Vec::new(),
         };
-        let mut children = read(folder).map_err(io::Error::other)?;
+        let mut children = examine(folder, listed).map_err(io::Error::other)?;
         children.retain(|child| {
-            let real = || fs::canonicalize(folder.join(&child.name));
+            let real = || shares::canonicalize(&folder.join(&child.name));
             !matches!(child.kind, ChildKind::CueSheet)
                 || real().is_ok_and(|real| real.starts_with(top))
         });
@@ -161,7 +165,14 @@ impl Walk<'_> {
         if let Some(children) = self.folders.0.get(real.as_os_str()) {
             return Ok(Rc::clone(children));
         }
-        let children: Rc<[Child]> = self.divided(real, read(real)?)?.into();
+        let listed = shares::run(real, list).unwrap_or_else(|source| {
+            if shares::is_hang(&source) {
+                let path = real.to_owned();
+                self.problems.add(MusicError::Unreadable { path, source });
+            }
+            Vec::new()
+        });
+        let children: Rc<[Child]> = self.divided(real, examine(real, listed)?)?.into();
         self.folders.0.insert(real.into(), Rc::clone(&children));
         Ok(children)
     }
@@ -206,39 +217,55 @@ impl Walk<'_> {
     }
 }
 
-/// The songs, cue sheets and subfolders of one folder, sorted.
-fn read(folder: &Path) -> Result<Vec<Child>, MusicError> {
-    let mut children = Vec::new();
-    let entries = WalkDir::new(folder).min_depth(1).max_depth(1);
-    for entry in entries.into_iter().flatten() {
-        if is_clutter(entry.file_name()) || is_marked_hidden(&entry) {
-            continue;
-        }
-        let path = entry.path();
-        let is_link = entry.path_is_symlink();
-        let file_type = if is_link {
-            fs::metadata(path).ok().map(|target| target.file_type())
-        } else {
-            Some(entry.file_type())
-        };
-        let kind = match file_type {
-            Some(found) if found.is_file() && is_music(path) => ChildKind::Song,
-            Some(found) if found.is_file() && is_cue_sheet(path) => ChildKind::CueSheet,
-            Some(found) if found.is_dir() && is_link => {
-                let target: PathBuf = fs::canonicalize(path).unwrap_or_else(|_| path.into());
-                ChildKind::Link(target.into())
-            }
-            Some(found) if found.is_dir() => ChildKind::Folder,
-            _ => continue,
-        };
-        if children.len() == MAX_FILES + MAX_FOLDERS {
-            return Err(MusicError::TooMany(MAX_FILES));
-        }
-        let name = entry.file_name().to_owned();
-        children.push(Child { name, kind });
+/// The names in a folder that may be songs, cue sheets or subfolders. There is at most one more than the limit.
+///
+/// It touches none of them, because a share that hangs may be mounted there.
+fn list(folder: &Path) -> io::Result<Vec<(OsString, FileType)>> {
+    let wanted = |entry: DirEntry| {
+        shares::step();
+        let (name, file_type) = (entry.file_name(), entry.file_type().ok()?);
+        let path = Path::new(&name);
+        let may_count = !file_type.is_file() || is_music(path) || is_cue_sheet(path);
+        (may_count && !is_clutter(&name) && !is_marked_hidden(&entry)).then_some((name, file_type))
+    };
+    let entries = fs::read_dir(folder)?.map_while(Result::ok);
+    Ok(entries.filter_map(wanted).take(MAX_CHILDREN + 1).collect())
+}
+
+/// The songs, cue sheets and subfolders among the names in a folder, sorted.
+fn examine(folder: &Path, listed: Vec<(OsString, FileType)>) -> Result<Vec<Child>, MusicError> {
+    if listed.len() > MAX_CHILDREN {
+        return Err(MusicError::TooMany(MAX_FILES));
     }
+    let child = |(name, file_type): (OsString, FileType)| {
+        let kind = kind_of(&folder.join(&name), file_type)?;
+        Some(Child { name, kind })
+    };
+    let mut children: Vec<Child> = listed.into_iter().filter_map(child).collect();
     children.sort_by_cached_key(|child| ReadingOrder::of(&child.name));
     Ok(children)
+}
+
+fn kind_of(path: &Path, own_type: FileType) -> Option<ChildKind> {
+    let is_link = own_type.is_symlink();
+    let file_type = match is_link.then(|| shares::metadata(path)) {
+        None => own_type,
+        Some(Ok(target)) => target.file_type(),
+        // A link to a share that hangs is judged by its name.
+        Some(Err(error)) if !shares::is_hang(&error) => return None,
+        Some(Err(_)) if is_music(path) => return Some(ChildKind::Song),
+        Some(Err(_)) => return Some(ChildKind::Link(path.into())),
+    };
+    if file_type.is_dir() && is_link {
+        let target = shares::canonicalize(path).unwrap_or_else(|_| path.into());
+        Some(ChildKind::Link(target.into()))
+    } else if file_type.is_dir() {
+        Some(ChildKind::Folder)
+    } else if file_type.is_file() && is_music(path) {
+        Some(ChildKind::Song)
+    } else {
+        (file_type.is_file() && is_cue_sheet(path)).then_some(ChildKind::CueSheet)
+    }
 }
 
 /// A sort key in which numbers count by their value, and letter case only breaks ties.

@@ -14,6 +14,7 @@ use unicode_normalization::UnicodeNormalization;
 
 use crate::sources::files::names::{is_clutter, is_music};
 use crate::sources::files::playlists::Kind;
+use lanradio_sys::shares;
 
 /// The work limit for all lookups together, counted in names read. It is enough for a full queue's library with its artwork.
 const MAX_WORK: usize = 400_000;
@@ -182,16 +183,17 @@ impl Listings {
         let Some(allowed) = MAX_WORK.checked_sub(self.work) else {
             return Rc::default();
         };
-        // The folder of a playlist in the current directory is the empty path.
-        let entries = fs::read_dir(Path::new(".").join(folder)).into_iter();
-        let entries = entries.flatten().map_while(Result::ok).take(allowed);
-        let mut names: Vec<_> = entries
-            .map(|entry| Name {
+        let list = move |folder: &Path| {
+            let entries = fs::read_dir(folder)?.map_while(Result::ok).take(allowed);
+            let names = entries.inspect(|_| shares::step()).map(|entry| Name {
                 key: Key::of(&entry.file_name().to_string_lossy()),
                 name: entry.file_name().into(),
                 is_folder: entry.file_type().is_ok_and(|kind| kind.is_dir()),
-            })
-            .collect();
+            });
+            Ok(Vec::from_iter(names))
+        };
+        // The folder of a playlist in the current directory is the empty path.
+        let mut names = shares::run(&Path::new(".").join(folder), list).unwrap_or_default();
         names.sort_unstable_by_key(|name| name.key);
         self.work += FOLDER_WORK + names.len();
         let names: Rc<[Name]> = names.into();

@@ -6,7 +6,6 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 use std::ffi::OsString;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use encoding_rs::Encoding;
@@ -20,6 +19,7 @@ use crate::sources::files::names::{has_scheme, in_home};
 use crate::sources::files::playlists::Entry;
 use crate::sources::item::Item;
 use lanradio_media::text::decode;
+use lanradio_sys::shares;
 use lanradio_sys::system::files::path_of;
 
 /// Schemes with which players refer to files on a disk, a share or a phone.
@@ -84,7 +84,7 @@ impl Locator {
         if has_scheme(&text) && local.is_none() {
             return Err(ambiguity.unwrap_or(MusicError::Address(text)));
         }
-        if lacks_scheme(Path::new(&text)) && !folder.join(first_name(&text)).exists() {
+        if lacks_scheme(Path::new(&text)) && !shares::exists(&folder.join(first_name(&text))) {
             return Err(MusicError::NoScheme(text));
         }
         let path = local.unwrap_or_else(|| folder.join(&text));
@@ -126,7 +126,13 @@ impl Locator {
             .into_iter()
             .flatten()
             .map(|path| folder.join(path));
-        if let Some(path) = paths.find(|path| path.exists()) {
+        // While its share hangs, an entry is taken as it is written.
+        let may_exist = |path: &PathBuf| {
+            shares::metadata(path)
+                .err()
+                .is_none_or(|error| shares::is_hang(&error))
+        };
+        if let Some(path) = paths.find(may_exist) {
             return vec![path];
         }
         let path = url.map_or(Cow::Borrowed(text), Cow::Owned);
@@ -180,7 +186,7 @@ impl Locator {
 
 /// The playlist's folder, or the one above if its name is like "Playlists" or "Wiedergabelisten".
 fn library_of(folder: &Path) -> PathBuf {
-    let real = fs::canonicalize(Path::new(".").join(folder)).unwrap_or_default();
+    let real = shares::canonicalize(&Path::new(".").join(folder)).unwrap_or_default();
     let name = real.file_name().unwrap_or_default().to_string_lossy();
     if name.to_lowercase().contains("list") {
         folder.join("..")

@@ -8,6 +8,7 @@ use crate::error::music::MusicError;
 use crate::sources::files::cue::{self, Sheet, Track};
 use crate::sources::files::names::is_music;
 use crate::sources::item::{Item, Part};
+use lanradio_sys::shares;
 
 /// A sheet often names the WAV file of the rip, which has since been compressed into one of these.
 const IMAGES: [&str; 10] = [
@@ -63,7 +64,8 @@ fn candidates(
     locator: &mut Locator,
 ) -> Vec<PathBuf> {
     let folder = sheet.parent().unwrap_or(Path::new(""));
-    if folder.join(written).is_file() && written != "-" {
+    if shares::metadata(&folder.join(written)).is_ok_and(|found| found.is_file()) && written != "-"
+    {
         return vec![folder.join(written)];
     }
     let name = written.rsplit(['/', '\\']).next().unwrap_or(written);

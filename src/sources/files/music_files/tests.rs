@@ -1,5 +1,6 @@
 //! Tests of folders, playlists and cue sheets on a real file system.
 
+use std::fs;
 use std::time::Duration;
 
 use super::*;

@@ -8,6 +8,7 @@ use percent_encoding::percent_decode_str;
 use crate::address::address_of;
 use crate::error::music::MusicError;
 use crate::sources::files::names::{has_scheme, in_home};
+use lanradio_sys::shares;
 use lanradio_sys::system::files::path_of;
 
 /// Top-level domains that mark a bare `example.org` as a host, because no audio file ends in them.
@@ -17,7 +18,7 @@ const DOMAINS: [&str; 10] = [
 
 /// Resolves an argument to the path or address that the user means.
 pub(super) fn resolve(word: &Path) -> Result<PathBuf, MusicError> {
-    if word == Path::new("-") || address_of(word).is_some() || word.exists() {
+    if word == Path::new("-") || address_of(word).is_some() || shares::exists(word) {
         return Ok(word.to_owned());
     }
     let text = word.to_string_lossy();
@@ -27,7 +28,7 @@ pub(super) fn resolve(word: &Path) -> Result<PathBuf, MusicError> {
     }
     // PowerShell completes a folder to 'My Music\', and passes a quote in place of the backslash.
     if let Some(folder) = text.strip_suffix('"').map(Path::new)
-        && folder.is_dir()
+        && shares::metadata(folder).is_ok_and(|found| found.is_dir())
     {
         return Ok(folder.to_owned());
     }
@@ -87,5 +88,5 @@ pub(crate) fn lacks_scheme(word: &Path) -> bool {
     let is_numeric = host.parse::<Ipv4Addr>().is_ok() || host == "localhost";
     (with_port.is_some() || is_domain || is_numeric)
         && host.chars().all(is_plain)
-        && !Path::new(authority).exists()
+        && !shares::exists(Path::new(authority))
 }

@@ -1,6 +1,6 @@
 // Loading of artwork, a few pictures at a time.
 //
-// A browser has six connections to a node, and commands must not wait behind a screenful of covers. Signed URLs also defeat its cache.
+// A browser has six connections to a node, and commands must not wait behind a screenful of covers.
 
 /** @import { Entry } from './types.js' */
 
@@ -9,8 +9,15 @@ import { showsOwnStation } from './stations.js';
 
 const MOST_LOADING = 3;
 const MOST_CACHED = 300;
+const MOST_CACHED_BYTES = 96 << 20;
+/** How long a picture may take. The node allows itself a minute, and the largest has 16 MiB. */
+const TIMEOUT_MS = 120000;
+/** A picture that comes into view after this time is checked for changes. */
+const FRESH_MS = 60000;
 
-/** The blob URL for each path, oldest first; empty if there is no picture. @type {Map<string, string>} */
+/** @typedef {{ url: string, etag: string | null, bytes: number, checkedAt: number }} Picture `url` is empty if there is none. */
+
+/** The picture for each path, oldest first. @type {Map<string, Picture>} */
 const cache = new Map();
 /** The callbacks that wait for each path. @type {Map<string, Set<(url: string) => void>>} */
 const wanted = new Map();
@@ -24,7 +31,7 @@ const loading = new Set();
 export const coverOf = song => showsOwnStation() && song?.cover || song?.library_id && `/api/v1/library/songs/${song.library_id}/cover` || null;
 
 /** @param {string} path */
-export const cachedCover = path => cache.get(path);
+export const cachedCover = path => cache.get(path)?.url;
 
 /**
  * Calls `deliver` once the picture has loaded. Returns a function that withdraws the request.
@@ -50,19 +57,46 @@ function loadNext() {
 /** @param {string} path */
 async function load(path) {
   loading.add(path);
+  const known = cache.get(path);
   try {
-    if (!cache.has(path)) cache.set(path, URL.createObjectURL(await (await request(path)).blob()));
+    if (!known || performance.now() - known.checkedAt > FRESH_MS) keep(path, await fetchPicture(path, known));
   } catch (error) {
     // After any other failure, the picture is requested again when it next scrolls into view.
-    if (error instanceof Refusal && error.status === 404) cache.set(path, '');
+    if (error instanceof Refusal && error.status === 404) keep(path, known ?? { url: '', etag: null, bytes: 0 });
   }
-  wanted.get(path)?.forEach(deliver => deliver(cache.get(path) ?? ''));
+  wanted.get(path)?.forEach(deliver => deliver(cachedCover(path) ?? ''));
   wanted.delete(path);
   loading.delete(path);
-  if (cache.size > MOST_CACHED) {
-    const [[oldest, url]] = cache;
-    cache.delete(oldest);
-    URL.revokeObjectURL(url);
-  }
   loadNext();
+}
+
+/**
+ * Returns `known` if the picture has not changed.
+ * @param {string} path
+ * @param {Picture} [known]
+ */
+async function fetchPicture(path, known) {
+  const response = await request(path, { timeoutMs: TIMEOUT_MS, isCached: true });
+  const etag = response.headers.get('etag');
+  const blob = await response.blob();
+  if (etag && etag === known?.etag) return known;
+  if (known) URL.revokeObjectURL(known.url);
+  return { url: URL.createObjectURL(blob), etag, bytes: blob.size };
+}
+
+/**
+ * Caches a picture as the newest, and drops the oldest ones that no longer fit.
+ * @param {string} path
+ * @param {Omit<Picture, 'checkedAt'>} picture
+ */
+function keep(path, picture) {
+  cache.delete(path);
+  cache.set(path, { ...picture, checkedAt: performance.now() });
+  let bytes = [...cache.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+  for (const [oldest, dropped] of cache) {
+    if (cache.size <= MOST_CACHED && bytes <= MOST_CACHED_BYTES) break;
+    cache.delete(oldest);
+    URL.revokeObjectURL(dropped.url);
+    bytes -= dropped.bytes;
+  }
 }

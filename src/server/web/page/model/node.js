@@ -55,18 +55,20 @@ export async function urlOf(method, path, { body, node = current, signal = Abort
 
 /**
  * Makes one request, a POST if it has a body. Throws a `Refusal` for an error status, and any other error if the node does not answer.
+ * With `isCached`, the signature goes into a header, because a URL that is new each time would defeat the browser's cache.
  * @param {string} path
- * @param {{ body?: string | Blob, node?: Node, timeoutMs?: number }} options
+ * @param {{ body?: string | Blob, node?: Node, timeoutMs?: number, isCached?: boolean }} options
  */
-export async function request(path, { body, node, timeoutMs = TIMEOUT_MS } = {}) {
+export async function request(path, { body, node, timeoutMs = TIMEOUT_MS, isCached = false } = {}) {
   const [method, signal] = /** @type {const} */ ([body === undefined ? 'GET' : 'POST', AbortSignal.timeout(timeoutMs)]);
-  const send = async () => {
+  const send = async (isInHeader = false) => {
     const url = await urlOf(method, path, { body: typeof body === 'string' ? body : undefined, node, signal });
-    return fetch(url, { method, signal, body: body === undefined ? null : new Blob([body]) });
+    const [address, signature] = isInHeader ? url.split(/[?&]signature=/) : [url];
+    return fetch(address, { method, signal, headers: signature ? [['x-lanradio-signature', signature]] : [], body: body === undefined ? null : new Blob([body]) });
   };
-  let response = await send();
-  // The site's name can pass to another node between the nonce and the request.
-  if (response.status === 401 && location.hostname === state.site.host_name) response = await send();
+  let response = await send(isCached && !isVisiting());
+  // The site's name can pass to another node between the nonce and the request, and an older node does not know the header.
+  if (response.status === 401 && (isCached || location.hostname === state.site.host_name)) response = await send();
   if (response.ok) return response;
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
   const reason = await response.json().then(({ error }) => error, () => null);

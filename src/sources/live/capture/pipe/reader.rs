@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use super::streams::{PIECE_BYTES, Splitter};
 use lanradio_sys::clock::Clock;
+use lanradio_sys::shares;
 use lanradio_sys::system::files;
 use lanradio_sys::thread;
 
@@ -152,16 +153,19 @@ pub(in crate::sources::live) fn is_named(path: &Path) -> bool {
 
 fn open_pipe(path: &Path) -> Result<File, String> {
     let shown = path.display();
-    if !path
-        .metadata()
-        .is_ok_and(|found| !found.is_file() && !found.is_dir())
-    {
-        return Err(format!(
+    let open = |path: &Path| {
+        let is_pipe = path
+            .metadata()
+            .is_ok_and(|found| !found.is_file() && !found.is_dir());
+        is_pipe
+            .then(|| files::never_waiting().read(true).open(path))
+            .transpose()
+    };
+    match shares::run(path, open) {
+        Ok(Some(pipe)) => Ok(pipe),
+        Ok(None) => Err(format!(
             "--live: {shown} is not a pipe; use PROGRAM | lanradio send --live -, or create a named pipe with mkfifo"
-        ));
+        )),
+        Err(error) => Err(format!("--live: cannot open {shown}: {error}")),
     }
-    files::never_waiting()
-        .read(true)
-        .open(path)
-        .map_err(|error| format!("--live: cannot open {shown}: {error}"))
 }

@@ -1,0 +1,205 @@
+//! The artwork of the library's songs, from whichever computer has the file.
+//!
+//! A picture can be large, so a client first learns its version, which takes no more than a look at the files. The picture itself is read
+//! only within a memory budget, and keeps its part of that budget until it has been sent.
+
+use std::io;
+use std::time::Duration;
+
+use tokio::sync::{Semaphore, SemaphorePermit};
+
+use super::client::Holder;
+use super::holders::{DISK_TIMEOUT, offering};
+use super::{SiteLibrary, off_thread, serving};
+use crate::api::code::ErrorCode;
+use crate::network::http_client::FetchError;
+use lanradio_catalog::SongId;
+use lanradio_media::picture::{MAX_PICTURE_BYTES, Picture};
+use lanradio_wire::cover::MAX_COVER_BYTES;
+
+/// The bytes of the pictures that this process holds for its clients. It is enough for two of the largest, and some small ones.
+static FOR_CLIENTS: Semaphore = Semaphore::const_new(40 << 20);
+/// The same for other nodes. With one budget for both, two nodes that ask each other for artwork could deadlock.
+static FOR_NODES: Semaphore = Semaphore::const_new(24 << 20);
+
+/// How long a picture may take, including the wait for memory. The largest crosses a slow Wi-Fi in this time.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a song waits for its picture from another node. Without it, clients get the picture from the library.
+const ENCODER_TIMEOUT: Duration = Duration::from_secs(3);
+/// The longest response with a version.
+const MAX_VERSION_BYTES: usize = 32;
+
+/// The artwork of a song, before it is read.
+pub(crate) struct Found {
+    /// A number that changes with the picture; `None` if its holder is of an older release.
+    pub(crate) version: Option<u64>,
+    library: SiteLibrary,
+    song: SongId,
+    /// `None` if the file is on this computer.
+    holder: Option<Holder>,
+}
+
+/// A picture, and the part of a budget that it takes.
+#[derive(Debug)]
+pub(crate) struct Loaded {
+    picture: Picture,
+    _memory: Option<SemaphorePermit<'static>>,
+}
+
+/// Finds a song's artwork for a client.
+pub(crate) async fn find(library: &SiteLibrary, song: SongId) -> Option<Found> {
+    let readers = &library.shared.as_ref()?.cover_readers;
+    let library = has_cover(library, song).then(|| library.clone())?;
+    off_thread(readers, move || locate(library, song)).await?
+}
+
+/// Reads the artwork in this computer's file of a song, for another node. `None` if no thread can be started.
+pub(crate) async fn load_for_node(
+    library: &SiteLibrary,
+    song: SongId,
+    max_bytes: usize,
+) -> Option<io::Result<Loaded>> {
+    let memory = reserve(&FOR_NODES).await?;
+    let read = move |library: &SiteLibrary| {
+        serving::cover(library, song, max_bytes).map(|picture| Loaded::new(picture, memory))
+    };
+    library.serve(read).await
+}
+
+/// A song's artwork, if it is small enough to travel with the song. It blocks.
+pub(super) fn for_encoder(library: &SiteLibrary, song: SongId) -> Option<Picture> {
+    if !has_cover(library, song) {
+        return None;
+    }
+    let remote = || {
+        offering(library, song)
+            .into_iter()
+            .find_map(|mut offering| {
+                fetch(&mut offering.holder, song, MAX_COVER_BYTES, ENCODER_TIMEOUT)
+            })
+    };
+    serving::cover(library, song, MAX_COVER_BYTES)
+        .ok()
+        .or_else(remote)
+}
+
+impl Found {
+    /// Reads the picture, as soon as the budget has room.
+    pub(crate) async fn load(self) -> Option<Loaded> {
+        let shared = self.library.shared.clone()?;
+        let memory = reserve(&FOR_CLIENTS).await?;
+        let read = move || Some(Loaded::new(self.read()?, memory));
+        off_thread(&shared.cover_readers, read).await?
+    }
+
+    fn read(self) -> Option<Picture> {
+        // An older release has only small pictures, and its share may hang.
+        let timeout = self.version.map_or(DISK_TIMEOUT, |_| TIMEOUT);
+        match self.holder {
+            Some(mut holder) => fetch(&mut holder, self.song, MAX_PICTURE_BYTES, timeout),
+            None => serving::cover(&self.library, self.song, MAX_PICTURE_BYTES).ok(),
+        }
+    }
+}
+
+impl Loaded {
+    /// The media type, such as `image/png`.
+    pub(crate) fn media_type(&self) -> &'static str {
+        self.picture.media_type()
+    }
+
+    /// Returns the part of `reserved` that the picture does not need.
+    fn new(picture: Picture, mut reserved: SemaphorePermit<'static>) -> Loaded {
+        Loaded {
+            _memory: reserved.split(picture.as_ref().len()),
+            picture,
+        }
+    }
+}
+
+/// A picture that the station holds anyway.
+impl From<Picture> for Loaded {
+    fn from(picture: Picture) -> Loaded {
+        Loaded {
+            picture,
+            _memory: None,
+        }
+    }
+}
+
+impl AsRef<[u8]> for Loaded {
+    fn as_ref(&self) -> &[u8] {
+        self.picture.as_ref()
+    }
+}
+
+fn has_cover(library: &SiteLibrary, song: SongId) -> bool {
+    let catalog = library.catalog();
+    catalog.song(song).is_some_and(|song| song.has_cover())
+}
+
+/// Finds the first computer that can read a song's file. It blocks.
+fn locate(library: SiteLibrary, song: SongId) -> Option<Found> {
+    let path = format!("songs/{song}/cover-version");
+    let ask = |mut holder: Holder| {
+        let version = match holder.get(&path, MAX_VERSION_BYTES, DISK_TIMEOUT) {
+            Ok(bytes) => Some(serde_json::from_slice(&bytes).ok()?),
+            // An older release does not know the path.
+            Err(FetchError::Refused {
+                status: 404,
+                code: None | Some(ErrorCode::NoSuchPath),
+                ..
+            }) => None,
+            Err(_) => return None,
+        };
+        Some((version, Some(holder)))
+    };
+    let (version, holder) = match serving::cover_version(&library, song) {
+        Ok(version) => (Some(version), None),
+        Err(_) => offering(&library, song)
+            .into_iter()
+            .find_map(|offering| ask(offering.holder))?,
+    };
+    Some(Found {
+        version,
+        library,
+        song,
+        holder,
+    })
+}
+
+fn fetch(
+    holder: &mut Holder,
+    song: SongId,
+    max_bytes: usize,
+    timeout: Duration,
+) -> Option<Picture> {
+    let path = format!("songs/{song}/cover?max_bytes={max_bytes}");
+    Picture::from_vec(holder.get(&path, max_bytes, timeout).ok()?)
+}
+
+/// Waits for room for the largest picture, because the size of one in a tag is known only once it has been read.
+async fn reserve(budget: &'static Semaphore) -> Option<SemaphorePermit<'static>> {
+    budget.acquire_many(MAX_PICTURE_BYTES as u32).await.ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn picture_keeps_only_its_own_size_of_the_budget_until_it_is_dropped() {
+        static BUDGET: Semaphore = Semaphore::const_new(MAX_PICTURE_BYTES + 1_000);
+        let load = |bytes: usize| {
+            let picture = Picture::from_vec([&b"\xFF\xD8\xFF"[..], &vec![0; bytes - 3]].concat());
+            Some(Loaded::new(picture?, reserve(&BUDGET).now_or_never()??))
+        };
+        let small = load(1_000).unwrap();
+        let large = load(MAX_PICTURE_BYTES).unwrap();
+        assert!(load(3).is_none(), "it has to wait");
+        drop((small, large));
+        assert_eq!(BUDGET.available_permits(), MAX_PICTURE_BYTES + 1_000);
+    }
+}

@@ -1,0 +1,158 @@
+//! The other nodes from which a song can be fetched, and those among them that hang.
+//!
+//! A node of this release reports a folder as away soon after its share hangs. An older one lets every request time out instead. After one
+//! timeout, a node is therefore not asked for that volume's songs until a thread has found that it answers again.
+
+use std::collections::BTreeSet;
+use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::SiteLibrary;
+use super::client::Holder;
+use super::manifest::Manifest;
+use crate::api::code::ErrorCode;
+use crate::network::http_client::FetchError;
+use lanradio_catalog::{SongId, VolumeId};
+use lanradio_sys::clock::Clock;
+use lanradio_sys::thread;
+
+/// The timeout of one request, which allows for a disk to spin up.
+pub(super) const DISK_TIMEOUT: Duration = Duration::from_secs(8);
+/// A request that fails after this long has timed out. It is less than the timeout, which another clock measures.
+const TIMED_OUT_AFTER: Duration = Duration::from_secs(7);
+
+/// The volumes, each with its node, for which a request has timed out.
+pub(super) type Hanging = BTreeSet<(SocketAddr, VolumeId)>;
+
+/// A node that offers a song's file.
+pub(super) struct Offering {
+    pub(super) holder: Holder,
+    library: SiteLibrary,
+    offer: (SocketAddr, VolumeId),
+}
+
+/// The other nodes that offer a song's file, except those that hang.
+pub(super) fn offering(library: &SiteLibrary, song: SongId) -> Vec<Offering> {
+    let offering = |offer: (SocketAddr, VolumeId)| {
+        Some(Offering {
+            holder: Holder::new(library.shared.as_ref()?, offer.0),
+            library: library.clone(),
+            offer,
+        })
+    };
+    let offers = offers(library, song).into_iter();
+    offers
+        .filter(|offer| !hangs(library, offer))
+        .filter_map(offering)
+        .collect()
+}
+
+/// For each other node that offers a song's file, whether it hangs.
+pub(super) fn hanging(library: &SiteLibrary, song: SongId) -> Vec<bool> {
+    let offers = offers(library, song);
+    offers.iter().map(|offer| hangs(library, offer)).collect()
+}
+
+/// The other nodes whose manifests pass `is_holder`.
+pub(super) fn holders(library: &SiteLibrary, is_holder: impl Fn(&Manifest) -> bool) -> Vec<Holder> {
+    let snapshot = library.snapshot();
+    let peers = snapshot
+        .peers
+        .iter()
+        .filter(|(_, manifest)| is_holder(manifest));
+    let holder = |(addr, _): &(SocketAddr, _)| Some(Holder::new(library.shared.as_ref()?, *addr));
+    peers.filter_map(holder).collect()
+}
+
+impl Offering {
+    /// Fetches something that the node's disk should deliver at once. The error is `TimedOut` if the node or its share hangs.
+    pub(super) fn get(&mut self, path: &str, limit_bytes: usize) -> io::Result<Vec<u8>> {
+        let (result, has_timed_out) = timed_get(&mut self.holder, path, limit_bytes);
+        if has_timed_out {
+            self.avoid_until_it_answers(path.to_owned(), limit_bytes);
+        }
+        result.map_err(|error| {
+            let has_refused_for_its_disk = matches!(
+                error,
+                FetchError::Refused {
+                    code: Some(ErrorCode::Timeout),
+                    ..
+                }
+            );
+            let kind = if has_timed_out || has_refused_for_its_disk {
+                ErrorKind::TimedOut
+            } else {
+                ErrorKind::Other
+            };
+            io::Error::new(kind, error)
+        })
+    }
+
+    /// Repeats the request on a thread, for as long as it times out and the node still offers the volume.
+    fn avoid_until_it_answers(&self, path: String, limit_bytes: usize) {
+        let offer = self.offer;
+        if !set_hanging(&self.library, offer, true) {
+            return;
+        }
+        let library = self.library.clone();
+        let mut holder = self.holder.another();
+        let probe = move || {
+            let is_offered = || {
+                let snapshot = library.snapshot();
+                let mut peers = snapshot.peers.iter();
+                peers.any(|(addr, manifest)| *addr == offer.0 && manifest.offers(offer.1))
+            };
+            while is_offered() && timed_get(&mut holder, &path, limit_bytes).1 {}
+            set_hanging(&library, offer, false);
+        };
+        if thread::spawn("library probe", probe).is_err() {
+            set_hanging(&self.library, offer, false);
+        }
+    }
+}
+
+fn offers(library: &SiteLibrary, song: SongId) -> Vec<(SocketAddr, VolumeId)> {
+    let snapshot = library.snapshot();
+    let mut offers = Vec::new();
+    for (addr, manifest) in &snapshot.peers {
+        let mut volumes = snapshot.catalog.volumes_of(song);
+        offers.extend(
+            volumes
+                .find(|id| manifest.offers(*id))
+                .map(|id| (*addr, id)),
+        );
+    }
+    offers
+}
+
+fn hangs(library: &SiteLibrary, offer: &(SocketAddr, VolumeId)) -> bool {
+    let shared = library.shared.as_ref();
+    shared.is_some_and(|shared| shared.hanging.borrow().contains(offer))
+}
+
+/// Returns whether that has changed anything.
+fn set_hanging(library: &SiteLibrary, offer: (SocketAddr, VolumeId), hangs: bool) -> bool {
+    let change = |hanging: &mut Hanging| {
+        if hangs {
+            hanging.insert(offer)
+        } else {
+            hanging.remove(&offer)
+        }
+    };
+    let shared = library.shared.as_ref();
+    shared.is_some_and(|shared| shared.hanging.send_if_modified(change))
+}
+
+/// The result of a request, and whether it has timed out.
+fn timed_get(
+    holder: &mut Holder,
+    path: &str,
+    limit_bytes: usize,
+) -> (Result<Vec<u8>, FetchError>, bool) {
+    let clock = Clock::new();
+    let began = clock.now();
+    let result = holder.get(path, limit_bytes, DISK_TIMEOUT);
+    let has_timed_out = result.is_err() && clock.now().since(began) >= TIMED_OUT_AFTER;
+    (result, has_timed_out)
+}

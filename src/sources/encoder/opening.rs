@@ -1,0 +1,158 @@
+//! Opening of an item's audio and artwork, wherever its file is.
+
+use std::path::Path;
+use std::time::Duration;
+
+use super::{Encoding, is_stdin, remote};
+use crate::sources::ffmpeg::{self, OpenError, Trust};
+use crate::sources::files::artwork;
+use crate::sources::item::{Item, Located, Stream};
+use lanradio_media::picture::{MAX_PICTURE_BYTES, Picture};
+use lanradio_media::source::Source;
+use lanradio_media::source_error::SourceError;
+use lanradio_sys::shares::WatchedFile;
+use lanradio_sys::system::files;
+use lanradio_sys::terminal;
+use lanradio_wire::cover::MAX_COVER_BYTES;
+
+/// An item that is ready to be encoded.
+pub(super) struct Opened {
+    pub(super) source: Source,
+    /// Its file, if that is on this computer.
+    pub(super) file: Option<WatchedFile>,
+}
+
+impl Encoding {
+    /// Opens the part of an item that is to be played, at the right level. The error says why it cannot be played.
+    pub(super) fn open(self, item: &Item) -> Result<Opened, String> {
+        match locate(item)? {
+            Located::File(found) => {
+                let file = WatchedFile::new(&found.path);
+                Ok(Opened {
+                    source: self.open_file(&file, &found, item.is_in_album)?,
+                    file: (!is_stdin(&found.path)).then_some(file),
+                })
+            }
+            Located::Stream(stream) => Ok(Opened {
+                source: self.open_stream(stream, item)?,
+                file: None,
+            }),
+        }
+    }
+
+    fn open_stream(self, stream: Stream, item: &Item) -> Result<Source, String> {
+        let mut source = with_sound(remote::open(stream.reader, &stream.name, item))?;
+        if let Some(survey) = stream.survey.filter(|_| self.levels) {
+            source.even_out_by(item.is_in_album || stream.part.is_some(), survey);
+        }
+        if let Some(part) = &stream.part {
+            source.limit_to(part.start, part.end);
+        }
+        Ok(source)
+    }
+
+    fn open_file(
+        self,
+        file: &WatchedFile,
+        item: &Item,
+        is_in_album: bool,
+    ) -> Result<Source, String> {
+        let start = item.part.as_ref().map(|part| part.start);
+        let mut source = open_from(file, trust_in(item), start.unwrap_or_default())?;
+        let reopen = || (!is_stdin(&item.path)).then(|| open_whole(file, item).ok())?;
+        if self.levels {
+            if is_in_album || item.part.is_some() {
+                source.even_out_as_album(reopen);
+            } else {
+                source.even_out(reopen);
+            }
+        }
+        if let Some(part) = &item.part {
+            source.limit_to(part.start, part.end);
+        }
+        // Measuring reads the whole file, so its share may have failed meanwhile.
+        match file.loss() {
+            Some(loss) => Err(SourceError::Unreadable(loss).to_string()),
+            None => Ok(source),
+        }
+    }
+}
+
+/// Opens the whole file of an item; see [`open`].
+pub(crate) fn open_item(item: &Item) -> Result<Source, String> {
+    match locate(item)? {
+        Located::File(found) => open_whole(&WatchedFile::new(&found.path), &found),
+        Located::Stream(stream) => with_sound(remote::open(stream.reader, &stream.name, item)),
+    }
+}
+
+/// Opens all of `file`, which is that of `item`.
+pub(crate) fn open_whole(file: &WatchedFile, item: &Item) -> Result<Source, String> {
+    open_from(file, trust_in(item), Duration::ZERO)
+}
+
+/// Opens a file, or standard input for `-`. The error says why it cannot be played. A file without sound is an error too.
+pub(crate) fn open(file: &Path, trust: Trust) -> Result<Source, String> {
+    open_from(&WatchedFile::new(file), trust, Duration::ZERO)
+}
+
+/// The artwork that travels with an item's song. A picture that is too large for that is left to the library, or else shrunk.
+pub(super) fn cover_of(item: &Item, source: &Source) -> Option<Picture> {
+    let is_pipe = is_stdin(&item.path);
+    let shrinks = item.is_unlisted || is_pipe;
+    let max_bytes = if shrinks {
+        MAX_PICTURE_BYTES
+    } else {
+        MAX_COVER_BYTES
+    };
+    let beside = || match &item.lookup {
+        Some(lookup) => lookup.0.cover(),
+        None if item.is_upload || is_pipe => None,
+        None => artwork::read(&artwork::path_beside(&item.path, None)?, max_bytes),
+    };
+    let picture = source.artwork().or_else(beside)?.up_to(max_bytes)?;
+    let small = picture.clone().up_to(MAX_COVER_BYTES);
+    small.or_else(|| ffmpeg::shrink(picture))
+}
+
+fn locate(item: &Item) -> Result<Located, String> {
+    match &item.lookup {
+        Some(lookup) => lookup
+            .0
+            .find()
+            .map_err(|error| terminal::sanitize(&error.to_string())),
+        None => Ok(Located::File(item.clone())),
+    }
+}
+
+fn trust_in(item: &Item) -> Trust {
+    if item.is_upload {
+        Trust::Uploaded
+    } else {
+        Trust::Named
+    }
+}
+
+fn open_from(file: &WatchedFile, trust: Trust, start: Duration) -> Result<Source, String> {
+    if !is_stdin(file.path()) {
+        return with_sound(ffmpeg::open_watched(file, trust, start));
+    }
+    // Standard input's lock cannot cross threads, and its buffer is of no use here: read the descriptor itself.
+    let descriptor = files::file_of(std::io::stdin()).map_err(|error| error.to_string())?;
+    match ffmpeg::open_stream(Box::new(descriptor), "stdin") {
+        Err(OpenError::Source(SourceError::Empty)) => Err(
+            "no data came through the pipe: check the messages of the program that writes to it"
+                .into(),
+        ),
+        source => with_sound(source),
+    }
+}
+
+fn with_sound(opened: Result<Source, OpenError>) -> Result<Source, String> {
+    let mut source = opened.map_err(|error| error.to_string())?;
+    match source.has_sound() {
+        Ok(true) => Ok(source),
+        Ok(false) => Err("contains no audio".into()),
+        Err(error) => Err(error.to_string()),
+    }
+}
