@@ -1,15 +1,19 @@
-//! Artwork reaches every node and outlives the sender.
+//! Artwork reaches every node. A small picture outlives its sender, and a large one comes from the library.
 
 use std::fs;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
 use testkit::sound::{tone, wav};
-use testkit::{Studio, TIMEOUT};
+use testkit::{Process, Studio, TIMEOUT, run, wait_until};
 
 use crate::scene::{api, get, request, studio_with};
+
+/// The size of the largest picture.
+const LARGEST: usize = 16 << 20;
 
 /// Noise of this length that starts with a JPEG signature.
 fn picture(bytes: usize) -> Vec<u8> {
@@ -48,6 +52,154 @@ fn songs_with_covers(addr: SocketAddr) -> Vec<Value> {
     }
 }
 
+/// Requests a picture as a browser does that has the version `known`. Returns the status, the version and the body.
+fn fetch(at: SocketAddr, path: &str, known: &str) -> (u16, String, Vec<u8>) {
+    let config = ureq::Agent::config_builder()
+        .http_status_as_error(false)
+        .proxy(None);
+    let agent: ureq::Agent = config.timeout_global(Some(2 * TIMEOUT)).build().into();
+    let request = agent
+        .get(format!("http://{at}{path}"))
+        .header("if-none-match", known);
+    let mut response = request.call().unwrap();
+    let etag = response
+        .headers()
+        .get("etag")
+        .map(|etag| etag.to_str().unwrap().to_owned());
+    let mut body = Vec::new();
+    response
+        .body_mut()
+        .as_reader()
+        .read_to_end(&mut body)
+        .unwrap();
+    (response.status().as_u16(), etag.unwrap_or_default(), body)
+}
+
+/// Fetches a song's picture through MPD, part by part.
+fn read_picture(at: SocketAddr, uri: &str) -> Vec<u8> {
+    let mut server = BufReader::new(TcpStream::connect(at).unwrap());
+    server
+        .get_mut()
+        .write_all(b"binarylimit 1000000\n")
+        .unwrap();
+    let mut picture = Vec::new();
+    loop {
+        let command = format!("readpicture \"{uri}\" {}\n", picture.len());
+        server.get_mut().write_all(command.as_bytes()).unwrap();
+        let mut lines = (&mut server).lines().map(Result::unwrap);
+        let mut number = |key: &str| -> u64 {
+            let value = lines.find_map(|line| Some(line.strip_prefix(key)?.parse().unwrap()));
+            value.unwrap()
+        };
+        let (size, part) = (number("size: "), number("binary: "));
+        (&mut server).take(part).read_to_end(&mut picture).unwrap();
+        if picture.len() as u64 == size {
+            return picture;
+        }
+    }
+}
+
+/// Starts a computer that offers `beside/a.wav` and `embedded/a.wav` with these pictures, and a room with its API at [`api`] and MPD on the
+/// next port. Returns both, and the paths of the pictures.
+fn library_with(studio: &Studio, beside: &[u8], embedded: &[u8]) -> ([Process; 2], [String; 2]) {
+    for folder in ["music/beside", "music/embedded"] {
+        fs::create_dir_all(studio.path(folder)).unwrap();
+    }
+    song(studio, "music/beside/a.wav", b"none");
+    fs::write(studio.path("music/beside/cover.jpg"), beside).unwrap();
+    song(studio, "music/embedded/a.wav", embedded);
+    let attic = studio.start("send --library music");
+    let line = format!(
+        "listen --output null --events - --http {} --mpd {}",
+        api(studio),
+        mpd(studio)
+    );
+    let room = studio.listener(&line);
+    wait_until("its servers", || {
+        TcpStream::connect(mpd(studio))
+            .and(TcpStream::connect(api(studio)))
+            .is_ok()
+    });
+    let mut paths = [None, None];
+    wait_until("both songs", || {
+        let songs = request(api(studio), "/api/v1/library/songs", None).1;
+        let songs: Value = serde_json::from_slice(&songs).unwrap_or_default();
+        paths = [0, 1].map(|at| songs["songs"][at]["cover"].as_str().map(str::to_owned));
+        paths.iter().all(Option::is_some)
+    });
+    ([attic, room], paths.map(Option::unwrap))
+}
+
+fn mpd(studio: &Studio) -> SocketAddr {
+    SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 31))
+}
+
+#[test]
+fn largest_covers_show_on_another_node_for_the_library_the_queue_and_mpd() {
+    let studio = studio_with(&[]);
+    let pictures = [picture(LARGEST), picture(LARGEST - 2)];
+    let (_nodes, paths) = library_with(&studio, &pictures[0], &pictures[1]);
+    let everything = Some(&br#"{"folder": ""}"#[..]);
+    assert_eq!(request(api(&studio), "/api/v1/enqueue", everything).0, 200);
+    let queued = songs_with_covers(api(&studio));
+    for (at, uri) in ["beside/a.wav", "embedded/a.wav"].into_iter().enumerate() {
+        for path in [&paths[at], queued[at]["cover"].as_str().unwrap()] {
+            assert!(fetch(api(&studio), path, "").2 == pictures[at], "{path}");
+        }
+        assert!(read_picture(mpd(&studio), uri) == pictures[at], "{uri}");
+    }
+}
+
+#[test]
+fn browser_keeps_a_cover_until_it_changes() {
+    let studio = studio_with(&[]);
+    let (_nodes, paths) = library_with(&studio, &picture(2 << 20), &picture(1_000));
+    let versions = paths.each_ref().map(|path| fetch(api(&studio), path, "").1);
+    for (path, version) in paths.iter().zip(&versions) {
+        assert_eq!(
+            fetch(api(&studio), path, version),
+            (304, version.clone(), Vec::new())
+        );
+    }
+    let changed = picture(3_000);
+    fs::write(studio.path("music/beside/cover.jpg"), &changed).unwrap();
+    song(&studio, "music/embedded/a.wav", &changed);
+    for (path, version) in paths.iter().zip(&versions) {
+        let (status, _, body) = fetch(api(&studio), path, version);
+        assert!(status == 200 && body == changed, "{path}: {status}");
+    }
+}
+
+#[test]
+fn many_large_covers_at_once_take_bounded_memory() {
+    let studio = studio_with(&[]);
+    let (nodes, [path, _]) = library_with(&studio, &picture(LARGEST), &picture(1_000));
+    let before = nodes.each_ref().map(Process::peak_memory_kib);
+    let at = api(&studio);
+    std::thread::scope(|scope| {
+        for _ in 0..24 {
+            scope.spawn(|| assert_eq!(fetch(at, &path, "").2.len(), LARGEST));
+        }
+    });
+    for (node, before) in nodes.iter().zip(before) {
+        let grown_mib = (node.peak_memory_kib() - before) >> 10;
+        assert!(grown_mib < 80, "{grown_mib} MiB for 384 MiB of pictures");
+    }
+}
+
+#[test]
+fn large_cover_of_a_song_that_is_not_in_the_library_is_shrunk() {
+    let studio = studio_with(&[("a", 440), ("b", 550)]);
+    let noise = "-v error -f lavfi -i color=red:s=1400x1400,noise=alls=60:allf=u -frames:v 1 -q:v 2 cover.jpg";
+    run(studio.program("ffmpeg").args(noise.split(' ')));
+    assert!(fs::metadata(studio.path("cover.jpg")).unwrap().len() > 1 << 20);
+    let _room = studio.listener(&format!("listen --output null --http {}", api(&studio)));
+    studio.run("add a.wav b.wav").exits(0);
+    let songs = songs_with_covers(api(&studio));
+    let shown = get(api(&studio), songs[0]["cover"].as_str().unwrap());
+    assert!(shown.starts_with(b"\xFF\xD8\xFF") && shown.len() <= 1 << 20);
+}
+
 #[test]
 fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
     let studio = studio_with(&[]);
@@ -55,7 +207,7 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
     song(&studio, "a.wav", &cover);
     song(&studio, "b.wav", &cover);
     song(&studio, "no-picture.wav", b"<svg onload='alert(1)'/>");
-    song(&studio, "too-large.wav", &picture((1 << 20) + 1));
+    song(&studio, "too-large.wav", &picture(LARGEST + 1));
     let heir = studio.listener(&format!(
         "listen --output null --events - --http {}",
         api(&studio)

@@ -1,5 +1,7 @@
 //! Loopback tests that need root or take too long for `tests/cli`.
 
 mod disk;
+mod fuse;
 mod long;
+mod shares;
 mod slow_readers;
