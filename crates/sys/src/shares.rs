@@ -1,8 +1,8 @@
 //! File operations with a timeout.
 //!
 //! A network share whose server is gone does not fail, but blocks its caller, and no system call can interrupt that. An operation therefore
-//! runs on a helper thread. If it makes no progress, the caller gets an error and leaves the thread behind. `stalls` remembers such threads,
-//! so that further operations on the same share fail at once, and work again as soon as the share answers.
+//! runs on a helper thread. If it makes no progress, the caller gets an error and leaves the thread behind. `stalls` remembers such
+//! threads, so that further operations on the same share fail at once, and work again as soon as the share answers.
 
 mod file;
 mod mounts;

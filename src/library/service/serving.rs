@@ -1,4 +1,4 @@
-//! Read access to this node's files and cached copies, for itself and for other nodes. Everything here blocks, but not for longer than a share may hang.
+//! Read access to this node's files and cached copies, for itself and for other nodes. It blocks, with the timeout of [`shares`].
 //!
 //! A file is named only by its song's id, and is checked against its offered folder each time it is opened.
 

@@ -2,7 +2,7 @@
 //!
 //! Each pipe has a thread, so that no call blocks without a timeout. The timeout runs only while the caller waits for output and ffmpeg has
 //! input. A caller that stops reading, or an input that pauses, therefore does not count as a stall. The end of the output counts as the
-//! end of the sound only if ffmpeg then exits with success. While ffmpeg is silent, its file is checked, because it may be waiting for a share.
+//! end of the sound only if ffmpeg then exits with success. While ffmpeg is silent, its file is checked for a share that hangs.
 
 use std::io::{self, Cursor, ErrorKind, Read, Write};
 use std::process::Stdio;

@@ -1,7 +1,7 @@
 //! The disk or share that a path is on, found without touching it.
 //!
-//! Only Linux has a table that can be read like this (proc_pid_mountinfo(5)). Elsewhere the path has to tell: it names a drive or a share on
-//! Windows, and a volume on macOS.
+//! Only Linux has a table that can be read like this (proc_pid_mountinfo(5)). Elsewhere the path has to tell: it names a drive or a share
+//! on Windows, and a volume on macOS.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! The operations of this process that hang, and what follows from them for others.
 //!
-//! One operation that hangs may be the fault of its file, so the rest of its share only gets a short timeout. After a few, the whole share is
-//! refused, which also bounds the number of threads that it can tie up.
+//! One operation that hangs may be the fault of its file, so the rest of its share only gets a short timeout. After a few, the whole share
+//! is refused, which also bounds the number of threads that it can tie up.
 #![expect(
     clippy::disallowed_types,
     reason = "a hanging share concerns every thread, and no lock is held while a disk is used"
