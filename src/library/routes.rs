@@ -1,5 +1,6 @@
 //! The routes that browse the library. They read its latest catalog, and ask the node's thread only for a client's role.
 
+pub(crate) mod covers;
 mod nodes;
 mod selection;
 #[cfg(test)]
@@ -9,10 +10,9 @@ mod uploads;
 use std::time::Duration;
 
 use axum::Router;
-use axum::body::{Body, Bytes};
+use axum::body::Body;
 use axum::extract::{FromRequestParts, Path, Query};
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
@@ -28,7 +28,7 @@ use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::body;
 use crate::api::http::client::Client;
-use crate::api::http::response::{HttpResult, content, json, refused};
+use crate::api::http::response::{HttpResult, json, refused};
 use crate::api::request::Done;
 #[cfg(test)]
 use crate::api::schema::ShortId;
@@ -42,7 +42,7 @@ const DEFAULT_LIMIT: usize = 100;
 const MAX_LIMIT: usize = 1_000;
 /// The most albums, artists and genres, each, on the first page of a search.
 const SEARCH_GROUPS: usize = 12;
-/// The timeout for reading a cover for a client, or a file for another node.
+/// The timeout for reading a file for another node.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 const NO_SONG: &str =
@@ -97,7 +97,7 @@ pub(crate) fn routes() -> Router {
         .route(&SEARCH.path, get(search))
         .route("/api/v1/library/songs", get(songs))
         .route("/api/v1/library/songs/{id}", get(song))
-        .route("/api/v1/library/songs/{id}/cover", get(cover))
+        .route("/api/v1/library/songs/{id}/cover", get(covers::get))
         .route("/api/v1/library/albums", get(albums))
         .route("/api/v1/library/albums/{id}", get(album))
         .route("/api/v1/library/artists", get(artists))
@@ -123,7 +123,8 @@ pub(crate) fn describe(api: &mut Description) {
         .json::<Song>();
     api.get("/api/v1/library/songs/{id}/cover", "A song's artwork")
         .segment::<ShortId>("id", "The song's id in the library.")
-        .content(&["image/jpeg", "image/png", "image/webp"]);
+        .content(&["image/jpeg", "image/png", "image/webp"])
+        .revalidated();
     api.get("/api/v1/library/albums", "The albums, by artist and title")
         .query::<Paging>()
         .query::<Selection>()
@@ -282,31 +283,6 @@ async fn song(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Re
         || refused(ErrorCode::NotInLibrary, NO_SONG),
         |song| json(&Song::from(song)),
     )
-}
-
-/// A file may get other artwork and keep its id, so browsers cache the picture only for an hour.
-async fn cover(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Response {
-    let Ok(id) = id.parse() else {
-        return refused(ErrorCode::NotInLibrary, NO_SONG);
-    };
-    match tokio::time::timeout(READ_TIMEOUT, library.cover(id)).await {
-        Ok(Some(picture)) => {
-            let mut response = content(picture.media_type(), Bytes::from_owner(picture));
-            let cache_control = HeaderValue::from_static("max-age=3600");
-            response
-                .headers_mut()
-                .insert(header::CACHE_CONTROL, cache_control);
-            response
-        }
-        Ok(None) => refused(
-            ErrorCode::NoArtwork,
-            "this song has no artwork, or its computer or disk is away",
-        ),
-        Err(_) => refused(
-            ErrorCode::Timeout,
-            "the song's disk did not respond in time; try again",
-        ),
-    }
 }
 
 async fn albums(

@@ -7,11 +7,14 @@
 //! * `lasting`: the uploads that residents keep
 //! * `replica`: what to fetch, keep and drop; `manifest`: what each node lists for the others
 //! * `serving`: this node's files and copies, for other nodes; `finding`: a song's file, wherever it is
+//! * `covers`: artwork, within a memory budget; `holders`: the other nodes that have a song, unless they hang
 //! * `client`: requests to other nodes
 
 mod client;
+pub(crate) mod covers;
 mod files;
 mod finding;
+mod holders;
 mod keeper;
 pub(crate) mod lasting;
 pub(crate) mod manifest;
@@ -41,7 +44,6 @@ use crate::sources::upload::spool::Spool;
 use crate::storage::{SharedFolder, StorageError};
 pub(crate) use keeper::Keeper;
 use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeId};
-use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::NodeId;
@@ -182,6 +184,7 @@ struct Shared {
     waker: Waker,
     readers: Arc<Semaphore>,
     cover_readers: Arc<Semaphore>,
+    hanging: watch::Sender<holders::Hanging>,
 }
 
 impl SiteLibrary {
@@ -237,13 +240,6 @@ impl SiteLibrary {
         })
     }
 
-    /// A song's artwork, from whichever computer has its file.
-    pub async fn cover(&self, song: SongId) -> Option<Picture> {
-        let library = self.clone();
-        let readers = &self.shared.as_ref()?.cover_readers;
-        off_thread(readers, move || finding::cover(&library, song)).await?
-    }
-
     /// Waits until the revision is no longer `since`.
     pub async fn changed(&self, since: u64) {
         let Some(shared) = &self.shared else {
@@ -280,6 +276,7 @@ impl SiteLibrary {
             waker: config.waker.clone(),
             readers: Arc::new(Semaphore::new(MAX_READERS)),
             cover_readers: Arc::new(Semaphore::new(MAX_READERS)),
+            hanging: watch::Sender::default(),
         });
         let keeper = Keeper::new(config, Arc::clone(&shared), inbox);
         let shared = Some(shared);

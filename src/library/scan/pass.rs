@@ -15,6 +15,7 @@ use lanradio_catalog::{
     MAX_VOLUME_SONGS, PlaylistRecord, Record, Volume, VolumeBuilder, VolumeError,
 };
 use lanradio_media::summary::Summary;
+use lanradio_sys::shares;
 use lanradio_sys::system::files::identity;
 
 /// The state that one pass leaves for the next, besides the volume.
@@ -261,7 +262,7 @@ impl<'a> Pass<'a> {
 
     /// The record of a playlist, which is the previous one if the file has not changed. `None` for anything but a regular file.
     fn read_playlist(&self, found: &FoundPlaylist) -> Result<Option<PlaylistRecord>, Failure> {
-        let file = fs::metadata(&found.real).map_err(|error| Failure::of(&error))?;
+        let file = shares::metadata(&found.real).map_err(|error| Failure::of(&error))?;
         let stamp = stamp_of(&file);
         Ok(match self.previous.playlist(&found.path) {
             _ if !file.is_file() => None,
@@ -288,6 +289,6 @@ fn folder_identity(root: &Root) -> Option<[u64; 2]> {
     let Root::Folder(folder) = root else {
         return None;
     };
-    fs::read_dir(folder).ok()?;
-    Some(identity(&fs::metadata(folder).ok()?))
+    shares::run(folder, |folder| fs::read_dir(folder).map(drop)).ok()?;
+    Some(identity(&shares::metadata(folder).ok()?))
 }

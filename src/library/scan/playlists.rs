@@ -32,7 +32,7 @@ pub(super) fn kind_of(path: &Path) -> Option<Kind> {
 pub(super) fn entries(path: &Path, tops: &[String]) -> Result<Vec<String>, Failure> {
     const TOO_LARGE: Failure = Failure::Refused(Reason::PlaylistTooLarge);
     let mut bytes = Vec::new();
-    let file = never_waiting().read(true).open(path);
+    let file = WatchedFile::new(path).open();
     file.and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes))
         .map_err(|error| Failure::of(&error))?;
     if bytes.len() as u64 > MAX_BYTES {

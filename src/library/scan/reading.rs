@@ -7,8 +7,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use crate::library::omissions::Reason;
 use crate::sources::ffmpeg::{self, OpenError, Trust};
-use crate::sources::files::artwork;
 use crate::sources::files::origin::Origins;
+use crate::sources::files::{artwork, summary};
 use crate::sources::item::Item;
 use lanradio_catalog::{Record, SongId};
 use lanradio_media::picture::Picture;
@@ -111,7 +111,7 @@ pub(super) fn summary_of(item: &Item) -> Result<Summary, Failure> {
     } else {
         Trust::Named
     };
-    match Summary::read(&item.path) {
+    match summary::read(&item.path) {
         Ok(summary) => Ok(summary),
         Err(SourceError::Unreadable(error)) => Err(Failure::of(&error)),
         Err(_) => match ffmpeg::open_file(&item.path, trust) {

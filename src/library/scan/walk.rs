@@ -18,6 +18,7 @@ use crate::sources::files::names::is_clutter;
 use crate::sources::files::origin::Origins;
 use crate::sources::item::Item;
 use lanradio_catalog::Record;
+use lanradio_sys::shares;
 
 /// A song, before its file is read.
 pub(super) struct Found {
@@ -62,7 +63,7 @@ impl<'a> Walk<'a> {
         let mut unreadable = Vec::new();
         let (top, folders, songs) = match root {
             Root::Folder(folder) => {
-                let real = fs::canonicalize(folder).unwrap_or_else(|_| folder.clone());
+                let real = shares::canonicalize(folder).unwrap_or_else(|_| folder.clone());
                 (real.clone(), vec![real], VecDeque::new())
             }
             Root::Files(items) => {
@@ -117,45 +118,37 @@ impl<'a> Walk<'a> {
                 self.omit(Reason::PathTooLong, deep);
             }
         }
-        for entry in fs::read_dir(folder)
-            .into_iter()
-            .flatten()
-            .map_while(Result::ok)
+        for (path, is_link) in
+            shares::run_if_remote(folder, playlists_and_links).unwrap_or_default()
         {
-            self.examine_other(&entry);
+            self.examine_other(&path, is_link);
         }
     }
 
-    /// Notes an entry of a folder if it is a playlist, or a link that hides music.
-    fn examine_other(&mut self, entry: &fs::DirEntry) {
-        let name = entry.file_name();
-        let is_playlist = playlists::kind_of(name.as_ref()).is_some();
-        let is_link = entry.file_type().is_ok_and(|kind| kind.is_symlink());
-        if !(is_playlist || is_link) || is_clutter(&name) {
-            return;
-        }
-        let path = entry.path();
+    /// Notes a playlist, or a link that hides music.
+    fn examine_other(&mut self, path: &Path, is_link: bool) {
+        let is_playlist = playlists::kind_of(path).is_some();
         let real = if is_link {
-            fs::canonicalize(&path).ok()
+            shares::canonicalize(path).ok()
         } else {
-            Some(path.clone())
+            Some(path.to_owned())
         };
         match real {
             Some(real) if real.starts_with(&self.top) => {
                 if is_playlist {
-                    let path = self.library_path(&path);
+                    let path = self.library_path(path);
                     self.playlists.push(FoundPlaylist { real, path });
                 }
             }
             // A link to a song is examined with the songs, and other files do not matter.
             Some(real) if !is_playlist && !real.is_dir() => {}
-            Some(_) | None => self.omit(Reason::BadLink, &path),
+            Some(_) | None => self.omit(Reason::BadLink, path),
         }
     }
 
     /// Examines a song in a folder. A link is deferred to the end instead.
     fn examine_in_folder(&mut self, item: Item, number: usize) -> io::Result<Option<Found>> {
-        let file = fs::symlink_metadata(&item.path)?;
+        let file = shares::run_if_remote(&item.path, |path| fs::symlink_metadata(path))?;
         if file.is_symlink() {
             self.links.push_back((item, number));
             return Ok(None);
@@ -166,12 +159,12 @@ impl<'a> Walk<'a> {
     /// Examines a link, or a file that the user has named.
     fn examine_resolved(&mut self, mut item: Item, number: usize) -> Option<Found> {
         item.path = std::path::absolute(&item.path).ok()?;
-        let real = fs::canonicalize(&item.path).ok()?;
+        let real = shares::canonicalize(&item.path).ok()?;
         if matches!(self.root, Root::Folder(_)) && !real.starts_with(&self.top) {
             self.omit(Reason::BadLink, &item.path);
             return None;
         }
-        let file = fs::metadata(&real).ok()?;
+        let file = shares::run_if_remote(&real, |real| fs::metadata(real)).ok()?;
         self.found(real, &file, item, number)
     }
 
@@ -306,6 +299,19 @@ impl Iterator for Walk<'_> {
             }
         }
     }
+}
+
+/// The playlist files and the links in a folder, each with whether it is a link.
+fn playlists_and_links(folder: &Path) -> io::Result<Vec<(PathBuf, bool)>> {
+    let entries = fs::read_dir(folder)?.map_while(Result::ok);
+    let entries = entries.filter_map(|entry| {
+        shares::step();
+        let name = entry.file_name();
+        let is_link = entry.file_type().is_ok_and(|kind| kind.is_symlink());
+        let is_wanted = is_link || playlists::kind_of(name.as_ref()).is_some();
+        (is_wanted && !is_clutter(&name)).then(|| (entry.path(), is_link))
+    });
+    Ok(entries.collect())
 }
 
 /// The deepest folder that contains all the items.

@@ -26,8 +26,8 @@ pub(super) const HEADER_BYTES: usize = 10;
 pub(super) const VERSION_1_BYTES: usize = 128;
 /// The ID3v2.4 frame flag for unsynchronisation, which inserts a zero after each 0xFF.
 const UNSYNCHRONISED: u8 = 0x02;
-/// The maximum number of bytes read from a tag. Only pictures make a tag larger.
-const MAX_TAG_BYTES: u64 = 16 << 20;
+/// The maximum number of bytes read from a tag. It leaves room for the largest picture, and for other frames beside it.
+const MAX_TAG_BYTES: u64 = 20 << 20;
 
 const VERSION_1: MetadataInfo = MetadataInfo {
     metadata: METADATA_ID_ID3V1,
