@@ -133,7 +133,7 @@ fn conditions(inputs: Inputs<'_>, has_started: bool) -> BTreeMap<(Code, String),
         all.extend(offline_speakers(&view));
     }
     if has_started {
-        all.extend(folders::conditions(inputs.library));
+        all.extend(folders::conditions(inputs.library, &site.saved()));
     } else {
         all.retain(|condition| condition.code != Code::MusicCannotStart);
     }

@@ -131,7 +131,7 @@ impl Choice {
             Choice::Folder(path) => (
                 catalog
                     .folder(path.trim_matches('/'))
-                    .map(|folder| ids(folder.all_songs())),
+                    .map(|folder| ids(folder.distinct_songs())),
                 format!("the folder {path:?}"),
             ),
             Choice::Find(words) => (best_match(catalog, words), format!("{words:?}")),

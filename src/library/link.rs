@@ -1,11 +1,14 @@
 //! A node's link to the library's thread. It reports the site's nodes and the cached songs, and serves copies of those songs.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, bounded, never};
 
 use super::offer::LibraryOptions;
+use super::service::memory::Needs;
 use super::service::replica::Beacon;
 use super::service::{self, Config, Input, Keeper, Network, SiteLibrary};
 use crate::error::AppError;
@@ -13,13 +16,16 @@ use crate::network::http_client::Home;
 use crate::network::session::Session;
 use crate::resident::holdings::Holdings;
 use crate::storage::{SharedFolder, StorageError};
-use lanradio_core::site::Site;
+use lanradio_catalog::SongId;
+use lanradio_core::site::{Neighbour, Saved, Site};
 use lanradio_sys::shares::{self, Hang};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, at_port};
 
 /// How often the cached songs are checked while a library volume is offline. This needs no deadline, because the node ticks as often.
 const COPIES_EVERY: Duration = Duration::from_secs(1);
+/// Processes that start within this time count as equally old.
+const SAME_AGE: Duration = Duration::from_secs(5);
 /// How long a resident that exits waits for its library to be written.
 const LAST_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
@@ -45,6 +51,8 @@ pub(crate) struct LibraryLink {
     /// The site's revision and this node's address, as last sent to the library.
     sent_site: Option<(u64, Home)>,
     beacons: Vec<Beacon>,
+    /// The saved playlists and the residents, as last sent to the library.
+    needs: (Arc<Saved>, Needs),
     /// The digest in this node's beacon.
     announced: u64,
     /// The locations of the songs in memory, and the state of the song cache, as last sent to the library.
@@ -77,6 +85,7 @@ impl LibraryLink {
             roots: offer.roots(),
             folder: folder.clone(),
             upload_quota_bytes: offer.upload_quota_bytes,
+            hardware_addresses: session.hardware_addresses(),
             passphrase: session.target.passphrase.clone(),
             home: session.home(),
             waker: session.system.waiter.waker(),
@@ -104,6 +113,7 @@ impl LibraryLink {
             from_keeper: never(),
             sent_site: None,
             beacons: Vec::new(),
+            needs: Default::default(),
             announced: 0,
             copies: Default::default(),
             copies_at: Instant::default(),
@@ -139,7 +149,7 @@ impl LibraryLink {
         if !self.is_own {
             return;
         }
-        self.describe_site(site, home);
+        self.describe_site(site, home, now);
         let needed = self.keeper.take_if(|_| self.library.is_needed());
         if let Some(Err(error)) = needed.map(Keeper::start) {
             let text = format!("this computer has no library: {error}");
@@ -205,7 +215,7 @@ impl LibraryLink {
     }
 
     /// Sends this node's name, the site's members and their library digests to the library, if they have changed.
-    fn describe_site(&mut self, site: &Site, home: Home) {
+    fn describe_site(&mut self, site: &Site, home: Home, now: Instant) {
         let state = (site.revision(), home);
         if self.sent_site.replace(state) == Some(state) {
             return;
@@ -213,11 +223,14 @@ impl LibraryLink {
         let members = site.neighbours().map(|node| node.addr.ip()).collect();
         let name = site.presence().name.clone();
         let is_renamed = name != self.library.computer();
+        let seniors = site.neighbours().filter(|node| is_senior(node, site, now));
         self.library.set_network(Network {
             name,
             home,
             members,
+            seniors: seniors.map(api_address).collect(),
         });
+        self.describe_needs(site);
         if is_renamed && self.is_running() {
             self.library.send(Input::Renamed);
         }
@@ -226,7 +239,7 @@ impl LibraryLink {
             .filter(|node| node.presence.library != 0 && node.presence.http_port != 0);
         let beacons = holders.map(|node| Beacon {
             process: node.process,
-            addr: at_port(node.addr, node.presence.http_port),
+            addr: api_address(node),
             digest: node.presence.library,
         });
         let beacons: Vec<Beacon> = beacons.collect();
@@ -236,6 +249,30 @@ impl LibraryLink {
             } else {
                 self.sent_site = None;
             }
+        }
+    }
+
+    /// Tells the library which songs the saved playlists have, and which residents may remember those that have moved.
+    fn describe_needs(&mut self, site: &Site) {
+        let saved = site.saved();
+        let (known, sent) = &self.needs;
+        let wanted = if Arc::ptr_eq(&saved, known) {
+            Arc::clone(&sent.wanted)
+        } else {
+            let songs = saved.playlists.iter().flat_map(|playlist| &playlist.songs);
+            Arc::new(songs.copied().map(SongId).collect())
+        };
+        let residents = site.neighbours().filter(|node| {
+            !wanted.is_empty() && node.presence.is_resident && node.presence.http_port != 0
+        });
+        let needs = Needs {
+            residents: residents.map(api_address).collect(),
+            wanted,
+        };
+        if needs == *sent || self.library.send(Input::Needs(needs.clone())) {
+            self.needs = (saved, needs);
+        } else {
+            self.sent_site = None;
         }
     }
 
@@ -268,6 +305,20 @@ fn name_of(hang: &Hang) -> String {
     let top_folder = || hang.path.strip_prefix(&hang.share).ok()?.iter().next();
     let name = hang.share.file_name().or_else(top_folder);
     name.unwrap_or_default().to_string_lossy().into()
+}
+
+fn api_address(node: &Neighbour) -> SocketAddr {
+    at_port(node.addr, node.presence.http_port)
+}
+
+/// Whether a node has run for longer than this one. Of two equally old nodes, both agree on one.
+fn is_senior(node: &Neighbour, site: &Site, now: Instant) -> bool {
+    let (own, other) = (now.since(site.started()), node.age(now));
+    if own.abs_diff(other) > SAME_AGE {
+        other > own
+    } else {
+        node.process < site.process()
+    }
 }
 
 impl Drop for LibraryLink {

@@ -248,9 +248,11 @@ impl Enqueue {
     pub fn songs(&self, catalog: &Catalog, saved: &Saved) -> Result<Vec<SongId>, RequestError> {
         let mut songs = self.choice.songs(catalog, saved)?;
         if let Some(start) = self.start_at {
+            let main = |id| catalog.song(id).map_or(id, |song| song.main().id());
             let at = songs
                 .iter()
                 .position(|song| *song == start)
+                .or_else(|| songs.iter().position(|song| main(*song) == main(start)))
                 .ok_or(RequestError::NotInChoice)?;
             songs.rotate_left(at);
             if !self.repeat {

@@ -4,6 +4,7 @@
 //! concerns it, so a site without a library costs nothing. The library belongs to the process, and outlasts a room's moves.
 //!
 //! * `keeper`: the thread, with the scanners and the temporary `uploads`; `writer` and `files`: a resident's index on disk
+//! * `followed`: one of its roots; `clones`: their ids on a copied SD card; `memory`: songs that have left; `publisher`: its snapshots
 //! * `lasting`: the uploads that residents keep
 //! * `replica`: what to fetch, keep and drop; `manifest`: what each node lists for the others
 //! * `serving`: this node's files and copies, for other nodes; `finding`: a song's file, wherever it is
@@ -11,13 +12,17 @@
 //! * `client`: requests to other nodes
 
 mod client;
+mod clones;
 pub(crate) mod covers;
 mod files;
 mod finding;
+mod followed;
 mod holders;
 mod keeper;
 pub(crate) mod lasting;
 pub(crate) mod manifest;
+pub(crate) mod memory;
+mod publisher;
 pub(crate) mod replica;
 pub(crate) mod serving;
 mod uploads;
@@ -43,7 +48,7 @@ use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
 use crate::storage::{SharedFolder, StorageError};
 pub(crate) use keeper::Keeper;
-use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeId};
+use lanradio_catalog::{Catalog, FormerSongs, Record, SongId, Volume, VolumeId};
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::NodeId;
@@ -77,6 +82,8 @@ pub(crate) struct Config {
     pub(crate) folder: Option<SharedFolder>,
     /// `--upload-quota`.
     pub(crate) upload_quota_bytes: Option<u64>,
+    /// Its hardware addresses, which tell it from a clone.
+    pub(crate) hardware_addresses: Vec<[u8; 6]>,
     pub(crate) passphrase: Option<Passphrase>,
     pub(crate) home: Home,
     pub(crate) waker: Waker,
@@ -86,6 +93,10 @@ pub(crate) struct Config {
 pub(crate) enum Input {
     /// The other nodes that have a manifest.
     Beacons(Vec<Beacon>),
+    /// The saved playlists or the residents have changed.
+    Needs(memory::Needs),
+    /// What the other residents remember.
+    Remembered(FormerSongs),
     /// The name in [`Network`] has changed.
     Renamed,
     /// This process has exited in an orderly way.
@@ -109,8 +120,8 @@ pub(crate) enum Input {
     Superseded(SongId),
     /// The resident's folder of uploads has songs, or has changed.
     Lasting(UploadFolder),
-    /// The volumes that were read from a resident's disk.
-    Loaded(Stored<Arc<Volume>>),
+    /// What was read from a resident's disk.
+    Loaded(Stored<Arc<Volume>>, FormerSongs),
     /// The number of bytes that were written to that disk; `None` after a failure.
     Written(Option<usize>),
     /// Finish writing, and then drop this sender.
@@ -133,6 +144,8 @@ pub(crate) struct Network {
     pub(crate) home: Home,
     /// The addresses of the site's other nodes.
     pub(crate) members: BTreeSet<IpAddr>,
+    /// The API addresses of the nodes that keep their ids if those collide with this node's.
+    pub(crate) seniors: BTreeSet<SocketAddr>,
 }
 
 /// An immutable state of the library.
@@ -157,6 +170,8 @@ pub(crate) struct Snapshot {
     /// This node's roots whose disks are present.
     offers: Vec<Offered>,
     uploads: BTreeMap<SongId, Weak<Spool>>,
+    /// The songs of the saved playlists.
+    wanted: Arc<BTreeSet<SongId>>,
     /// This node's roots whose scanners run.
     scanned: Vec<(Arc<Root>, Pulse)>,
 }
@@ -219,11 +234,11 @@ impl SiteLibrary {
     /// Whether this process can read a song's file without the network.
     pub fn is_offered_here(&self, song: SongId) -> bool {
         self.read(|snapshot| {
-            snapshot.uploads.contains_key(&song)
-                || snapshot
-                    .offers
-                    .iter()
-                    .any(|offer| offer.volume.contains(song))
+            snapshot.files_of(song).into_iter().any(|file| {
+                let mut offers = snapshot.offers.iter();
+                snapshot.uploads.contains_key(&file)
+                    || offers.any(|offer| offer.volume.contains(file))
+            })
         })
     }
 
@@ -268,6 +283,7 @@ impl SiteLibrary {
                 name: config.name.clone(),
                 home: config.home,
                 members: BTreeSet::new(),
+                seniors: BTreeSet::new(),
             }),
             inputs,
             outputs,
@@ -370,6 +386,28 @@ impl fmt::Debug for SiteLibrary {
 }
 
 impl Snapshot {
+    /// The ids of all files that are this song, beginning with its own.
+    fn files_of(&self, song: SongId) -> Vec<SongId> {
+        let song = self.catalog.song(song).ok_or(song);
+        song.map_or_else(|id| vec![id], |song| song.files().collect())
+    }
+
+    /// This process's files of a song, each with its root.
+    fn items_of(&self, song: SongId) -> impl Iterator<Item = (&Root, Item)> {
+        self.files_of(song).into_iter().flat_map(move |file| {
+            let offers = self.offers.iter();
+            offers.filter_map(move |offer| {
+                Some((&*offer.root, offer.root.item(&offer.volume, file)?))
+            })
+        })
+    }
+
+    /// This process's temporary upload of a song.
+    fn upload_of(&self, song: SongId) -> Option<Arc<Spool>> {
+        let mut files = self.files_of(song).into_iter();
+        files.find_map(|file| self.uploads.get(&file)?.upgrade())
+    }
+
     fn folder(&self, folder: &Path) -> Option<&Offered> {
         let is_match =
             |offer: &&Offered| matches!(&*offer.root, Root::Folder(path) if path == folder);
@@ -428,6 +466,7 @@ impl Config {
             roots: Vec::new(),
             folder: None,
             upload_quota_bytes: None,
+            hardware_addresses: Vec::new(),
             passphrase: None,
             home: Home {
                 addr: ([127, 0, 0, 1], 0).into(),
@@ -456,7 +495,7 @@ impl SiteLibrary {
             .filter(|(.., is_available)| *is_available);
         let offers = offers.map(|(folder, volume, _)| Offered {
             root: Arc::new(Root::Folder(folder)),
-            by_path: Some(keeper::by_path(&volume, &catalog)),
+            by_path: Some(publisher::by_path(&volume, &catalog)),
             volume,
             is_complete: true,
         });

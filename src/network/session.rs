@@ -358,6 +358,13 @@ impl<P: Platform> Session<P> {
         &self.system.interface().name
     }
 
+    /// The computer's hardware addresses, beginning with that of the interface.
+    pub(crate) fn hardware_addresses(&self) -> Vec<[u8; 6]> {
+        let mut addresses = lanradio_sys::system::interfaces::hardware_addresses();
+        addresses.sort_by_key(|(interface, address)| (interface != self.interface(), *address));
+        addresses.into_iter().map(|(_, address)| address).collect()
+    }
+
     /// Whether the command has a passphrase.
     pub fn has_passphrase(&self) -> bool {
         self.target.passphrase.is_some()

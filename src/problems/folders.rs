@@ -1,12 +1,14 @@
-//! The library's problems: folders that are away, files that are left out, and playlist files with gaps.
+//! The library's problems: folders that are away, files that are left out, and playlists with gaps.
 
 use crate::library::omissions::{Omission, Omissions};
 use crate::library::service::manifest::{Listing, State};
 use crate::library::service::{SiteLibrary, Snapshot};
 use crate::library::upload_folder::LISTED_IN;
 use crate::monitor::problem::{Code, Condition};
+use lanradio_catalog::SongId;
+use lanradio_core::site::Saved;
 
-pub(super) fn conditions(library: &SiteLibrary) -> Vec<Condition> {
+pub(super) fn conditions(library: &SiteLibrary, saved: &Saved) -> Vec<Condition> {
     let snapshot = library.snapshot();
     let mut conditions = away(&snapshot);
     for (id, (listing, _)) in &snapshot.volumes {
@@ -18,6 +20,7 @@ pub(super) fn conditions(library: &SiteLibrary) -> Vec<Condition> {
         conditions.extend(omissions.map(|omission| left_out(listing, omission)));
     }
     conditions.extend(incomplete_playlists(&snapshot));
+    conditions.extend(lost_songs(&snapshot, saved));
     if snapshot.is_full {
         conditions.push(Condition::new(
             Code::FilesLeftOut,
@@ -92,4 +95,32 @@ fn incomplete_playlists(snapshot: &Snapshot) -> Option<Condition> {
         "see them with lanradio playlist show NAME, and correct or remove them in the file",
     );
     Some(condition.about("playlists"))
+}
+
+/// One condition for all saved playlists whose songs are known to have left the library. While a scan runs, they may yet reappear.
+fn lost_songs(snapshot: &Snapshot, saved: &Saved) -> Option<Condition> {
+    let catalog = &snapshot.catalog;
+    if snapshot.is_scanning || catalog.former().is_empty() {
+        return None;
+    }
+    let mut lost = saved.playlists.iter().flat_map(|playlist| {
+        playlist.songs.iter().copied().map(SongId).filter_map(|id| {
+            let song = catalog.former().get(id)?;
+            catalog.song(id).is_none().then_some((&playlist.name, song))
+        })
+    });
+    let (playlist, song) = lost.next()?;
+    let others = match lost.count() {
+        0 => String::new(),
+        more => format!(", like {more} more of the playlists' songs"),
+    };
+    let condition = Condition::new(
+        Code::PlaylistIncomplete,
+        format!(
+            "the playlist {playlist} skips {}, which has left the library{others}",
+            song.title
+        ),
+        "bring the files back, or remove the songs on the web page or with lanradio playlist remove",
+    );
+    Some(condition.about("saved"))
 }

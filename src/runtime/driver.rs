@@ -78,7 +78,7 @@ impl<'a> Driver<'a> {
         let notices = servers.notices(&session, config.standby);
         let parts = Parts {
             host: host::name(),
-            hardware_addresses: hardware_addresses(session.interface()),
+            hardware_addresses: session.hardware_addresses(),
             speaker: speaker.map(|speaker| Box::new(speaker) as Box<dyn Speaker>),
             storage: disk.map(Storage::new),
             library,
@@ -352,11 +352,4 @@ impl<'a> Driver<'a> {
 /// Finds and locks the folder of the resident with this label. It blocks.
 fn claim_folder(label: &Label) -> Folder {
     state_folder().map_or_else(Folder::missing, |state| slots::claim(&state, label))
-}
-
-/// The computer's hardware addresses, beginning with that of the interface `own`.
-fn hardware_addresses(own: &str) -> Vec<[u8; 6]> {
-    let mut addresses = interfaces::hardware_addresses();
-    addresses.sort_by_key(|(interface, address)| (interface != own, *address));
-    addresses.into_iter().map(|(_, address)| address).collect()
 }

@@ -137,7 +137,11 @@ fn row(number: usize, song: &PlaylistSong) -> [String; 3] {
     let song = match song {
         PlaylistSong::InLibrary(song) => song,
         PlaylistSong::Missing(missing) => {
-            let name = missing.title.as_ref().map(|title| sanitize(title) + " ");
+            let artist = sanitize(missing.artist.as_deref().unwrap_or_default());
+            let name = missing
+                .title
+                .as_ref()
+                .map(|title| title_of(&sanitize(title), &artist) + " ");
             let text = name.unwrap_or_default() + "(not in the library)";
             return [number.to_string(), String::new(), text];
         }

@@ -65,11 +65,14 @@ pub(crate) enum PlaylistSong {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MissingSong {
+    /// Its artist, if the site remembers the song.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) artist: Option<String>,
     /// Always false.
     pub(crate) available: bool,
     #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub(crate) id: SongId,
-    /// The name in a playlist file.
+    /// Its title, if the site remembers the song; or its name in a playlist file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) title: Option<String>,
 }
@@ -130,6 +133,7 @@ impl From<PlaylistEntry<'_>> for PlaylistSong {
         match entry {
             PlaylistEntry::Song(song) => PlaylistSong::InLibrary(Box::new(song.into())),
             PlaylistEntry::Missing(name) => PlaylistSong::Missing(MissingSong {
+                artist: None,
                 available: false,
                 id: entry.id(),
                 title: Some(name.into()),

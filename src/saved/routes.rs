@@ -195,7 +195,8 @@ async fn playlists(
         None => PlaylistSong::Missing(MissingSong {
             available: false,
             id,
-            title: None,
+            artist: catalog.former().get(id).map(|song| song.artist.to_string()),
+            title: catalog.former().get(id).map(|song| song.title.to_string()),
         }),
     };
     let songs: Vec<PlaylistSong> = match playlist.file() {

@@ -1,5 +1,7 @@
 //! The library of several nodes on one computer: browsing, sharing, storing, and playing another node's files.
 
+mod identity;
+
 use std::fs;
 use std::net::SocketAddr;
 

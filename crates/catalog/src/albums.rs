@@ -85,8 +85,8 @@ impl Albums {
     }
 
     /// All songs of the catalog: album by album, followed by the songs without an album.
-    pub(crate) fn all_songs(&self) -> impl Iterator<Item = u32> {
-        let loose = (0..self.of_song.len() as u32).filter(|song| self.of_song(*song).is_none());
+    pub(crate) fn all_songs(&self, union: &Union) -> impl Iterator<Item = u32> {
+        let loose = union.songs().filter(|song| self.of_song(*song).is_none());
         let in_albums = self.songs.span(0..self.list.len());
         in_albums.iter().copied().chain(loose)
     }

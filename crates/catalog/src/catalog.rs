@@ -13,6 +13,9 @@ use std::sync::Arc;
 
 use crate::albums::Albums;
 use crate::credits::Credits;
+use crate::duplicates;
+use crate::files::Files;
+use crate::former::FormerSongs;
 use crate::ids::{AlbumId, SongId, VolumeId};
 use crate::playlists::Playlists;
 use crate::text::{fold, search_key};
@@ -32,8 +35,10 @@ pub struct Catalog {
     genres: Credits,
     years: YearIndex,
     playlists: Playlists,
-    /// Song indexes, sorted by location and then by id.
-    by_location: Vec<u32>,
+    /// The union's entries without the duplicates.
+    songs: Vec<u32>,
+    files: Files,
+    former: Arc<FormerSongs>,
 }
 
 /// An iterator over songs, albums or the like. It knows its length and skips in constant time, which makes paging cheap.
@@ -52,6 +57,7 @@ impl Catalog {
     /// `copies` are the [locations](SongId::location) of songs that are available even if their volume is not.
     pub fn new(volumes: Vec<(Arc<Volume>, bool)>, copies: &BTreeSet<u64>) -> Catalog {
         let mut union = Union::new(volumes, copies);
+        let merged = duplicates::merge(&mut union);
         let tree = Tree::new(&mut union);
         let ranks = Ranks::new(&union);
         let albums = Albums::new(&union, &ranks);
@@ -60,9 +66,10 @@ impl Catalog {
         let genres = credits(&[|row| row.genre]);
         let years = YearIndex::new(&union, &albums);
         let playlists = Playlists::new(&union, &tree);
-        let mut by_location: Vec<u32> = (0..union.entries.len() as u32).collect();
-        by_location.sort_by_cached_key(|song| location_first(SongId(union.row(*song).id)));
         Catalog {
+            songs: union.songs().collect(),
+            files: Files::new(&union, &merged),
+            former: Arc::default(),
             union,
             tree,
             albums,
@@ -70,30 +77,41 @@ impl Catalog {
             genres,
             years,
             playlists,
-            by_location,
         }
     }
 
-    /// The number of songs.
+    /// Lets the `former` ids of songs that have moved find them.
+    #[must_use]
+    pub fn remembering(mut self, former: Arc<FormerSongs>) -> Catalog {
+        self.files.remember(&self.union, &former);
+        Catalog { former, ..self }
+    }
+
+    /// The songs whose ids have left the library, whether or not they are back under another.
+    pub fn former(&self) -> &Arc<FormerSongs> {
+        &self.former
+    }
+
+    /// The number of songs. One with several files counts once.
     pub fn len(&self) -> usize {
-        self.union.entries.len()
+        self.songs.len()
     }
 
     /// True if there are no songs.
     pub fn is_empty(&self) -> bool {
-        self.union.entries.is_empty()
+        self.songs.is_empty()
     }
 
-    /// The song with this id.
+    /// The song that has a file with this id, or had one before it was moved.
     pub fn song(&self, id: SongId) -> Option<Song<'_>> {
-        let song = self.first_from(location_first(id));
-        song.filter(|song| song.id() == id)
+        let found = self.files.find(&self.union, id.location(), Some(id))?;
+        Some(Song::found(self, &found))
     }
 
-    /// The song with this [location](SongId::location).
+    /// Like [`Catalog::song`], for the [location](SongId::location) of an id.
     pub fn by_location(&self, location: u64) -> Option<Song<'_>> {
-        let song = self.first_from((location, SongId(0)));
-        song.filter(|song| song.id().location() == location)
+        let found = self.files.find(&self.union, location, None)?;
+        Some(Song::found(self, &found))
     }
 
     /// The song with exactly this [path](Song::path).
@@ -104,7 +122,7 @@ impl Catalog {
 
     /// All songs by path, with a folder's own songs before those of its subfolders.
     pub fn songs(&self) -> List<'_, Song<'_>> {
-        self.range(0..self.len() as u32, Song::new)
+        self.list(&self.songs, Song::new)
     }
 
     /// All albums, by artist and title. Compilations without an album artist come last.
@@ -195,17 +213,19 @@ impl Catalog {
         named
     }
 
-    /// The volumes that have this song, the available ones first.
+    /// The volumes that have the file with this id, the available ones first.
     pub fn volumes_of(&self, song: SongId) -> impl Iterator<Item = VolumeId> {
         let volumes = self.union.volumes.iter().map(|(volume, _)| volume);
         volumes.filter_map(move |volume| volume.contains(song).then_some(volume.id()))
     }
 
-    /// The first song in `by_location` that is not before `key`.
-    fn first_from(&self, key: (u64, SongId)) -> Option<Song<'_>> {
-        let is_before = |song: &u32| location_first(SongId(self.union.row(*song).id)) < key;
-        let at = self.by_location.partition_point(is_before);
-        self.by_location.get(at).map(|song| Song::new(self, *song))
+    /// Whether an entry repeats the song of a better one that `is_included`.
+    fn is_repeat(&self, entry: u32, is_included: impl Fn(u32) -> bool) -> bool {
+        self.union.entry(entry).is_duplicate && {
+            let files = self.files.duplicates.of(SongId(self.union.row(entry).id));
+            let mut better = files.take_while(|file| file.entry != entry);
+            better.any(|file| is_included(file.entry))
+        }
     }
 
     fn range<'a, T>(&'a self, range: Range<u32>, view: fn(&'a Catalog, u32) -> T) -> List<'a, T> {
@@ -223,10 +243,6 @@ impl Catalog {
             ..self.range(0..order.len() as u32, view)
         }
     }
-}
-
-fn location_first(id: SongId) -> (u64, SongId) {
-    (id.location(), id)
 }
 
 impl Default for Catalog {

@@ -34,7 +34,7 @@ impl Credits {
         let mut tallies = vec![Tally::default(); ranks.count];
         let mut of_songs = Vec::with_capacity(union.entries.len());
         let mut of_albums = Vec::new();
-        for song in albums.all_songs() {
+        for song in albums.all_songs(union) {
             for (name, is_listed) in fields.iter().flat_map(|field| names(union, song, *field)) {
                 let rank = ranks.of(name);
                 if rank == 0 {

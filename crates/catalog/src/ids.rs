@@ -64,6 +64,11 @@ impl SongId {
     pub fn location(self) -> u64 {
         self.0 & ((1 << LOCATION_BITS) - 1)
     }
+
+    /// A sort key by which one list finds both ids and locations.
+    pub(crate) fn location_first(self) -> (u64, SongId) {
+        (self.location(), self)
+    }
 }
 
 /// The first 64 bits of a BLAKE3 hash.

@@ -1,9 +1,11 @@
-//! The distinct songs of several volumes, and a common order for their names.
+//! The distinct files of several volumes, and a common order for their names.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 
+use crate::fingerprint::Fingerprint;
 use crate::ids::SongId;
 use crate::text::sort_key;
 use crate::volume::{Row, Volume};
@@ -21,6 +23,8 @@ pub(crate) struct Entry {
     pub(crate) volume: u32,
     pub(crate) row: u32,
     pub(crate) is_available: bool,
+    /// True if another entry is the main file of the same song.
+    pub(crate) is_duplicate: bool,
 }
 
 /// A tag or one of its values, as an index into the names of one volume.
@@ -64,9 +68,26 @@ impl Union {
                 volume,
                 row,
                 is_available: volumes[volume as usize].1 || copies.contains(&id.location()),
+                is_duplicate: false,
             });
         let entries = entries.collect();
         Union { volumes, entries }
+    }
+
+    /// The indexes of all entries.
+    pub(crate) fn indexes(&self) -> Range<u32> {
+        0..self.entries.len() as u32
+    }
+
+    /// The indexes of the entries that are no duplicates.
+    pub(crate) fn songs(&self) -> impl Iterator<Item = u32> {
+        self.indexes()
+            .filter(|song| !self.entry(*song).is_duplicate)
+    }
+
+    pub(crate) fn fingerprint(&self, song: u32) -> Fingerprint {
+        let entry = self.entry(song);
+        Fingerprint::of(self.volume(entry.volume), entry.row)
     }
 
     pub(crate) fn volume(&self, index: u32) -> &Volume {

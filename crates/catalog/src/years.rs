@@ -106,7 +106,7 @@ impl<'de> Deserialize<'de> for Years {
 impl YearIndex {
     pub(crate) fn new(union: &Union, albums: &Albums) -> YearIndex {
         let dated = |song| Some((year_of_song(union, song)?, song));
-        let mut songs: Vec<(u16, u32)> = albums.all_songs().filter_map(dated).collect();
+        let mut songs: Vec<(u16, u32)> = albums.all_songs(union).filter_map(dated).collect();
         songs.sort_by_key(|(year, _)| *year);
         let mut years = Vec::new();
         let mut pairs = Vec::with_capacity(songs.len());

@@ -39,6 +39,7 @@ pub(super) fn routes() -> Router {
     Router::new()
         .route("/library/manifest", get(manifest))
         .route("/library/volumes/{id}", get(volume))
+        .route("/library/former", get(former))
         .route("/library/songs/{id}", get(describe))
         .route("/library/songs/{id}/file", get(file))
         .route("/library/songs/{id}/survey", get(survey))
@@ -94,6 +95,10 @@ async fn volume(LocalLibrary(library): LocalLibrary, Path(id): Path<VolumeId>) -
         bytes.ok_or_else(|| io::Error::other("this computer does not hold the volume"))
     })
     .await
+}
+
+async fn former(ForMember(library): ForMember) -> Response {
+    serve(library, BLOCKS, |library| Ok(serving::former(library))).await
 }
 
 async fn describe(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {

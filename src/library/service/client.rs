@@ -8,13 +8,15 @@ use super::Shared;
 use super::manifest::{Listing, MAX_MANIFEST_BYTES, Manifest};
 use super::replica::{Fetch, Fetched, Version};
 use crate::network::http_client::{Client, FetchError, Job};
-use lanradio_catalog::{MAX_VOLUME_BYTES, SongId, Volume};
+use lanradio_catalog::{FormerSongs, MAX_FORMER_BYTES, MAX_VOLUME_BYTES, SongId, Volume};
 use lanradio_sys::random;
 
 /// The timeout of a request that needs no disk access.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for deleting an upload. It exceeds the time in which the holder finds that its disk hangs.
 const REMOVE_TIMEOUT: Duration = Duration::from_secs(25);
+/// The timeout for the former songs, of which there are rarely more than a few.
+const FORMER_TIMEOUT: Duration = Duration::from_secs(15);
 /// A volume is read no faster than this, so that the music has priority.
 const VOLUME_BYTES_PER_SECOND: u32 = 8 << 20;
 /// The lowest throughput at which a volume still arrives before its timeout.
@@ -65,6 +67,12 @@ impl Holder {
         let path = format!("songs/{song}/remove");
         self.request(&path, Some(Vec::new()), 1_024, REMOVE_TIMEOUT)
             .map(drop)
+    }
+
+    /// What the node remembers of the songs in the saved playlists; `None` if it does not answer, or is of an older release.
+    pub(super) fn former_songs(mut self) -> Option<FormerSongs> {
+        self.bytes_per_second = VOLUME_BYTES_PER_SECOND;
+        FormerSongs::from_bytes(&self.get("former", MAX_FORMER_BYTES, FORMER_TIMEOUT).ok()?)
     }
 
     /// Performs a fetch that the replica has requested; `None` if it fails.

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::client::Holder;
-use super::holders::{DISK_TIMEOUT, offering};
+use super::holders::{DISK_TIMEOUT, Offering, offering};
 use super::{SiteLibrary, off_thread, serving};
 use crate::api::code::ErrorCode;
 use crate::network::http_client::FetchError;
@@ -75,7 +75,12 @@ pub(super) fn for_encoder(library: &SiteLibrary, song: SongId) -> Option<Picture
         offering(library, song)
             .into_iter()
             .find_map(|mut offering| {
-                fetch(&mut offering.holder, song, MAX_COVER_BYTES, ENCODER_TIMEOUT)
+                fetch(
+                    &mut offering.holder,
+                    offering.file,
+                    MAX_COVER_BYTES,
+                    ENCODER_TIMEOUT,
+                )
             })
     };
     serving::cover(library, song, MAX_COVER_BYTES)
@@ -140,8 +145,10 @@ fn has_cover(library: &SiteLibrary, song: SongId) -> bool {
 
 /// Finds the first computer that can read a song's file. It blocks.
 fn locate(library: SiteLibrary, song: SongId) -> Option<Found> {
-    let path = format!("songs/{song}/cover-version");
-    let ask = |mut holder: Holder| {
+    let ask = |Offering {
+                   mut holder, file, ..
+               }| {
+        let path = format!("songs/{file}/cover-version");
         let version = match holder.get(&path, MAX_VERSION_BYTES, DISK_TIMEOUT) {
             Ok(bytes) => Some(serde_json::from_slice(&bytes).ok()?),
             // An older release does not know the path.
@@ -152,13 +159,11 @@ fn locate(library: SiteLibrary, song: SongId) -> Option<Found> {
             }) => None,
             Err(_) => return None,
         };
-        Some((version, Some(holder)))
+        Some((version, file, Some(holder)))
     };
-    let (version, holder) = match serving::cover_version(&library, song) {
-        Ok(version) => (Some(version), None),
-        Err(_) => offering(&library, song)
-            .into_iter()
-            .find_map(|offering| ask(offering.holder))?,
+    let (version, song, holder) = match serving::cover_version(&library, song) {
+        Ok(version) => (Some(version), song, None),
+        Err(_) => offering(&library, song).into_iter().find_map(ask)?,
     };
     Some(Found {
         version,

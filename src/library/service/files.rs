@@ -1,4 +1,5 @@
 //! The jobs that read and write the library's volumes, in `library`: one file for each, and an index that describes them.
+//! A further file has the former songs.
 //!
 //! A volume's file is named after its digest and written before the index, so a power cut leaves the old library or the new one.
 
@@ -10,10 +11,11 @@ use super::manifest::{Listing, MAX_MANIFEST_BYTES};
 use super::replica::{Stored, Version};
 use crate::storage::disk::{self, Disk};
 use crate::storage::{Format, StorageError};
-use lanradio_catalog::{MAX_VOLUME_BYTES, Volume, VolumeId};
+use lanradio_catalog::{FormerSongs, MAX_FORMER_BYTES, MAX_VOLUME_BYTES, Volume, VolumeId};
 
 const FOLDER: &str = "library";
 const INDEX: &str = "index";
+const FORMER: &str = "former";
 const FORMAT: Format = Format {
     kind: "library",
     version: 1,
@@ -81,11 +83,28 @@ pub(crate) fn store(disk: &dyn Disk, stored: &Stored<Arc<Volume>>) -> Result<usi
     }
     let index = serde_json::to_vec(&Index::of(stored)).unwrap_or_default();
     disk.replace(&path(INDEX), FORMAT, &index)?;
-    for file in spare.iter().filter(|file| file.name != INDEX) {
+    for file in spare
+        .iter()
+        .filter(|file| ![INDEX, FORMER].contains(&file.name.as_str()))
+    {
         // This fails for a file of a newer format, which must stay.
         let _ = disk.remove(&path(&file.name), FORMAT);
     }
     Ok(written)
+}
+
+/// Reads the former songs. There are none if the file is missing or damaged. It blocks.
+pub(crate) fn load_former(disk: &dyn Disk, report: impl FnMut(StorageError)) -> FormerSongs {
+    let limit = MAX_FORMER_BYTES as u64;
+    let former = disk::load(disk, &path(FORMER), FORMAT, limit, FormerSongs::from_bytes);
+    former.map_err(report).ok().flatten().unwrap_or_default()
+}
+
+/// Writes the former songs, and returns their size. It blocks.
+pub(crate) fn store_former(disk: &dyn Disk, former: &FormerSongs) -> Result<usize, StorageError> {
+    let bytes = former.to_bytes();
+    disk.replace(&path(FORMER), FORMAT, &bytes)?;
+    Ok(bytes.len())
 }
 
 fn name_of(listing: &Listing) -> String {

@@ -64,7 +64,7 @@ pub(super) fn item(library: &SiteLibrary, id: SongId) -> Option<Item> {
     let lookup = SongLookup {
         library: library.clone(),
         song: id,
-        _upload: snapshot.uploads.get(&id).and_then(|file| file.upgrade()),
+        _upload: snapshot.upload_of(id),
         is_lost: Arc::default(),
     };
     Some(Item {
@@ -100,7 +100,9 @@ impl Find for SongLookup {
                 Err(error) => failure = error,
             }
         }
-        self.copy().map(Located::Stream).ok_or(failure)
+        let mut files = self.library.snapshot().files_of(self.song).into_iter();
+        let copy = files.find_map(|file| self.copy(file));
+        copy.map(Located::Stream).ok_or(failure)
     }
 
     fn cover(&self) -> Option<Picture> {
@@ -117,8 +119,8 @@ impl Find for SongLookup {
 }
 
 impl SongLookup {
-    fn copy(&self) -> Option<Stream> {
-        let song = self.song;
+    /// A cached copy that was made from one of the song's files.
+    fn copy(&self, song: SongId) -> Option<Stream> {
         let location = song.location();
         let fetch = |mut holder: Holder| {
             holder
@@ -142,10 +144,9 @@ impl SongLookup {
 impl RemoteFile {
     /// Fetches the description and the first piece.
     fn open(lookup: &SongLookup, mut offering: Offering) -> io::Result<RemoteFile> {
-        let bytes = offering.get(&format!("songs/{}", lookup.song), MAX_JSON_BYTES)?;
         let mut file = RemoteFile {
             lookup: lookup.clone(),
-            description: serde_json::from_slice(&bytes)?,
+            description: describe(&mut offering)?,
             offering,
             piece: Cursor::default(),
             next: 0,
@@ -155,7 +156,7 @@ impl RemoteFile {
     }
 
     fn into_stream(self) -> Stream {
-        let path = format!("songs/{}/survey", self.lookup.song);
+        let path = format!("songs/{}/survey", self.offering.file);
         let mut holder = self.offering.holder.another();
         let survey = move || {
             let bytes = holder.get(&path, MAX_JSON_BYTES, DISK_TIMEOUT).ok()?;
@@ -176,7 +177,7 @@ impl RemoteFile {
     }
 
     fn fetch(&mut self) -> io::Result<()> {
-        let song = self.lookup.song;
+        let song = self.offering.file;
         let version = self.description.version;
         let from = self.next;
         let bytes =
@@ -185,6 +186,19 @@ impl RemoteFile {
         let piece = self.offering.get(&path, bytes as usize)?;
         self.next += piece.len() as u64;
         self.piece = Cursor::new(piece);
+        Ok(())
+    }
+
+    /// Reads from another node from now on. A different file of the song has a version of its own.
+    fn switch_to(&mut self, mut offering: Offering) -> io::Result<()> {
+        if offering.file != self.offering.file {
+            let description = describe(&mut offering)?;
+            if description.bytes != self.description.bytes {
+                return Err(io::Error::other("the file has changed"));
+            }
+            self.description = description;
+        }
+        self.offering = offering;
         Ok(())
     }
 
@@ -198,8 +212,7 @@ impl RemoteFile {
         };
         while clock.now() < until {
             for offering in offering(&self.lookup.library, self.lookup.song) {
-                self.offering = offering;
-                if self.fetch().is_ok() {
+                if self.switch_to(offering).and_then(|()| self.fetch()).is_ok() {
                     return Ok(());
                 }
             }
@@ -244,4 +257,9 @@ impl Seek for RemoteFile {
         }
         Ok(position)
     }
+}
+
+fn describe(offering: &mut Offering) -> io::Result<Description> {
+    let bytes = offering.get(&format!("songs/{}", offering.file), MAX_JSON_BYTES)?;
+    Ok(serde_json::from_slice(&bytes)?)
 }

@@ -28,14 +28,17 @@ pub(super) type Hanging = BTreeSet<(SocketAddr, VolumeId)>;
 /// A node that offers a song's file.
 pub(super) struct Offering {
     pub(super) holder: Holder,
+    /// The id of its file of the song.
+    pub(super) file: SongId,
     library: SiteLibrary,
     offer: (SocketAddr, VolumeId),
 }
 
 /// The other nodes that offer a song's file, except those that hang.
 pub(super) fn offering(library: &SiteLibrary, song: SongId) -> Vec<Offering> {
-    let offering = |offer: (SocketAddr, VolumeId)| {
+    let offering = |(offer, file): ((SocketAddr, VolumeId), SongId)| {
         Some(Offering {
+            file,
             holder: Holder::new(library.shared.as_ref()?, offer.0),
             library: library.clone(),
             offer,
@@ -43,7 +46,7 @@ pub(super) fn offering(library: &SiteLibrary, song: SongId) -> Vec<Offering> {
     };
     let offers = offers(library, song).into_iter();
     offers
-        .filter(|offer| !hangs(library, offer))
+        .filter(|(offer, _)| !hangs(library, offer))
         .filter_map(offering)
         .collect()
 }
@@ -51,7 +54,10 @@ pub(super) fn offering(library: &SiteLibrary, song: SongId) -> Vec<Offering> {
 /// For each other node that offers a song's file, whether it hangs.
 pub(super) fn hanging(library: &SiteLibrary, song: SongId) -> Vec<bool> {
     let offers = offers(library, song);
-    offers.iter().map(|offer| hangs(library, offer)).collect()
+    offers
+        .iter()
+        .map(|(offer, _)| hangs(library, offer))
+        .collect()
 }
 
 /// The other nodes whose manifests pass `is_holder`.
@@ -112,16 +118,16 @@ impl Offering {
     }
 }
 
-fn offers(library: &SiteLibrary, song: SongId) -> Vec<(SocketAddr, VolumeId)> {
+/// The node, the volume and the id of each offered file of a song.
+fn offers(library: &SiteLibrary, song: SongId) -> Vec<((SocketAddr, VolumeId), SongId)> {
     let snapshot = library.snapshot();
     let mut offers = Vec::new();
-    for (addr, manifest) in &snapshot.peers {
-        let mut volumes = snapshot.catalog.volumes_of(song);
-        offers.extend(
-            volumes
-                .find(|id| manifest.offers(*id))
-                .map(|id| (*addr, id)),
-        );
+    for file in snapshot.files_of(song) {
+        for (addr, manifest) in &snapshot.peers {
+            let mut volumes = snapshot.catalog.volumes_of(file);
+            let volume = volumes.find(|id| manifest.offers(*id));
+            offers.extend(volume.map(|id| ((*addr, id), file)));
+        }
     }
     offers
 }

@@ -1,26 +1,29 @@
-//! The library's thread. It connects the replica to the scanners, the other nodes and the disk, and builds each new catalog.
+//! The library's thread. It connects the replica to the scanners, the other nodes and the disk.
 //!
 //! Blocking work runs on short-lived threads, whose results come back as inputs. The keeper sleeps while nothing changes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender};
 
 use super::client::Holder;
-use super::manifest::{Listing, MAX_COPIES, MAX_LABEL_BYTES, Manifest, State, listed_omissions};
+use super::clones::{Rival, Salts};
+use super::followed::Followed;
+use super::manifest::{Listing, MAX_LABEL_BYTES, State};
+use super::memory::Memory;
+use super::publisher::Publisher;
 use super::replica::{Replica, Version};
 use super::uploads::Uploads;
 use super::writer::Writer;
-use super::{Config, Input, Offered, Output, Shared, Snapshot};
-use crate::library::omissions::Omissions;
-use crate::library::scan::{self, Pulse, Root, Scan, Scanner};
+use super::{Config, Input, Output, Shared};
+use crate::library::scan::{self, Root, Scan, Scanner};
 use crate::library::upload_folder::{LISTED_IN, UploadFolder, library_path};
-use crate::sources::files::mirror;
+use crate::network::neighbours::is_own;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
-use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeId};
+use lanradio_catalog::{FormerSongs, Record, SongId, Volume, VolumeId};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread::{self, ThreadError};
 use lanradio_wire::clip;
@@ -37,54 +40,22 @@ pub(crate) struct Keeper {
     inbox: Receiver<Input>,
     clock: Clock,
     replica: Replica<Arc<Volume>>,
+    memory: Memory,
+    /// By the ids that their scanners give them.
     roots: BTreeMap<VolumeId, Followed>,
+    salts: Salts,
     /// When to start the scanners at the latest; `None` while all of them run.
     scans_at: Option<Instant>,
     uploads: Uploads,
     uploads_id: VolumeId,
     writer: Option<Writer>,
-    /// The locations of the songs of which this node has a copy.
-    copies: BTreeSet<u64>,
+    publisher: Publisher,
     /// The other nodes are being asked to rescan.
     is_spreading: bool,
     /// A rescan that has not been passed on yet, and whether it also forgets the volumes that are away.
     to_spread: Option<bool>,
-    /// The inputs from which the published catalog was built.
-    catalog_inputs: CatalogInputs,
     has_warned: bool,
     exit: Option<Sender<()>>,
-}
-
-/// A root of this process.
-struct Followed {
-    root: Arc<Root>,
-    is_lasting: bool,
-    scanner: Option<Scanner>,
-    /// `None` while its disk is away, or the scanner has yet to report.
-    offered: Option<Offered>,
-    /// The scanner has yet to report.
-    is_starting: bool,
-    omissions: Omissions,
-}
-
-/// The digest and availability of each volume, and the locations of the copies.
-type CatalogInputs = (Vec<(u64, bool)>, BTreeSet<u64>);
-
-impl Followed {
-    fn new(root: Root, is_lasting: bool) -> Followed {
-        Followed {
-            root: Arc::new(root),
-            is_lasting,
-            scanner: None,
-            offered: None,
-            is_starting: true,
-            omissions: Omissions::default(),
-        }
-    }
-
-    fn pulse(&self) -> Option<(Arc<Root>, Pulse)> {
-        Some((Arc::clone(&self.root), self.scanner.as_ref()?.pulse.clone()))
-    }
 }
 
 impl Keeper {
@@ -95,23 +66,25 @@ impl Keeper {
                 .entry(root.volume_id())
                 .or_insert_with(|| Followed::new(root, is_lasting));
             followed.is_lasting |= is_lasting;
+            followed.is_sent |= !is_lasting;
         }
         let clock = Clock::new();
         let waits = config.folder.as_ref().map(|_| LOADS_WITHIN);
         Keeper {
+            publisher: Publisher::new(Arc::clone(&shared)),
             shared,
             inbox,
             clock,
             replica: Replica::new(config.process),
+            memory: Memory::new(),
             roots,
+            salts: Salts::new(&config.hardware_addresses, config.process.0),
             scans_at: Some(clock.now() + waits.unwrap_or_default()),
             uploads: Uploads::default(),
             uploads_id: VolumeId(config.process.0),
             writer: config.folder.map(Writer::new),
-            copies: BTreeSet::new(),
             is_spreading: false,
             to_spread: None,
-            catalog_inputs: CatalogInputs::default(),
             has_warned: false,
             exit: None,
         }
@@ -136,8 +109,14 @@ impl Keeper {
                 return;
             }
             let writes_at = self.writer.as_ref().and_then(Writer::poll_timeout);
-            let deadlines = [self.replica.poll_timeout(), self.scans_at, writes_at];
-            let first = match deadlines.into_iter().flatten().min() {
+            let deadlines = [
+                self.replica.poll_timeout(),
+                self.memory.poll_timeout(),
+                self.scans_at,
+                writes_at,
+            ];
+            let contests = self.roots.values().map(|root| root.identity.poll_timeout());
+            let first = match contests.chain(deadlines).flatten().min() {
                 Some(at) => self.inbox.recv_timeout(at.since(self.clock.now())).ok(),
                 None => self.inbox.recv().ok(),
             };
@@ -152,9 +131,11 @@ impl Keeper {
         let now = self.clock.now();
         match input {
             Input::Beacons(beacons) => self.replica.handle_beacons(&beacons),
+            Input::Needs(needs) => self.memory.handle_needs(needs, now),
+            Input::Remembered(songs) => self.memory.handle_answers(songs, now),
             Input::Renamed => self.rename(),
             Input::Goodbye(process) => self.replica.handle_goodbye(process),
-            Input::Copies(copies) => self.copies = copies,
+            Input::Copies(copies) => self.publisher.handle_copies(copies),
             Input::Rescan { forgets, spreads } => self.rescan(forgets, spreads),
             Input::Spread => self.is_spreading = false,
             Input::Scan(id, scan) => self.handle_scan(id, scan),
@@ -166,11 +147,14 @@ impl Keeper {
             Input::Described(id, record) => self.list_upload(id, record.map(|record| *record)),
             Input::Superseded(id) => self.list_upload(id, None),
             Input::Lasting(folder) => self.handle_lasting(folder, now),
-            Input::Loaded(stored) => {
+            Input::Loaded(stored, former) => {
+                let former = Arc::new(former);
                 if let Some(writer) = &mut self.writer {
-                    writer.handle_loaded(&stored);
+                    writer.handle_loaded(&stored, &former);
                 }
-                let roots: Vec<VolumeId> = self.roots.keys().copied().collect();
+                let volumes = stored.volumes.iter().map(|(version, _)| version.clone());
+                self.memory.handle_stored(former, volumes);
+                let roots = Vec::from_iter(self.roots.keys().flat_map(|id| self.salts.ids_of(*id)));
                 self.replica.handle_stored(stored, &roots);
                 self.scans_at = self.scans_at.map(|_| now);
             }
@@ -185,10 +169,13 @@ impl Keeper {
 
     fn advance(&mut self) {
         let now = self.clock.now();
+        self.review_ids(now);
         if self.scans_at.take_if(|at| now >= *at).is_some() {
             self.start_scanners();
         }
         self.replica.handle_timeout(now);
+        let volumes = self.replica.versions().chain(self.replica.superseded());
+        self.memory.handle_volumes(volumes.cloned().collect());
         while let Some(fetch) = self.replica.poll_fetch() {
             let holder = Holder::new(&self.shared, fetch.from.addr);
             let asked = fetch.clone();
@@ -204,6 +191,7 @@ impl Keeper {
         if let Some(writer) = &mut self.writer {
             writer.advance(
                 self.replica.stored(),
+                self.memory.songs(),
                 &self.shared,
                 self.exit.is_some(),
                 now,
@@ -213,14 +201,69 @@ impl Keeper {
             self.has_warned = true;
             self.shared.emit(Output::Warning(FULL.into()));
         }
-        self.publish();
+        self.publisher
+            .publish(&self.replica, &mut self.roots, &self.uploads, &self.memory);
+        self.ask_residents(now);
+    }
+
+    /// Offers the volumes that collide with another computer's under new ids.
+    fn review_ids(&mut self, now: Instant) {
+        let network = self.shared.network.borrow().clone();
+        let mut renewed = Vec::new();
+        for (&id, followed) in &mut self.roots {
+            let others = self.replica.contradicting(id);
+            let rivals =
+                others.filter(|addr| addr.ip() != network.home.addr.ip() && !is_own(addr.ip()));
+            let rival = rivals.map(|addr| {
+                if network.seniors.contains(&addr) {
+                    Rival::Senior
+                } else {
+                    Rival::Junior
+                }
+            });
+            let is_listed = |id| self.replica.version(id).is_some();
+            if followed
+                .identity
+                .review(&self.salts, is_listed, rival.max(), now)
+            {
+                renewed.extend(followed.scan.take().map(|scan| (id, scan)));
+            }
+        }
+        for (id, scan) in renewed {
+            self.replica.handle_withdrawn(id);
+            self.handle_scan(id, scan);
+        }
+    }
+
+    /// Asks the other residents what they remember, if a saved playlist has ids that are unknown here.
+    fn ask_residents(&mut self, now: Instant) {
+        let catalog = Arc::clone(&self.shared.snapshot.borrow().catalog);
+        let Some(residents) = self.memory.poll_request(&catalog, now) else {
+            return;
+        };
+        let holders = Vec::from_iter(
+            residents
+                .into_iter()
+                .map(|addr| Holder::new(&self.shared, addr)),
+        );
+        let wanted = Arc::clone(self.memory.wanted());
+        let ask = move || {
+            let mut all = FormerSongs::default();
+            for songs in holders.into_iter().filter_map(Holder::former_songs) {
+                all.extend(songs, &wanted);
+            }
+            Input::Remembered(all)
+        };
+        if !self.spawn("library memory", ask) {
+            self.memory.handle_answers(FormerSongs::default(), now);
+        }
     }
 
     fn start_scanners(&mut self) {
         let roots = self.roots.iter_mut();
         for (&id, followed) in roots.filter(|(_, root)| root.scanner.is_none()) {
-            let stored = self.replica.versions().find(|one| one.listing.id == id);
-            let stored = stored.map(|version| Arc::clone(&version.volume));
+            let stored = self.replica.version(followed.identity.id());
+            let stored = stored.map(|version| followed.with_id(&version.volume, id));
             let shared = Arc::clone(&self.shared);
             let report = move |scan| shared.report(Input::Scan(id, scan));
             match Scanner::start(Root::clone(&followed.root), stored, report) {
@@ -237,38 +280,17 @@ impl Keeper {
         let Some(followed) = self.roots.get_mut(&id) else {
             return;
         };
-        let before = followed.offered.take();
-        let was_complete = before.as_ref().is_some_and(|offered| offered.is_complete);
-        let unchanged = before.filter(|offered| offered.volume.digest() == scan.volume.digest());
-        followed.is_starting = false;
-        followed.offered = scan.is_available.then(|| Offered {
-            root: Arc::clone(&followed.root),
-            volume: Arc::clone(&scan.volume),
-            is_complete: was_complete || !scan.is_scanning,
-            by_path: unchanged.and_then(|offered| offered.by_path),
-        });
-        let state = match (scan.is_available, scan.is_scanning) {
-            (false, _) => State::Away,
-            (true, true) => State::Scanning,
-            (true, false) => State::Ready,
-        };
-        let folder = match &*followed.root {
-            Root::Folder(path) => {
-                mirror::original(&std::path::absolute(path).unwrap_or_else(|_| path.clone()))
-            }
-            Root::Files(_) => "".into(),
-            Root::Uploads(_) => LISTED_IN.into(),
-        };
-        let folder = folder.to_string_lossy();
+        let folder = followed.folder();
         let is_lasting = followed.is_lasting;
         // A `send` warns of its own files when it queues them.
         if is_lasting {
             for warning in scan.omissions.warnings_since(&followed.omissions, &folder) {
                 self.shared.emit(Output::Warning(warning));
             }
-            followed.omissions = scan.omissions;
+            followed.omissions.clone_from(&scan.omissions);
         }
-        self.offer(scan.volume, &folder, is_lasting, state);
+        let (volume, state) = followed.handle_scan(scan);
+        self.offer(volume, &folder, is_lasting, state);
     }
 
     fn offer(&mut self, volume: Arc<Volume>, folder: &str, is_lasting: bool, state: State) {
@@ -291,9 +313,11 @@ impl Keeper {
 
     /// Lists this process's volumes under its new name.
     fn rename(&mut self) {
-        let is_own =
-            |id| id == self.uploads_id || self.roots.get(&id).is_some_and(|root| !root.is_starting);
-        let own = self.replica.versions().filter(|one| is_own(one.listing.id));
+        let reported = self.roots.values().filter(|root| !root.is_starting);
+        let own = reported
+            .map(|root| root.identity.id())
+            .chain([self.uploads_id]);
+        let own = own.filter_map(|id| self.replica.version(id));
         for mut version in Vec::from_iter(own.cloned()) {
             version.listing.computer = self.computer();
             self.replica.handle_scan(version);
@@ -374,119 +398,4 @@ impl Keeper {
         let shared = Arc::clone(&self.shared);
         thread::spawn(name, move || shared.report(work())).is_ok()
     }
-
-    fn publish(&mut self) {
-        let roots = self.roots.iter();
-        let manifest = Manifest {
-            copies: self.useful_copies(),
-            omissions: listed_omissions(roots.map(|(id, root)| (*id, &root.omissions))),
-            ..self.replica.manifest()
-        };
-        let before = self.shared.snapshot.borrow().clone();
-        let (catalog, unavailable, mut revision) = match self.new_catalog(&manifest.copies) {
-            Some(catalog) => {
-                let unavailable = catalog.songs().filter(|song| !song.is_available()).count();
-                (Arc::new(catalog), unavailable, before.revision + 1)
-            }
-            None => (before.catalog.clone(), before.unavailable, before.revision),
-        };
-        let offers = self
-            .roots
-            .values_mut()
-            .filter_map(|root| root.offered.as_mut());
-        for offer in offers.filter(|offer| offer.is_complete && offer.by_path.is_none()) {
-            offer.by_path = Some(by_path(&offer.volume, &catalog));
-            revision = before.revision + 1;
-        }
-        let manifests = self
-            .replica
-            .manifests()
-            .map(|(_, one)| &**one)
-            .chain([&manifest]);
-        let omissions: BTreeMap<_, _> = manifests.flat_map(|one| one.omissions.clone()).collect();
-        if omissions != before.omissions {
-            revision = before.revision + 1;
-        }
-        let versions = || self.replica.versions();
-        let peers = self.replica.manifests();
-        let snapshot = Snapshot {
-            catalog,
-            revision,
-            unavailable,
-            is_scanning: self.roots.values().any(|root| root.is_starting)
-                || versions().any(|one| one.listing.state == State::Scanning),
-            volumes: versions()
-                .map(|one| (one.listing.id, (one.listing.clone(), one.volume.clone())))
-                .collect(),
-            omissions,
-            is_full: self.replica.is_full(),
-            manifest: manifest.encode(),
-            copies: manifest.copies,
-            peers: peers.map(|(addr, one)| (addr, Arc::clone(one))).collect(),
-            offers: self
-                .roots
-                .values()
-                .filter_map(|root| root.offered.clone())
-                .collect(),
-            uploads: self.uploads.files(),
-            scanned: self.roots.values().filter_map(Followed::pulse).collect(),
-        };
-        let visible = |one: &Snapshot| (one.revision, one.is_scanning, one.manifest.1);
-        let concerns_node = visible(&snapshot) != visible(&before);
-        let is_rebuilt = !Arc::ptr_eq(&snapshot.catalog, &before.catalog);
-        self.shared.snapshot.send_replace(Arc::new(snapshot));
-        if concerns_node {
-            self.shared.waker.wake();
-        }
-        // Return memory to the system. The allocator would otherwise keep that of the old catalog, and of building the new one.
-        drop(before);
-        if is_rebuilt {
-            lanradio_sys::system::trim_heap();
-        }
-    }
-
-    /// The locations of this node's copies of songs in volumes that are away.
-    fn useful_copies(&self) -> Vec<u64> {
-        let versions = self.replica.versions();
-        let away = versions.filter(|one| !one.listing.is_offered() && !self.copies.is_empty());
-        let locations = away.flat_map(|one| one.volume.ids()).map(SongId::location);
-        let copies: BTreeSet<u64> = locations.filter(|one| self.copies.contains(one)).collect();
-        copies.into_iter().take(MAX_COPIES).collect()
-    }
-
-    /// Builds a catalog, unless it would equal the published one.
-    fn new_catalog(&mut self, own_copies: &[u64]) -> Option<Catalog> {
-        let current = self
-            .replica
-            .versions()
-            .map(|one| (one, one.listing.is_offered()));
-        let superseded = self.replica.superseded().filter(|old| {
-            self.replica
-                .versions()
-                .all(|new| new.listing.digest != old.listing.digest)
-        });
-        let volumes: Vec<_> = current
-            .chain(superseded.map(|one| (one, false)))
-            .map(|(one, is_available)| (Arc::clone(&one.volume), is_available))
-            .collect();
-        let mut copies = BTreeSet::new();
-        if volumes.iter().any(|(_, is_available)| !is_available) {
-            copies.extend(self.replica.manifests().flat_map(|(_, one)| &one.copies));
-            copies.extend(own_copies);
-        }
-        let digests = volumes
-            .iter()
-            .map(|(volume, is_there)| (volume.digest(), *is_there));
-        let catalog_inputs = (digests.collect(), copies);
-        (catalog_inputs != self.catalog_inputs).then(|| {
-            self.catalog_inputs = catalog_inputs;
-            Catalog::new(volumes, &self.catalog_inputs.1)
-        })
-    }
-}
-
-/// The songs of a volume, in the order of the catalog.
-pub(super) fn by_path(volume: &Volume, catalog: &Catalog) -> Arc<[SongId]> {
-    let songs = catalog.songs().map(|song| song.id());
-    songs.filter(|id| volume.contains(*id)).collect()
 }

@@ -164,3 +164,20 @@ mod tests {
         }
     }
 }
+
+#[cfg(test)]
+impl Listing {
+    /// A `--library` folder that is offered.
+    pub(crate) fn for_test(id: VolumeId) -> Listing {
+        Listing {
+            id,
+            digest: 0,
+            bytes: 0,
+            changed_s: 0,
+            computer: String::new(),
+            folder: String::new(),
+            is_lasting: true,
+            state: State::Ready,
+        }
+    }
+}

@@ -4,12 +4,16 @@
 //! volume that leaves the library gets a tombstone, which is listed only while some node still lists the volume. So while no volume is
 //! away, only the offers cause traffic. `docs/library-protocol.md` has the rules.
 
+mod entry;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::manifest::{Listing, MAX_VOLUMES, Manifest, State};
+use entry::Entry;
+pub(crate) use entry::Version;
 use lanradio_catalog::VolumeId;
 use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_wire::NodeId;
@@ -25,8 +29,6 @@ const MAX_FETCHES: usize = 4;
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 /// The longest such pause.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(30);
-/// How long the volumes of a `send` or of temporary uploads stay listed after their process has vanished.
-const KEPT_AWAY: Duration = Duration::from_secs(21_600);
 
 /// Another node, as its beacon describes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,13 +56,6 @@ pub(crate) enum Fetched<V> {
     Volume(Version<V>),
 }
 
-/// A volume with its description.
-#[derive(Clone, Debug)]
-pub(crate) struct Version<V> {
-    pub(crate) listing: Listing,
-    pub(crate) volume: V,
-}
-
 /// What a resident keeps across restarts.
 #[derive(Debug)]
 pub(crate) struct Stored<V> {
@@ -79,15 +74,6 @@ pub(crate) struct Replica<V> {
     /// Tombstones, oldest first.
     gone: VecDeque<VolumeId>,
     fetches: Vec<Fetch>,
-}
-
-struct Entry<V> {
-    current: Version<V>,
-    /// The last complete version, while `current` is that of a running scan.
-    complete: Option<Version<V>>,
-    /// The process that last offered the volume, if known.
-    owner: Option<NodeId>,
-    away_since: Option<Instant>,
 }
 
 struct Peer {
@@ -138,6 +124,13 @@ impl<V: Clone> Replica<V> {
             }
         }
         self.hold(version, Some(self.process));
+    }
+
+    /// Stops offering a volume that now has another id. It leaves the library, unless another node offers it.
+    pub(crate) fn handle_withdrawn(&mut self, id: VolumeId) {
+        if self.offered.remove(&id) {
+            self.tombstone(id);
+        }
     }
 
     /// Replaces the set of running nodes that have a manifest.
@@ -274,6 +267,23 @@ impl<V: Clone> Replica<V> {
     /// The latest version of each volume.
     pub(crate) fn versions(&self) -> impl Iterator<Item = &Version<V>> {
         self.entries.values().map(|entry| &entry.current)
+    }
+
+    /// The latest version of a volume.
+    pub(crate) fn version(&self, id: VolumeId) -> Option<&Version<V>> {
+        self.entries.get(&id).map(|entry| &entry.current)
+    }
+
+    /// The nodes that offer one of this node's volumes with other contents, after both have finished their scans.
+    pub(crate) fn contradicting(&self, id: VolumeId) -> impl Iterator<Item = SocketAddr> {
+        let own = self.version(id).filter(|_| self.offered.contains(&id));
+        let own = own
+            .map(|version| &version.listing)
+            .filter(|own| own.state == State::Ready);
+        self.manifests().filter_map(move |(addr, manifest)| {
+            let other = manifest.volumes.iter().find(|other| other.id == id)?;
+            (other.state == State::Ready && other.digest != own?.digest).then_some(addr)
+        })
     }
 
     /// The complete versions that running scans will replace. Their songs stay listed meanwhile.
@@ -437,49 +447,6 @@ impl<V: Clone> Replica<V> {
             }
             self.gone.push_back(id);
         }
-    }
-}
-
-impl<V: Clone> Entry<V> {
-    /// Follows the offer of another node. A scan counts as running until its result has been fetched.
-    fn follow(&mut self, process: NodeId, offer: &Listing) {
-        let mut offer = offer.clone();
-        if offer.digest != self.current.listing.digest && self.is_scanning() {
-            offer.state = State::Scanning;
-        }
-        self.update(&offer);
-        self.owner = Some(process);
-    }
-
-    /// Copies a listing's state and labels, but not its version.
-    fn update(&mut self, listing: &Listing) {
-        match listing.state {
-            State::Scanning if self.is_scanning() => {}
-            State::Scanning => self.complete = Some(self.current.clone()),
-            State::Away | State::Ready => self.complete = None,
-        }
-        let held = &mut self.current.listing;
-        held.computer.clone_from(&listing.computer);
-        held.folder.clone_from(&listing.folder);
-        held.is_lasting |= listing.is_lasting;
-        held.state = listing.state;
-        self.away_since.take_if(|_| listing.is_offered());
-    }
-
-    fn mark_away(&mut self, now: Instant) {
-        if let Some(complete) = self.complete.take() {
-            self.current = complete;
-        }
-        self.current.listing.state = State::Away;
-        self.away_since.get_or_insert(now);
-    }
-
-    fn is_scanning(&self) -> bool {
-        self.current.listing.state == State::Scanning
-    }
-
-    fn expires_at(&self) -> Option<Instant> {
-        (!self.current.listing.is_lasting).then_some(self.away_since? + KEPT_AWAY)
     }
 }
 

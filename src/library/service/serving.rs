@@ -10,8 +10,8 @@ use std::time::{Duration, UNIX_EPOCH};
 use crossbeam_channel::bounded;
 use serde::{Deserialize, Serialize};
 
-use super::{Offered, Output, SiteLibrary};
-use crate::library::scan;
+use super::{Output, SiteLibrary};
+use crate::library::scan::{self, Root};
 use crate::sources::encoder::open_item;
 use crate::sources::item::Item;
 use lanradio_catalog::SongId;
@@ -89,14 +89,11 @@ pub(crate) fn survey(library: &SiteLibrary, song: SongId) -> io::Result<Option<S
 /// The artwork in or beside a song's file, unless it has more than `max_bytes`.
 pub(super) fn cover(library: &SiteLibrary, song: SongId, max_bytes: usize) -> io::Result<Picture> {
     let snapshot = library.snapshot();
-    let upload = snapshot.uploads.get(&song).and_then(|file| file.upgrade());
-    let in_root = |offer: &Offered| {
-        let item = offer.root.item(&offer.volume, song)?;
-        offer.root.cover_up_to(&item, max_bytes)
-    };
+    let upload = snapshot.upload_of(song);
+    let in_root = |(root, item): (&Root, Item)| root.cover_up_to(&item, max_bytes);
     let picture = match upload {
         Some(file) => scan::cover_of(&Item::of_upload(file.path())),
-        None => snapshot.offers.iter().find_map(in_root),
+        None => snapshot.items_of(song).find_map(in_root),
     };
     let picture = picture.and_then(|picture| picture.up_to(max_bytes));
     picture.ok_or_else(|| io::Error::other("the song has no artwork of this size"))
@@ -106,14 +103,11 @@ pub(super) fn cover(library: &SiteLibrary, song: SongId, max_bytes: usize) -> io
 pub(crate) fn cover_version(library: &SiteLibrary, song: SongId) -> io::Result<u64> {
     let snapshot = library.snapshot();
     // An upload never changes.
-    if snapshot.uploads.contains_key(&song) {
+    if snapshot.upload_of(song).is_some() {
         return Ok(song.0);
     }
-    let in_root = |offer: &Offered| {
-        let item = offer.root.item(&offer.volume, song)?;
-        offer.root.cover_version(&item).ok()
-    };
-    let version = snapshot.offers.iter().find_map(in_root);
+    let in_root = |(root, item): (&Root, Item)| root.cover_version(&item).ok();
+    let version = snapshot.items_of(song).find_map(in_root);
     version.ok_or_else(|| io::Error::other("its computer or disk is away"))
 }
 
@@ -142,22 +136,18 @@ pub(crate) fn copy(library: &SiteLibrary, song: SongId) -> io::Result<Vec<u8>> {
 /// The file of a song that this process offers, by its real path.
 pub(super) fn local(library: &SiteLibrary, song: SongId) -> io::Result<Item> {
     let snapshot = library.snapshot();
-    if let Some(file) = snapshot.uploads.get(&song).and_then(|file| file.upgrade()) {
+    if let Some(file) = snapshot.upload_of(song) {
         return Ok(Item::of_upload(file.path()));
     }
     let mut found = Err(io::Error::new(
         ErrorKind::NotFound,
         "its computer or disk is away",
     ));
-    for offer in &snapshot.offers {
-        if let Some(item) = offer.root.item(&offer.volume, song) {
-            found = found.or_else(|_| {
-                Ok(Item {
-                    path: offer.root.confine(&item)?,
-                    ..item
-                })
-            });
-        }
+    for (root, item) in snapshot.items_of(song) {
+        found = found.or_else(|_| {
+            let path = root.confine(&item)?;
+            Ok(Item { path, ..item })
+        });
     }
     found
 }
@@ -165,9 +155,15 @@ pub(super) fn local(library: &SiteLibrary, song: SongId) -> io::Result<Item> {
 /// For each of this process's files of a song, whether it is known to hang. It never blocks.
 pub(super) fn hanging(library: &SiteLibrary, song: SongId) -> Vec<bool> {
     let snapshot = library.snapshot();
-    let offers = snapshot.offers.iter();
-    let items = offers.filter_map(|offer| offer.root.item(&offer.volume, song));
-    items.map(|item| shares::hangs(&item.path)).collect()
+    let items = snapshot.items_of(song);
+    items.map(|(_, item)| shares::hangs(&item.path)).collect()
+}
+
+/// What this node remembers of the songs in the saved playlists.
+pub(crate) fn former(library: &SiteLibrary) -> Vec<u8> {
+    let snapshot = library.snapshot();
+    let former = snapshot.catalog.former();
+    former.only(|id| snapshot.wanted.contains(&id)).to_bytes()
 }
 
 /// A file, its length and its version.

@@ -7,7 +7,7 @@ use super::files::{self, Index};
 use super::replica::Stored;
 use super::{Input, Output, Shared};
 use crate::storage::SharedFolder;
-use lanradio_catalog::Volume;
+use lanradio_catalog::{FormerSongs, Volume};
 use lanradio_sys::thread::{self, ThreadError};
 use lanradio_wire::time::Instant;
 
@@ -21,6 +21,8 @@ pub(super) struct Writer {
     folder: SharedFolder,
     /// The index that is on disk or is being written; `None` after a failure.
     index: Option<Index>,
+    /// The former songs that are on disk or are being written; `None` if there are none, or after a failure.
+    former: Option<Arc<FormerSongs>>,
     /// The disk is being read or written.
     is_busy: bool,
     paused_until: Option<Instant>,
@@ -33,6 +35,7 @@ impl Writer {
         Writer {
             folder,
             index: None,
+            former: None,
             is_busy: true,
             paused_until: None,
             is_behind: false,
@@ -50,15 +53,21 @@ impl Writer {
             }
             let report = |error| shared.emit(Output::Trouble(error));
             let stored = files::load(folder.wait(), report);
-            if !stored.volumes.is_empty() {
+            let former = files::load_former(folder.wait(), report);
+            if !stored.volumes.is_empty() || !former.is_empty() {
                 shared.need_keeper();
             }
-            shared.report(Input::Loaded(stored));
+            shared.report(Input::Loaded(stored, former));
         };
         thread::spawn("library file", load).map(drop)
     }
 
-    pub(super) fn handle_loaded(&mut self, stored: &Stored<Arc<Volume>>) {
+    pub(super) fn handle_loaded(
+        &mut self,
+        stored: &Stored<Arc<Volume>>,
+        former: &Arc<FormerSongs>,
+    ) {
+        self.former = Some(Arc::clone(former));
         self.index = Some(Index::of(stored));
         self.is_busy = false;
     }
@@ -66,7 +75,10 @@ impl Writer {
     pub(super) fn handle_written(&mut self, bytes: Option<usize>, now: Instant) {
         let pause = |bytes| Duration::from_millis(bytes as u64 * 1_000 / BYTES_PER_SECOND);
         self.paused_until = Some(now + bytes.map_or(RETRY_AFTER, pause));
-        self.index.take_if(|_| bytes.is_none());
+        if bytes.is_none() {
+            self.index = None;
+            self.former = None;
+        }
         self.is_busy = false;
     }
 
@@ -74,6 +86,7 @@ impl Writer {
     pub(super) fn advance(
         &mut self,
         stored: Stored<Arc<Volume>>,
+        former: &Arc<FormerSongs>,
         shared: &Arc<Shared>,
         is_exiting: bool,
         now: Instant,
@@ -82,16 +95,25 @@ impl Writer {
         let is_hurried = is_exiting && self.index.is_some();
         self.paused_until
             .take_if(|until| is_hurried || now >= *until);
-        self.is_behind = self.index.as_ref() != Some(&index);
+        let is_stored = self
+            .former
+            .as_ref()
+            .is_some_and(|stored| Arc::ptr_eq(stored, former));
+        let former = (!is_stored && !former.is_empty()).then(|| Arc::clone(former));
+        self.is_behind = self.index.as_ref() != Some(&index) || former.is_some();
         if !self.is_behind || self.is_busy || self.paused_until.is_some() {
             return;
         }
         self.index = Some(index);
+        self.former = former.clone().or(self.former.take());
         self.is_busy = true;
         let folder = self.folder.clone();
         let shared = Arc::clone(shared);
         let write = move || {
-            let written = files::store(folder.wait(), &stored);
+            // The former songs come first, because they replace what the new index drops.
+            let disk = folder.wait();
+            let written = former.map_or(Ok(0), |former| files::store_former(disk, &former));
+            let written = written.and_then(|bytes| Ok(bytes + files::store(disk, &stored)?));
             let written = written.map_err(|error| shared.emit(Output::Trouble(error)));
             shared.report(Input::Written(written.ok()));
         };

@@ -1,5 +1,6 @@
 //! The library across computers: sharing, playing from it, and saved radios.
 
+mod clones;
 mod picks;
 mod saved;
 mod sharing;

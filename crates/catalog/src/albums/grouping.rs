@@ -76,7 +76,7 @@ pub(super) fn albums(union: &Union, ranks: &Ranks, rules: Rules) -> Vec<Piece> {
 fn tracks(union: &Union, ranks: &Ranks, rules: Rules) -> Vec<Track> {
     let mut homes: BTreeMap<String, u32> = BTreeMap::new();
     let mut tracks = Vec::with_capacity(union.entries.len());
-    let songs: Vec<u32> = (0..union.entries.len() as u32).collect();
+    let songs: Vec<u32> = union.songs().collect();
     for songs in songs.chunk_by(|a, b| union.folder(*a) == union.folder(*b)) {
         let (home, disc) = home_of(union.folder(songs[0]), rules);
         let next = homes.len() as u32;

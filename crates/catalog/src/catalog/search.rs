@@ -130,7 +130,12 @@ impl Catalog {
         if query.words.is_empty() {
             return Matches::default();
         }
-        let songs = (0..self.len() as u32).filter_map(|song| query.song(self, song));
+        let songs = self
+            .union
+            .indexes()
+            .filter_map(|song| query.song(self, song));
+        let is_match = |song| query.song(self, song).is_some();
+        let songs = songs.filter(|ranking| !self.is_repeat(ranking.index, is_match));
         let albums =
             (0..self.albums.list.len() as u32).filter_map(|album| query.album(self, album));
         Matches {

@@ -1,5 +1,6 @@
 //! Tests of browsing and searching.
 
+mod identity;
 mod playlists;
 mod searching;
 mod tags;

@@ -3,6 +3,8 @@
 use super::{Catalog, List};
 use crate::albums::{AlbumEntry, VARIOUS_ARTISTS};
 use crate::discs::Position;
+use crate::duplicates::File;
+use crate::files::Found;
 use crate::ids::{AlbumId, SongId};
 use crate::text::{join, search_key, split};
 use crate::union::Field;
@@ -26,10 +28,15 @@ macro_rules! view {
     };
 }
 
-view! {
-    /// A file, or a track of a cue sheet. Missing tags are returned as empty strings.
-    Song
+/// A file, or a track of a cue sheet. Missing tags are returned as empty strings.
+#[derive(Clone, Copy, Debug)]
+pub struct Song<'a> {
+    catalog: &'a Catalog,
+    index: u32,
+    /// The file that was asked for, if an equal one with the same path is listed in its place.
+    file: Option<&'a File>,
 }
+
 view! {
     /// Songs with the same album title that belong together.
     Album
@@ -48,14 +55,51 @@ view! {
 }
 
 impl<'a> Song<'a> {
-    /// The song's id, which is stable for as long as the file keeps its path.
+    pub(super) fn new(catalog: &'a Catalog, index: u32) -> Song<'a> {
+        Song::found(
+            catalog,
+            &Found {
+                entry: index,
+                file: None,
+            },
+        )
+    }
+
+    pub(super) fn found(catalog: &'a Catalog, found: &Found<'a>) -> Song<'a> {
+        Song {
+            catalog,
+            index: found.entry,
+            file: found.file,
+        }
+    }
+
+    /// The id of this file of the song, which is stable for as long as the file keeps its path.
     pub fn id(&self) -> SongId {
-        SongId(self.row().id)
+        self.file.map_or(SongId(self.row().id), |file| file.id)
     }
 
     /// The source id that a queue entry uses for it, which changes when the file is modified.
     pub fn source(&self) -> u64 {
-        self.row().source()
+        self.file.map_or(self.row().source(), |file| file.source)
+    }
+
+    /// The ids of all files that are this song, beginning with its own.
+    pub fn files(&self) -> impl Iterator<Item = SongId> + use<'a> {
+        let own = self.id();
+        let all = self.catalog.files.duplicates.of(own).map(|file| file.id);
+        std::iter::once(own).chain(all.filter(move |id| *id != own))
+    }
+
+    /// The file by which albums and artists list the song. It is the same for all files of one song.
+    #[must_use]
+    pub fn main(&self) -> Song<'a> {
+        let main = self.catalog.files.duplicates.of(self.id()).next();
+        Song::new(self.catalog, main.map_or(self.index, |file| file.entry))
+    }
+
+    /// Its place in the order by path.
+    pub fn rank(&self) -> u32 {
+        self.index
     }
 
     /// Its path, with `/` as the separator. It is unique within the catalog.
@@ -133,7 +177,7 @@ impl<'a> Song<'a> {
 
     /// Its album, if it has an album tag.
     pub fn album_id(&self) -> Option<AlbumId> {
-        let album = self.catalog.albums.of_song(self.index)?;
+        let album = self.catalog.albums.of_song(self.main().index)?;
         Some(Album::new(self.catalog, album).id())
     }
 
@@ -169,7 +213,7 @@ impl<'a> Song<'a> {
         self.row().has_cover()
     }
 
-    /// True if one of its volumes is available, or a node has a copy.
+    /// True if the volume of one of its files is available, or a node has a copy.
     pub fn is_available(&self) -> bool {
         self.catalog.union.entry(self.index).is_available
     }
@@ -326,6 +370,15 @@ impl<'a> Folder<'a> {
     pub fn all_songs(&self) -> List<'a, Song<'a>> {
         let songs = self.catalog.tree.all_songs(self.index);
         self.catalog.range(songs, Song::new)
+    }
+
+    /// Like [`Folder::all_songs`], but a song with several files there comes once.
+    pub fn distinct_songs(&self) -> impl Iterator<Item = Song<'a>> + use<'a> {
+        let catalog = self.catalog;
+        let inside = catalog.tree.all_songs(self.index);
+        let is_new =
+            move |song: &Song<'_>| !catalog.is_repeat(song.index, |other| inside.contains(&other));
+        self.all_songs().filter(is_new)
     }
 }
 

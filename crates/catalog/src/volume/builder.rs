@@ -8,7 +8,7 @@ use super::limits::{is_folder, is_name};
 use super::playlist_file::PlaylistFile;
 use super::supplement::{MARK, Supplement, room_in, text_bytes_of};
 use super::{Row, Table, Volume, VolumeError};
-use crate::ids::{LOCATION_BITS, VolumeId};
+use crate::ids::{LOCATION_BITS, SongId, VolumeId};
 use crate::record::{PlaylistRecord, Record};
 use crate::text::{cut, printable, split};
 use crate::texts::Texts;
@@ -221,6 +221,23 @@ impl VolumeBuilder {
             }
         }
         kept
+    }
+}
+
+impl Volume {
+    /// The same contents under another id, with `salt` mixed into the id of every song. Mixing it in again restores those ids.
+    #[must_use]
+    pub fn with_ids(&self, id: VolumeId, salt: u64) -> Volume {
+        let mut builder = VolumeBuilder::new(id);
+        // What fitted into this volume fits into the new one.
+        for record in self.records() {
+            let id = SongId(record.id.0 ^ salt);
+            let _ = builder.push(&Record { id, ..record });
+        }
+        for playlist in self.playlists() {
+            let _ = builder.push_playlist(&playlist);
+        }
+        builder.build()
     }
 }
 

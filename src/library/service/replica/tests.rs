@@ -1,5 +1,6 @@
 //! Tests of library replication between nodes, in virtual time. A volume's digest stands in for its content.
 
+use super::entry::KEPT_AWAY;
 use super::*;
 
 const MUSIC: VolumeId = VolumeId(7);

@@ -1,0 +1,43 @@
+//! The test by which two files are taken for the same song: their size, their length and their tags agree.
+//!
+//! It needs only the index, so no file is read for it. A song without a title tag has the name of its file as its title.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::hash;
+use crate::volume::Volume;
+
+/// What identifies a song, wherever its file is. Residents store it, so the hash must never change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Fingerprint {
+    /// A hash of the length and the tags.
+    pub(crate) tags: u64,
+    /// The size of the file; 0 in a volume of release 16134ff4.
+    pub(crate) bytes: u64,
+}
+
+impl Fingerprint {
+    pub(crate) fn of(volume: &Volume, row: u32) -> Fingerprint {
+        let song = &volume.table.rows[row as usize];
+        let mut text = format!(
+            "{}\n{}\n{}\n{}",
+            song.frames,
+            song.disc,
+            song.track,
+            volume.table.titles.get(row)
+        );
+        for tag in [
+            song.artist,
+            song.album,
+            song.album_artist,
+            song.genre,
+            song.date,
+        ] {
+            text.extend(["\n", volume.name(tag)]);
+        }
+        Fingerprint {
+            tags: hash(text.as_bytes()),
+            bytes: volume.supplement.sizes.get(row),
+        }
+    }
+}

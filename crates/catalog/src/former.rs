@@ -1,0 +1,132 @@
+//! The songs whose ids have left the library.
+//!
+//! An id is a hash of a file's path, so it changes when the file is moved, or its disk is mounted elsewhere. Saved playlists and queues
+//! still hold the old id. Its fingerprint finds the song again, and its title names the song if that has really gone.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::fingerprint::Fingerprint;
+use crate::ids::SongId;
+use crate::text::{cut, printable};
+use crate::union::Union;
+use crate::volume::Volume;
+
+/// The most songs that are remembered. It exceeds the songs that all saved playlists can hold.
+pub const MAX_FORMER_SONGS: usize = 60_000;
+/// The limit of [`FormerSongs::to_bytes`].
+pub const MAX_FORMER_BYTES: usize = MAX_FORMER_SONGS * (2 * MAX_LABEL_BYTES + 64);
+/// The longest title or artist.
+const MAX_LABEL_BYTES: usize = 100;
+
+/// The songs that a node remembers, by their old ids.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FormerSongs {
+    songs: BTreeMap<SongId, FormerSong>,
+}
+
+/// What is known of an id that has left the library.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FormerSong {
+    /// Its title.
+    pub title: Box<str>,
+    /// Its artists, as they were shown.
+    pub artist: Box<str>,
+    fingerprint: Fingerprint,
+    /// Songs that left later have higher numbers.
+    generation: u32,
+}
+
+impl FormerSongs {
+    /// Reads what [`FormerSongs::to_bytes`] wrote. `None` if it is damaged or exceeds a limit.
+    pub fn from_bytes(bytes: &[u8]) -> Option<FormerSongs> {
+        let songs: BTreeMap<SongId, FormerSong> = postcard::from_bytes(bytes).ok()?;
+        let is_label = |text: &str| text.len() <= MAX_LABEL_BYTES && printable(text) == text;
+        let is_valid = songs.len() <= MAX_FORMER_SONGS
+            && songs
+                .values()
+                .all(|song| is_label(&song.title) && is_label(&song.artist));
+        is_valid.then_some(FormerSongs { songs })
+    }
+
+    /// Serialises the songs for sending or storing.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        // Writing numbers and strings to a vector cannot fail.
+        postcard::to_io(&self.songs, Vec::new()).unwrap_or_default()
+    }
+
+    /// The song that had this id.
+    pub fn get(&self, id: SongId) -> Option<&FormerSong> {
+        self.songs.get(&id)
+    }
+
+    /// True if no song is remembered.
+    pub fn is_empty(&self) -> bool {
+        self.songs.is_empty()
+    }
+
+    /// The songs of `volume` that `has_left` selects.
+    pub fn of(volume: &Volume, has_left: impl Fn(SongId) -> bool) -> FormerSongs {
+        let gone = (0..).zip(volume.ids()).filter(|(_, id)| has_left(*id));
+        let songs = gone.map(|(row, id)| {
+            let artist = volume.name(volume.table.rows[row as usize].artist);
+            let label = |text| printable(cut(text, MAX_LABEL_BYTES)).into();
+            let song = FormerSong {
+                title: label(volume.table.titles.get(row)),
+                artist: label(artist),
+                fingerprint: Fingerprint::of(volume, row),
+                generation: 0,
+            };
+            (id, song)
+        });
+        FormerSongs {
+            songs: songs.collect(),
+        }
+    }
+
+    /// A copy of the songs that `keep` selects.
+    pub fn only(&self, keep: impl Fn(SongId) -> bool) -> FormerSongs {
+        let kept = self.songs.iter().filter(|(id, _)| keep(**id));
+        FormerSongs {
+            songs: kept.map(|(id, song)| (*id, song.clone())).collect(),
+        }
+    }
+
+    /// Adds songs that have left since. Beyond the limit, the songs that left first are dropped, and those that are `wanted` last of all.
+    pub fn extend(&mut self, later: FormerSongs, wanted: &BTreeSet<SongId>) {
+        let latest = self.songs.values().map(|song| song.generation).max();
+        let generation = latest.unwrap_or(0).saturating_add(1);
+        for (id, song) in later.songs {
+            self.songs.insert(id, FormerSong { generation, ..song });
+        }
+        let excess = self.songs.len().saturating_sub(MAX_FORMER_SONGS);
+        if excess > 0 {
+            let all = self.songs.iter();
+            let mut ranked =
+                Vec::from_iter(all.map(|(id, song)| (wanted.contains(id), song.generation, *id)));
+            ranked.sort_unstable();
+            for (.., id) in &ranked[..excess] {
+                self.songs.remove(id);
+            }
+        }
+    }
+
+    /// The old ids whose songs the union has, each with its entry. They are sorted by [`SongId::location_first`].
+    pub(crate) fn find_in(&self, union: &Union) -> Vec<(SongId, u32)> {
+        if self.is_empty() {
+            return Vec::new();
+        }
+        let mut present = Vec::from_iter(union.songs().map(|song| (union.fingerprint(song), song)));
+        present.sort_unstable();
+        let found = self.songs.iter().filter_map(|(id, song)| {
+            let old = song.fingerprint;
+            let (new, entry) = present.get(present.partition_point(|(new, _)| *new < old))?;
+            // Release 16134ff4 did not record sizes, so its songs are recognised by the rest.
+            (*new == old || old.bytes == 0 && new.tags == old.tags).then_some((*id, *entry))
+        });
+        let mut found: Vec<(SongId, u32)> = found.collect();
+        found.sort_unstable_by_key(|(id, _)| id.location_first());
+        found
+    }
+}
