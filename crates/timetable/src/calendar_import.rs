@@ -130,7 +130,7 @@ type Titles = BTreeMap<String, Title>;
 struct Earlier<'a> {
     titles: &'a Titles,
     calendars: &'a BTreeSet<u32>,
-    /// The hashed `UID`s of the faulty events.
+    /// The hashed `UID`s that only faulty events have.
     faulty: BTreeSet<u32>,
     today: Date,
 }
@@ -138,10 +138,15 @@ struct Earlier<'a> {
 impl<'a> Earlier<'a> {
     fn new(file: &Contents, titles: &'a Titles, identity: &'a Identity, today: Date) -> Self {
         let faulty = file.items.iter().filter(|item| item.state == State::Faulty);
+        let with_days = file.items.iter().filter(|item| !item.days.is_empty());
+        let readable = BTreeSet::from_iter(with_days.filter_map(uid_hash));
         Earlier {
             titles,
             calendars: &identity.earlier,
-            faulty: faulty.filter_map(uid_hash).collect(),
+            faulty: faulty
+                .filter_map(uid_hash)
+                .filter(|uid| !readable.contains(uid))
+                .collect(),
             today,
         }
     }

@@ -80,6 +80,13 @@ pub(super) fn calendar(client: &mut Client<'_>, task: Calendar) -> Result<String
         client.upload(endpoint, &query, bytes)
     };
     let import = send().map_err(|error| cannot_import(&task.file, &error))?;
+    // Release 16134ff4 answers without a type.
+    if import.r#type.is_empty() {
+        client.console.warn(
+            "an older lanradio carried out this import, so it used no remembered titles and replaced nothing; import the file again on a \
+             computer that is up to date",
+        );
+    }
     let summary = previews::calendar_summary(&import);
     if query.dry_run {
         client.note(&summary);

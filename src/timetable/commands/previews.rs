@@ -16,7 +16,7 @@ pub(super) fn sheet_summary(edit: &Done) -> String {
         (edit.removed, removal(edit)),
         (
             edit.others,
-            "not in the file, and kept (--replace removes them)",
+            "not in the file, and kept (--replace-types removes those with the file's day types, and --replace all)",
         ),
     ];
     let parts = parts.iter().filter(|(rules, _)| *rules > 0);

@@ -85,10 +85,9 @@ enum Naming {
 }
 
 /// What a file is recognised by.
-struct Evidence<'a> {
+struct Evidence {
     name: String,
     naming: Naming,
-    default: Option<&'a Choice>,
     /// The hashed `UID` and the title of each event.
     events: BTreeSet<(Option<u32>, String)>,
     uids: BTreeSet<u32>,
@@ -97,8 +96,8 @@ struct Evidence<'a> {
     period: RangeInclusive<Date>,
 }
 
-impl<'a> Evidence<'a> {
-    fn new(file: &Contents, options: &'a Options) -> Evidence<'a> {
+impl Evidence {
+    fn new(file: &Contents, options: &Options) -> Evidence {
         let (name, naming) = match (&options.name, &file.name) {
             (Some(name), _) => (&**name, Naming::User),
             (None, Some(name)) => (&**name, Naming::Calendar),
@@ -119,7 +118,6 @@ impl<'a> Evidence<'a> {
             // The name shares a field with the label, and would not fit if JSON had to escape both.
             name: to_label(&name.replace(['"', '\\'], "'")),
             naming,
-            default: options.default.as_ref(),
             events: items()
                 .map(|item| (uid_hash(item), title_key(&item.title)))
                 .collect(),
@@ -139,17 +137,14 @@ impl<'a> Evidence<'a> {
         let most = |test| 2 * count(test) > days.len();
         match self.naming {
             Naming::User => has_name,
-            _ if most(Self::has_event) => true,
+            _ if most(Self::has_event) && any(Self::covers) => true,
+            _ if has_name && any(Self::has_moved) => true,
             // It is the file for another year.
             _ if !most(Self::covers) => false,
-            // Outlook calls every calendar "Calendar", so another day type suggests another calendar.
-            Naming::Calendar if has_name => {
-                any(Self::has_uid_or_title)
-                    || self.default.is_none_or(|own| *own == calendar.default)
-            }
-            Naming::Calendar => false,
+            // Outlook calls every calendar "Calendar", so the name is not enough.
+            Naming::Calendar => has_name && (any(Self::has_uid_or_title) || self.events.is_empty()),
             Naming::File if has_name => any(Self::has_uid_or_title),
-            Naming::File => any(Self::has_event) || most(Self::has_days),
+            Naming::File => 2 * count(Self::has_event) >= days.len() || most(Self::has_days),
         }
     }
 
@@ -159,6 +154,11 @@ impl<'a> Evidence<'a> {
             && self
                 .events
                 .contains(&(uid_of(one), title_key(&one.day.label)))
+    }
+
+    /// Whether the file has the same event on other days of its period.
+    fn has_moved(&self, one: &Assignment) -> bool {
+        self.has_event(one) && self.covers(one) && !self.has_days(one)
     }
 
     fn has_uid_or_title(&self, one: &Assignment) -> bool {

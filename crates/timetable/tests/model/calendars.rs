@@ -306,7 +306,7 @@ fn new_version_of_a_calendar_replaces_the_old_one() {
         ("file:a.ics", one_deleted, "file:a (1).ics"),
         ("file:a.ics", new_uids, "file:a.ics"),
         ("file:a.ics", retitled, "file:a.ics"),
-        ("own:School", unrelated, "own:school"),
+        ("own:School", new_uids, "own:school"),
         ("own:School", moved, "own:Our school"),
         ("name:Mine", unrelated, "name:Mine"),
         ("name:Mine", moved, "file:a.ics"),
@@ -323,6 +323,41 @@ fn new_version_of_a_calendar_replaces_the_old_one() {
         assert_eq!(removed, ["2027-03-08"]);
         assert_eq!(silenced(&plan).len(), 1);
     }
+}
+
+#[test]
+fn calendar_that_shares_only_a_name_or_one_event_replaces_nothing() {
+    let first = [
+        "a,Fair,20270308,1",
+        "b,Easter,20270326,1",
+        "c,Half term,20270531,1",
+    ];
+    let next_year = [
+        "a,Fair,20280508,1",
+        "b,Easter,20280414,1",
+        "c,Half term,20280529,1",
+    ];
+    for (before, events, after) in [
+        ("own:Calendar", &["x,Trip,20270406,1"][..], "own:Calendar"),
+        ("file:district.ics", &first[..1], "file:fair.ics"),
+        ("file:a.ics", &next_year, "file:a.ics"),
+    ] {
+        let mut site = school();
+        import(&mut site, &first, &[before]);
+        assert_eq!(import(&mut site, events, &[after]).removed, [], "{after}");
+    }
+}
+
+#[test]
+fn moved_event_is_recognised_although_the_new_version_is_shorter() {
+    let mut site = school();
+    import(
+        &mut site,
+        &["t,Training,20270308,1", "x,Trip,20271220,1"],
+        &["file:a.ics"],
+    );
+    import(&mut site, &["t,Training,20270315,1"], &["file:a.ics"]);
+    assert_eq!(days(&site), ["2027-03-15 holiday"]);
 }
 
 #[test]
