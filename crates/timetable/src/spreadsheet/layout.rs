@@ -12,7 +12,7 @@ use crate::refusal::Refusal;
 
 /// The remedy for several tables, whether they are beside or below each other.
 pub(super) const ONE_TABLE: &str = "put all rows below one header, without titles between them, and fill in a column \"day type\" \
-    (such as normal and short) or \"days\" (such as mon-thu and fri) on every row; or import each table from its own file, with its days";
+    (such as normal and short) or \"days\" (such as mon-thu and fri) on every row; or import each table from its own file, with its days, as in --days 'short mon-fri'";
 /// The header must be within this many rows of the top.
 const HEADER_ROWS: usize = 50;
 
@@ -107,7 +107,7 @@ fn is_header(row: &Row) -> bool {
     (heads_times || columns == [Column::Start]) && is_text(row)
 }
 
-/// Whether the rows around a repeated header belong to one table: the time goes on, or they differ in more than their times and labels.
+/// Whether the rows around a repeated header belong to one table: the time goes on, or they are for other days or rooms.
 fn continues(header: &Row, above: &Row, below: &Row) -> bool {
     let first_time = |row: &Row| -> Option<Time> {
         let entry = row.filled().find_map(Entry::parse)?;
@@ -117,8 +117,17 @@ fn continues(header: &Row, above: &Row, below: &Row) -> bool {
         let (one, other) = (above.cell(at), below.cell(at));
         match (column, Entry::parse(one), Entry::parse(other)) {
             (_, Some(one), Some(other)) => one.days != other.days,
-            (None | Some(Column::Label | Column::Notes | Column::Ignored), ..) => false,
-            (_, None, None) => one != other,
+            (
+                Some(
+                    Column::Days
+                    | Column::DayType
+                    | Column::On(_)
+                    | Column::Rooms
+                    | Column::Station,
+                ),
+                None,
+                None,
+            ) => one != other,
             _ => false,
         }
     };

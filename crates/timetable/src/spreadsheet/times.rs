@@ -105,7 +105,8 @@ impl TypedTime {
         let is_after_daytime = (LAST_NIGHT_HOUR + 1..EVENING_HOUR).contains(&previous.time.hour());
         let is_evident = match style {
             ClockStyle::Unknown => {
-                self.would_follow(previous) || self.is_at_night() && is_after_daytime
+                self.would_follow(previous)
+                    || self.is_at_night() && is_after_daytime && !self.has_leading_zero
             }
             ClockStyle::Has24Hours => self.would_follow(previous) && !self.has_leading_zero,
             ClockStyle::Declared => false,

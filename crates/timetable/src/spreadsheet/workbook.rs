@@ -171,7 +171,7 @@ fn check_formulas(workbook: &mut Workbook, name: &str) -> Result<(), Refusal> {
             return Err(refuse(
                 line,
                 format_args!(
-                    "the formula in column {} has no result; recalculate and save the file in your spreadsheet program, or type in the value",
+                    "the formula in column {} has no result, or gives 0:00; type in the value, or recalculate and save the file in your spreadsheet program",
                     column_letters(column)
                 ),
             ));
