@@ -3,15 +3,16 @@
 //! The time zone database has a few of them as zones that never change to summer time, such as `EST`. A school in New York that chooses
 //! one has every bell an hour late from March to November.
 
+use crate::monitor::problem::{Code, Condition};
+
 /// The likely zone, and the abbreviations that stand for it.
-const ZONES: [(&str, &[&str]); 15] = [
+const ZONES: [(&str, &[&str]); 14] = [
     ("America/New_York", &["EST", "EDT", "ET"]),
     ("America/Chicago", &["CST", "CDT", "CT"]),
     ("America/Denver", &["MST", "MDT", "MT"]),
     ("America/Los_Angeles", &["PST", "PDT", "PT"]),
     ("America/Anchorage", &["AKST", "AKDT"]),
     ("America/Halifax", &["AST", "ADT"]),
-    ("Pacific/Honolulu", &["HST"]),
     ("Europe/London", &["GMT", "Etc/GMT", "Greenwich", "BST"]),
     ("Europe/Lisbon", &["WEST"]),
     ("Europe/Berlin", &["CEST", "MEZ", "MESZ"]),
@@ -29,12 +30,15 @@ pub(crate) fn likely_zone(name: &str) -> Option<&'static str> {
     found.map(|(zone, _)| *zone)
 }
 
-/// The warning for a site whose zone has this name.
-pub(crate) fn warning(name: &str) -> Option<String> {
+/// The condition of a site whose zone has this name, if that is an abbreviation.
+pub(crate) fn condition(name: &str) -> Option<Condition> {
     let likely = likely_zone(name)?;
-    Some(format!(
-        "the time zone {name} has no summer time, so if your clocks change, every bell is an hour late in summer; you probably mean {likely}: \
-         lanradio schedule zone {likely}"
+    Some(Condition::new(
+        Code::ClockWrong,
+        format!(
+            "the time zone {name} has no summer time, so if your clocks change, the timetable is an hour late in summer"
+        ),
+        format!("name the zone by a city, probably with lanradio schedule zone {likely}"),
     ))
 }
 
@@ -50,12 +54,17 @@ mod tests {
         let database = TimeZoneDatabase::bundled();
         let now: Timestamp = "2027-01-01T00:00Z".parse().unwrap();
         for (likely, names) in ZONES {
-            assert!(database.get(likely).is_ok() && warning(likely).is_none());
+            assert!(database.get(likely).is_ok() && condition(likely).is_none());
             for zone in names.iter().filter_map(|name| database.get(name).ok()) {
                 assert!(zone.following(now).next().is_none(), "{zone:?}");
             }
         }
-        assert!(warning("est").unwrap().contains("America/New_York"));
-        assert_eq!([warning("UTC"), warning("CET")], [None, None]);
+        assert!(
+            condition("est")
+                .unwrap()
+                .warning()
+                .contains("America/New_York")
+        );
+        assert_eq!([condition("UTC"), condition("CET")], [None, None]);
     }
 }

@@ -148,17 +148,12 @@ pub(crate) fn first_zone(client: Option<&str>) -> TimeZone {
     client.and_then(known).or_else(own).unwrap_or(TimeZone::UTC)
 }
 
-/// The warning about the zone that a site without one adopts: it is not the client's, or it is an abbreviation.
+/// The warning for a client whose zone a site without one cannot adopt.
 pub(crate) fn unadopted_zone(table: &Timetable, client: Option<&str>) -> Option<String> {
-    if table.zone_name.is_some() {
-        return None;
-    }
-    let adopted = first_zone(client);
-    let adopted = adopted.iana_name().unwrap_or("UTC");
-    let Some(name) = client.filter(|name| zone(name).is_err()) else {
-        return abbreviations::warning(adopted);
-    };
+    let name = client.filter(|name| table.zone_name.is_none() && zone(name).is_err())?;
     let name = sanitize(name);
+    let adopted = first_zone(None);
+    let adopted = adopted.iana_name().unwrap_or("UTC");
     Some(format!(
         "your time zone, {name}, is unknown here, so the timetable uses {adopted}; choose the right one on the Timetable tab, or with lanradio schedule zone"
     ))

@@ -101,7 +101,7 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
         Task::Zone(name) => {
             let zone = Some(name);
             edit(client, "zone", &Arguments { zone, ..empty })?;
-            return show(client, Part::Time, false);
+            return Ok(tables::time(&report(client)?));
         }
         Task::SetTime(time) => return set_time(client, time),
         Task::AssignDays {

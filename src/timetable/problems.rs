@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::abbreviations;
 use super::situation::Situation;
 use crate::monitor::problem::{Code, Condition, list};
 use crate::site::problems::untrusted_clock;
@@ -46,6 +47,10 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
                 "update lanradio, or choose another with lanradio schedule zone",
             )
         }),
+        table
+            .zone_name
+            .as_deref()
+            .and_then(abbreviations::condition),
         list(rooms.filter(|room| !exists(room))).map(|unknown| {
             let known = list(view.rooms.iter().map(Room::name));
             let known = known.map(|names| format!(" (the rooms are: {names})"));
@@ -135,8 +140,12 @@ pub(crate) fn of_early_bells(
         Some(rang) => format!("on {}", local(rang)),
         None => "before the last restart".into(),
     };
+    let later = match bells.iter().map(|(bell, _)| bell.later).max() {
+        None | Some(0) => String::new(),
+        Some(later) => format!("; nor will the {later} after it"),
+    };
     let text = format!(
-        "the bell of {} has already rung in {rooms}, {when}, while the time was ahead, and will not ring again",
+        "the bell of {} has already rung in {rooms}, {when}, while the time was ahead, and will not ring again{later}",
         local(due)
     );
     let remedy = "ring it by hand when it is due, on the web page or with lanradio schedule try";

@@ -3,12 +3,13 @@
 use jiff::tz::TimeZone;
 
 use super::storage::Card;
-use super::{Id, World, resident};
+use super::{Flags, Id, WallClock, World, flags, resident};
 use crate::monitor::problem::Code;
 use crate::site::request::{GetSite, MoveTemporarily};
 use crate::timetable::request::{EditTimetable, SetTime};
 use lanradio_core::site::{Edit, Move};
 use lanradio_timetable::{self as timetable, Action, Rule};
+use lanradio_wire::site::time::Source;
 
 /// A resident room that offers an album.
 fn hall() -> (World, Id) {
@@ -129,8 +130,13 @@ fn resident_whose_settings_are_of_a_newer_release_stays_listed() {
 
 #[test]
 fn bell_that_rang_before_a_small_correction_is_listed_on_every_node_until_its_time() {
-    let (mut world, hall) = hall();
-    let office = world.listen("office", &super::flags());
+    let mut world = World::with(&[]);
+    let clock = WallClock {
+        source: Source::Untrusted,
+        ahead_us: 0,
+    };
+    let [hall, office] =
+        ["hall", "office"].map(|name| world.listen(name, &Flags { clock, ..flags() }));
     world.run(5.0);
     let bell = Rule {
         rooms: vec!["hall".into()],

@@ -178,9 +178,10 @@ async fn review(
             let warning = now.and_then(|now| warnings::of_ended_rules(&table, now, ids));
             Ok(Vec::from_iter(warning))
         }
-        Edit::Zone(zone) => Ok(Vec::from_iter(
-            zone.iana_name().and_then(abbreviations::warning),
-        )),
+        Edit::Zone(zone) => {
+            let condition = zone.iana_name().and_then(abbreviations::condition);
+            Ok(Vec::from_iter(condition.map(|one| one.warning())))
+        }
         _ => Ok(Vec::new()),
     }
 }

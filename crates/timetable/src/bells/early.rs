@@ -16,7 +16,7 @@ use crate::clock::SiteTime;
 use crate::table::Timetable;
 use lanradio_wire::time::Instant;
 
-/// A bell that rang under a hand-set time, and more than this before its true time, was a trial.
+/// A bell that rang under a hand-set time, was a trial if that time then goes back by more than this, at once or in steps.
 const TRIAL_AHEAD: Duration = Duration::from_secs(300);
 /// A bell that rang at most this long before its time is not worth reporting.
 const TOLERANCE: Duration = Duration::from_secs(5);
@@ -28,17 +28,23 @@ pub struct RungEarly {
     pub due: Timestamp,
     /// When it rang, by the site's time as it is now. `None` if that was before the room's process started.
     pub rang: Option<Timestamp>,
+    /// How many later bells have rung early too.
+    pub later: usize,
 }
 
-/// The bells that turn out to have been trials. The room's process has been running since `started`.
+/// The bells that turn out to have been trials, now that the time has gone back from `before`. The room's process has been running since
+/// `started`.
 pub(super) fn trials(
     entries: &Entries,
     time: SiteTime,
+    before: Timestamp,
     started: Instant,
     now: Instant,
 ) -> Vec<Bell> {
+    let is_far_back = before > shifted(time.at(now), micros(TRIAL_AHEAD));
     let ahead = entries.rung_after(time.at(now));
-    let trials = ahead.filter(|kept| is_trial(kept, time, started));
+    let trials =
+        ahead.filter(|kept| kept.is_hand_set && is_far_back || is_trial(kept, time, started));
     trials.map(|kept| kept.entry.bell.clone()).collect()
 }
 
@@ -56,10 +62,14 @@ pub(super) fn next(
             && !is_trial(kept, time, started)
     });
     ahead.sort_by_key(|kept| kept.entry.bell.at);
-    let first = ahead.iter().find(|kept| is_due(&kept.entry.bell, table))?;
+    let at = ahead
+        .iter()
+        .position(|kept| is_due(&kept.entry.bell, table))?;
+    let first = ahead[at];
     Some(RungEarly {
         due: first.entry.bell.at,
         rang: first.played.map(|played| time.at(played)),
+        later: ahead.len() - at - 1,
     })
 }
 
@@ -79,12 +89,13 @@ fn is_due(bell: &Bell, table: &Timetable) -> bool {
     bells.any(|other| other.is_same(bell))
 }
 
-/// The form in which a beacon carries it: an interval of ISO 8601 in whole seconds, whose start may be open.
+/// The form in which a beacon carries it: an interval of ISO 8601 in whole seconds, whose start may be open, and the number of later
+/// bells.
 impl fmt::Display for RungEarly {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.rang {
-            Some(rang) => write!(out, "{rang:.0}/{:.0}", self.due),
-            None => write!(out, "../{:.0}", self.due),
+            Some(rang) => write!(out, "{rang:.0}/{:.0} {}", self.due, self.later),
+            None => write!(out, "../{:.0} {}", self.due, self.later),
         }
     }
 }
@@ -93,10 +104,12 @@ impl FromStr for RungEarly {
     type Err = jiff::Error;
 
     fn from_str(text: &str) -> Result<RungEarly, jiff::Error> {
-        let (rang, due) = text.split_once('/').unwrap_or_default();
+        let (interval, later) = text.split_once(' ').unwrap_or((text, ""));
+        let (rang, due) = interval.split_once('/').unwrap_or_default();
         Ok(RungEarly {
             due: due.parse()?,
             rang: rang.parse().ok(),
+            later: later.parse().unwrap_or(0),
         })
     }
 }
@@ -142,6 +155,16 @@ mod tests {
     }
 
     #[test]
+    fn second_trial_rings_if_the_time_has_gone_back_far_enough() {
+        let mut rig = tried_out(Source::Staff, "08:00:05");
+        rig.set_clock(at("08:10:00"));
+        rig.run_to("08:10:01");
+        rig.set_clock(at("07:59:50"));
+        rig.run_to("09:00:00");
+        assert_eq!(rig.heard().len(), 2);
+    }
+
+    #[test]
     fn trial_is_forgotten_although_the_room_restarts() {
         for restarts_first in [true, false] {
             let mut rig = tried_out(Source::Staff, "08:00:05");
@@ -169,6 +192,7 @@ mod tests {
             let early = RungEarly {
                 due: at("08:00:00"),
                 rang: Some(at(rang)),
+                later: 0,
             };
             assert_eq!(rig.rung_early(), Some(early));
             assert_eq!(early.to_string().parse().ok(), Some(early));

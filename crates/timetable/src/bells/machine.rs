@@ -191,7 +191,7 @@ impl Bells {
             self.ringer.record.change(Change::Rewind(time));
         }
         if is_set_back || is_first {
-            self.ringer.forget_trials(site, now);
+            self.ringer.forget_trials(site, position.time, now);
         }
         if position.taken < oldest && position.next <= oldest {
             let after = position.taken.max(shifted(position.next, -1));
@@ -309,7 +309,7 @@ impl Bells {
         }
         let from = from.filter(|_| is_writable);
         self.downtime = Downtime::Logged(from);
-        self.ringer.forget_trials(site, now);
+        self.ringer.forget_trials(site, from.unwrap_or(time), now);
         if let Some(from) = from {
             let until = site.at(self.ringer.started);
             self.log_missed(view, from, until, Reason::NotRunning, |_| true);

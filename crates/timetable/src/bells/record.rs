@@ -145,6 +145,8 @@ impl Record {
     /// Records the outcome of a bell whose sound started at `played`.
     pub(super) fn put_played(&mut self, entry: &Entry, played: Instant, is_hand_set: bool) {
         self.change(Change::put(entry.clone(), is_hand_set));
+        // After a crash, a claim alone would not show that the bell may have been a trial.
+        self.is_urgent |= is_hand_set;
         self.entries.set_played(&entry.bell, played);
     }
 

@@ -184,9 +184,10 @@ impl Ringer {
         }
     }
 
-    /// Removes the bells from the record that have only been tried out, so that they ring at their true time.
-    pub(super) fn forget_trials(&mut self, time: SiteTime, now: Instant) {
-        for bell in early::trials(self.record.entries(), time, self.started, now) {
+    /// Removes the bells from the record that have only been tried out, so that they ring at their true time. `before` is the
+    /// site's time as the room last knew it.
+    pub(super) fn forget_trials(&mut self, time: SiteTime, before: Timestamp, now: Instant) {
+        for bell in early::trials(self.record.entries(), time, before, self.started, now) {
             self.record.change(Change::Forget(bell));
             self.record.hurry();
         }
@@ -372,7 +373,7 @@ impl Ringer {
                 self.outputs.push_back(Output::Logged(entry));
                 if let Some(time) = time {
                     // The time may have been set back since the mixer got the sound.
-                    self.forget_trials(time, now);
+                    self.forget_trials(time, playing.start, now);
                 }
             }
             if playing.is_logged && now >= playing.end() {
