@@ -30,7 +30,6 @@ use crate::timetable::service::EncoderThreads;
 use lanradio_core::station::outlet::Crossing;
 use lanradio_sys::keys::Keys;
 use lanradio_sys::system::files::state_folder;
-use lanradio_sys::system::interfaces;
 use lanradio_sys::{host, shares, signals};
 use lanradio_wire::time::Instant;
 use servers::Servers;

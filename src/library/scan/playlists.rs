@@ -14,6 +14,7 @@ use crate::library::omissions::Reason;
 use crate::sources::files::playlists::{self, Kind};
 use lanradio_catalog::MAX_PLAYLIST_ENTRIES;
 use lanradio_media::text::decode;
+use lanradio_sys::shares::WatchedFile;
 use lanradio_sys::system::files::path_of;
 
 /// The maximum size of a playlist file: as many entries as it may have, with their titles.

@@ -3,7 +3,8 @@
 use jiff::tz::TimeZone;
 
 use super::storage::Card;
-use super::{Flags, Id, WallClock, World, flags, resident};
+use super::world::WallClock;
+use super::{Flags, Id, World, flags, resident};
 use crate::monitor::problem::Code;
 use crate::site::request::{GetSite, MoveTemporarily};
 use crate::timetable::request::{EditTimetable, SetTime};
