@@ -22,7 +22,7 @@ use lanradio_core::resume::Stop;
 use lanradio_core::site::Saved;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{
-    EntryId, Label, MAX_ENTRIES, Place, Replacement, SourceId, Turn,
+    EntryId, Label, MAX_ENTRIES, Place, Replacement, RequestSeeds, SourceId, Turn,
 };
 use lanradio_core::station::random::Random;
 use lanradio_wire::control::{EndReason, State};
@@ -173,23 +173,17 @@ impl MusicSource {
     ) -> Result<Accepted, RequestError> {
         let node = member.engine.node();
         let when = enqueue.guest.map_or(enqueue.when, |_| When::Wish);
-        // Everything derives from the number, so that a repetition at any node gives the same entries.
-        let mut random = Random::new(Random::new(enqueue.number).bits());
-        let command = random.bits();
+        let seeds = RequestSeeds::of(enqueue.number, enqueue.shuffle);
         let (mut origins, mut skipped) = origins_of(enqueue, &terms.saved, terms.reach, member)?;
-        if enqueue.shuffle {
-            Random::new(random.bits()).shuffle(&mut origins);
+        if let Some(order) = seeds.order {
+            Random::new(order).shuffle(&mut origins);
         }
         origins.truncate(enqueue.guest.map_or(MAX_ENTRIES, |_| 1));
         let marked = |id: EntryId| match when {
             When::Wish => id.wished_by(enqueue.guest.map_or(0, guest_tag)),
             _ => id,
         };
-        let mut ids = Vec::from_iter(
-            EntryId::sequence(random.seed())
-                .take(origins.len())
-                .map(marked),
-        );
+        let mut ids = Vec::from_iter(EntryId::sequence(seeds.ids).take(origins.len()).map(marked));
         let first = *ids.first().ok_or(RequestError::Unavailable)?;
         let (source, label) = describe(&origins[0], member);
         let step = match (enqueue.guest, when) {
@@ -205,7 +199,7 @@ impl MusicSource {
                 wish.check(node)?;
                 Step::CheckWish(wish)
             }
-            (None, When::Now | When::Replace) => Step::Play(command),
+            (None, When::Now | When::Replace) => Step::Play(seeds.command),
             (None, _) => Step::Answer,
         };
         if !node.plan().queue().knows(first) {
@@ -222,7 +216,7 @@ impl MusicSource {
         let mut accepted = Accepted::new(enqueued(ids, skipped, &label), step);
         if when == When::Replace {
             let replacement = Replacement {
-                seed: random.seed(),
+                seed: seeds.ids,
                 songs: songs.len(),
                 keeps_wishes: enqueue.keep_wishes,
             };

@@ -6,10 +6,12 @@
 //! * `commands`: what users ask for
 //! * `proposals`: what the owners of songs ask for
 //! * `schedule`: appending the next song, and taking songs back
+//! * `laps`: a new order for each lap of a shuffled loop
 //! * `losses`: owners that are gone, and packets that nobody can copy
 //! * `voices`: announcements
 
 mod commands;
+mod laps;
 mod losses;
 mod proposals;
 mod schedule;
@@ -53,6 +55,8 @@ pub struct Planner {
     awaits_adoption_until: BTreeMap<NodeId, Instant>,
     /// The node whose songs are to replace those of senders that are gone.
     replaced_by: Option<NodeId>,
+    /// The song that began last, while the station may have a shuffled loop.
+    begun: Option<EntryId>,
     notices: VecDeque<Notice>,
 }
 
@@ -92,6 +96,8 @@ pub struct Air {
     pub stays: bool,
     /// This node has live sound.
     pub has_live: bool,
+    /// The number of the request whose songs are shuffled again in every lap.
+    pub shuffled_request: Option<u64>,
 }
 
 /// The planner together with the state that it borrows for one step.
@@ -117,6 +123,7 @@ impl Planner {
             awaits_loan_until: Instant::default(),
             awaits_adoption_until: BTreeMap::new(),
             replaced_by: None,
+            begun: None,
             notices: VecDeque::new(),
         }
     }

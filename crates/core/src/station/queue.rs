@@ -38,7 +38,7 @@ pub use op::{Op, Place, Presence, RequestId};
 pub use order::{Unavailable, UnavailableCounts};
 pub use proposal::{MAX_PROPOSED, Proposal, ProposalError};
 pub use removal::{FormerQueue, Removal, Run};
-pub use replacement::Replacement;
+pub use replacement::{Replacement, RequestSeeds};
 pub use snapshot::{Item, Snapshot};
 pub use tombstones::Tombstone;
 use tombstones::Tombstones;

@@ -44,6 +44,11 @@ impl Engine {
         self.node.set_staying(stays);
     }
 
+    /// Sets the number of the request whose songs this node shuffles again in every lap while it leads.
+    pub fn set_shuffled_request(&mut self, number: Option<u64>) {
+        self.node.set_shuffled_request(number);
+    }
+
     /// Sets whether a user is viewing the queue here.
     pub fn set_watched(&mut self, watched: bool) {
         self.node.set_watched(watched);

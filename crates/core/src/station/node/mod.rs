@@ -134,6 +134,8 @@ pub struct Node {
     live: Option<live::Live>,
     /// Live sound or an announcement may still come from here.
     stays: bool,
+    /// The number of the request whose songs this node shuffles again in every lap while it leads.
+    shuffled_request: Option<u64>,
     room: Room,
     /// The node leaves as soon as its songs are safe or its station has ended. It may still be elected meanwhile.
     departs: bool,
@@ -201,6 +203,7 @@ impl Node {
             outbox: commands::Outbox::default(),
             live: None,
             stays: false,
+            shuffled_request: None,
             room: Room::new(config.node),
             departs: false,
             delivery: Delivery::default(),

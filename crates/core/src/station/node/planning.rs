@@ -45,6 +45,16 @@ impl Node {
         result
     }
 
+    /// The number of the request whose songs this node shuffles again in every lap while it leads.
+    pub fn shuffled_request(&self) -> Option<u64> {
+        self.shuffled_request
+    }
+
+    /// Sets [`Node::shuffled_request`]. The request must have asked for a shuffled loop.
+    pub(crate) fn set_shuffled_request(&mut self, number: Option<u64>) {
+        self.shuffled_request = number;
+    }
+
     fn accept_proposal(
         &mut self,
         format: ProposalFormat,
@@ -187,6 +197,7 @@ impl Node {
             leaves: leader.leaves(),
             stays: self.stays,
             has_live: self.live.is_some(),
+            shuffled_request: self.shuffled_request,
         })
     }
 

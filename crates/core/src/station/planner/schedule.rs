@@ -26,6 +26,7 @@ impl Planning<'_> {
         }
         self.cut_lost(next);
         self.switch_fallback();
+        self.shuffle_laps();
         while self.close_last_span(next) && !self.plan.timeline.is_live() {
             let timeline = &self.plan.timeline;
             let is_far_enough = timeline.end() >= next.plus(PLANNED_FRAMES);

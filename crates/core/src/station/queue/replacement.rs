@@ -27,6 +27,31 @@ pub struct Replacement {
     pub keeps_wishes: bool,
 }
 
+/// What derives from the number of a request to play, so that a repetition at any node gives the same entries.
+#[derive(Clone, Copy, Debug)]
+pub struct RequestSeeds {
+    /// The number of the command that plays its first song.
+    pub command: u64,
+    /// The seed of its songs' order, if they are shuffled.
+    pub order: Option<u64>,
+    /// The seed of its songs' ids; see [`EntryId::sequence`].
+    pub ids: u64,
+}
+
+impl RequestSeeds {
+    /// The seeds of the request with this number.
+    pub fn of(number: u64, is_shuffled: bool) -> RequestSeeds {
+        let mut random = Random::new(Random::new(number).bits());
+        let command = random.bits();
+        let order = is_shuffled.then(|| random.bits());
+        RequestSeeds {
+            command,
+            order,
+            ids: random.seed(),
+        }
+    }
+}
+
 impl Replacement {
     /// The replacement that this id marks, if any.
     pub fn of_mark(id: EntryId) -> Option<Replacement> {
