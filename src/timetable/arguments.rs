@@ -8,6 +8,7 @@ use super::abbreviations;
 use crate::api::error::RequestError;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::Timetable;
+use lanradio_timetable::states::MusicKind;
 use lanradio_timetable::{Action, Rule, When};
 
 /// The arguments of all commands.
@@ -27,8 +28,11 @@ pub(crate) struct Arguments {
     pub(crate) when: Option<String>,
     /// The sound that the rule plays.
     pub(crate) announce: Option<String>,
-    /// The music that the rule plays.
+    /// The name of the music that the rule plays. Without `play_kind`, it may begin with a kind, as in `album:Green Door`.
     pub(crate) play: Option<String>,
+    /// What `play` names: `playlist`, `radio`, `folder`, `album`, `artist`, `genre`, `year` or `song`. By default, the node works that out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) play_kind: Option<String>,
     /// The volume, in per cent.
     pub(crate) volume: Option<u16>,
     /// Whether the music plays in random order.
@@ -89,17 +93,27 @@ impl Arguments {
             is_enabled: self.enabled.unwrap_or(true),
             ..Rule::new(when.clone(), action)
         };
-        let play = |music: &str| Action::Play {
-            music: music.trim().into(),
-            shuffle: self.shuffle,
+        let kind: Option<MusicKind> = self.play_kind.as_deref().map(str::parse).transpose()?;
+        let play = |music: &str| {
+            let action = Action::Play {
+                music: music.trim().into(),
+                shuffle: self.shuffle,
+            };
+            match kind {
+                Some(_) => Rule {
+                    music_kind: kind,
+                    ..rule(action, station)
+                },
+                None => rule(action, station).with_typed_kind(),
+            }
         };
         let rules = match (&self.announce, &self.play, self.volume) {
             (Some(sound), None, None) => vec![rule(Action::Announce(sound.trim().into()), station)],
-            (None, Some(music), None) => vec![rule(play(music), station)],
+            (None, Some(music), None) => vec![play(music)],
             (None, None, Some(percent)) => vec![rule(Action::Volume(percent), station)],
             // The volume is meant for the rooms that play the music.
             (None, Some(music), Some(percent)) => vec![
-                rule(play(music), station),
+                play(music),
                 rule(Action::Volume(percent), station.or(Some(""))),
             ],
             (None, None, None) => {

@@ -8,6 +8,7 @@ use crate::monitor::problem::{Code, Condition, list};
 use crate::site::problems::untrusted_clock;
 use lanradio_core::site::{Member, Reported, Room, View};
 use lanradio_timetable::bells::RungEarly;
+use lanradio_timetable::states::MusicKind;
 use lanradio_timetable::{Action, Alarm, Rule, RuleId, Timetable};
 
 type Predicate<'a> = &'a dyn Fn(&Member) -> bool;
@@ -153,12 +154,37 @@ pub(crate) fn of_early_bells(
 }
 
 /// The condition of music that rules name, and that the site lacks.
-pub(crate) fn of_missing_music(music: &str) -> Condition {
+pub(crate) fn of_missing_music(music: &str, kind: Option<MusicKind>) -> Condition {
+    let (text, remedy) = match kind {
+        Some(kind) => (
+            format!("the timetable cannot play the {kind} {music}, because it is missing or empty"),
+            "bring it back under that name, or choose other music for the rule",
+        ),
+        None => (
+            format!("the timetable cannot play {music}, because the library has no such songs"),
+            "add them to the library, or choose other music for the rule",
+        ),
+    };
+    Condition::new(Code::MusicCannotStart, text, remedy)
+}
+
+/// The condition of music without a kind, for which the library has nothing but the song with this title.
+pub(crate) fn of_single_song(music: &str, title: &str) -> Condition {
     Condition::new(
         Code::MusicCannotStart,
-        format!("the timetable cannot play {music}, because the library has no such songs"),
-        "add them to the library, or choose other music for the rule",
+        format!("the timetable finds only one song for {music}, and repeats it: {title}"),
+        format!("choose other music for the rule, or name the song as song:{title}"),
     )
+}
+
+/// The condition of music that the nodes of release 16134ff4 on these computers take for something else.
+pub(crate) fn of_misread_music(music: &str, kind: MusicKind, computers: &str) -> Condition {
+    Condition::new(
+        Code::MusicCannotStart,
+        format!("an older lanradio runs in {computers}, and may play other music than the {kind} {music}"),
+        "update it, or give the rule a folder or a saved playlist",
+    )
+    .about(format!("{kind}:{music}"))
 }
 
 /// The condition of a node that reports a rule's music as due and not started; `None` if the rule is gone.

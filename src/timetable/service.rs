@@ -19,6 +19,7 @@ mod trials;
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::find_zone;
 use super::report::Summary;
@@ -40,6 +41,8 @@ pub(crate) use sounds::{EncoderThreads, SoundEncoder};
 
 /// The tickets of this service's edits begin here, and the site's own stay below.
 const FIRST_TICKET: u64 = 1 << 63;
+/// A node that has run for this long has the other nodes' parts of the library.
+const KNOWS_LIBRARY_AFTER: Duration = Duration::from_secs(10);
 
 /// The timetable of this node, and the parts that follow it.
 pub(crate) struct TimetableService {
@@ -117,6 +120,7 @@ impl TimetableService {
     /// Advances the site's clock. Send the site's messages right after it, because they carry timestamps.
     pub(crate) fn handle_clock_timeout(&mut self, cx: &mut Context<'_>) {
         self.states.record_manual_control(cx);
+        self.states.follow_shuffled_loop(cx, &mut self.outputs);
         self.read_table(cx.site);
         // A host leaves the rest to the node that started it.
         if !self.config.is_host {
@@ -133,6 +137,7 @@ impl TimetableService {
         self.sounds
             .handle_timeout(&self.table, cx.site, cx.now(), &mut self.outputs);
         self.advance_uploads(cx);
+        self.store_music_kinds(cx);
         let time = self.clock.time();
         let table = &self.table;
         let outputs = &mut self.outputs;
@@ -207,6 +212,19 @@ impl TimetableService {
                 table.alarm = table.held_alarm.take();
             }
             self.table = Arc::new(table);
+        }
+    }
+
+    /// Gives the rules that have no kind of music the one that their name has turned out to have. An amendment loses to anybody's edit.
+    fn store_music_kinds(&mut self, cx: &mut Context<'_>) {
+        if cx.now().since(self.config.started) < KNOWS_LIBRARY_AFTER {
+            return;
+        }
+        for rule in self.music.poll_completed_rules(&self.table) {
+            let edit = lanradio_timetable::Edit::ChangeRule(rule);
+            if let Ok(effect) = edit.effect(&self.table, cx.site.document(), None, 0) {
+                cx.site.amend(effect.changes);
+            }
         }
     }
 

@@ -1,5 +1,7 @@
 //! A rule of the timetable: what happens, when and where.
 
+mod music_kind;
+
 use std::fmt;
 use std::mem::discriminant;
 use std::str::FromStr;
@@ -15,6 +17,7 @@ use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::{MAX_VALUE_BYTES, SpeakerId};
+pub use music_kind::MusicKind;
 
 /// The longest label of a rule or a special day.
 pub const MAX_LABEL_BYTES: usize = 100;
@@ -37,6 +40,8 @@ pub struct Rule {
     pub when: When,
     /// What it does.
     pub action: Action,
+    /// What its music names, if that is known. It is not part of the action, whose hash must be the same as in release 16134ff4.
+    pub music_kind: Option<MusicKind>,
     /// The names or IDs of the rooms that it addresses. If empty, it addresses the rooms on `station`, or else all rooms.
     pub rooms: Vec<String>,
     /// The station that it addresses. An empty name means the unnamed station, which is also where music plays if this is `None`.
@@ -59,7 +64,7 @@ pub enum Action {
     Announce(String),
     /// Plays music on repeat.
     Play {
-        /// A playlist, a radio, or words to find in the library.
+        /// The name of a playlist, a radio, or something in the library.
         music: String,
         /// In random order.
         shuffle: bool,
@@ -89,6 +94,9 @@ struct Stored {
     /// The row of the rule's sound. It takes precedence over the name, which two sounds may share.
     #[serde(skip_serializing_if = "Option::is_none")]
     sound_row: Option<u32>,
+    /// The kind of the rule's music. It is text, so that a kind of a later release does not make the rule unreadable.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind: Option<String>,
 }
 
 impl Rule {
@@ -98,6 +106,7 @@ impl Rule {
             id: RuleId::default(),
             when,
             action,
+            music_kind: None,
             rooms: Vec::new(),
             station: None,
             label: String::new(),
@@ -157,6 +166,36 @@ impl Rule {
         }
     }
 
+    /// The name of the music that it plays, if it does.
+    pub fn music(&self) -> Option<&str> {
+        match &self.action {
+            Action::Play { music, .. } => Some(music),
+            _ => None,
+        }
+    }
+
+    /// Its music as people type it: `album:Green Door`, or only the name if the kind is unknown.
+    pub fn typed_music(&self) -> Option<String> {
+        let music = self.music()?;
+        Some(match self.music_kind {
+            Some(kind) => format!("{kind}:{music}"),
+            None => music.into(),
+        })
+    }
+
+    /// Takes the kind off the front of music that was [typed](Rule::typed_music) with one.
+    #[must_use]
+    pub fn with_typed_kind(mut self) -> Rule {
+        if let Action::Play { music, .. } = &mut self.action
+            && let Some((kind, name)) = music.split_once(':')
+            && let Ok(kind) = kind.parse()
+        {
+            self.music_kind = Some(kind);
+            *music = name.trim().into();
+        }
+        self
+    }
+
     /// The parts that determine the rule's effect: its times, action, rooms and station.
     pub(crate) fn meaning(&self) -> (&When, &Action, &[String], Option<&str>) {
         (
@@ -173,9 +212,10 @@ impl Rule {
             == (&new.when, &new.rooms, &new.station)
             && self.is_enabled == new.is_enabled
             && discriminant(&self.action) == discriminant(&new.action);
+        let keeps_kind = self.music_kind.is_none() || self.music_kind == new.music_kind;
         let (since, scheduled_since) = if !keeps_schedule {
             (now, None)
-        } else if self.action == new.action {
+        } else if self.action == new.action && keeps_kind {
             (self.since, self.scheduled_since)
         } else {
             (now, self.scheduled_since.or(self.since))
@@ -199,6 +239,7 @@ impl Rule {
             since_us: rule.since.map(Timestamp::as_microsecond),
             scheduled_us: rule.scheduled_since.map(Timestamp::as_microsecond),
             sound_row,
+            kind: rule.music_kind.map(|kind| kind.as_str().into()),
         };
         let text = serde_json::to_string(&stored).unwrap_or_default();
         // A rule that an older node (16134ff4) accepted may leave no room for the row.
@@ -221,9 +262,11 @@ impl Rule {
             *name = sound;
         }
         let time = |us| Timestamp::from_microsecond(us).ok();
+        let kind = stored.kind.and_then(|kind| kind.parse().ok());
         let rule = Rule {
             id,
             when: stored.when,
+            music_kind: kind.filter(|_| matches!(stored.action, Action::Play { .. })),
             action: stored.action,
             rooms: stored.rooms,
             station: stored.station,
@@ -326,5 +369,45 @@ fn check_text(what: &str, text: &str, max_bytes: usize) -> Result<(), Refusal> {
             "{} cannot be {what}; use up to {max_bytes} bytes, without control characters",
             quoted(text)
         )))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn typed(music: &str) -> Rule {
+        let action = Action::Play {
+            music: music.into(),
+            shuffle: true,
+        };
+        Rule::new("08:00-17:00".parse().unwrap(), action).with_typed_kind()
+    }
+
+    #[test]
+    fn typed_music_has_a_kind_only_after_its_exact_word() {
+        for (text, kind, name) in [
+            ("album:Green Door", Some(MusicKind::Album), "Green Door"),
+            ("year: 1980s", Some(MusicKind::Year), "1980s"),
+            ("folder:radio:1", Some(MusicKind::Folder), "radio:1"),
+            ("Radio: The Hits", None, "Radio: The Hits"),
+            ("live: 1999", None, "live: 1999"),
+        ] {
+            let rule = typed(text);
+            assert_eq!((rule.music_kind, rule.music()), (kind, Some(name)));
+            assert_eq!(typed(&rule.typed_music().unwrap()), rule);
+        }
+        assert!(typed("genre:").check().is_err());
+    }
+
+    #[test]
+    fn kind_is_stored_beside_the_fields_of_16134ff4_and_an_unknown_one_is_ignored() {
+        let rule = typed("genre:Jazz");
+        let stored = rule.to_stored(None);
+        let without = stored.replace(r#","kind":"genre""#, "");
+        assert_eq!(without, typed("Jazz").to_stored(None));
+        let read = |text: &str| Rule::from_stored(rule.id, text, |_| None).unwrap();
+        assert_eq!(read(&stored), rule);
+        assert_eq!(read(&stored.replace("genre", "mood")), typed("Jazz"));
     }
 }

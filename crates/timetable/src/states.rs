@@ -23,13 +23,14 @@ use std::sync::Arc;
 use jiff::Timestamp;
 
 use crate::clock::SiteTime;
+pub use crate::rule::MusicKind;
 use crate::{Action, RuleId, Timetable};
 pub use interface::{Failure, Output, Surroundings};
 use lanradio_core::site::Document;
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
 use music::{Station, station_of};
-pub use records::Fate;
+pub use records::{Fate, ShuffledLoop};
 use returns::Returns;
 pub use returns::{has_opening_hours, way_back};
 use tracker::Snapshot;

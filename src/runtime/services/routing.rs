@@ -239,6 +239,9 @@ impl<P: Platform> Services<P> {
                     self.apply_settings(settings);
                 }
             }
+            timetable::Output::ShuffledRequest(number) => {
+                self.participant.member.engine.set_shuffled_request(number)
+            }
             timetable::Output::Fetch(job) => {
                 self.outputs.push_back(Output::Fetch(Purpose::Sound, job))
             }

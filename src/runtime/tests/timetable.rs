@@ -1,11 +1,36 @@
 //! Scheduled music.
 
+mod kinds;
+mod laps;
+
 use jiff::tz::TimeZone;
 
-use super::{World, flags, looped};
-use crate::timetable::request::EditTimetable;
+use super::{Id, World, flags, looped};
+use crate::timetable::request::{EditTimetable, GetTimetable};
 use lanradio_timetable::{Action, Edit, Rule};
 use lanradio_wire::command::Change;
+
+/// A rule for music as it is typed.
+fn play(when: &str, music: &str, shuffle: bool) -> Rule {
+    let music = music.into();
+    Rule::new(when.parse().unwrap(), Action::Play { music, shuffle }).with_typed_kind()
+}
+
+#[track_caller]
+fn add_rules(world: &mut World, node: Id, rules: Vec<Rule>) {
+    let edit = Box::new(Edit::AddRules {
+        rules,
+        replaces: false,
+        zone: Some(TimeZone::get("UTC").unwrap()),
+    });
+    let number = world.random.bits();
+    world.ask(node, EditTimetable { number, edit }).unwrap();
+}
+
+fn first_rule(world: &mut World, node: Id) -> Rule {
+    let (table, _) = world.ask(node, GetTimetable).unwrap();
+    table.rules[0].clone()
+}
 
 #[test]
 fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {

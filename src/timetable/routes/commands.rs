@@ -72,7 +72,15 @@ pub(super) async fn command(
 #[cfg(test)]
 pub(super) fn describe(api: &mut Description, endpoint: &Endpoint<Arguments, report::Done>) {
     let rule = [
-        "announce", "play", "volume", "shuffle", "rooms", "station", "label", "enabled",
+        "announce",
+        "play",
+        "play_kind",
+        "volume",
+        "shuffle",
+        "rooms",
+        "station",
+        "label",
+        "enabled",
     ];
     api.command(endpoint, "add", "Add a rule")
         .details("Give `announce`, `play` or `volume`. The last two together make two rules.")

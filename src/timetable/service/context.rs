@@ -63,6 +63,8 @@ pub(crate) enum Output {
     TestSound(Audience, Vec<Vec<u8>>, Reply<()>),
     /// Set this room's volume, in per cent.
     Volume(u16),
+    /// While leading, shuffle the songs of the request with this number again in every lap.
+    ShuffledRequest(Option<u64>),
     /// Make this request to another node, and pass the result to `handle_fetched`.
     Fetch(Job),
     /// Run this on a thread.

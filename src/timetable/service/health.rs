@@ -69,12 +69,7 @@ impl TimetableService {
         conditions.extend(self.sounds.conditions(&self.table, cx.site, now));
         if !self.music.is_scanning() {
             let enabled = self.table.rules.iter().filter(|rule| rule.is_enabled);
-            let missing = self.music.missing(enabled, max_lookups, &cx.site.saved());
-            conditions.extend(
-                missing
-                    .iter()
-                    .map(|(name, _)| problems::of_missing_music(name)),
-            );
+            conditions.extend(self.music.conditions(enabled, max_lookups, cx.site));
         }
         conditions.extend(problems::of_early_bells(&self.early_bells(cx), &situation));
         let faults = cx.site.faults(now);

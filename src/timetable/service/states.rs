@@ -7,7 +7,7 @@ use serde_json::json;
 use tokio::sync::oneshot::error::TryRecvError;
 
 use super::context::{Config, Context, Output, Outputs};
-use super::music::{self, Music};
+use super::music::{Music, Name};
 use crate::api::error::{ErrorClass, RequestError};
 use crate::api::request::{Call, PendingResponse, Reply};
 use crate::notice::{Notice, TimetableNotice};
@@ -17,7 +17,7 @@ use crate::station::request::ChangeQueue;
 use lanradio_core::station::Node;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::clock::SiteTime;
-use lanradio_timetable::states::{self, Failure, Fate, Surroundings};
+use lanradio_timetable::states::{self, Failure, Fate, MusicKind, ShuffledLoop, Surroundings};
 use lanradio_timetable::{RuleId, Timetable};
 use lanradio_wire::command::Change;
 use lanradio_wire::control::{EndReason, State};
@@ -35,6 +35,8 @@ pub(super) struct States {
     /// The requests in flight, at most one for each station.
     pending: Vec<PendingRequest>,
     due_at: Option<Instant>,
+    /// The site's revision when the own station's [`ShuffledLoop`] was read, and the number in that record.
+    shuffled: Option<(u64, Option<u64>)>,
     is_host: bool,
     has_library: bool,
     restores_volume: bool,
@@ -53,6 +55,7 @@ impl States {
             machine: states::States::default(),
             pending: Vec::new(),
             due_at: None,
+            shuffled: None,
             is_host: config.is_host,
             has_library: config.has_library,
             restores_volume: config.restores_volume,
@@ -107,6 +110,21 @@ impl States {
         if let Some((key, value)) = field {
             // This fails only if the document is full.
             let _ = cx.site.write(vec![(key, Some(value))]);
+        }
+    }
+
+    /// Tells the node which loop to shuffle in every lap, in case it leads. Hosts do this too.
+    pub(super) fn follow_shuffled_loop(&mut self, cx: &Context<'_>, outputs: &mut Outputs) {
+        let revision = cx.site.revision();
+        self.shuffled.take_if(|(known, _)| *known != revision);
+        let (_, number) = *self.shuffled.get_or_insert_with(|| {
+            let station = cx.site.presence().station.as_deref();
+            let record =
+                station.and_then(|station| ShuffledLoop::read(cx.site.document(), station));
+            (revision, record.map(|record| record.number))
+        });
+        if cx.node.shuffled_request() != number {
+            outputs.push_back(Output::ShuffledRequest(number));
         }
     }
 
@@ -171,13 +189,17 @@ impl States {
             states::Output::Play {
                 station,
                 music,
+                kind,
                 shuffle,
                 number,
             } => {
                 let saved = cx.site.saved();
                 let waits = library.is_scanning() && self.machine.waits_for_scan(&station);
-                let failure = match library.replacement(&station, &music, shuffle, number, &saved) {
-                    Ok(request) if !waits || music::is_radio(&music, &saved) => {
+                let name = Name { text: music, kind };
+                let failure = match library.replacement(&station, &name, shuffle, number, &saved) {
+                    Ok(request) if !waits || MusicKind::is_radio(kind, &name.text, &saved) => {
+                        let doubt = library.doubt_about(&name).map(Notice::Warning);
+                        outputs.extend(doubt.map(Output::from));
                         let reply = self.await_station(station, false, now).map(drop);
                         return outputs.push_back(Output::Request(Call { request, reply }.into()));
                     }

@@ -1,22 +1,25 @@
-//! Trials of bells and volumes (`schedule try`), and the test sound of a room.
+//! Trials of bells, music and volumes (`schedule try`), and the test sound of a room.
 //!
 //! A sound is sent as an announcement, so it needs no clock, and no room logs it.
 
 use std::time::Duration;
 
 use super::context::{Output, Outputs};
+use super::music::{Music, Name};
 use super::sounds::Sounds;
 use crate::announce::outgoing::sanitized;
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
+use crate::library::request::EnqueueAt;
 use crate::site::edits::NO_TICKET;
 use crate::site::request::TestSound;
 use crate::timetable::request::Trial;
 use lanradio_core::clips::{Address, Audience};
 use lanradio_core::site::{Edit, Member, Site};
 use lanradio_sys::terminal::sanitize;
-use lanradio_timetable::Rule;
+use lanradio_timetable::states::ShuffledLoop;
+use lanradio_timetable::{Action, Rule};
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::time::Instant;
 
@@ -128,6 +131,25 @@ impl Client {
             Client::TestSound(call) => call.reply.refuse(error),
         }
     }
+}
+
+/// The request that plays a rule's music now, under this number. Shuffled music is recorded, so that every lap gets a new order.
+pub(super) fn try_music(
+    rule: &Rule,
+    number: u64,
+    music: &Music,
+    site: &mut Site,
+) -> Result<EnqueueAt, RequestError> {
+    let name = Name::of(rule).ok_or(RequestError::Internal("this rule plays no music"))?;
+    let station = rule.station.as_deref().unwrap_or_default();
+    let shuffle = matches!(rule.action, Action::Play { shuffle: true, .. });
+    let request = music.replacement(station, &name, shuffle, number, &site.saved())?;
+    if shuffle {
+        let (key, value) = ShuffledLoop::field(number, site.document(), station);
+        // This fails only if the document is full, and the music plays all the same.
+        let _ = site.write(vec![(key, Some(value))]);
+    }
+    Ok(request)
 }
 
 /// Sets the volume of the running rooms that the rule addresses, like a manual change.

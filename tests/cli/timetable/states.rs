@@ -223,3 +223,40 @@ fn tune_with_temporary_returns_at_the_end_of_the_span_and_lasts_without_one() {
         .says(&["hall stays there"]);
     assert!(!rooms().contains("(temporary)"), "{}", rooms());
 }
+
+#[test]
+fn kind_of_music_is_shown_and_exported_and_can_be_chosen() {
+    let studio = studio();
+    let _hall = main_room(&studio, "--library music");
+    wait_until("the scan", || {
+        let library = json(&studio, "/api/v1/library");
+        library["songs"] == 3 && library["scanning"] == false
+    });
+    let add = |music: &str| {
+        studio.run(&format!(
+            "schedule add 2090-01-01 08:00-09:00 --play {music}"
+        ))
+    };
+    let kinds = || {
+        let rules = json(&studio, "/api/v1/schedule")["rules"].take();
+        let rules = rules.as_array().unwrap().iter();
+        Vec::from_iter(rules.map(|rule| rule["play_kind"].clone()))
+    };
+    add("album:Jazz").exits(1).says(&["the album"]);
+    add("Jazz").exits(0);
+    post(
+        &studio,
+        "playlists/save",
+        &json!({ "name": "Jazz", "folder": "Rock" }),
+    );
+    add("Jazz").exits(0);
+    assert_eq!(kinds(), ["folder"]);
+    let listing = String::from_utf8(studio.run("schedule").stdout).unwrap();
+    assert!(listing.contains("play Jazz (folder)"), "{listing}");
+
+    studio.run("schedule export hours.csv").exits(0);
+    add("playlist:Jazz").exits(0);
+    assert_eq!(kinds(), ["playlist"]);
+    studio.run("schedule import hours.csv").exits(0);
+    assert_eq!(kinds(), ["folder"]);
+}

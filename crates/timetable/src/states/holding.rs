@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
+use crate::rule::MusicKind;
 use crate::{Action, Edge, Occurrence, Rule, RuleId, Times, Timetable};
 use lanradio_core::site::hash;
 
@@ -26,6 +27,8 @@ pub(super) struct State {
     pub(super) rule: RuleId,
     /// `None` after the end of the rule's span.
     pub(super) action: Option<Action>,
+    /// The kind of the action's music. It is no part of `id`, because release 16134ff4 does not know it.
+    pub(super) music_kind: Option<MusicKind>,
     /// True if the state is a span that has not ended.
     pub(super) is_span: bool,
     /// The time of the boundary, whatever edits have followed it.
@@ -42,6 +45,7 @@ impl State {
         State {
             rule: self.rule,
             action: None,
+            music_kind: None,
             is_span: false,
             boundary: at,
             at,
@@ -49,11 +53,18 @@ impl State {
         }
     }
 
+    /// Whether the two name different kinds of music. A kind that was unknown, or has been lost, makes no difference.
+    pub(super) fn has_other_kind(&self, other: &State) -> bool {
+        let kinds = self.music_kind.zip(other.music_kind);
+        kinds.is_some_and(|(own, other)| own != other)
+    }
+
     fn new(rule: &Rule, edge: Edge, boundary: Timestamp, time: Timestamp) -> State {
         let action = (edge == Edge::Start).then(|| rule.action.clone());
         let changed_at = plausible(rule.since, time).filter(|_| edge == Edge::Start);
         State {
             rule: rule.id,
+            music_kind: rule.music_kind.filter(|_| action.is_some()),
             is_span: action.is_some() && is_span(rule),
             boundary,
             at: changed_at.map_or(boundary, |at| at.max(boundary)),

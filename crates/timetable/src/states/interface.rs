@@ -1,6 +1,7 @@
 //! The inputs and outputs of [`States`](super::States).
 
 use crate::RuleId;
+use crate::rule::MusicKind;
 use lanradio_core::site::{Document, Saved};
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{Key, Presence, Value};
@@ -40,6 +41,8 @@ pub enum Output {
         station: String,
         /// The music, as the rule names it.
         music: String,
+        /// What that name stands for, if the rule knows.
+        kind: Option<MusicKind>,
         /// Whether to play it in random order.
         shuffle: bool,
         /// Identifies the command. Nodes that issue the same command at the same time use the same number.

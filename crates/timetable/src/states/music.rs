@@ -11,8 +11,9 @@ use jiff::Timestamp;
 
 use super::holding::State;
 use super::interface::{Failure, Output, Surroundings};
-use super::records::{Fate, Mark};
+use super::records::{Fate, Mark, ShuffledLoop};
 use super::tracker::{Snapshot, Tracker, is_fresh};
+use crate::rule::MusicKind;
 use crate::{Action, Rule, RuleId};
 use lanradio_core::resume::Stop;
 use lanradio_core::site::hash;
@@ -148,6 +149,13 @@ impl Station {
         let key = Mark::music_key(&self.name);
         let recorded = Mark::read(surroundings.document, &key);
         self.tracker.handle_mark(recorded, time);
+        // Every node sees to this record, because the mark may come from a node of release 16134ff4.
+        if let Some(mark) = recorded.filter(|mark| self.is_shuffled(*mark))
+            && let Some((key, value)) =
+                ShuffledLoop::missing_field(mark, surroundings.document, &self.name)
+        {
+            outputs.push_back(Output::Write(key, value));
+        }
         self.due_at = None;
         if self.running.is_some() || self.tracker.is_early(time) {
             return;
@@ -239,8 +247,7 @@ impl Station {
             .and_then(|mark| mark.detail)
             .filter(|number| (surroundings.lacks)(*number));
         self.progress.is_unconfirmed &= lacking.is_some();
-        let is_radio = surroundings.saved.playlist(music).is_none()
-            && surroundings.saved.radio(music).is_some();
+        let is_radio = MusicKind::is_radio(state?.music_kind, music, surroundings.saved);
         let is_wanted = match fate {
             None | Some(Fate::Playing) => true,
             Some(Fate::Paused | Fate::Stopped) => false,
@@ -306,6 +313,7 @@ impl Station {
             Some(Action::Play { music, shuffle }) => Output::Play {
                 station,
                 music,
+                kind: state.music_kind,
                 shuffle,
                 number,
             },
@@ -338,6 +346,13 @@ impl Station {
                 outputs.push_back(Output::Write(key, value));
             }
         }
+    }
+
+    /// Whether this is the mark of the current state, and that plays shuffled music.
+    fn is_shuffled(&self, mark: Mark) -> bool {
+        self.tracker.state().is_some_and(|state| {
+            state.id == mark.id && matches!(state.action, Some(Action::Play { shuffle: true, .. }))
+        })
     }
 
     fn is_member(&self, surroundings: &Surroundings<'_>) -> bool {

@@ -1,4 +1,4 @@
-//! The document's records of states: which one was applied last, and what people have done with the music since.
+//! The document's records of states: which one was applied last, whether it is shuffled, and what people have done with the music since.
 //!
 //! Any node may have written a field, so a malformed one counts as missing.
 
@@ -12,6 +12,7 @@ use lanradio_wire::site::{Key, SpeakerId, Value};
 const TABLE: &str = "applied";
 const MUSIC: &str = "music";
 const BY_HAND: &str = "by_hand";
+const LAPS: &str = "laps";
 const VOLUME: &str = "volume";
 
 /// The record of a state that has been applied.
@@ -89,6 +90,52 @@ impl Fate {
             Fate::RanOut => "ran_out",
         };
         format!("{} {word}", mark.detail.unwrap_or_default())
+    }
+}
+
+/// The record of the latest command that has played a rule with shuffled music on a station. The station's leader shuffles that command's
+/// songs again in every lap. It needs neither the rules nor a time for that, so a host or a resident that has just resumed can do it too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ShuffledLoop {
+    /// The number of the command.
+    pub number: u64,
+    /// The number in the station's mark at that time. It differs from `number` if somebody has tried a rule since the boundary.
+    marked: u64,
+}
+
+impl ShuffledLoop {
+    /// The record of a station, if it has one.
+    pub fn read(document: &Document, station: &str) -> Option<ShuffledLoop> {
+        let (number, marked) = text(document, &ShuffledLoop::key(station))?.split_once(' ')?;
+        Some(ShuffledLoop {
+            number: number.parse().ok()?,
+            marked: marked.parse().ok()?,
+        })
+    }
+
+    /// The field that records the command with this number.
+    pub fn field(number: u64, document: &Document, station: &str) -> (Key, Value) {
+        let mark = Mark::read(document, &Mark::music_key(station));
+        let marked = mark.and_then(|mark| mark.detail).unwrap_or_default();
+        let text = format!("{number} {marked}");
+        (ShuffledLoop::key(station), Value::Text(text))
+    }
+
+    /// The field that records the command of the station's mark. `None` if the document has that record, or a later one.
+    pub(super) fn missing_field(
+        mark: Mark,
+        document: &Document,
+        station: &str,
+    ) -> Option<(Key, Value)> {
+        let number = mark.detail?;
+        let known = ShuffledLoop::read(document, station);
+        known
+            .is_none_or(|known| known.marked != number)
+            .then(|| ShuffledLoop::field(number, document, station))
+    }
+
+    fn key(station: &str) -> Key {
+        Key::new(TABLE, &station_key(station), LAPS)
     }
 }
 

@@ -43,7 +43,7 @@ enum Cause {
     /// Time has passed, so only the state's time decides whether it is due.
     #[default]
     Time,
-    /// Its rule was enabled, so it is due even if it was applied before.
+    /// Its rule was enabled, or names another kind of music, so it is due even if it was applied before.
     Enabling,
     /// A special day, the zone or a move of the room has opened or closed a span. It is due even if it is older than the mark.
     Shift,
@@ -90,7 +90,9 @@ impl Tracker {
             new = Some(old.cut_short(time));
         }
         let id = |state: &Option<State>| state.as_ref().map(|state| state.id);
-        let has_changed = id(&old) != id(&new);
+        let both = old.as_ref().zip(new.as_ref());
+        let has_changed =
+            id(&old) != id(&new) || both.is_some_and(|(old, new)| old.has_other_kind(new));
         if has_changed {
             let was_applied = self.is_done || self.mark.map(|mark| mark.id) == id(&old);
             self.is_done = false;
@@ -205,5 +207,5 @@ fn is_shift(old: Option<&State>, new: &State) -> bool {
 }
 
 fn is_alike(old: &State, new: &State) -> bool {
-    (old.rule, &old.action) == (new.rule, &new.action)
+    (old.rule, &old.action) == (new.rule, &new.action) && !old.has_other_kind(new)
 }

@@ -1,7 +1,8 @@
 //! Tests of scheduled music, such as a café's opening hours.
 
 use super::{Failure, Fate, Site, play};
-use crate::DayType;
+use crate::states::{MusicKind, ShuffledLoop};
+use crate::{Action, DayType};
 use lanradio_core::site::Radio;
 
 /// Three rooms at noon, whose music began at 08:00.
@@ -323,4 +324,41 @@ fn changing_the_music_at_night_neither_repeats_nor_forgets_the_closing() {
     site.change(0, |rule| rule.action = play("folk"));
     resume(&mut site);
     site.expect("3 04:00", &["3 02:00:00 0 pauses"]);
+}
+
+#[test]
+fn another_kind_applies_at_once_but_learning_or_losing_the_kind_does_not() {
+    let mut site = cafe();
+    site.change(0, |rule| rule.music_kind = Some(MusicKind::Folder));
+    site.expect("1 13:00", &[]);
+    site.change(0, |rule| rule.music_kind = Some(MusicKind::Genre));
+    site.expect("1 14:00", &["1 13:00:00 0 plays jazz"]);
+    site.change(0, |rule| rule.music_kind = None);
+    site.expect("1 15:00", &[]);
+}
+
+#[test]
+fn shuffled_music_is_recorded_whoever_has_started_it_and_a_trial_keeps_its_record() {
+    let shuffled = Action::Play {
+        music: "jazz".into(),
+        shuffle: true,
+    };
+    let rules = [("06:00-08:00", play("rock")), ("08:00-23:00", shuffled)];
+    let mut site = Site::new(2, "1 05:00", &rules);
+    let recorded = |site: &Site| Some(ShuffledLoop::read(&site.nodes[1].document, "")?.number);
+    let latest = |site: &Site| site.air[&(0, String::new())].numbers.last().copied();
+    site.run("1 07:00");
+    assert_eq!(recorded(&site), None);
+    site.run("1 12:00");
+    assert_eq!(recorded(&site), latest(&site));
+
+    let (key, value) = ShuffledLoop::field(7, &site.nodes[0].document, "");
+    site.write(0, key.clone(), value);
+    site.run("1 13:00");
+    assert_eq!(recorded(&site), Some(7));
+
+    // A node of release 16134ff4 writes a mark, and leaves the record of an earlier day.
+    site.write(0, key, lanradio_wire::site::Value::Text("5 5".into()));
+    site.run("1 14:00");
+    assert_eq!(recorded(&site), latest(&site));
 }
