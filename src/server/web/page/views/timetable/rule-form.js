@@ -1,6 +1,7 @@
 // The form that adds or changes a rule. Days and times that its fields cannot express are edited as text.
 
 /** @import { Rule, RuleFields, Schedule } from '../../model/timetable/types.js' */
+/** @import { Music } from './music.js' */
 /** @import { When } from '../../model/timetable/when.js' */
 
 import { roomsOn, stationName } from '../../model/stations.js';
@@ -19,7 +20,7 @@ import { MusicField } from './music.js';
  * @typedef {'play' | 'volume' | 'announce'} Kind
  *
  * `text` takes the place of the fields of `When` unless it is null.
- * @typedef {When & { text: string | null, repeats: boolean, kind: Kind, sound: string, music: string,
+ * @typedef {When & { text: string | null, repeats: boolean, kind: Kind, sound: string, music: Music,
  *   shuffle: boolean, percent: string, rooms: string[], station: string | null, label: string }} Draft
  * @typedef {(changes: Partial<Draft>) => void} Setter
  */
@@ -47,12 +48,13 @@ const firstTemplate = ({ words }) => ({
  * @param {RuleFields} rule
  * @returns {Draft}
  */
-function draftOf({ words }, { when, announce, play, volume, shuffle, rooms, station, label }) {
+function draftOf({ words }, { when, announce, play, play_kind, volume, shuffle, rooms, station, label }) {
   const fields = parseWhen(when);
   return {
     .../** @type {When} */ (fields ?? parseWhen('daily 08:00')), text: fields ? null : when, repeats: Boolean(fields?.every),
     kind: announce !== null ? 'announce' : play !== null ? 'play' : 'volume',
-    sound: announce ?? words.sound, music: play ?? '', shuffle, percent: String(volume ?? 50), rooms, station, label,
+    sound: announce ?? words.sound, music: { name: play ?? '', kind: play_kind ?? undefined },
+    shuffle, percent: String(volume ?? 50), rooms, station, label,
   };
 }
 
@@ -76,7 +78,8 @@ function ruleOf(draft, enabled) {
   return {
     when: whenOf(draft), station, label: draft.label.trim(), enabled,
     announce: kind === 'announce' ? draft.sound : null,
-    play: kind === 'play' ? draft.music : null,
+    play: kind === 'play' ? draft.music.name : null,
+    play_kind: kind === 'play' ? draft.music.kind : undefined,
     volume: kind === 'volume' ? Number(draft.percent) : null,
     shuffle: kind === 'play' && draft.shuffle,
     rooms: kind === 'play' ? [] : draft.rooms,
@@ -157,7 +160,7 @@ function RuleForm({ schedule, initial, save }) {
     ${text === null ? [timeFields(draft, set, /:\d\d:/.test(initial.when)), dayFields(draft, set, dayTypesOf(schedule))]
       : input('Days and times, such as “sat 10:00-18:00 every 90s”', text, text => set({ text }), { name: 'when', required: true, autocapitalize: 'off' })}
     ${kind === 'announce' && html`<${SoundField} sounds=${schedule.sounds} value=${draft.sound} set=${(/** @type {string} */ sound) => set({ sound })} />`}
-    ${kind === 'play' && html`<${MusicField} value=${draft.music} set=${(/** @type {string} */ music) => set({ music })} />
+    ${kind === 'play' && html`<${MusicField} value=${draft.music} set=${(/** @type {Music} */ music) => set({ music })} />
       ${checkbox('Shuffle', draft.shuffle, shuffle => set({ shuffle }))}`}
     ${kind === 'volume' && input('Volume, in per cent', draft.percent, percent => set({ percent }),
       { name: 'volume', type: 'number', min: 0, max: Math.max(100, initial.volume ?? 0), required: true })}
