@@ -56,7 +56,7 @@ pub struct ScheduleArgs {
         value_name = "FILE|NAME"
     )]
     pub announce: Option<String>,
-    /// Play this playlist or radio, or the library's best match for these words, on repeat.
+    /// Play this playlist, radio, folder, album, artist, genre, year or song on repeat. To say which, write it as in genre:Jazz.
     #[arg(
         id = "schedule_play",
         long = "play",
@@ -64,7 +64,7 @@ pub struct ScheduleArgs {
         value_name = "MUSIC"
     )]
     pub play: Option<String>,
-    /// With --play: in random order.
+    /// With --play: in a new random order in every lap.
     #[arg(id = "schedule_shuffle", long = "shuffle", env = "LANRADIO_SCHEDULE_SHUFFLE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub shuffle: bool,
     /// Set the volume, 0 to 200 percent.

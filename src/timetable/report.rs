@@ -65,6 +65,9 @@ pub(crate) struct Rule {
     pub(crate) when: String,
     pub(crate) announce: Option<String>,
     pub(crate) play: Option<String>,
+    /// What `play` names, if that is known: `playlist`, `radio`, `folder`, `album`, `artist`, `genre`, `year` or `song`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) play_kind: Option<String>,
     pub(crate) volume: Option<u16>,
     pub(crate) shuffle: bool,
     pub(crate) rooms: Vec<String>,
@@ -255,6 +258,7 @@ impl Rule {
             Action::Announce(sound) => shown.announce = Some(sound.clone()),
             Action::Play { music, shuffle } => {
                 shown.play = Some(music.clone());
+                shown.play_kind = rule.music_kind.map(|kind| kind.to_string());
                 shown.shuffle = *shuffle;
             }
             Action::Volume(percent) => shown.volume = Some(*percent),

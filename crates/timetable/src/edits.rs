@@ -204,7 +204,8 @@ impl<'a> Editor<'a> {
         let mut ids = BTreeMap::new();
         for (old, rule) in existing {
             ids.insert(identity(rule), old.id);
-            if old.is_enabled != rule.is_enabled {
+            let has_new_kind = rule.music_kind.is_some() && rule.music_kind != old.music_kind;
+            if old.is_enabled != rule.is_enabled || has_new_kind {
                 self.renew_rule(old, rule);
             }
         }

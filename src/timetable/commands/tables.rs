@@ -209,10 +209,12 @@ fn agenda(name: &str, day: &Day, report: &Report, limit: usize) -> String {
 }
 
 fn action(rule: &Rule, edge: Edge) -> String {
+    let kind = rule.play_kind.as_ref().map(|kind| format!(" ({kind})"));
+    let kind = kind.unwrap_or_default();
     match (&rule.announce, &rule.play, edge) {
         (Some(sound), ..) => format!("announce {sound}"),
-        (_, Some(music), Edge::Start) if rule.shuffle => format!("shuffle {music}"),
-        (_, Some(music), Edge::Start) => format!("play {music}"),
+        (_, Some(music), Edge::Start) if rule.shuffle => format!("shuffle {music}{kind}"),
+        (_, Some(music), Edge::Start) => format!("play {music}{kind}"),
         (_, Some(music), Edge::End) => format!("end of {music}"),
         (.., Edge::Start) => format!("volume {} %", rule.volume.unwrap_or_default()),
         (.., Edge::End) => format!("end of volume {} %", rule.volume.unwrap_or_default()),

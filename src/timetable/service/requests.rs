@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use super::log::LogReply;
 use super::music::MAX_MUSIC_CHECKS;
 use super::{Context, Output, TimetableService, trials};
-use crate::api::error::{ErrorClass, RequestError};
+use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
 use crate::monitor::problem::Condition;
 use crate::notice::Notice;
@@ -124,9 +124,10 @@ impl TimetableService {
                 call.respond(|_| Ok((Arc::clone(&self.table), self.trusted_time(now))))
             }
             TimetableCall::EditTimetable(call) => self.edit_once(call, cx),
-            TimetableCall::CheckMusic(call) => {
-                call.respond(|CheckMusic(rules)| self.check_music(&rules, cx))
-            }
+            TimetableCall::CheckMusic(call) => call.respond(|CheckMusic(mut rules)| {
+                self.music
+                    .complete_edit(&mut rules, &self.table, &cx.site.saved())
+            }),
             TimetableCall::TryRule(call) => self.try_rule(call.request, call.reply, cx),
             TimetableCall::SetTime(call) => call.respond(|SetTime { time, client }| {
                 self.clock.set(time, cx, &mut self.outputs)?;
@@ -176,8 +177,8 @@ impl TimetableService {
         cx: &mut Context<'_>,
     ) -> Result<(site::Edit, Edited), RequestError> {
         let rules = match &mut edit {
-            Edit::AddRules { rules, .. } | Edit::ReplaceTypes { rules, .. } => &rules[..],
-            Edit::ChangeRule(rule) => std::slice::from_ref(rule),
+            Edit::AddRules { rules, .. } | Edit::ReplaceTypes { rules, .. } => &mut rules[..],
+            Edit::ChangeRule(rule) => std::slice::from_mut(rule),
             Edit::Alarm(Some(alarm)) => {
                 self.table.check_sound(&alarm.sound)?;
                 let start = cx.now() + alarm::LEAD;
@@ -185,13 +186,15 @@ impl TimetableService {
                     .clock
                     .time()
                     .map_or(0, |time| time.clock.shown_us(start).max(0) as u64);
-                &[]
+                &mut []
             }
-            _ => &[],
+            _ => &mut [],
         };
         let mut sounds = rules.iter().filter_map(Rule::sound);
         sounds.try_for_each(|name| self.table.check_sound(name))?;
-        let missing = self.check_music(rules, cx)?;
+        let of_music = self
+            .music
+            .complete_edit(rules, &self.table, &cx.site.saved())?;
         let changed = match &edit {
             Edit::ChangeRule(rule) => Some(vec![rule.id]),
             _ => None,
@@ -201,36 +204,13 @@ impl TimetableService {
             rules: changed.unwrap_or(effect.rules),
             added: effect.added,
             removed: effect.removed,
-            warnings: missing
+            warnings: of_music
                 .into_iter()
                 .chain(warnings::of_enabled(&effect.enabled))
                 .chain(effect.warnings)
                 .collect(),
         };
         Ok((site::Edit::Write(effect.changes), edited))
-    }
-
-    /// Refuses rules whose music is mistyped, and returns warnings about other music that is missing.
-    fn check_music(
-        &mut self,
-        rules: &[Rule],
-        cx: &Context<'_>,
-    ) -> Result<Vec<String>, RequestError> {
-        let missing = self
-            .music
-            .missing(rules.iter(), MAX_MUSIC_CHECKS, &cx.site.saved());
-        let mut missing = Vec::from_iter(missing.into_iter().map(|(_, error)| error));
-        missing.dedup();
-        // Treat missing music as a typo, unless the library is still being scanned, or a whole timetable is being restored before its
-        // music.
-        let is_strict = rules.len() <= 2 && !self.music.is_scanning();
-        let is_typo = |error: &&RequestError| {
-            is_strict && matches!(error.class(), ErrorClass::NotFound | ErrorClass::Invalid)
-        };
-        if let Some(error) = missing.iter().find(is_typo) {
-            return Err(error.clone());
-        }
-        Ok(missing.iter().map(ToString::to_string).collect())
     }
 
     /// Computes an edit's effect, and writes the defaults that it depends on.
@@ -256,20 +236,14 @@ impl TimetableService {
         };
         let now = cx.now();
         match &rule.action {
-            Action::Play { music, shuffle } => {
-                let station = rule.station.as_deref().unwrap_or_default();
-                match self
-                    .music
-                    .replacement(station, music, *shuffle, number, &cx.site.saved())
-                {
-                    Ok(request) => {
-                        let reply = reply.map(Trial::Music);
-                        self.outputs
-                            .push_back(Output::Request(Call { request, reply }.into()));
-                    }
-                    Err(error) => reply.refuse(error),
+            Action::Play { .. } => match trials::try_music(rule, number, &self.music, cx.site) {
+                Ok(request) => {
+                    let reply = reply.map(Trial::Music);
+                    self.outputs
+                        .push_back(Output::Request(Call { request, reply }.into()));
                 }
-            }
+                Err(error) => reply.refuse(error),
+            },
             Action::Volume(percent) => {
                 reply.send(trials::try_volume(rule, *percent, cx.site, now).map(|()| Trial::Volume))
             }

@@ -46,9 +46,10 @@ fn cells(rule: &Rule) -> [String; 13] {
     let when = rule.when.to_string();
     let every = when.rsplit_once(" every ").map_or("", |(_, every)| every);
     let yes_or_no = |is_yes| if is_yes { "yes" } else { "no" };
+    let music = rule.typed_music().unwrap_or_default();
     let (sound, play, shuffle, volume) = match &rule.action {
         Action::Announce(sound) => (&**sound, "", "", String::new()),
-        Action::Play { music, shuffle } => ("", &**music, yes_or_no(*shuffle), String::new()),
+        Action::Play { shuffle, .. } => ("", &*music, yes_or_no(*shuffle), String::new()),
         Action::Volume(percent) => ("", "", "", percent.to_string()),
     };
     let rooms = if rule.rooms.is_empty() && rule.station.is_none() && play.is_empty() {

@@ -284,7 +284,7 @@ impl<'a> Reader<'a> {
         let when = when
             .parse()
             .map_err(|refusal: Refusal| refusal.to_string())?;
-        let mut rule = Rule::new(when, action);
+        let mut rule = Rule::new(when, action).with_typed_kind();
         rule.label = label.to_owned();
         rule.station = match self.table.cell(row, &Column::Station) {
             "" => None,

@@ -103,8 +103,8 @@ export const nameOf = rule => rule.label || actionOf(rule);
  * @param {Rule} rule
  * @returns {RuleFields}
  */
-export const fieldsOf = ({ when, announce, play, volume, shuffle, rooms, station, label, enabled }) =>
-  ({ when, announce, play, volume, shuffle, rooms, station, label, enabled });
+export const fieldsOf = ({ when, announce, play, play_kind, volume, shuffle, rooms, station, label, enabled }) =>
+  ({ when, announce, play, play_kind, volume, shuffle, rooms, station, label, enabled });
 
 /** @param {RuleFields} fields */
 export async function addRule(fields) {

@@ -22,9 +22,9 @@ const MANY = 12;
  * @param {Rule} rule
  */
 export function detailsOf(rule) {
-  const { label, play, shuffle, rooms, station } = rule;
+  const { label, play, play_kind, shuffle, rooms, station } = rule;
   const action = label ? actionOf(rule) : play !== null && 'Music';
-  return dotted(action, shuffle && 'shuffled', rooms.map(roomName).join(', ') || station !== null && `on ${stationName(station)}`);
+  return dotted(action, play_kind, shuffle && 'shuffled', rooms.map(roomName).join(', ') || station !== null && `on ${stationName(station)}`);
 }
 
 /**
