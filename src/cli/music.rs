@@ -52,7 +52,10 @@ pub(super) fn library_folders(
 /// The folders that the values of `--library` list. A variable or a setting has one value, which may list several as PATH does.
 pub(super) fn split_library(words: &[PathBuf]) -> Vec<PathBuf> {
     let split = |word: &PathBuf| {
-        if shares::glance(&mirror::readable(word), |path| fs::metadata(path)).is_ok() {
+        // The path of a share may have a colon. If that share hangs, only absolute parts show that the word is a list.
+        let is_list = || std::env::split_paths(word).all(|part| part.is_absolute());
+        let found = shares::glance(&mirror::readable(word), |path| fs::metadata(path));
+        if found.map_or_else(|error| shares::is_hang(&error) && !is_list(), |_| true) {
             vec![word.clone()]
         } else {
             std::env::split_paths(word).collect()

@@ -130,16 +130,13 @@ fn scan(songs: Songs, to: &Sender<Found>) -> Result<(), SendError<()>> {
     scanner.scan_all(files, 0..0, to)
 }
 
-/// Finds the music that `words` name, as soon as its share answers.
+/// Finds the music that `words` name, as soon as its share is back. While that is being mounted anew, it looks empty.
 fn await_music(words: &[PathBuf], to: &Sender<Found>) -> Result<Vec<Item>, SendError<()>> {
+    let is_there = |item: &Item| address_of(&item.path).is_some() || shares::exists(&item.path);
     loop {
         match music_files::find(words) {
-            Ok(music) => return Ok(music.files),
-            Err(error) if error.is_hang() => send(to, Found::Waiting)?,
-            Err(error) => {
-                send(to, Found::Nothing(error.to_string()))?;
-                return Ok(Vec::new());
-            }
+            Ok(music) if music.files.iter().any(is_there) => return Ok(music.files),
+            _ => send(to, Found::Waiting)?,
         }
         thread::rest(SEARCH_INTERVAL);
     }

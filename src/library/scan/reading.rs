@@ -120,6 +120,7 @@ pub(super) fn summary_of(item: &Item) -> Result<Summary, Failure> {
             Err(OpenError::Source(SourceError::Protected)) => {
                 Err(Failure::Refused(Reason::Protected))
             }
+            Err(OpenError::Source(SourceError::Unreadable(error))) => Err(Failure::of(&error)),
             Err(_) => Err(Failure::Refused(Reason::Damaged)),
         },
     }

@@ -84,23 +84,25 @@ impl Root {
         self.cover_up_to(item, MAX_PICTURE_BYTES)
     }
 
-    /// Like [`Root::cover`], but returns `None` if the artwork has more than `max_bytes`.
+    /// Like [`Root::cover`], but passes over artwork that has more than `max_bytes`.
     pub(crate) fn cover_up_to(&self, item: &Item, max_bytes: usize) -> Option<Picture> {
         let real = Item {
             path: self.confine(item).ok()?,
             ..item.clone()
         };
-        let beside = || artwork::read(&self.picture_beside(item)?, max_bytes);
+        let beside = || artwork::read(&self.picture_beside(item, max_bytes)?, max_bytes);
         reading::embedded_cover(&real)
-            .or_else(beside)?
-            .up_to(max_bytes)
+            .and_then(|picture| picture.up_to(max_bytes))
+            .or_else(beside)
     }
 
     /// A number that changes with an item's artwork. It blocks, but reads neither the tags nor the whole picture.
     pub(crate) fn cover_version(&self, item: &Item) -> io::Result<u64> {
         let state = |file: Metadata| (file.len(), file.modified().ok(), change_time(&file));
         let mut hasher = DefaultHasher::new();
-        for path in std::iter::once(self.confine(item)?).chain(self.picture_beside(item)) {
+        for path in
+            std::iter::once(self.confine(item)?).chain(self.picture_beside(item, MAX_PICTURE_BYTES))
+        {
             (state(shares::metadata(&path)?), path).hash(&mut hasher);
         }
         Ok(hasher.finish())
@@ -117,13 +119,13 @@ impl Root {
         }
     }
 
-    fn picture_beside(&self, item: &Item) -> Option<PathBuf> {
+    fn picture_beside(&self, item: &Item, max_bytes: usize) -> Option<PathBuf> {
         let top = match self {
             Root::Folder(folder) => Some(shares::canonicalize(folder).ok()?),
             Root::Files(_) => None,
             Root::Uploads(_) => return None,
         };
-        artwork::path_beside(&item.path, top.as_deref())
+        artwork::path_beside(&item.path, top.as_deref(), max_bytes)
     }
 }
 

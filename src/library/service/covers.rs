@@ -59,7 +59,7 @@ pub(crate) async fn load_for_node(
     song: SongId,
     max_bytes: usize,
 ) -> Option<io::Result<Loaded>> {
-    let memory = reserve(&FOR_NODES).await?;
+    let memory = reserve(&FOR_NODES, max_bytes).await?;
     let read = move |library: &SiteLibrary| {
         serving::cover(library, song, max_bytes).map(|picture| Loaded::new(picture, memory))
     };
@@ -92,7 +92,7 @@ impl Found {
     /// Reads the picture, as soon as the budget has room.
     pub(crate) async fn load(self) -> Option<Loaded> {
         let shared = self.library.shared.clone()?;
-        let memory = reserve(&FOR_CLIENTS).await?;
+        let memory = reserve(&FOR_CLIENTS, MAX_PICTURE_BYTES).await?;
         let read = move || Some(Loaded::new(self.read()?, memory));
         off_thread(&shared.cover_readers, read).await?
     }
@@ -183,9 +183,12 @@ fn fetch(
     Picture::from_vec(holder.get(&path, max_bytes, timeout).ok()?)
 }
 
-/// Waits for room for the largest picture, because the size of one in a tag is known only once it has been read.
-async fn reserve(budget: &'static Semaphore) -> Option<SemaphorePermit<'static>> {
-    budget.acquire_many(MAX_PICTURE_BYTES as u32).await.ok()
+/// Waits for room for a picture of `max_bytes`, because the size of one in a tag is known only once it has been read.
+async fn reserve(budget: &'static Semaphore, max_bytes: usize) -> Option<SemaphorePermit<'static>> {
+    budget
+        .acquire_many(max_bytes.min(MAX_PICTURE_BYTES) as u32)
+        .await
+        .ok()
 }
 
 #[cfg(test)]
@@ -199,7 +202,10 @@ mod tests {
         static BUDGET: Semaphore = Semaphore::const_new(MAX_PICTURE_BYTES + 1_000);
         let load = |bytes: usize| {
             let picture = Picture::from_vec([&b"\xFF\xD8\xFF"[..], &vec![0; bytes - 3]].concat());
-            Some(Loaded::new(picture?, reserve(&BUDGET).now_or_never()??))
+            Some(Loaded::new(
+                picture?,
+                reserve(&BUDGET, MAX_PICTURE_BYTES).now_or_never()??,
+            ))
         };
         let small = load(1_000).unwrap();
         let large = load(MAX_PICTURE_BYTES).unwrap();

@@ -182,8 +182,8 @@ impl RemoteFile {
         let from = self.next;
         let bytes =
             (2 * self.piece.get_ref().len() as u64).clamp(FIRST_PIECE_BYTES, MAX_PIECE_BYTES);
-        let path = format!("songs/{song}/file?version={version}&from={from}&bytes={bytes}");
-        let piece = self.offering.get(&path, bytes as usize)?;
+        let path = |bytes| format!("songs/{song}/file?version={version}&from={from}&bytes={bytes}");
+        let piece = self.offering.get(&path(bytes), &path(1), bytes as usize)?;
         self.next += piece.len() as u64;
         self.piece = Cursor::new(piece);
         Ok(())
@@ -260,6 +260,7 @@ impl Seek for RemoteFile {
 }
 
 fn describe(offering: &mut Offering) -> io::Result<Description> {
-    let bytes = offering.get(&format!("songs/{}", offering.file), MAX_JSON_BYTES)?;
+    let path = format!("songs/{}", offering.file);
+    let bytes = offering.get(&path, &path, MAX_JSON_BYTES)?;
     Ok(serde_json::from_slice(&bytes)?)
 }

@@ -73,10 +73,17 @@ pub(super) fn holders(library: &SiteLibrary, is_holder: impl Fn(&Manifest) -> bo
 
 impl Offering {
     /// Fetches something that the node's disk should deliver at once. The error is `TimedOut` if the node or its share hangs.
-    pub(super) fn get(&mut self, path: &str, limit_bytes: usize) -> io::Result<Vec<u8>> {
+    ///
+    /// `probe` is the smallest request that needs the same disk. A slow link still answers that.
+    pub(super) fn get(
+        &mut self,
+        path: &str,
+        probe: &str,
+        limit_bytes: usize,
+    ) -> io::Result<Vec<u8>> {
         let (result, has_timed_out) = timed_get(&mut self.holder, path, limit_bytes);
         if has_timed_out {
-            self.avoid_until_it_answers(path.to_owned(), limit_bytes);
+            self.avoid_until_it_answers(probe.to_owned(), limit_bytes);
         }
         result.map_err(|error| {
             let has_refused_for_its_disk = matches!(
@@ -95,7 +102,7 @@ impl Offering {
         })
     }
 
-    /// Repeats the request on a thread, for as long as it times out and the node still offers the volume.
+    /// Repeats a request on a thread, for as long as it times out and the node still offers the volume.
     fn avoid_until_it_answers(&self, path: String, limit_bytes: usize) {
         let offer = self.offer;
         if !set_hanging(&self.library, offer, true) {

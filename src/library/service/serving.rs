@@ -24,6 +24,8 @@ use lanradio_sys::system::files::never_waiting;
 
 /// The most bytes of a file in one response.
 pub(super) const MAX_PIECE_BYTES: u64 = 1 << 20;
+/// A piece is read in steps of this size, so that a slow share does not pass for one that hangs.
+const STEP_BYTES: u64 = 64 << 10;
 /// How long the node's thread may take to hand out a copy.
 const COPY_WITHIN: Duration = Duration::from_secs(2);
 
@@ -74,8 +76,10 @@ pub(crate) fn read(library: &SiteLibrary, song: SongId, piece: Piece) -> io::Res
         }
         file.seek(SeekFrom::Start(piece.from.min(length)))?;
         let mut bytes = Vec::new();
-        file.take(piece.bytes.min(MAX_PIECE_BYTES))
-            .read_to_end(&mut bytes)?;
+        let mut rest = file.take(piece.bytes.min(MAX_PIECE_BYTES));
+        while rest.by_ref().take(STEP_BYTES).read_to_end(&mut bytes)? > 0 {
+            shares::step();
+        }
         Ok(bytes)
     })
 }

@@ -108,9 +108,15 @@ pub(super) fn cover_of(item: &Item, source: &Source) -> Option<Picture> {
     let beside = || match &item.lookup {
         Some(lookup) => lookup.0.cover(),
         None if item.is_upload || is_pipe => None,
-        None => artwork::read(&artwork::path_beside(&item.path, None)?, max_bytes),
+        None => artwork::read(
+            &artwork::path_beside(&item.path, None, max_bytes)?,
+            max_bytes,
+        ),
     };
-    let picture = source.artwork().or_else(beside)?.up_to(max_bytes)?;
+    let embedded = source
+        .artwork()
+        .and_then(|picture| picture.up_to(max_bytes));
+    let picture = embedded.or_else(beside)?;
     let small = picture.clone().up_to(MAX_COVER_BYTES);
     small.or_else(|| ffmpeg::shrink(picture))
 }

@@ -34,7 +34,10 @@ pub(crate) struct Pictures {
 
 /// The best usable picture for a song. Returns `None` if `song` is not a file.
 pub(crate) fn beside(song: &Path) -> Option<Picture> {
-    read(&path_beside(song, None)?, MAX_PICTURE_BYTES)
+    read(
+        &path_beside(song, None, MAX_PICTURE_BYTES)?,
+        MAX_PICTURE_BYTES,
+    )
 }
 
 /// Reads a picture that [`path_beside`] has found, unless it has more than `max_bytes`.
@@ -53,8 +56,9 @@ pub(crate) fn read(path: &Path, max_bytes: usize) -> Option<Picture> {
     Picture::from_vec(bytes)
 }
 
-/// The path of the best usable picture for a song. With a `top`, it considers only pictures whose real paths are below that real path.
-pub(crate) fn path_beside(song: &Path, top: Option<&Path>) -> Option<PathBuf> {
+/// The path of the best usable picture for a song that has at most `max_bytes`. With a `top`, it considers only pictures whose real paths
+/// are below that real path.
+pub(crate) fn path_beside(song: &Path, top: Option<&Path>, max_bytes: usize) -> Option<PathBuf> {
     let top = top.map(Path::to_owned);
     let find = move |song: &Path| {
         let song = std::path::absolute(song)?;
@@ -62,7 +66,7 @@ pub(crate) fn path_beside(song: &Path, top: Option<&Path>) -> Option<PathBuf> {
         let mut pictures = folder.map(|folder| Pictures::of(folder, top.as_deref()));
         Ok(pictures
             .as_mut()
-            .and_then(|pictures| pictures.best(&song))
+            .and_then(|pictures| pictures.best(&song, max_bytes))
             .map(Path::to_owned))
     };
     shares::run(song, find).ok()?
@@ -93,12 +97,13 @@ impl Pictures {
 
     /// True if one of the pictures is usable for this song, judging by its size and first bytes.
     pub(crate) fn has_one_for(&mut self, song: &Path) -> bool {
-        self.best(song).is_some()
+        self.best(song, MAX_PICTURE_BYTES).is_some()
     }
 
-    fn best(&mut self, song: &Path) -> Option<&Path> {
+    fn best(&mut self, song: &Path, max_bytes: usize) -> Option<&Path> {
         let is_usable = |path: &&PathBuf| {
-            self.usable.as_ref() == Some(path) || shares::run_if_remote(path, check).is_ok()
+            self.usable.as_ref() == Some(path)
+                || shares::run(path, move |path| check(path, max_bytes)).is_ok()
         };
         self.usable = self.candidates(song).into_iter().find(is_usable).cloned();
         self.usable.as_deref()
@@ -129,7 +134,7 @@ fn list(folder: &Path, top: Option<&Path>) -> io::Result<BTreeMap<String, Vec<Pa
         shares::step();
         let name = lower_case_stem(&path);
         let allowed = match top {
-            Some(top) => fs::canonicalize(path)
+            Some(top) => shares::canonicalize(&path)
                 .ok()
                 .filter(|real| real.starts_with(top)),
             None => Some(path),
@@ -145,11 +150,11 @@ fn lower_case_stem(path: &Path) -> String {
 }
 
 /// Checks the size and the first bytes of a picture.
-fn check(path: &Path) -> io::Result<()> {
+fn check(path: &Path, max_bytes: usize) -> io::Result<()> {
     let file = fs::metadata(path)?;
     let mut head = Vec::new();
     // Opening a FIFO would block.
-    if file.is_file() && file.len() <= MAX_PICTURE_BYTES as u64 {
+    if file.is_file() && file.len() <= max_bytes as u64 {
         fs::File::open(path)?
             .take(HEAD_BYTES as u64)
             .read_to_end(&mut head)?;
@@ -211,7 +216,11 @@ mod tests {
         fs::write(folder.path("cover.jpg"), largest).unwrap();
         let song = folder.path("01.mp3");
         assert_eq!(beside(&song).unwrap().as_ref().len(), MAX_PICTURE_BYTES);
-        assert!(read(&path_beside(&song, None).unwrap(), 1 << 20).is_none());
+        assert_eq!(path_beside(&song, None, 1 << 20), None);
+        let small = song.with_file_name("front.jpg");
+        fs::write(&small, JPEG).unwrap();
+        assert_eq!(path_beside(&song, None, 1 << 20), Some(small.clone()));
+        fs::remove_file(small).unwrap();
     }
 
     #[test]

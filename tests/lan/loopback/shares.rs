@@ -9,11 +9,13 @@ use testkit::{Process, Studio, wait_until};
 
 use super::fuse::Share;
 
-/// Writes `count` songs of one second into a folder. Their titles are their numbers.
+/// Writes `count` songs of about a second into a folder. Their titles are their numbers.
 fn album(studio: &Studio, folder: &str, count: usize) {
     fs::create_dir_all(studio.path(folder)).unwrap();
     let path = |number: usize| studio.path(&format!("{folder}/{number}.wav"));
-    fs::write(path(1), wav(48_000, &tone(1_000, 440.0), &[])).unwrap();
+    // With equal lengths, the files of different folders would be the same songs.
+    let ms = 1_000 + folder.bytes().map(usize::from).sum::<usize>() % 200;
+    fs::write(path(1), wav(48_000, &tone(ms, 440.0), &[])).unwrap();
     for number in 2..=count {
         fs::hard_link(path(1), path(number)).unwrap();
     }

@@ -129,7 +129,16 @@ impl Reader {
         work: impl FnOnce(&File) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
         let open = self.open.clone().ok_or(ErrorKind::NotFound)?;
-        let work = move || enter(&open.real).and_then(|()| work(&open.file));
+        let work = move || {
+            enter(&open.real)?;
+            // CIFS and NFS report a lost server with codes such as EHOSTDOWN and EIO.
+            work(&open.file).map_err(|error| match error.raw_os_error() {
+                Some(_) if super::is_remote(&open.real) => {
+                    io::Error::new(ErrorKind::NotConnected, error)
+                }
+                _ => error,
+            })
+        };
         let watched = &self.watched;
         watched.watch(|| on_helper(TIMEOUT, &watched.path, work))
     }
