@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lanradio_catalog::{Catalog, PlaylistEntry, PlaylistRecord, Record, SongId, Years};
+use lanradio_catalog::{Catalog, PlaylistEntry, PlaylistRecord, Record, Song, SongId, Years};
 use lanradio_catalog::{Volume, VolumeBuilder, VolumeError, VolumeId};
 
 /// Reads a volume and checks a catalog with it. Returns the number of its songs.
@@ -18,12 +18,10 @@ pub(crate) fn run(input: &[u8]) -> Result<usize, VolumeError> {
     let catalog = Catalog::new(volumes, &BTreeSet::new());
     for record in volume.records() {
         let song = catalog.song(record.id).expect("every song is listed");
-        assert_eq!(
-            catalog.by_path(&song.path()).map(|song| song.id()),
-            Some(record.id)
-        );
+        let is_same = |other: Song<'_>| other.files().any(|id| id == record.id);
+        assert!(catalog.by_path(&song.path()).is_some_and(is_same));
         let folder = catalog.folder(song.folder_path()).expect("its folder");
-        assert!(folder.songs().any(|song| song.id() == record.id));
+        assert!(folder.songs().any(is_same));
         let album = song.album_id().and_then(|album| catalog.album(album));
         assert_eq!(album.is_some(), !record.album.is_empty());
         assert_eq!(

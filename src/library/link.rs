@@ -252,7 +252,7 @@ impl LibraryLink {
         }
     }
 
-    /// Tells the library which songs the saved playlists have, and which residents may remember those that have moved.
+    /// Tells the library which songs the saved playlists have, and which nodes may remember those that have moved.
     fn describe_needs(&mut self, site: &Site) {
         let saved = site.saved();
         let (known, sent) = &self.needs;
@@ -263,7 +263,8 @@ impl LibraryLink {
             Arc::new(songs.copied().map(SongId).collect())
         };
         let residents = site.neighbours().filter(|node| {
-            !wanted.is_empty() && node.presence.is_resident && node.presence.http_port != 0
+            let remembers = node.presence.is_resident || node.presence.library != 0;
+            !wanted.is_empty() && remembers && node.presence.http_port != 0
         });
         let needs = Needs {
             residents: residents.map(api_address).collect(),

@@ -276,8 +276,22 @@ impl Enqueue {
             keep_wishes: false,
             ..self.clone()
         };
-        if self.start_at.is_some() || !self.choice.is_same_for_older_node(saved) {
-            older.choice = Choice::Songs(self.songs(catalog, saved)?);
+        if !matches!(self.choice, Choice::Radio(_) | Choice::Address(_)) {
+            let chosen = self.songs(catalog, saved)?;
+            let file = |id: &SongId| catalog.song(*id).map_or(*id, |song| song.available_file());
+            let files = Vec::from_iter(chosen.iter().map(file));
+            let has_copies = |id: &SongId| {
+                catalog
+                    .song(*id)
+                    .is_some_and(|song| song.files().count() > 1)
+            };
+            let needs_songs = self.start_at.is_some()
+                || !self.choice.is_same_for_older_node(saved)
+                || files != chosen
+                || chosen.iter().any(has_copies);
+            if needs_songs {
+                older.choice = Choice::Songs(files);
+            }
         }
         Ok((older != *self).then_some(older))
     }

@@ -4,7 +4,7 @@
 //! once at each of its paths, because people also copy songs into folders that they use as playlists.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::fingerprint::Fingerprint;
 use crate::groups::Groups;
@@ -51,10 +51,13 @@ pub(crate) fn merge(union: &mut Union) -> Vec<Merged> {
     for (song, mut files) in (0..).zip(songs) {
         // The choice ignores availability, so that lists stay as they are while a computer is off. It keeps an album's songs together.
         files.sort_by_key(|file| {
-            let volume = union.volume(union.entry(*file).volume);
+            let entry = union.entry(*file);
+            let volume = union.volume(entry.volume);
+            let is_outdated = volume.supplement.sizes.get(entry.row) == 0;
             let album_size = album_sizes[&album_place(union, *file)];
             let path = union.folder(*file);
             (
+                is_outdated,
                 Reverse(album_size),
                 Reverse(volume.len()),
                 volume.id(),
@@ -130,29 +133,51 @@ impl Duplicates {
     }
 }
 
-/// The entries of each song that has several. A file of unknown size is never among them.
+/// The entries of each song that has several.
 fn same_songs(union: &Union) -> Vec<Vec<u32>> {
-    let size = |file: u32| {
-        let entry = union.entry(file);
-        union.volume(entry.volume).supplement.sizes.get(entry.row)
+    // Few songs share both a length and a title, so few fingerprints are needed.
+    let key = |file: &u32| {
+        let entry = union.entry(*file);
+        (
+            union.row(*file).frames,
+            union.volume(entry.volume).table.titles.get(entry.row),
+        )
     };
-    let mut by_size: Vec<(u64, u32)> = union.indexes().map(|file| (size(file), file)).collect();
-    by_size.sort_unstable();
-    let mut songs = Vec::new();
-    for same_size in by_size.chunk_by(|a, b| a.0 == b.0) {
-        if same_size.len() == 1 || same_size[0].0 == 0 {
-            continue;
+    let mut sorted = Vec::from_iter(union.indexes());
+    sorted.sort_by_cached_key(key);
+    let similar = sorted.chunk_by(|a, b| key(a) == key(b));
+    let similar = similar.filter(|files| files.len() > 1);
+    similar
+        .flat_map(|files| songs_among(union, files))
+        .collect()
+}
+
+/// Groups files by their fingerprints, and returns the groups with more than one.
+fn songs_among(union: &Union, files: &[u32]) -> Vec<Vec<u32>> {
+    let mut songs: BTreeMap<Fingerprint, Vec<u32>> = BTreeMap::new();
+    let mut without_size = Vec::new();
+    let mut uploaded = BTreeSet::new();
+    for &file in files {
+        let fingerprint = union.fingerprint(file);
+        let volume = union.volume(union.entry(file).volume);
+        let is_upload = volume.is_uploaded(SongId(union.row(file).id));
+        if fingerprint.bytes == 0 {
+            without_size.push((fingerprint, file));
+        } else if !is_upload || uploaded.insert(fingerprint) {
+            // The ids of uploads are hashes of their contents, so a second upload is known to differ from the first.
+            songs.entry(fingerprint).or_default().push(file);
         }
-        let mut alike: BTreeMap<Fingerprint, Vec<u32>> = BTreeMap::new();
-        for (_, file) in same_size {
-            alike
-                .entry(union.fingerprint(*file))
-                .or_default()
-                .push(*file);
+    }
+    for (fingerprint, file) in without_size {
+        let next = songs.range_mut(fingerprint..).next();
+        if let Some((_, files)) = next.filter(|(sized, _)| fingerprint.matches(**sized)) {
+            files.push(file);
         }
-        songs.extend(alike.into_values().filter(|files| files.len() > 1));
     }
     songs
+        .into_values()
+        .filter(|files| files.len() > 1)
+        .collect()
 }
 
 /// How many songs each album has in each folder.

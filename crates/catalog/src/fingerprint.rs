@@ -17,6 +17,11 @@ pub(crate) struct Fingerprint {
 }
 
 impl Fingerprint {
+    /// Whether this is the song of the file `other`. Release 16134ff4 did not record sizes, so its songs are recognised by the rest.
+    pub(crate) fn matches(self, other: Fingerprint) -> bool {
+        self.tags == other.tags && (self.bytes == other.bytes || self.bytes == 0)
+    }
+
     pub(crate) fn of(volume: &Volume, row: u32) -> Fingerprint {
         let song = &volume.table.rows[row as usize];
         let mut text = format!(

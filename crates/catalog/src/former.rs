@@ -85,7 +85,37 @@ impl FormerSongs {
         }
     }
 
+    /// The remembered songs whose tags were edited between two versions of a volume, with their new fingerprints.
+    #[must_use]
+    pub fn retagged(&self, old: &Volume, new: &Volume) -> FormerSongs {
+        if self.is_empty() {
+            return FormerSongs::default();
+        }
+        let edits = (0..).zip(&old.table.rows).filter_map(|(old_row, song)| {
+            let new_row = new.row_of(SongId(song.id))?;
+            let is_edited = old.supplement.stamps.get(old_row)
+                != new.supplement.stamps.get(new_row)
+                && new.table.rows[new_row as usize].frames == song.frames;
+            is_edited.then(|| (Fingerprint::of(old, old_row), Fingerprint::of(new, new_row)))
+        });
+        let edits: BTreeMap<_, _> = edits.filter(|(before, after)| before != after).collect();
+        let songs = self.songs.iter().filter_map(|(id, song)| {
+            let fingerprint = *edits.get(&song.fingerprint)?;
+            Some((
+                *id,
+                FormerSong {
+                    fingerprint,
+                    ..song.clone()
+                },
+            ))
+        });
+        FormerSongs {
+            songs: songs.collect(),
+        }
+    }
+
     /// A copy of the songs that `keep` selects.
+    #[must_use]
     pub fn only(&self, keep: impl Fn(SongId) -> bool) -> FormerSongs {
         let kept = self.songs.iter().filter(|(id, _)| keep(**id));
         FormerSongs {
@@ -122,8 +152,7 @@ impl FormerSongs {
         let found = self.songs.iter().filter_map(|(id, song)| {
             let old = song.fingerprint;
             let (new, entry) = present.get(present.partition_point(|(new, _)| *new < old))?;
-            // Release 16134ff4 did not record sizes, so its songs are recognised by the rest.
-            (*new == old || old.bytes == 0 && new.tags == old.tags).then_some((*id, *entry))
+            old.matches(*new).then_some((*id, *entry))
         });
         let mut found: Vec<(SongId, u32)> = found.collect();
         found.sort_unstable_by_key(|(id, _)| id.location_first());

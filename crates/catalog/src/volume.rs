@@ -237,7 +237,7 @@ impl Volume {
         }
     }
 
-    fn row_of(&self, song: SongId) -> Option<u32> {
+    pub(crate) fn row_of(&self, song: SongId) -> Option<u32> {
         let found = self.table.rows.binary_search_by_key(&song.0, |row| row.id);
         found.ok().map(|row| row as u32)
     }

@@ -23,7 +23,7 @@ const MAX_ASK_AFTER: Duration = Duration::from_secs(3_600);
 pub(crate) struct Needs {
     /// The songs of the saved playlists.
     pub(crate) wanted: Arc<BTreeSet<SongId>>,
-    /// The API addresses of the other residents.
+    /// The API addresses of the other residents, and of the nodes that offer music.
     pub(crate) residents: Vec<SocketAddr>,
 }
 
@@ -91,6 +91,12 @@ impl Memory {
                     && !volumes.iter().any(|new| new.volume.contains(id))
             };
             self.add(FormerSongs::of(&old.volume, has_left));
+            for new in volumes
+                .iter()
+                .filter(|new| new.listing.id == old.listing.id)
+            {
+                self.add(self.songs.retagged(&old.volume, &new.volume));
+            }
         }
         self.volumes = volumes;
     }

@@ -3,7 +3,7 @@
 //! Clients add an album as a command list with one `add` for each song. A [`Batch`] makes one request of these, so that the songs stay
 //! together and the client waits for the leader only once.
 
-use super::database::{Database, Item};
+use super::database::{Database, Item, first_files};
 use super::orders::position;
 use super::playlists::{self, RADIOS, radio_of};
 use super::protocol::{Ack, Add, Command, Place, Source};
@@ -88,7 +88,7 @@ fn resolve_path(database: &Database, uri: &str, add: &Add) -> Result<Addition, A
         Item::Folder(_) if matches!(add.source, Source::One(_)) => {
             Err(Ack::not_there("this is a folder; use add instead of addid"))
         }
-        item => usable(database.songs_below(item), add),
+        item => usable(database.songs_below(item).filter(first_files()), add),
     }
 }
 

@@ -3,6 +3,7 @@
 //! The top folder also has the *loose* songs, which are in the queue without a file that the library could offer, such as those of
 //! `lanradio add`.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tokio::task::yield_now;
@@ -104,8 +105,9 @@ impl Database {
             None => self.item(filter.base().unwrap_or_default())?,
         };
         let mut found = Vec::new();
+        let mut is_first = first_files();
         for (number, track) in (1..).zip(self.songs_below(start)) {
-            if filter.has(&track) {
+            if filter.has(&track) && is_first(&track) {
                 found.push(track);
             }
             if number % SONGS_PER_TURN == 0 {
@@ -123,6 +125,15 @@ impl Database {
             .into_iter()
             .map(|at| found[at])
             .collect())
+    }
+}
+
+/// A filter that passes only the first file of each song.
+pub(super) fn first_files() -> impl FnMut(&Track<'_>) -> bool {
+    let mut seen = BTreeSet::new();
+    move |track| match track {
+        Track::Library(song) if song.files().nth(1).is_some() => seen.insert(song.main().id()),
+        _ => true,
     }
 }
 

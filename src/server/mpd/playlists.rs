@@ -63,7 +63,12 @@ pub(super) fn contents<'a>(
         match (database.catalog.song(id), &tags) {
             (Some(song), Some(tags)) => lines.put_track(&Track::Library(song), tags),
             (Some(song), None) => lines.put_file(&Track::Library(song)),
-            (None, _) => lines.put("file", format_args!("{id}.missing")),
+            (None, tags) => {
+                lines.put("file", format_args!("{id}.missing"));
+                if let Some(song) = database.catalog.former().get(id).filter(|_| tags.is_some()) {
+                    lines.put("Title", OneLine(&song.title));
+                }
+            }
         }
     }))
 }

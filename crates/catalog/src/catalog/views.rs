@@ -90,6 +90,16 @@ impl<'a> Song<'a> {
         std::iter::once(own).chain(all.filter(move |id| *id != own))
     }
 
+    /// The first of [`Song::files`] whose volume is available, or else its own. A node of release 16134ff4 knows no other copies.
+    pub fn available_file(&self) -> SongId {
+        let mut files = self.files();
+        let is_there = |file: &SongId| {
+            let mut volumes = self.catalog.union.volumes.iter();
+            volumes.any(|(volume, is_available)| *is_available && volume.contains(*file))
+        };
+        files.find(is_there).unwrap_or(self.id())
+    }
+
     /// The file by which albums and artists list the song. It is the same for all files of one song.
     #[must_use]
     pub fn main(&self) -> Song<'a> {

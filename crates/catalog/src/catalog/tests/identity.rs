@@ -39,6 +39,12 @@ fn folder_on_two_computers_is_listed_once_and_is_available_while_either_is() {
             assert_eq!((song.id(), song.source()), (id, id.location()));
             assert_eq!(catalog.by_location(id.location()).unwrap().id(), id);
             assert_eq!(song.is_available(), states.contains(&true));
+            let holder = if counter.contains(song.available_file()) {
+                0
+            } else {
+                1
+            };
+            assert_eq!(states[holder], song.is_available());
             assert_eq!(Vec::from_iter(song.files()), [id, SongId(id.0 ^ 1 ^ 2)]);
         }
         listed.insert(Vec::from_iter(catalog.songs().map(|song| song.id())));
@@ -86,6 +92,47 @@ fn files_that_differ_in_size_length_or_a_tag_are_different_songs() {
     }
     let unknown = [sized(1, 0, &[line]), sized(2, 0, &[line])];
     assert_eq!(of(&[(&unknown[0], true), (&unknown[1], true)]).len(), 2);
+}
+
+#[test]
+fn folder_of_an_older_release_joins_its_copy_without_the_sizes() {
+    let (old, new) = (sized(1, 0, &ALBUM), sized(2, 900, &ALBUM));
+    let catalog = of(&[(&old, false), (&new, true)]);
+    assert!(catalog.songs().all(|song| new.contains(song.id())));
+    assert!(old.ids().all(|id| catalog.song(id).unwrap().is_available()));
+}
+
+#[test]
+fn different_uploads_with_one_name_stay_apart() {
+    let upload = |computer| Record {
+        bytes: 900,
+        locator: format!("/{computer}"),
+        ..record(computer, "Uploads/take.wav")
+    };
+    assert_eq!(of(&[(&volume(1, [1, 2].map(upload)), true)]).len(), 2);
+}
+
+#[test]
+fn old_id_still_finds_a_moved_song_after_its_tags_are_edited() {
+    let file = |stamp, line| {
+        let record = Record {
+            bytes: 900,
+            stamp,
+            ..record(1, line)
+        };
+        volume(1, [record])
+    };
+    let (old, moved, edited) = (
+        file(1, "a.mp3|Won"),
+        file(2, "b.mp3|Won"),
+        file(3, "b.mp3|One"),
+    );
+    let former = FormerSongs::of(&old, |_| true).retagged(&moved, &edited);
+    let catalog = of(&[(&edited, true)]).remembering(Arc::new(former));
+    assert!(
+        old.ids()
+            .all(|id| catalog.song(id).unwrap().title() == "One")
+    );
 }
 
 #[test]
