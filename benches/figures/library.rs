@@ -27,7 +27,7 @@ const WORDS: [&str; 23] = [
     "Heart", "Señor", "Dance", "Winter", "Little", "Street", "Dream", "Fire", "Garden", "Moon",
     "Paris", "Shadow", "Waltz",
 ];
-const SEARCHES: [&str; 7] = [
+const SEARCHES: [&str; 8] = [
     "night",
     "garden",
     "blue train",
@@ -35,6 +35,7 @@ const SEARCHES: [&str; 7] = [
     "nothing",
     "gardin",
     "golden rain by winter",
+    "i want to hold your hand by the beatles",
 ];
 
 /// One run's results for one program.

@@ -31,15 +31,16 @@ impl Position {
         }
     }
 
-    /// Reads `2-01`, `2.01` or `201`. A title may look like these, so the track tag has to agree. Without that tag, only a name that begins
+    /// Reads `2-01`, `2.01`, `CD2-01` or `201`. A title may look like these, so the track tag has to agree. Without that tag, only a name that begins
     /// like `2-01` counts.
     fn in_file_name(name: &str, tagged_track: u16) -> Option<Position> {
         let words = split_extension(name).0.split([' ', '_']);
         words.enumerate().find_map(|(index, word)| {
-            let (first, rest) = split_digits(word);
+            let (first, rest) = split_digits(after_disc_word(word).unwrap_or(word));
             let second = split_digits(rest.strip_prefix(['-', '.']).unwrap_or_default()).0;
             let (disc, track) = match (first.len(), second.len()) {
                 (1 | 2, 2 | 3) => (first, second),
+                (1 | 2, 1) if index == 0 && tagged_track != 0 => (first, second),
                 (3, _) if index == 0 => first.split_at(1),
                 _ => return None,
             };
@@ -58,11 +59,7 @@ impl Position {
 
 /// The number in a folder name such as `CD1`, `Disc 2` or `disk_03 - Live`.
 pub fn disc_number(folder_name: &str) -> Option<u16> {
-    let after = |word: &str| {
-        let (start, rest) = folder_name.split_at_checked(word.len())?;
-        start.eq_ignore_ascii_case(word).then_some(rest)
-    };
-    let rest = ["cd", "disc", "disk"].into_iter().find_map(after)?;
+    let rest = after_disc_word(folder_name)?;
     let rest = rest.trim_start_matches([' ', '_', '-', '.']);
     split_digits(rest).0.parse().ok()
 }
@@ -80,6 +77,14 @@ pub(crate) fn disc_in(folder_name: &str) -> Option<(&str, u16)> {
             let album = folder_name[..at].trim_end_matches([' ', '_', '-', '.', ',']);
             (disc <= MAX_DISC).then_some((album, disc))
         })
+}
+
+fn after_disc_word(text: &str) -> Option<&str> {
+    let after = |word: &str| {
+        let (start, rest) = text.split_at_checked(word.len())?;
+        start.eq_ignore_ascii_case(word).then_some(rest)
+    };
+    ["cd", "disc", "disk"].into_iter().find_map(after)
 }
 
 fn split_digits(text: &str) -> (&str, &str) {

@@ -38,7 +38,7 @@ pub(crate) struct Listed {
 
 impl Playlists {
     pub(crate) fn new(union: &Union, tree: &Tree) -> Playlists {
-        let files = distinct_files(union);
+        let files = sorted_files(union);
         if files.is_empty() {
             return Playlists::default();
         }
@@ -63,6 +63,11 @@ impl Playlists {
             }
         };
         let mut list: Vec<Listed> = files.into_iter().map(resolve).collect();
+        // Copies of one file count once, unless their entries stand for different songs.
+        list.dedup_by(|a, b| {
+            (&a.path, &a.songs, &a.file(union).entries)
+                == (&b.path, &b.songs, &b.file(union).entries)
+        });
         let mut by_name = assign_names(&mut list);
         let mut sorted: Vec<(usize, Listed)> = list.into_iter().enumerate().collect();
         sorted.sort_by_cached_key(|(_, listed)| sort_key(listed.name()));
@@ -100,8 +105,8 @@ impl Listed {
     }
 }
 
-/// Each file with its volume and its index there, the shallowest first. Copies of one file count once, from the preferred volume.
-fn distinct_files(union: &Union) -> Vec<(u32, u32, &PlaylistFile)> {
+/// Each file with its volume and its index there, the shallowest first. Equal files are neighbours.
+fn sorted_files(union: &Union) -> Vec<(u32, u32, &PlaylistFile)> {
     fn content(file: &PlaylistFile) -> impl Ord {
         let depth = file.path.matches('/').count();
         (depth, &file.path, &file.locations, &file.entries)
@@ -112,7 +117,6 @@ fn distinct_files(union: &Union) -> Vec<(u32, u32, &PlaylistFile)> {
         files.extend(own.map(|(index, file)| (volume, index, file)));
     }
     files.sort_by_key(|(.., file)| content(file));
-    files.dedup_by_key(|(.., file)| content(file));
     files
 }
 

@@ -28,7 +28,7 @@ pub fn fold(text: &str) -> String {
 
 /// True if two names differ at most in what a search ignores: case, accents, punctuation, and "and" for "&".
 pub fn is_alike(one: &str, other: &str) -> bool {
-    search_key(one) == search_key(other)
+    search_key(one).replace(' ', "") == search_key(other).replace(' ', "")
 }
 
 /// The folded words of a text with one space between them, and without punctuation, so that "acdc" finds AC/DC.

@@ -94,7 +94,10 @@ fn tracks(union: &Union, ranks: &Ranks, rules: Rules) -> Vec<Track> {
             let album_artist = ranks.of(union.name(song, |row| row.album_artist));
             let is_compilation = rules == Rules::Current && union.is_compilation(song);
             // Some taggers copy each song's artist into its album artist, even in a compilation.
-            let is_copied = is_compilation && album_artist == artist;
+            // Others name "Various Artists" on some songs only.
+            let is_various =
+                || union.key(union.name(song, |row| row.album_artist)) == "various artists";
+            let is_copied = is_compilation && (album_artist == artist || is_various());
             Track {
                 home,
                 album: ranks.of(union.name(song, |row| row.album)),

@@ -32,7 +32,7 @@ const FILLERS: [&str; 2] = ["and", "by"];
 const TITLE_POINTS: [u32; 4] = [0, 3, 8, 10];
 const ARTIST_POINTS: [u32; 4] = [0, 3, 7, 9];
 const ALBUM_POINTS: [u32; 4] = [0, 2, 4, 5];
-const GENRE_POINTS: [u32; 4] = [0, 0, 2, 2];
+const GENRE_POINTS: [u32; 4] = [0, 1, 2, 2];
 const YEAR_POINTS: u32 = 2;
 const PATH_POINTS: u32 = 1;
 

@@ -80,7 +80,14 @@ impl<'a> Paths<'a> {
         let from_top = || at(tail[tail.len() - length..].to_vec());
         match (length, tail) {
             (0, _) => None,
-            (2.., _) => from_top().or_else(|| self.best(matches, wanted)),
+            // Many albums have a `CD1/01.flac`.
+            (2.., [.., name]) => {
+                let is_title = split_extension(name).0.contains(char::is_alphabetic);
+                from_top().or_else(|| {
+                    self.best(matches, wanted)
+                        .filter(|_| length >= 3 || is_title)
+                })
+            }
             // The entry's folder is here, so its file has been deleted. Many albums have a `01.mp3`.
             (_, [.., folder, _]) if index.folders.contains(&key_of(&[folder])) => None,
             (_, [.., name]) => {

@@ -88,3 +88,10 @@ fn search_finds_genres_and_years_after_titles() {
             .eq(["Jazz"])
     );
 }
+
+#[test]
+fn genre_is_found_by_a_part_of_its_name() {
+    let catalog = catalog(&["a.mp3|One|Vee||||Hip-Hop", "b.mp3|Two|Ann||||Pop/Rock"]);
+    assert_eq!(paths(catalog.search("hip hop").songs), ["a.mp3"]);
+    assert_eq!(paths(catalog.search("rock").songs), ["b.mp3"]);
+}
