@@ -53,7 +53,7 @@ pub enum Reason {
     PathTooLong,
     /// There are too many songs. In a full volume, the path is that of the first song that did not fit.
     TooManySongs,
-    /// It is a playlist that exceeds a limit.
+    /// It is a playlist that exceeds a limit, or whose offered folder has no songs.
     PlaylistTooLarge,
     /// A reason that only a later release can name.
     #[serde(other)]
@@ -154,7 +154,7 @@ impl Reason {
             Reason::BadLink => "link that leads out of the folder, or nowhere",
             Reason::PathTooLong => "path too long or too deep",
             Reason::TooManySongs => "too many songs in the folder, so later ones are missing too",
-            Reason::PlaylistTooLarge => "playlist too large",
+            Reason::PlaylistTooLarge => "playlist too large, or in a folder without songs",
             Reason::Other => "for a reason that only a newer lanradio can name",
         }
     }

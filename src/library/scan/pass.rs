@@ -129,6 +129,9 @@ impl<'a> Pass<'a> {
             };
             // That the disk fails is no news about a folder that is away.
             omissions.remove(Reason::DiskError);
+            for path in self.playlists.iter().filter(|_| self.builder.is_empty()) {
+                omissions.add(Reason::PlaylistTooLarge, path);
+            }
             return (Outcome::Away, omissions);
         }
         // A folder that cannot be read keeps its songs, since they have not been deleted.
