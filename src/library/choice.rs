@@ -51,7 +51,7 @@ pub enum Kind {
 }
 
 impl Choice {
-    /// The things of one kind that have exactly this name, apart from case and accents, the likeliest first. Nothing is searched for.
+    /// The things of one kind that have exactly this name, apart from case, accents and punctuation, the likeliest first. Nothing is searched for.
     ///
     /// A folder may also be named by its path, a playlist file too, and an album as "title by artist".
     pub fn named(kind: Kind, name: &str, catalog: &Catalog, saved: &Saved) -> Vec<Choice> {
@@ -70,11 +70,13 @@ impl Choice {
             Kind::Artist => only(
                 catalog
                     .artist(name)
+                    .or_else(|| catalog.artists().find(|one| is_alike(one.name(), name)))
                     .map(|one| Choice::Artist(one.name().into())),
             ),
             Kind::Genre => only(
                 catalog
                     .genre(name)
+                    .or_else(|| catalog.genres().find(|one| is_alike(one.name(), name)))
                     .map(|one| Choice::Genre(one.name().into())),
             ),
             Kind::Year => {

@@ -14,7 +14,7 @@ use crate::monitor::problem::{Condition, list};
 use crate::timetable::problems;
 use lanradio_core::site::{Saved, Site};
 use lanradio_timetable::states::MusicKind;
-use lanradio_timetable::{Rule, Timetable};
+use lanradio_timetable::{Action, Rule, Timetable};
 use meaning::Meaning;
 pub(super) use meaning::Name;
 
@@ -93,7 +93,17 @@ impl Music {
         let mut warnings = Vec::new();
         for name in names_in(rules.iter()).into_iter().take(MAX_MUSIC_CHECKS) {
             let meaning = match Meaning::of(&name, &catalog, saved) {
-                Ok(_) if is_scanning => continue,
+                // A scan may yet find something likelier, but nothing likelier than these.
+                Ok(meaning)
+                    if is_scanning
+                        && saved.playlist(&name.text).is_none()
+                        && !matches!(
+                            meaning.kind(),
+                            Some(MusicKind::Folder | MusicKind::Radio)
+                        ) =>
+                {
+                    continue;
+                }
                 Ok(meaning) => meaning,
                 Err(error) if is_typed && !is_scanning && is_typo(&error) => return Err(error),
                 Err(error) => {
@@ -105,6 +115,11 @@ impl Music {
             if is_typed || meaning.single_song().is_none() {
                 for rule in rules.iter_mut().filter(|rule| name.is_of(rule)) {
                     rule.music_kind = meaning.kind();
+                    if let (Action::Play { music, .. }, Some(path)) =
+                        (&mut rule.action, meaning.unique_folder_name())
+                    {
+                        *music = path;
+                    }
                 }
             }
         }

@@ -254,9 +254,11 @@ fn kind_of_music_is_shown_and_exported_and_can_be_chosen() {
     let listing = String::from_utf8(studio.run("schedule").stdout).unwrap();
     assert!(listing.contains("play Jazz (folder)"), "{listing}");
 
+    let export = String::from_utf8(studio.run("schedule export").stdout).unwrap();
+    assert!(export.contains(",Jazz,"), "{export}");
     studio.run("schedule export hours.csv").exits(0);
-    add("playlist:Jazz").exits(0);
-    assert_eq!(kinds(), ["playlist"]);
     studio.run("schedule import hours.csv").exits(0);
     assert_eq!(kinds(), ["folder"]);
+    add("playlist:Jazz").exits(0);
+    assert_eq!(kinds(), ["playlist"]);
 }

@@ -5,6 +5,7 @@ use super::days::ANY_TYPE;
 use super::grid::{escape, trimmed};
 use crate::days::DayType;
 use crate::rule::{Action, Rule};
+use crate::states::MusicKind;
 use crate::when::{Times, format_time};
 
 /// "24h" keeps the night's times unambiguous after a spreadsheet program has dropped their leading zeros.
@@ -46,7 +47,14 @@ fn cells(rule: &Rule) -> [String; 13] {
     let when = rule.when.to_string();
     let every = when.rsplit_once(" every ").map_or("", |(_, every)| every);
     let yes_or_no = |is_yes| if is_yes { "yes" } else { "no" };
-    let music = rule.typed_music().unwrap_or_default();
+    let music = match rule.music_kind {
+        // Every release tries these kinds first, and 16134ff4 would take the kind for a part of the name.
+        Some(MusicKind::Playlist | MusicKind::Radio | MusicKind::Folder) => {
+            rule.music().map(Into::into)
+        }
+        _ => rule.typed_music(),
+    };
+    let music = music.unwrap_or_default();
     let (sound, play, shuffle, volume) = match &rule.action {
         Action::Announce(sound) => (&**sound, "", "", String::new()),
         Action::Play { shuffle, .. } => ("", &*music, yes_or_no(*shuffle), String::new()),

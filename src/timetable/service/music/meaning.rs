@@ -120,6 +120,16 @@ impl<'a> Meaning<'a> {
         self.kind
     }
 
+    /// A name for its folder that no other folder answers to, if the given name is ambiguous.
+    pub(super) fn unique_folder_name(&self) -> Option<String> {
+        match &self.choice {
+            Choice::Folder(path) if self.lookup.all(MusicKind::Folder).len() > 1 => {
+                Some(format!("{path}/"))
+            }
+            _ => None,
+        }
+    }
+
     /// The only song that a name without a kind stands for. It may be all that is left of what was meant. A folder or a playlist with one
     /// song raises no such doubt.
     pub(super) fn single_song(&self) -> Option<Song<'a>> {
@@ -165,6 +175,8 @@ impl<'a> Meaning<'a> {
             .or_else(|| lookup.first(MusicKind::Folder));
         match (preferred, self.kind) {
             (Some((_, choice)), _) => choice != self.choice,
+            // It takes "title by artist" for words to search for.
+            (None, Some(MusicKind::Album)) if !lookup.is_album_title() => true,
             (None, Some(MusicKind::Album | MusicKind::Artist)) => lookup.song().is_some(),
             (None, kind) => kind.is_some_and(|kind| kind != MusicKind::Song),
         }
@@ -203,10 +215,27 @@ impl<'a> Meaning<'a> {
 }
 
 impl Lookup<'_> {
-    /// The likeliest thing with this name, of any kind.
+    /// The likeliest thing with this name, of any kind. One with several songs is likelier than a single.
     fn guess(self) -> Option<(MusicKind, Choice)> {
-        self.saved_playlist()
-            .or_else(|| GUESSES.into_iter().find_map(|kind| self.first(kind)))
+        let is_doubtful = |(kind, choice): &(MusicKind, Choice)| {
+            !matches!(kind, MusicKind::Playlist | MusicKind::Folder) && self.is_one_song(choice)
+        };
+        let mut found = GUESSES.into_iter().filter_map(|kind| self.first(kind));
+        let likeliest = self.saved_playlist().or_else(|| found.next())?;
+        if is_doubtful(&likeliest) {
+            return found.find(|other| !is_doubtful(other)).or(Some(likeliest));
+        }
+        Some(likeliest)
+    }
+
+    fn is_one_song(self, choice: &Choice) -> bool {
+        let songs = choice.songs(self.catalog, self.saved);
+        songs.is_ok_and(|songs| songs.len() == 1)
+    }
+
+    fn is_album_title(self) -> bool {
+        let mut albums = self.catalog.albums_named(self.text);
+        albums.any(|album| fold(album.title()) == fold(self.text))
     }
 
     fn saved_playlist(self) -> Option<(MusicKind, Choice)> {
@@ -224,7 +253,12 @@ impl Lookup<'_> {
         match kind {
             MusicKind::Playlist => named(Kind::Playlist),
             MusicKind::Folder => named(Kind::Folder),
-            MusicKind::Album => named(Kind::Album),
+            MusicKind::Album => {
+                // A single often has the title of its album.
+                let mut albums = named(Kind::Album);
+                albums.sort_by_cached_key(|album| self.is_one_song(album));
+                albums
+            }
             MusicKind::Artist => named(Kind::Artist),
             MusicKind::Genre => named(Kind::Genre),
             MusicKind::Year => named(Kind::Year),

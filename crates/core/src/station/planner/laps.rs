@@ -5,6 +5,7 @@
 //! Both steps use only operations that every release with a queue knows, and a new leader needs no state to continue.
 
 use super::Planning;
+use super::commands::heard_song;
 use super::schedule::is_held;
 use crate::station::queue::{
     Cursor, Entry, EntryId, MAX_PLAYED, Op, Queue, Replacement, RequestSeeds, SharedEntry,
@@ -15,6 +16,8 @@ use lanradio_wire::command::Repeat;
 const PREPARED_WITHIN: u64 = 500;
 /// A shorter loop has only one order in which no song follows itself.
 const MIN_SONGS: usize = 3;
+/// How many orders are tried for a playlist that has a song more than once.
+const MAX_SHUFFLES: usize = 16;
 
 /// The song that has just begun.
 #[derive(Clone, Copy)]
@@ -59,7 +62,10 @@ impl Planning<'_> {
     /// The song at the horizon, once after it has followed another song of the queue.
     fn poll_begun(&mut self) -> Option<Begun> {
         let queue = self.plan.queue();
-        let (heard, _) = self.plan.music_at(self.air.heard)?;
+        let air = &self.air;
+        let heard = heard_song(self.plan, air.heard, &air.hushed, air.next)?
+            .0
+            .song()?;
         let previous = *self.planner.begun.get_or_insert(heard);
         let (id, played) = self.plan.music_at(self.horizon())?;
         let frames = queue.get(id)?.expected_frames();
@@ -76,8 +82,13 @@ impl Planning<'_> {
     /// Shuffles the rest of the lap. Each guest keeps the number of songs that it has to wait for.
     fn shuffle_after(&mut self, first: Begun) {
         let guests = waiting_guests(self.plan.queue());
-        let seed = self.planner.random.bits();
-        self.apply(Op::Shuffle(seed));
+        for _ in 0..MAX_SHUFFLES {
+            let seed = self.planner.random.bits();
+            self.apply(Op::Shuffle(seed));
+            if !has_song_twice_in_a_row(self.plan.queue()) {
+                break;
+            }
+        }
         let queue = self.plan.queue();
         let ready = lap(queue).skip(1).find(|song| self.can_follow(first, song));
         if let Some((ready, next)) = ready.zip(queue.after(first.id))
@@ -119,6 +130,11 @@ impl Planning<'_> {
 fn lap(queue: &Queue) -> impl DoubleEndedIterator<Item = &SharedEntry> {
     let songs = queue.entries();
     songs.filter(|song| queue.repeats(song) && queue.unavailable(song).is_none())
+}
+
+fn has_song_twice_in_a_row(queue: &Queue) -> bool {
+    let mut pairs = lap(queue).zip(lap(queue).skip(1));
+    pairs.any(|(one, next)| one.source.is_some() && one.source == next.source)
 }
 
 /// Whether the loop is long enough to shuffle, and most of its songs come from the request with this number. That ends when people

@@ -129,5 +129,13 @@ export function MusicField({ value: { name, kind }, set }) {
       </optgroup>`)}
     </select></label>
     ${top && html`<${Subfolders} folder=${top} value=${name} set=${chooseFolder} />`}
-    ${state.site.library.songs > 0 && input('Search for an album, artist, genre or song to choose above', words, setWords, { name: 'words', type: 'search' })}`;
+    ${state.site.library.songs > 0 && input('Search for an album, artist, genre or song to choose above', words, setWords, { name: 'words', type: 'search', onKeyDown: ignoreEnter })}`;
+}
+
+/**
+ * Keeps Enter in a field from submitting the form.
+ * @param {KeyboardEvent} event
+ */
+function ignoreEnter(event) {
+  if (event.key === 'Enter') event.preventDefault();
 }
