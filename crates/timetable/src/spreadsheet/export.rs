@@ -4,8 +4,7 @@ use super::cells::{ALL_ROOMS, UNNAMED_STATION, is_blank, means_all_rooms};
 use super::days::ANY_TYPE;
 use super::grid::{escape, trimmed};
 use crate::days::DayType;
-use crate::rule::{Action, Rule};
-use crate::states::MusicKind;
+use crate::rule::{Action, MusicKind, Rule};
 use crate::when::{Times, format_time};
 
 /// "24h" keeps the night's times unambiguous after a spreadsheet program has dropped their leading zeros.
