@@ -123,6 +123,23 @@ impl Listing {
 }
 
 #[cfg(test)]
+impl Listing {
+    /// A `--library` folder that is offered.
+    pub(crate) fn for_test(id: VolumeId) -> Listing {
+        Listing {
+            id,
+            digest: 0,
+            bytes: 0,
+            changed_s: 0,
+            computer: String::new(),
+            folder: String::new(),
+            is_lasting: true,
+            state: State::Ready,
+        }
+    }
+}
+
+#[cfg(test)]
 mod tests {
     use super::*;
 
@@ -161,23 +178,6 @@ mod tests {
         };
         for bytes in [&b""[..], b"{}", b"\xff", &long.encode().0] {
             assert_eq!(Manifest::parse(bytes), None);
-        }
-    }
-}
-
-#[cfg(test)]
-impl Listing {
-    /// A `--library` folder that is offered.
-    pub(crate) fn for_test(id: VolumeId) -> Listing {
-        Listing {
-            id,
-            digest: 0,
-            bytes: 0,
-            changed_s: 0,
-            computer: String::new(),
-            folder: String::new(),
-            is_lasting: true,
-            state: State::Ready,
         }
     }
 }

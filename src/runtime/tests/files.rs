@@ -57,7 +57,7 @@ fn thousand_songs_on_a_share_that_hangs_are_skipped_at_once_and_return_with_it()
     assert_eq!(world[sender].warnings().len(), 1);
     world.disk.set_hanging(None);
     world.run(3.0 * 60.0);
-    assert!(world[room].songs().iter().any(|song| *song == "nas/0"));
+    assert!(world[room].songs().contains(&"nas/0"));
 }
 
 #[test]
