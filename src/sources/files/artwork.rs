@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn largest_picture_is_read_but_not_replaced_by_a_worse_one_that_fits() {
+    fn largest_picture_is_read_and_a_worse_one_serves_where_it_does_not_fit() {
         let folder = Folder::new();
         put(&folder, "01.mp3");
         put(&folder, "albumartsmall.jpg");
@@ -216,11 +216,8 @@ mod tests {
         fs::write(folder.path("cover.jpg"), largest).unwrap();
         let song = folder.path("01.mp3");
         assert_eq!(beside(&song).unwrap().as_ref().len(), MAX_PICTURE_BYTES);
-        assert_eq!(path_beside(&song, None, 1 << 20), None);
-        let small = song.with_file_name("front.jpg");
-        fs::write(&small, JPEG).unwrap();
-        assert_eq!(path_beside(&song, None, 1 << 20), Some(small.clone()));
-        fs::remove_file(small).unwrap();
+        let small = path_beside(&song, None, 1 << 20);
+        assert_eq!(small, Some(folder.path("albumartsmall.jpg")));
     }
 
     #[test]
