@@ -10,16 +10,8 @@ use testkit::{Lan, Process, binary, wait_until};
 fn clone(lan: &Lan, host: usize, name: &str) -> Process {
     let (own, offered) = (lan.path(&format!("usb-{name}")), lan.path("music"));
     let script = format!("mount --bind {own} {offered} && exec \"$@\"");
-    let program = binary();
     let room = format!("listen --output null --resident --name {name} --library {offered}");
-    let mut arguments = vec![
-        "--mount",
-        "sh",
-        "-c",
-        &script,
-        "sh",
-        program.to_str().unwrap(),
-    ];
+    let mut arguments = vec!["--mount", "sh", "-c", &script, "sh", binary()];
     arguments.extend(room.split(' '));
     lan.start_program("unshare", host, name, &arguments, |command| {
         command.env("STATE_DIRECTORY", lan.path(&format!("state-{name}")));
