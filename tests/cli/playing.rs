@@ -177,8 +177,14 @@ fn bad_files_among_good_ones_lose_nothing_and_are_named() {
     fs::write(studio.path("cut.wav"), cut).unwrap();
     studio.tone("three.wav", 500, 900.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
+    // Songs this short do not wait for the scan, which ffmpeg would hold up at notes.dat on a busy machine.
+    let no_programs = [("PATH", studio.dir.to_str().unwrap())];
     studio
-        .run("send one.wav notes.dat missing.wav cut.wav three.wav --buffer 2s")
+        .start_with(
+            &no_programs,
+            "send one.wav notes.dat missing.wav cut.wav three.wav --buffer 2s",
+        )
+        .finish()
         .exits(1)
         .says(&["notes.dat", "missing.wav", "cut.wav"]);
     let listener = listener.finish().exits(0);
