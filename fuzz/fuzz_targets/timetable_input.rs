@@ -48,7 +48,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
          short,24.12.2027,22:00,,,,,,30,all,,,\n",
         "sep=;\nBells\n\nPeriod;Start;End;M;T;W;T;F\n1;8.05;8:50 AM;x;;x;;x\n# 2;9:00\nNote: ask the office\n",
         "Stunde\tMo-Do\tFreitag\n1\t11:30-12:15 PM\t-\n",
-        "8:00|Start|chime\n12:30|Lunch|bell\n1:15|End|bell\n",
+        "8:00|Start|chime\n12:30|Lunch|bell\n1:15|End|bell\n25:61|Typo|bell\n",
     ];
     let calendars = [
         "SUMMARY:Easter\\, he| re|DTSTART;VALUE=DATE:20270326|DURATION:P2W|BEGIN:VALARM|END:VALARM",
