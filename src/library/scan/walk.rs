@@ -108,6 +108,15 @@ impl<'a> Walk<'a> {
             Ok(contents) => contents,
             Err(error) => return self.note_unreadable(folder, &error),
         };
+        for error in &contents.failed_sheets {
+            match error {
+                MusicError::Unreadable { path, source } => {
+                    self.omit(Failure::of(source).reason(), path)
+                }
+                MusicError::CueSheet { path, .. } => self.omit(Reason::Damaged, path),
+                _ => {}
+            }
+        }
         for tracks in contents.songs.chunk_by(|a, b| a.path == b.path) {
             self.songs.extend(tracks.iter().cloned().zip(1..));
         }

@@ -52,6 +52,10 @@ impl Problems {
         self.first.into_iter().next()
     }
 
+    pub(super) fn into_errors(self) -> Vec<MusicError> {
+        self.first
+    }
+
     pub(super) fn into_warnings(self) -> Vec<String> {
         let more = self.count - self.first.len();
         let summary = (more > 0).then(|| format!("{more} more problems are not shown"));

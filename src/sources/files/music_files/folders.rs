@@ -34,6 +34,8 @@ pub(crate) struct Contents {
     pub(crate) songs: Vec<Item>,
     /// The subfolders, without links to folders.
     pub(crate) folders: Vec<PathBuf>,
+    /// The errors of the first cue sheets that cannot be read. Their files are among the songs, undivided.
+    pub(crate) failed_sheets: Vec<MusicError>,
 }
 
 struct Child {
@@ -96,11 +98,12 @@ impl Contents {
     /// Reads the folder with the real path `folder`. Cue sheets whose real paths are not below `top` are ignored.
     pub(crate) fn within(folder: &Path, top: &Path) -> io::Result<Contents> {
         let listed = shares::run_if_remote(folder, list)?;
+        let mut problems = Problems::default();
         let mut walk = Walk {
             folders: &mut Folders::default(),
             budget: &mut Budget::default(),
             locator: &mut Locator::default(),
-            problems: &mut Problems::default(),
+            problems: &mut problems,
             ancestors: Vec::new(),
             items: Vec::new(),
         };
@@ -120,6 +123,7 @@ impl Contents {
                 ChildKind::CueSheet | ChildKind::Link(_) => {}
             }
         }
+        contents.failed_sheets = problems.into_errors();
         Ok(contents)
     }
 }
