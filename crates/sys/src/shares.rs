@@ -5,6 +5,7 @@
 //! threads, so that further operations on the same share fail at once, and work again as soon as the share answers.
 
 mod file;
+mod handoff;
 mod mounts;
 mod stalls;
 #[cfg(test)]
@@ -18,10 +19,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
+use crossbeam_channel::RecvTimeoutError;
 
 use crate::thread;
 pub use file::{Reader, WatchedFile};
+use handoff::{Giver, Taker, handoff};
 pub use stalls::Hang;
 use stalls::{Progress, State, with_stalls};
 
@@ -49,8 +51,8 @@ type Job = Box<dyn FnOnce() + Send>;
 static IS_EXITING: AtomicBool = AtomicBool::new(false);
 
 thread_local! {
-    /// This thread's helper, which ends when the sender is dropped.
-    static HELPER: RefCell<Option<Sender<Job>>> = const { RefCell::new(None) };
+    /// This thread's helper, which ends when this is dropped.
+    static HELPER: RefCell<Option<Giver<Job>>> = const { RefCell::new(None) };
     /// On a helper, the operation that it is running.
     static RUNNING: RefCell<Option<Arc<Progress>>> = const { RefCell::new(None) };
 }
@@ -190,25 +192,26 @@ fn on_helper<T: Send + 'static>(
         return work();
     };
     let progress = Arc::new(Progress::new(absolute(path), timeout));
-    let (done, result) = bounded(1);
+    let (done, result) = handoff();
     let running = Arc::clone(&progress);
     let job = move || {
         RUNNING.set(Some(running));
         let result = work();
         RUNNING.set(None);
-        // The caller may have given up.
-        drop(done.send(result));
+        done.give(result);
     };
-    // If the helper has ended, the wait reports it.
-    drop(helper.send(Box::new(job)));
+    helper.give(Box::new(job));
     let result = wait(&result, &progress, timeout)?;
     HELPER.set(Some(helper));
     result
 }
 
-fn start_helper() -> Option<Sender<Job>> {
-    let (helper, jobs) = bounded::<Job>(1);
-    thread::spawn("files", move || jobs.into_iter().for_each(|job| job())).ok()?;
+fn start_helper() -> Option<Giver<Job>> {
+    let (helper, jobs) = handoff::<Job>();
+    thread::spawn("files", move || {
+        std::iter::from_fn(|| jobs.take()).for_each(|job| job())
+    })
+    .ok()?;
     Some(helper)
 }
 
@@ -217,11 +220,11 @@ fn running() -> Option<Arc<Progress>> {
 }
 
 /// Waits for as long as an operation makes progress.
-fn wait<T>(result: &Receiver<T>, progress: &Arc<Progress>, timeout: Duration) -> io::Result<T> {
+fn wait<T>(result: &Taker<T>, progress: &Arc<Progress>, timeout: Duration) -> io::Result<T> {
     let mut steps = 0;
     let mut waited = Duration::ZERO;
     loop {
-        match result.recv_timeout(TICK) {
+        match result.take_within(TICK) {
             Ok(result) => return Ok(result),
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => {

@@ -196,10 +196,13 @@ impl Seek for Reader {
 }
 
 impl Drop for Reader {
-    /// Closes the file without waiting, because closing can hang too.
+    /// Closes the file without waiting, because closing one on a share can hang too.
     fn drop(&mut self) {
         let open = self.open.take();
-        if running().is_none() {
+        let is_remote = open
+            .as_ref()
+            .is_some_and(|open| super::is_remote(&open.real));
+        if is_remote && running().is_none() {
             // Without a thread, the file is closed here.
             drop(thread::spawn("close", move || drop(open)));
         }
