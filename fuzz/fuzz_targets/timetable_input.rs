@@ -101,7 +101,17 @@ fn sheet(file: &[u8]) -> Result<(), Refusal> {
         Ok(sheet.rules.into_iter().map(|(_, rule)| rule).collect())
     };
     let rules = read(file)?;
-    assert_eq!(read(&spreadsheet::write(&rules)), Ok(rules));
+    let exported = spreadsheet::write(&rules);
+    let again = read(&exported).expect("an export is read");
+    assert_eq!(spreadsheet::write(&again), exported);
+    let without_kinds = |rules: Vec<Rule>| {
+        let without_kind = |rule| Rule {
+            music_kind: None,
+            ..rule
+        };
+        Vec::from_iter(rules.into_iter().map(without_kind))
+    };
+    assert_eq!(without_kinds(again), without_kinds(rules));
     Ok(())
 }
 

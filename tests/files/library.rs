@@ -318,6 +318,7 @@ fn files_that_are_left_out_are_named_until_they_are_mended() {
         song(&studio, format!("music/{name}.mp3"), "A");
     }
     put(&studio, "music/empty.flac", "");
+    put(&studio, "music/locked.cue", SHEET);
     put(&studio, "music/locked.m3u", "open.mp3");
     symlink(studio.path("nowhere"), studio.path("music/link.mp3")).unwrap();
     testkit::run(
@@ -325,7 +326,12 @@ fn files_that_are_left_out_are_named_until_they_are_mended() {
             .args(["-R", "a+rX"])
             .arg(studio.path("")),
     );
-    let locked = ["music/locked.m3u", "music/locked.mp3", "music/shut"];
+    let locked = [
+        "music/locked.cue",
+        "music/locked.m3u",
+        "music/locked.mp3",
+        "music/shut",
+    ];
     for name in locked {
         allow(name, 0);
     }
@@ -333,7 +339,10 @@ fn files_that_are_left_out_are_named_until_they_are_mended() {
     let scan = watch.settled();
     assert_eq!(listed(&scan), ["open.mp3=A"]);
     let expected = [
-        (Reason::NoPermission, "locked.m3u locked.mp3 shut".into()),
+        (
+            Reason::NoPermission,
+            "locked.cue locked.m3u locked.mp3 shut".into(),
+        ),
         (Reason::Damaged, "empty.flac".into()),
         (Reason::BadLink, "link.mp3".into()),
         (Reason::PathTooLong, ["d"; 32].join("/")),

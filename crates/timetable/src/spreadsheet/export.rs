@@ -26,7 +26,8 @@ const HEADER: [&str; 13] = [
 /// Without a byte order mark, Excel assumes a legacy code page.
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// Writes a file that [`read`](super::read) turns into the same rules. No cell can become a formula.
+/// Writes a file that [`read`](super::read) turns into the same rules, except that playlists, radios and folders lose their
+/// kind. No cell can become a formula.
 pub fn write(rules: &[Rule]) -> Vec<u8> {
     let rows = rules
         .iter()
@@ -48,7 +49,9 @@ fn cells(rule: &Rule) -> [String; 13] {
     let yes_or_no = |is_yes| if is_yes { "yes" } else { "no" };
     let music = match rule.music_kind {
         // Every release tries these kinds first, and 16134ff4 would take the kind for a part of the name.
-        Some(MusicKind::Playlist | MusicKind::Radio | MusicKind::Folder) => {
+        Some(MusicKind::Playlist | MusicKind::Radio | MusicKind::Folder)
+            if rule.music().is_some_and(|name| !name.contains(':')) =>
+        {
             rule.music().map(Into::into)
         }
         _ => rule.typed_music(),
