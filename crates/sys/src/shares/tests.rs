@@ -3,6 +3,8 @@
 use std::cell::Cell;
 use std::io::{Cursor, Read, Seek, SeekFrom};
 
+use crossbeam_channel::bounded;
+
 use super::mounts::Mounts;
 use super::stalls::Stalls;
 use super::*;
