@@ -352,9 +352,10 @@ fn files_that_are_left_out_are_named_until_they_are_mended() {
         allow(name, 0o755);
     }
     let scan = watch.rescanned();
+    // The cue sheet now divides locked.mp3 into two songs.
     assert_eq!(
         (scan.volume.len(), &left_out(&scan)[..]),
-        (3, &expected[1..])
+        (4, &expected[1..])
     );
 }
 
