@@ -3,8 +3,6 @@
 use std::cell::Cell;
 use std::io::{Cursor, Read, Seek, SeekFrom};
 
-use crossbeam_channel::bounded;
-
 use super::mounts::Mounts;
 use super::stalls::Stalls;
 use super::*;
@@ -129,7 +127,7 @@ fn blocked_operation_times_out_is_refused_through_a_link_and_recovers() {
     fs::create_dir(&real).unwrap();
     let target = Path::new("..").join(scratch.0.file_name().unwrap());
     std::os::unix::fs::symlink(target.join("real"), &link).unwrap();
-    let (release, blocked) = bounded::<()>(0);
+    let (release, blocked) = crossbeam_channel::bounded::<()>(0);
     let error = glance(&link, move |_| Ok(blocked.recv().is_ok())).unwrap_err();
     assert_eq!(Unresponsive::of(&error).unwrap().path, real);
 
