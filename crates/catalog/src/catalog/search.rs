@@ -182,8 +182,17 @@ impl Query {
         if words.concat().chars().count() < MIN_NEAR_LETTERS {
             return false;
         }
-        let near = |word| Some(Word::new(catalog, Pattern::near(word)?, None));
-        let near = self.near.insert(words.into_iter().map(near).collect());
+        // A word that occurs nowhere has to be the mistake, which spares the search for the others.
+        let unknown = self.words.iter().filter(|word| !word.occurs()).count();
+        if unknown > 1 {
+            return false;
+        }
+        let near = |(word, exact): (&str, &Word)| {
+            let pattern = Pattern::near(word).filter(|_| unknown == 0 || !exact.occurs())?;
+            Some(Word::new(catalog, pattern, None))
+        };
+        let near = Vec::from_iter(words.into_iter().zip(&self.words).map(near));
+        let near = self.near.insert(near);
         near.iter().any(Option::is_some)
     }
 
@@ -293,6 +302,15 @@ impl Word {
         });
         let volumes = volumes.collect();
         Word { years, volumes }
+    }
+
+    /// Whether any song may have it.
+    fn occurs(&self) -> bool {
+        let fields = self
+            .volumes
+            .iter()
+            .flat_map(|fits| [&fits.names, &fits.folders, &fits.titles, &fits.file_names]);
+        self.years.is_some() || fields.flatten().any(|fit| *fit != Fit::Absent)
     }
 
     fn fit(&self, name: Name) -> Fit {
