@@ -91,7 +91,7 @@ pub(crate) fn tune<'a>(
     let body = SiteBody {
         room: Some(room.into()),
         station: station.map(Into::into),
-        off: station.is_none(),
+        off: station.is_none().then_some(true),
         temporary: is_temporary,
         // A station that somebody has named by hand is meant to stay.
         temporary_station: is_temporary.then_some(false),

@@ -70,9 +70,9 @@ pub(crate) struct SiteBody {
     pub(crate) room: Option<String>,
     /// The station's name; empty for the unnamed one.
     pub(crate) station: Option<String>,
-    /// Tunes the room to no station.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) off: bool,
+    /// `true` tunes the room to no station. `false` without `station` returns it to its last one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) off: Option<bool>,
     /// The room returns at the next start or end of the opening hours that it leaves.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) temporary: bool,
@@ -168,10 +168,14 @@ pub(crate) fn describe(api: &mut Description) {
     api.post(&IMPORT.path, "Restore a backup")
         .body::<backup::Backup>()
         .json::<Done>();
-    api.command(&EDIT, "tune", "Tune a room to a station, or turn it off")
-        .details("Give either `station` or `off`.")
-        .required(&["room"])
-        .optional(&["station", "off", "temporary", "temporary_station"]);
+    api.command(
+        &EDIT,
+        "tune",
+        "Tune a room to a station, or turn it off or on",
+    )
+    .details("Give either `station` or `off`.")
+    .required(&["room"])
+    .optional(&["station", "off", "temporary", "temporary_station"]);
     api.command(&EDIT, "volume", "Change the volume of rooms")
         .details("Give one of `room`, `station` and `all`, and one of `percent`, `by` and `muted`.")
         .optional(&["room", "station", "all", "percent", "by", "muted"]);
@@ -291,7 +295,8 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
     let needs = |what: &str| format!("{command} needs {what}");
     let room = || given.room(command);
     Ok(match command {
-        "tune" if given.station.is_some() == given.off => {
+        "tune" if given.station.is_none() && given.off == Some(false) => Edit::TurnOn(room()?),
+        "tune" if given.station.is_some() == (given.off == Some(true)) => {
             return Err(needs("either station (\"\" for the unnamed one) or off"));
         }
         "tune" if given.temporary || given.temporary_station == Some(true) => Edit::Move(Move {
@@ -395,6 +400,21 @@ mod tests {
                 "device",
                 r#"{"room":"bar","device":5}"#,
                 Err("the id of a sound device"),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","off":false}"#,
+                Ok(Edit::TurnOn(bar())),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","station":"jazz","off":false}"#,
+                Ok(Edit::Tune(bar(), Some("jazz".into()))),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","station":"jazz","off":true}"#,
+                Err("either station"),
             ),
             ("tune", r#"{"room":"bar"}"#, Err("either station")),
             ("tune", r#"{"station":"jazz"}"#, Err("needs a room")),

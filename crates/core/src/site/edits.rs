@@ -28,6 +28,8 @@ pub enum Edit {
     Tune(String, Option<String>),
     /// Like `Tune`, but the move or its station may be temporary.
     Move(Move),
+    /// Returns a room that is off to its last station. A room that is on stays as it is.
+    TurnOn(String),
     /// Changes the volume of a room.
     Volume(String, VolumeChange),
     /// Changes the volume of the running rooms on a station, or of all, and keeps their balance.
@@ -85,7 +87,7 @@ pub fn backup(document: &Document) -> Vec<(Key, Value)> {
         .collect();
     document
         .fields()
-        .filter(|(key, _)| is_kept(key) && !schema::is_temporary(key))
+        .filter(|(key, _)| is_kept(key) && !schema::depends_on_stamp(key))
         .filter_map(|(key, field)| {
             let value = homes.get(key).or(field.value.as_ref())?;
             Some((key.clone(), value.clone()))
@@ -96,16 +98,11 @@ pub fn backup(document: &Document) -> Vec<(Key, Value)> {
 
 /// Works out what `edit` changes.
 pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Effect, Refusal> {
-    let mut editor = Editor {
-        document,
-        view,
-        tunings: RoomTunings::of(document),
-        vacancies: Vacancies::of(document, view),
-        effect: Effect::default(),
-    };
+    let mut editor = Editor::new(document, view);
     match edit {
         Edit::Tune(room, station) => editor.tune(&Move::lasting(room, station))?,
         Edit::Move(wanted) => editor.tune(&wanted)?,
+        Edit::TurnOn(room) => editor.turn_on(&room)?,
         Edit::Volume(room, change) => editor.change_room_volume(&room, change)?,
         Edit::Volumes(station, change) => editor.change_volumes(station.as_deref(), change)?,
         Edit::Rename(room, name) => editor.rename(&room, name.as_deref())?,
@@ -159,6 +156,16 @@ struct Editor<'a> {
 }
 
 impl<'a> Editor<'a> {
+    fn new(document: &'a Document, view: &'a View) -> Editor<'a> {
+        Editor {
+            document,
+            view,
+            tunings: RoomTunings::of(document),
+            vacancies: Vacancies::of(document, view),
+            effect: Effect::default(),
+        }
+    }
+
     fn change_room_volume(&mut self, room: &str, change: VolumeChange) -> Result<(), Refusal> {
         for member in self
             .view
@@ -326,7 +333,7 @@ impl<'a> Editor<'a> {
 
     fn import(&mut self, mut values: Vec<(Key, Value)>) -> Result<(), Refusal> {
         // Release 16134ff4 exports these even when they no longer count, and a new stamp would revive them.
-        values.retain(|(key, _)| !schema::is_temporary(key));
+        values.retain(|(key, _)| !schema::depends_on_stamp(key));
         let (saved, values): (Vec<_>, Vec<_>) =
             values.into_iter().partition(|(key, _)| Saved::has_key(key));
         let is_invalid = |(key, value): &&(Key, Value)| {

@@ -14,8 +14,8 @@ use lanradio_wire::room::{MAX_VOLUME, Volume};
 use lanradio_wire::site::{self, Fixed, Key, Speaker, SpeakerId, Stamp, Value};
 pub use stations::temporary_stations;
 pub(super) use stations::{
-    is_listed_for_good, is_temporary_station, record_station, record_temporary_station,
-    station_key, stations,
+    is_listed_for_good, is_removed_station, is_temporary_station, record_station,
+    record_temporary_station, station_key, stations,
 };
 pub(super) use tunings::RoomTunings;
 pub use tunings::{TemporaryMove, WayBack, temporary_moves};
@@ -36,6 +36,8 @@ pub(super) const NAME: &str = "name";
 pub(super) const STATION: &str = "station";
 /// The [`WayBack`] of a temporary move. It is valid while it has the same stamp as the station.
 pub(super) const WAY_BACK: &str = "way_back";
+/// The station of a room before it was turned off. It is valid while it has the same stamp as the station.
+pub(super) const LAST_STATION: &str = "last_station";
 /// Marks a station that ends once nothing needs it. It is valid while it has the same stamp as the name.
 const TEMPORARY: &str = "temporary";
 pub(super) const VOLUME: &str = "volume";
@@ -330,9 +332,14 @@ pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
     is_valid && (key.table != SPEAKERS || is_speaker_id(&key.row))
 }
 
-/// Whether this field makes a move or a station temporary.
-pub(super) fn is_temporary(key: &Key) -> bool {
-    [(SPEAKERS, WAY_BACK), (STATIONS, TEMPORARY)].contains(&(&key.table, &key.column))
+/// Whether this field counts only while it has the stamp of another. A backup has no stamps, so it cannot hold such a field.
+pub(super) fn depends_on_stamp(key: &Key) -> bool {
+    [
+        (SPEAKERS, WAY_BACK),
+        (SPEAKERS, LAST_STATION),
+        (STATIONS, TEMPORARY),
+    ]
+    .contains(&(&key.table, &key.column))
 }
 
 pub(super) fn site_name(document: &Document) -> Option<&str> {

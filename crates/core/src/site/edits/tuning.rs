@@ -1,9 +1,12 @@
-//! The edits that move a room to another station, and the station's part in renaming and removing speakers.
+//! The edits that move a room to another station or turn it off and on, and the station's part in renaming and removing speakers.
+
+use std::cell::LazyCell;
 
 use super::{Columns, Editor};
+use crate::site::document::Document;
 use crate::site::refusal::Refusal;
 use crate::site::schema::{self, OFF, Tuning, WayBack, checked_name, text};
-use crate::site::view::{Member, Room};
+use crate::site::view::{Member, Room, View};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Playback, Value};
 
@@ -21,10 +24,12 @@ pub struct Move {
 }
 
 /// What a user has chosen for a speaker to play.
-#[derive(PartialEq)]
+#[derive(Default, PartialEq)]
 pub(super) struct Choice {
     station: Option<Value>,
     way_back: Option<WayBack>,
+    /// The station to return to, if the speaker is off.
+    last_station: Option<String>,
 }
 
 impl Move {
@@ -44,7 +49,34 @@ impl Choice {
         let mut columns = vec![(schema::STATION, self.station.clone())];
         let way_back = self.way_back.as_ref().map(WayBack::value);
         columns.extend(way_back.map(|value| (schema::WAY_BACK, Some(value))));
+        let last_station = self.last_station.as_deref().map(text);
+        columns.extend(last_station.map(|value| (schema::LAST_STATION, Some(value))));
         columns
+    }
+
+    fn is_off(&self) -> bool {
+        self.station == Some(text(OFF))
+    }
+
+    /// What a room that is turned off now is to remember: its home, so that turning it on does not make a temporary move last.
+    fn station_to_remember(self) -> Option<String> {
+        if self.is_off() {
+            return self.last_station;
+        }
+        let station = schema::as_text(self.station.as_ref()).map(Into::into);
+        self.way_back.map(|way_back| way_back.home).or(station)
+    }
+}
+
+impl View {
+    /// For each room, the station that it is tuned to or would be turned on to. `None` if it would choose one by itself.
+    pub fn last_stations(&self, document: &Document) -> Vec<Option<String>> {
+        let editor = LazyCell::new(|| Editor::new(document, self));
+        let of_room = |room: &Room| {
+            let main = room.main();
+            main.station.clone().or_else(|| editor.last_station(main))
+        };
+        self.rooms.iter().map(of_room).collect()
     }
 }
 
@@ -55,12 +87,18 @@ impl Editor<'_> {
             Some("") => String::new(),
             Some(name) => self.list_station(name, wanted.is_station_temporary)?,
         };
+        let room = self.view.find_room(&wanted.room)?;
         let way_back = wanted.way_back.clone();
+        let last_station = match wanted.station {
+            None => self.chosen_station(room.main()).station_to_remember(),
+            Some(_) => None,
+        };
         let choice = Choice {
             station: Some(text(&station)),
             way_back: way_back.filter(|way_back| !is_same_name(&way_back.home, &station)),
+            last_station,
         };
-        for member in &self.view.find_room(&wanted.room)?.members {
+        for member in &room.members {
             if !member.speaker.fixed.station || member.is_released() {
                 self.set(member, choice.columns())?;
             } else if !member.is_on(&station) {
@@ -68,6 +106,30 @@ impl Editor<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Returns the speakers of a room that are off to their last station. Without one, they choose as new speakers do.
+    pub(super) fn turn_on(&mut self, room: &str) -> Result<(), Refusal> {
+        for member in &self.view.find_room(room)?.members {
+            if !self.chosen_station(member).is_off() {
+                continue;
+            }
+            let station = match self.last_station(member) {
+                Some(name) if !name.is_empty() => Some(self.list_station(&name, false)?),
+                station => station,
+            };
+            self.set(member, [(schema::STATION, station.as_deref().map(text))])?;
+        }
+        Ok(())
+    }
+
+    /// The station that a speaker is turned on to. A station that has been removed or has ended is forgotten, unless it is in use again.
+    fn last_station(&self, member: &Member) -> Option<String> {
+        let exists = |name: &String| {
+            self.view.station(name).is_some() || !schema::is_removed_station(self.document, name)
+        };
+        let choice = self.chosen_station(member);
+        choice.station_to_remember().filter(exists)
     }
 
     /// Stores the room's station for the speakers that stay in it, which may have only inherited it from those that are `leaving`.
@@ -89,7 +151,7 @@ impl Editor<'_> {
         if member.speaker.fixed.station {
             return Choice {
                 station: member.station.as_deref().map(text),
-                way_back: None,
+                ..Choice::default()
             };
         }
         self.choice(member, member.chosen_name())
@@ -110,6 +172,7 @@ impl Editor<'_> {
                 Some(Tuning::Automatic) | None => None,
             },
             way_back: row.way_back(room, &self.tunings),
+            last_station: row.last_station(room, &self.tunings),
         }
     }
 

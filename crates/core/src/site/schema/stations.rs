@@ -55,6 +55,12 @@ pub(in crate::site) fn is_listed_for_good(document: &Document, name: &str) -> bo
     listing.is_some_and(|field| field.value.is_some()) && !is_temporary_station(document, name)
 }
 
+/// Whether the station was listed, and has since been removed or has ended.
+pub(in crate::site) fn is_removed_station(document: &Document, name: &str) -> bool {
+    let listing = document.field(&station_key(name));
+    listing.is_some_and(|field| field.value.is_none())
+}
+
 fn mark_key(name: &str) -> Key {
     Key::new(STATIONS, &name.to_lowercase(), TEMPORARY)
 }

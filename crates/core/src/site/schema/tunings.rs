@@ -1,11 +1,12 @@
-//! The columns that say which station a room plays, and where it returns to after a temporary move.
+//! The columns that say which station a room plays, and where it returns to after a temporary move or after being off.
 //!
 //! A temporary move writes `station` like any other, so that nodes of every release follow it. Its way back is in a second column, which
 //! counts only while both have the same stamp. Whoever writes `station` alone thus ends the move, even without knowing of that column.
+//! The last station of a room that is off follows the same rule.
 
 use std::collections::BTreeMap;
 
-use super::{FIXED_NAME, OFF, Row, STATION, Tuning, WAY_BACK, is_name, text};
+use super::{FIXED_NAME, LAST_STATION, OFF, Row, STATION, Tuning, WAY_BACK, is_name, text};
 use crate::site::document::Document;
 use lanradio_wire::site::{Key, Stamp, Value};
 
@@ -38,6 +39,7 @@ struct Tuned {
     stamp: Stamp,
     tuning: Tuning,
     way_back: Option<WayBack>,
+    last_station: Option<String>,
 }
 
 /// The temporary moves that have not ended.
@@ -101,6 +103,15 @@ impl Row<'_> {
         self.latest_tuning(room, rooms)?.way_back
     }
 
+    /// The station before the room was turned off, if the tuning that [`Row::tuning`] returns has recorded one.
+    pub(in crate::site) fn last_station(
+        &self,
+        room: Option<&str>,
+        rooms: &RoomTunings,
+    ) -> Option<String> {
+        self.latest_tuning(room, rooms)?.last_station
+    }
+
     fn latest_tuning(&self, room: Option<&str>, rooms: &RoomTunings) -> Option<Tuned> {
         let of_room = room.and_then(|name| rooms.0.get(&name.to_lowercase()).cloned());
         let tunings = self.own_tuning().into_iter().chain(of_room);
@@ -114,10 +125,14 @@ impl Row<'_> {
         };
         let stamp = self.stamp(STATION)?;
         let way_back = self.text(WAY_BACK).and_then(WayBack::parse);
+        let last_station = self
+            .name(LAST_STATION)
+            .filter(|name| *name != OFF && self.stamp(LAST_STATION) == Some(stamp));
         Some(Tuned {
             stamp,
             tuning,
             way_back: way_back.filter(|_| self.stamp(WAY_BACK) == Some(stamp)),
+            last_station: last_station.map(Into::into),
         })
     }
 }

@@ -146,3 +146,79 @@ fn home_of_a_room_cannot_be_removed() {
     let refusal = world.submit(0, Edit::RemoveStation("main".into()));
     assert_eq!(refusal, Err(Refusal::StationInUse("main".into())));
 }
+
+fn turn_off(room: &str) -> Edit {
+    Edit::Tune(room.into(), None)
+}
+
+fn turn_on(room: &str) -> Edit {
+    Edit::TurnOn(room.into())
+}
+
+#[test]
+fn pair_remembers_its_station_through_a_second_off_a_rename_and_a_power_cut() {
+    let mut world = World::of(&["bar", "bar", ""]);
+    world.edit(0, tune("bar", "jazz"));
+    world.edit(0, turn_off("bar"));
+    world.edit(1, turn_off("bar"));
+    world.edit(0, Edit::Rename(world.id(2), Some("bar".into())));
+    world.run(SECOND);
+    world.reboot(&[0, 1, 2]);
+    let site = world.site(2);
+    let last = site.view().last_stations(site.document());
+    assert_eq!(last, [Some("jazz".into())]);
+    assert_eq!(world.settings(2).tuning, Tuning::Off);
+    // Turning on a room that is on changes nothing.
+    for _ in 0..2 {
+        assert!(world.edit(1, turn_on("bar")).is_applied);
+        assert_tuned(&world, &[0, 1, 2], "jazz", false);
+    }
+}
+
+#[test]
+fn room_that_is_turned_off_while_it_is_away_is_turned_on_at_home() {
+    let mut world = World::of(&["bar"]);
+    for edit in [move_away("bar", "news"), turn_off("bar"), turn_on("bar")] {
+        world.edit(0, edit);
+    }
+    assert_tuned(&world, &[0], "main", false);
+}
+
+#[test]
+fn last_station_does_not_count_after_edits_whose_author_knows_only_the_station() {
+    let mut world = World::of(&["bar"]);
+    world.edit(0, tune("bar", "jazz"));
+    world.edit(0, turn_off("bar"));
+    for station in ["rock", "off"] {
+        let key = Key::new("speakers", &world.id(0), "station");
+        world.edit(
+            0,
+            Edit::Write(vec![(key, Some(Value::Text(station.into())))]),
+        );
+    }
+    world.edit(0, turn_on("bar"));
+    assert_eq!(world.settings(0).tuning, Tuning::Automatic);
+}
+
+#[test]
+fn room_that_is_off_does_not_keep_its_station_and_forgets_one_that_is_removed() {
+    let mut world = World::of(&["bar"]);
+    let to_news = Edit::Move(Move {
+        is_station_temporary: true,
+        ..Move::lasting("bar".into(), Some("news".into()))
+    });
+    for edit in [to_news, turn_off("bar"), turn_on("bar")] {
+        world.edit(0, edit);
+    }
+    assert_tuned(&world, &[0], "news", false);
+    assert_eq!(temporary_names(&world), ["news"]);
+
+    for edit in [
+        turn_off("bar"),
+        Edit::RemoveStation("news".into()),
+        turn_on("bar"),
+    ] {
+        world.edit(0, edit);
+    }
+    assert_eq!(world.settings(0).tuning, Tuning::Automatic);
+}
