@@ -6,7 +6,7 @@ use super::servers::{Servers, port_for_others};
 use crate::console::Console;
 use crate::discovery::advertiser::station_name;
 use crate::discovery::mdns::{Advertised, Responder};
-use crate::discovery::site_id::Membership;
+use crate::discovery::site_id::{Membership, PublicId};
 use crate::network::session::{Session, System};
 use crate::runtime::services::Services;
 use lanradio_core::station::Node;
@@ -64,7 +64,9 @@ impl Advertisement {
 
 fn advertised(node: &Services<System>, servers: &Servers) -> Advertised {
     let (session, site) = (&node.session, node.site());
-    let (instance, services) = services(session, servers, node.participant.member.engine.node());
+    let id = Membership::of(session).id(site, session.now());
+    let (instance, services) =
+        services(session, servers, node.participant.member.engine.node(), id);
     let own_ip = session.system.sockets.local_addr().ip();
     let aliases = if serves_bookmarks(servers.page().local_addr(), own_ip) {
         Membership::of(session).host_names(site)
@@ -81,11 +83,21 @@ fn advertised(node: &Services<System>, servers: &Servers) -> Advertised {
 
 /// Whether a web page that listens at `page` can be opened at `own` on the usual port. An address record cannot name another port.
 fn serves_bookmarks(page: SocketAddr, own: IpAddr) -> bool {
-    port_for_others(page, own) == *ports::OF_PEOPLE.start() && (page.is_ipv6() || own.is_ipv4())
+    is_reachable(page, own) && page.port() == *ports::OF_PEOPLE.start()
+}
+
+/// Whether a server that listens at `at` accepts connections to `own`.
+fn is_reachable(at: SocketAddr, own: IpAddr) -> bool {
+    port_for_others(at, own) != 0 && (at.is_ipv6() || own.is_ipv4())
 }
 
 /// The name of this node's mDNS instance, and its services.
-fn services(session: &Session, servers: &Servers, node: &Node) -> (String, Vec<Service>) {
+fn services(
+    session: &Session,
+    servers: &Servers,
+    node: &Node,
+    site: Option<PublicId>,
+) -> (String, Vec<Service>) {
     let own_ip = session.system.sockets.local_addr().ip();
     let name = sanitize(station_name(session, node));
     let instance = format!(
@@ -98,22 +110,25 @@ fn services(session: &Session, servers: &Servers, node: &Node) -> (String, Vec<S
         None if node.config().standby => "standby",
         None => "listener",
     };
-    let txt_records = vec![
+    let mut txt_records = vec![
         format!("station={name}"),
         format!("group={}", session.group),
         format!("version={}", crate::version::VERSION),
         format!("role={role}"),
         format!("key={}", session.target.passphrase.is_some()),
     ];
+    txt_records.extend(site.map(|id| format!("site={id}")));
     let page = servers.page().local_addr();
+    // Both servers have all routes, but the page's port is more likely to be the same after a restart.
+    let api = if is_reachable(page, own_ip) {
+        page
+    } else {
+        servers.api.local_addr()
+    };
     // The first service is used to resolve name conflicts, so it must be the one that always exists.
     let all = [
         ("_http._tcp.local", Some(page), vec!["path=/".into()]),
-        (
-            "_lanradio._tcp.local",
-            node.followed_term().map(|_| servers.api.local_addr()),
-            txt_records,
-        ),
+        ("_lanradio._tcp.local", Some(api), txt_records),
         (
             "_mpd._tcp.local",
             servers.mpd.as_ref().map(|mpd| mpd.local_addr()),

@@ -1,4 +1,4 @@
-//! Avahi and VLC list a station once, also after a takeover, and it is withdrawn when it ends.
+//! Avahi and VLC list a station once, also after a takeover. Avahi also finds a computer with nothing on air.
 
 use std::fs;
 
@@ -27,7 +27,7 @@ fn count(tool: &Process, words: &[&str]) -> usize {
 }
 
 #[test]
-fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
+fn avahi_finds_each_computer_once_with_or_without_a_station() {
     require("avahi-browse");
     let lan = Lan::new(3);
     fs::write(lan.dir.join("avahi.sh"), AVAHI).unwrap();
@@ -41,6 +41,13 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
     );
     let sees = |words: &[&str]| wait_until(&words.join(" "), || count(&avahi, words) > 0);
     sees(&["+;", "bar on kitchen;_http._tcp"]);
+    sees(&[
+        "=;",
+        "bar on kitchen;_lanradio._tcp",
+        "10.77.0.2;7777",
+        "site=",
+        "key=false",
+    ]);
     let studio = sender(&lan, 0, "studio", "--station bar");
     sees(&[
         "=;",
@@ -68,8 +75,12 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
         [2, 0]
     );
     lan.run(1, "stop --station bar").exits(0);
-    sees(&["-;", "bar on kitchen;_lanradio._tcp"]);
-    assert_eq!(count(&avahi, &["-;", "kitchen;_http"]), 0, "the page stays");
+    let waiting = ["=;", "bar on kitchen;_lanradio._tcp", "role=standby"];
+    let before = count(&avahi, &waiting);
+    wait_until("the end of the station", || {
+        count(&avahi, &waiting) > before
+    });
+    assert_eq!(count(&avahi, &["-;", "kitchen"]), 0, "its services stay");
     let _twin = lan.start(
         1,
         "twin",
@@ -96,6 +107,7 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
     room.signal(Signal::SIGINT);
     room.wait_for_code(0);
     sees(&["-;", "bar on kitchen;_http._tcp"]);
+    sees(&["-;", "bar on kitchen;_lanradio._tcp"]);
 }
 
 #[test]
