@@ -13,15 +13,20 @@ fuzz_target!(|bytes: &[u8]| {
     if let Ok(message) = SearchMessage::parse(bytes) {
         assert_eq!(SearchMessage::parse(&message.to_bytes()), Ok(message));
     }
-    let Ok(notice) = Notice::parse(bytes) else {
+    let Ok((notice, current)) = Notice::parse_with_current(bytes) else {
         return;
     };
     assert_eq!(Notice::parse(&notice.to_bytes()).as_ref(), Ok(&notice));
     if let Notice::Listing(listing) = notice {
+        let again = Notice::parse_with_current(&listing.to_bytes_with(&current));
+        assert_eq!(again.map(|(_, current)| current).as_ref(), Ok(&current));
         let name = listing.name.clone();
         let home = ([239, 255, 77, 77], 5_004).into();
         let mut directory = Directory::new(home);
-        directory.handle_listing(listing, Instant::default());
+        for second in 0..2 {
+            let now = Instant::from_micros(second * 1_000_000);
+            directory.handle_listing(listing.clone(), current.clone(), home, now);
+        }
         let found = directory.group_for(&name);
         assert!(groups_of(&name, home).any(|group| group == found));
     }

@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use crate::network::search::{Activity, Destination};
 use crate::network::session::{Platform, Route, Session};
+use crate::station::artwork::Artwork;
+use crate::station::listing::current;
 use lanradio_core::engine::Engine;
 use lanradio_core::site::Site;
 use lanradio_core::station::Node;
 use lanradio_core::station::directory::LIST_EVERY;
 use lanradio_wire::control::{MAX_NAME_BYTES, MAX_TEXT_BYTES, State};
-use lanradio_wire::directory::{Listing, Notice, is_same_name};
+use lanradio_wire::directory::song::Current;
+use lanradio_wire::directory::{Listing, is_same_name};
 use lanradio_wire::search::{Here, SearchMessage};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{clip, sap};
@@ -35,9 +38,10 @@ impl Advertiser {
         &mut self,
         session: &mut Session<impl Platform>,
         engine: &Engine,
+        artwork: &Artwork,
         is_off: bool,
     ) {
-        self.list(session, engine);
+        self.list(session, engine, artwork);
         let now = session.now();
         session
             .search
@@ -45,16 +49,17 @@ impl Advertiser {
         while let Some((to, here)) = session.search.poll_announcement() {
             let listing = listing(session, engine);
             session.send_search(to, &SearchMessage::Here(here).to_bytes());
-            session.send_listing(to, &listing);
+            session.send_listing(to, &listing, &current(engine.node(), artwork));
         }
     }
 
-    /// Repeats the search's queries and announcements, and asks for a new listing if the song has changed, because the web pages of other
-    /// stations show it. Call it once a second.
+    /// Repeats the search's queries and announcements, and asks for a new listing if the song has changed, has been paused or has jumped,
+    /// because the other computers of the site show that. Call it once a second.
     pub(crate) fn handle_tick(
         &self,
         session: &mut Session<impl Platform>,
         node: &Node,
+        artwork: &Artwork,
         site: &Site,
     ) {
         let now = session.now();
@@ -70,7 +75,9 @@ impl Advertiser {
             let title = playing
                 .as_ref()
                 .map_or("", |song| clip(&song.title, MAX_TEXT_BYTES));
-            session.is_queried |= listed.title != title;
+            let known = session.directory.get(listed.group, listed.station);
+            let is_known = known.is_some_and(|known| known.predicts(&current(node, artwork), now));
+            session.is_queried |= listed.title != title || !is_known;
         }
     }
 
@@ -80,7 +87,7 @@ impl Advertiser {
     }
 
     /// Lists and announces the station when due, if this node leads it. Withdraws the listing when the station ends.
-    fn list(&mut self, session: &mut Session<impl Platform>, engine: &Engine) {
+    fn list(&mut self, session: &mut Session<impl Platform>, engine: &Engine, artwork: &Artwork) {
         let node = engine.node();
         let now = session.now();
         if !matches!(node.state(), Some(State::Playing | State::Idle)) {
@@ -91,8 +98,8 @@ impl Advertiser {
                     is_over: true,
                     ..listing
                 };
-                publish(&listing, self.is_announced, session);
-                session.send_listing(Destination::Broadcast, &listing);
+                publish(&listing, Current::Nothing, self.is_announced, session);
+                session.send_listing(Destination::Broadcast, &listing, &Current::Nothing);
             }
             return;
         }
@@ -101,7 +108,12 @@ impl Advertiser {
         if is_due || session.is_queried && listed_at.is_some_and(|at| now >= at + ANSWER_EVERY) {
             let listing = listing(session, engine);
             self.is_announced = !engine.is_unicast_only();
-            publish(&listing, is_due && self.is_announced, session);
+            publish(
+                &listing,
+                current(node, artwork),
+                is_due && self.is_announced,
+                session,
+            );
             self.listed = Some((listing, now));
             session.is_queried = false;
         }
@@ -178,10 +190,13 @@ fn activity(session: &Session<impl Platform>, engine: &Engine, is_off: bool) -> 
     }
 }
 
-fn publish(listing: &Listing, to_players: bool, session: &mut Session<impl Platform>) {
-    session.send_notice(&Notice::Listing(listing.clone()));
-    let now = session.now();
-    session.directory.handle_listing(listing.clone(), now);
+fn publish(
+    listing: &Listing,
+    current: Current,
+    to_players: bool,
+    session: &mut Session<impl Platform>,
+) {
+    session.publish_listing(listing, current);
     if to_players {
         let announcement = sap::announcement(
             &listing.name,

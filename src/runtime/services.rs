@@ -193,9 +193,10 @@ impl<P: Platform> Services<P> {
             tuner.handle_listings(cx);
             tuner.ask_for_stations(cx);
         });
-        let node = self.participant.member.engine.node();
+        let member = &self.participant.member;
+        let (node, artwork) = (member.engine.node(), &member.artwork);
         self.advertiser
-            .handle_tick(&mut self.session, node, &self.site);
+            .handle_tick(&mut self.session, node, artwork, &self.site);
         self.check_health();
         self.update_activity();
         self.site_service.handle_tick(&mut self.site, now);
@@ -246,6 +247,7 @@ impl<P: Platform> Services<P> {
         let view = self.site.view();
         let report = Report::new(
             &view,
+            &self.site,
             &self.session.directory,
             here,
             self.session.has_passphrase(),
@@ -256,15 +258,20 @@ impl<P: Platform> Services<P> {
         let id = Membership::of(&self.session).id(&self.site, self.now());
         report.id = id.map(|id| id.to_string());
         report.host_name = id.map(PublicId::host_name);
+        report.add_last_stations(&view, self.site.document());
         report.mark_temporary(&view, |home| {
             self.timetable.has_opening_hours(home, self.now())
         });
         report
     }
 
-    /// A number that changes with [`Services::site_report`], except for its song titles and its problems.
+    /// A number that changes with [`Services::site_report`], except for its problems and what it takes from the listings themselves.
     pub(crate) fn site_revision(&self) -> u64 {
-        let revisions = [self.library.handle().revision(), self.timetable.revision()];
+        let revisions = [
+            self.library.handle().revision(),
+            self.timetable.revision(),
+            self.session.directory.revision(),
+        ];
         revisions
             .into_iter()
             .fold(self.site.revision(), u64::wrapping_add)

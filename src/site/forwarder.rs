@@ -10,6 +10,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::report::leader_api;
 use super::request::{Devices, ForwardCall, GetDevices};
 use crate::api::code::ErrorCode;
 use crate::api::error::{ErrorClass, RequestError};
@@ -19,7 +20,9 @@ use crate::library::request::{Added, Enqueue, EnqueueAt};
 use crate::network::http_client::{FetchError, Fetched, Job, MAX_JOBS};
 use lanradio_catalog::Catalog;
 use lanradio_core::site::{Refusal, Site};
+use lanradio_core::station::directory::Directory;
 use lanradio_core::station::random::Random;
+use lanradio_media::picture::MAX_PICTURE_BYTES;
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Playback, Presence};
@@ -64,6 +67,7 @@ impl Forwarder {
         &mut self,
         mut call: ForwardCall,
         site: &Site,
+        directory: &Directory,
         catalog: &Catalog,
         own: Option<SocketAddr>,
     ) {
@@ -73,6 +77,7 @@ impl Forwarder {
                 give_id(&mut call.request.body, self.random.bits());
                 nodes_of(&call.request.station, site, own, false)
             }
+            ForwardCall::ForwardCover(call) => leader_first(&call.request.station, site, directory),
             ForwardCall::EnqueueAt(call) => nodes_of(&call.request.station, site, None, true),
             ForwardCall::GetDevices(asked) => match locate(&mut asked.request, site) {
                 Ok(node) => Vec::from_iter(node),
@@ -149,6 +154,10 @@ impl Forwarder {
             return call.refuse(RequestError::TooManyRequests);
         }
         let (path, body) = path_and_body(&call);
+        let limit_bytes = match call {
+            ForwardCall::ForwardCover(_) => MAX_PICTURE_BYTES,
+            _ => MAX_LIST_BYTES,
+        };
         let key = self.random.bits();
         self.waiting.insert(key, (call, nodes));
         self.outputs.push_back(Output::Fetch(Job {
@@ -156,7 +165,7 @@ impl Forwarder {
             addr,
             path,
             body,
-            limit_bytes: MAX_LIST_BYTES,
+            limit_bytes,
             timeout: FORWARD_TIMEOUT,
         }));
     }
@@ -195,6 +204,15 @@ fn nodes_of(
     let best = nodes.into_iter().take(MAX_TRIED).rev();
     best.map(|(addr, node)| at_port(addr, node.http_port))
         .collect()
+}
+
+/// The other nodes to try for a station's artwork, the best last. That is the leader, because only it and its standbys hold the pictures.
+fn leader_first(station: &str, site: &Site, directory: &Directory) -> Vec<SocketAddr> {
+    let leader = leader_api(station, site, directory);
+    let mut nodes = nodes_of(station, site, None, false);
+    nodes.retain(|node| Some(*node) != leader);
+    nodes.extend(leader);
+    nodes
 }
 
 /// Orders the nodes of a station, the best first: those on air, then those without a speaker. Among equals, release 16134ff4 comes last,
@@ -256,6 +274,7 @@ fn without_station(Call { request, reply }: Call<EnqueueAt>) -> Call<Enqueue> {
 fn path_and_body(call: &ForwardCall) -> (String, Option<Vec<u8>>) {
     match call {
         ForwardCall::ForwardQuery(call) => (call.request.path.clone(), None),
+        ForwardCall::ForwardCover(call) => (call.request.path.clone(), None),
         ForwardCall::ForwardCommand(call) => {
             (call.request.path.clone(), Some(call.request.body.clone()))
         }
@@ -270,10 +289,11 @@ fn path_and_body(call: &ForwardCall) -> (String, Option<Vec<u8>>) {
     }
 }
 
-/// Passes the other node's JSON document to the client.
+/// Passes the other node's response to the client.
 fn respond(call: ForwardCall, document: Vec<u8>) {
     match call {
         ForwardCall::ForwardQuery(Call { reply, .. })
+        | ForwardCall::ForwardCover(Call { reply, .. })
         | ForwardCall::ForwardCommand(Call { reply, .. }) => reply.send(Ok(document)),
         ForwardCall::EnqueueAt(call) => call.reply.send(parse(&document)),
         ForwardCall::GetDevices(call) => call.reply.send(parse(&document)),

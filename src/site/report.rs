@@ -1,5 +1,6 @@
 //! The document of `GET /api/v1/site` and `lanradio rooms --json`. `docs/api.md` describes its fields.
 
+pub mod now_playing;
 pub mod timetable;
 
 use std::net::{IpAddr, SocketAddr};
@@ -7,15 +8,18 @@ use std::net::{IpAddr, SocketAddr};
 use serde::{Deserialize, Serialize};
 
 use super::settings::SettingFields;
+use crate::api::page_url;
 use crate::monitor::problem::Problem;
 use crate::version::EARLY_RELEASES;
 use lanradio_core::site::room_settings::ROOM_SETTINGS;
-use lanradio_core::site::{self, Kind, Member, Site, View};
-use lanradio_core::station::directory::Directory;
+use lanradio_core::site::{self, Document, Kind, Member, Site, View};
+use lanradio_core::station::directory::{Directory, Listed};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::Playback;
+use lanradio_wire::time::Instant;
+use now_playing::NowPlaying;
 use timetable::Summary;
 
 /// The site as one node sees it.
@@ -105,6 +109,8 @@ pub struct Room {
     pub online: bool,
     /// Its station; `None` if that is the unnamed one, or the room is off.
     pub station: Option<String>,
+    /// The station that it is tuned to, or returns to when it is turned on; `None` for the unnamed one.
+    pub last_station: Option<String>,
     /// Whether it is tuned to no station.
     pub off: bool,
     /// Whether it has been moved temporarily, and will return by itself.
@@ -136,6 +142,8 @@ pub struct Speaker {
     pub version: Option<String>,
     /// The address of its computer; `None` if it is offline or outdated.
     pub address: Option<IpAddr>,
+    /// The web page and API of its computer; `None` if it is offline or outdated, or other computers cannot reach it.
+    pub page: Option<String>,
     /// Its volume; `None` if it runs the first release.
     pub volume_percent: Option<u16>,
     /// Whether it is muted.
@@ -164,6 +172,8 @@ pub struct Station {
     pub title: String,
     /// The artist of the current song; may be empty.
     pub artist: String,
+    /// What it is playing or has paused; `None` if that is nothing.
+    pub now_playing: Option<NowPlaying>,
     /// The web page of one of its nodes.
     pub page: Option<String>,
     /// Whether the node that made this report is tuned to it.
@@ -174,6 +184,7 @@ impl Report {
     /// The report of a node whose web page is at `page`, and that is tuned to `own_station`.
     pub(crate) fn new(
         view: &View,
+        site: &Site,
         directory: &Directory,
         (page, own_station): (SocketAddr, Option<&str>),
         key: bool,
@@ -192,7 +203,7 @@ impl Report {
             .collect();
         let stations = view.stations.iter().chain(&listed).map(|station| Station {
             is_here: own_station.is_some_and(|own| is_same_name(own, &station.name)),
-            ..Station::new(station, directory, page)
+            ..Station::new(station, site, directory, page)
         });
         Report {
             name: view.name.as_deref().map(sanitize),
@@ -202,7 +213,7 @@ impl Report {
             rooms: view
                 .rooms
                 .iter()
-                .map(|room| Room::new(room, page.ip()))
+                .map(|room| Room::new(room, page))
                 .collect(),
             stations: stations.collect(),
             ..Report::default()
@@ -231,6 +242,26 @@ impl Report {
             wish_limit: guests.wish_limit,
             ..self
         }
+    }
+
+    /// Adds the stations that the rooms remember while they are off. `view` is the one that this report was made from.
+    pub(crate) fn add_last_stations(&mut self, view: &View, document: &Document) {
+        for (room, last) in self.rooms.iter_mut().zip(view.last_stations(document)) {
+            room.last_station = last.as_deref().and_then(named);
+        }
+    }
+
+    /// The report with the positions of its songs at `now`.
+    #[must_use]
+    pub(crate) fn at(mut self, now: Instant) -> Report {
+        let songs = self
+            .stations
+            .iter_mut()
+            .filter_map(|station| station.now_playing.as_mut());
+        for song in songs {
+            song.advance(now);
+        }
+        self
     }
 
     /// Marks the rooms that will return to their home. `view` is the one that this report was made from.
@@ -275,13 +306,14 @@ impl Room {
         is_same_name(&self.name, text) || ids.any(|id| site::has_id(id, text))
     }
 
-    fn new(room: &site::Room, own: IpAddr) -> Room {
+    fn new(room: &site::Room, own_page: SocketAddr) -> Room {
         let main = room.main();
         Room {
             id: room.id().to_string(),
             name: sanitize(room.name()),
             online: main.is_online(),
             station: main.station.as_deref().and_then(named),
+            last_station: None,
             off: main.station.is_none(),
             temporary: false,
             movable: room
@@ -293,14 +325,14 @@ impl Room {
             speakers: room
                 .members
                 .iter()
-                .map(|member| Speaker::new(member, own))
+                .map(|member| Speaker::new(member, own_page))
                 .collect(),
         }
     }
 }
 
 impl Speaker {
-    fn new(member: &Member, own: IpAddr) -> Speaker {
+    fn new(member: &Member, own_page: SocketAddr) -> Speaker {
         let speaker = member.speaker;
         let fixed = member.speaker.fixed;
         let settings = ROOM_SETTINGS
@@ -317,9 +349,8 @@ impl Speaker {
             version: member
                 .is_online()
                 .then(|| sanitize(member.version.as_deref().unwrap_or(EARLY_RELEASES))),
-            address: member
-                .node
-                .map(|node| node.addr.map_or(own, |addr| addr.ip())),
+            address: member.node.map(|node| node.addr.unwrap_or(own_page).ip()),
+            page: member.node.and_then(|node| page_of(node, own_page)),
             volume_percent: percent(member),
             muted: speaker.volume.is_muted,
             max_volume_percent: speaker.max_volume,
@@ -333,11 +364,19 @@ impl Speaker {
 }
 
 impl Station {
-    fn new(station: &site::Station, directory: &Directory, own_page: SocketAddr) -> Station {
-        let listing = directory.listing_of(&station.name);
-        let page = station.node.map(|node| {
-            node.addr
-                .map_or(own_page, |addr| at_port(addr, node.http_port))
+    fn new(
+        station: &site::Station,
+        site: &Site,
+        directory: &Directory,
+        own_page: SocketAddr,
+    ) -> Station {
+        let listed = directory.get_by_name(&station.name);
+        let listing = listed.map(Listed::listing);
+        let name = Some(station.name.as_str()).filter(|name| !name.is_empty());
+        // The view names whichever other node it has heard last, which would change the report with every beacon.
+        let page = station.node.and_then(|node| {
+            let leader = node.addr.and(leader_api(&station.name, site, directory));
+            leader.map_or_else(|| page_of(node, own_page), page_url::page)
         });
         Station {
             name: named(&station.name),
@@ -349,10 +388,25 @@ impl Station {
             artist: listing
                 .map(|listing| sanitize(&listing.artist))
                 .unwrap_or_default(),
-            page: page.and_then(crate::api::page_url::page),
+            now_playing: listed.and_then(|listed| NowPlaying::of(name, listed)),
+            page,
             is_here: false,
         }
     }
+}
+
+/// The address of the API of a station's leader, if that is another node of the site and can be reached.
+pub(super) fn leader_api(station: &str, site: &Site, directory: &Directory) -> Option<SocketAddr> {
+    let leader = directory.get_by_name(station)?.leader();
+    let node = site.neighbours().find(|node| node.addr == leader)?;
+    let port = node.presence.http_port;
+    (port != 0).then(|| at_port(leader, port))
+}
+
+/// The URL of a node's web page. Of other nodes, only the port of the API is known, which serves the page too.
+fn page_of(node: site::Running, own_page: SocketAddr) -> Option<String> {
+    let addr = node.addr.map(|addr| at_port(addr, node.http_port));
+    page_url::page(addr.unwrap_or(own_page))
 }
 
 fn named(station: &str) -> Option<String> {

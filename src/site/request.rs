@@ -20,7 +20,7 @@ calls! {
 
 calls! {
     /// A request for a station or a speaker that the client names.
-    ForwardCall { ForwardQuery, ForwardCommand, EnqueueAt, GetDevices }
+    ForwardCall { ForwardQuery, ForwardCommand, ForwardCover, EnqueueAt, GetDevices }
 }
 
 calls! {
@@ -101,6 +101,21 @@ pub struct ForwardCommand {
 impl Request for ForwardCommand {
     type Response = Vec<u8>;
     const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// A request for artwork to the other nodes of a station. The response is the picture.
+#[derive(Debug)]
+pub struct ForwardCover {
+    /// The station's name; empty for the unnamed one.
+    pub station: String,
+    /// The path to request from those nodes.
+    pub path: String,
+}
+
+impl Request for ForwardCover {
+    type Response = Vec<u8>;
+    const PERMISSION: Permission = Permission::Read;
     const SCOPE: Scope = Scope::Site;
 }
 

@@ -48,11 +48,15 @@ impl Artwork {
     /// A song's album, and the path of its artwork if this node can supply the picture.
     pub(crate) fn labels(&self, entry: &Entry) -> (Option<String>, Option<String>) {
         let album = Some(sanitize(&entry.label.album)).filter(|album| !album.is_empty());
-        let song = match entry.label.cover {
+        (album, self.song_of(entry).map(cover_path))
+    }
+
+    /// The song under whose id this node serves an entry's artwork, if it can supply the picture.
+    pub(crate) fn song_of(&self, entry: &Entry) -> Option<TrackId> {
+        match entry.label.cover {
             Some(cover) => self.0.held.get(&cover.id).copied(),
             None => self.0.in_library.get(&entry.id).map(|id| (*id).into()),
-        };
-        (album, song.map(cover_path))
+        }
     }
 }
 

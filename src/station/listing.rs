@@ -17,10 +17,12 @@ use crate::sources::upload::uploads::has_guest_mark;
 use crate::station::news::Queue;
 use lanradio_catalog::Catalog;
 use lanradio_core::station::Node;
-use lanradio_core::station::plan::OnAir;
+use lanradio_core::station::plan::{self, OnAir};
 use lanradio_core::station::queue::{self, Entry, EntryId, SharedEntry, Turn};
 use lanradio_sys::terminal::sanitize;
-use lanradio_wire::TrackId;
+use lanradio_wire::control::{MAX_TEXT_BYTES, State};
+use lanradio_wire::directory::song::{self, Current, MAX_SONG_MS};
+use lanradio_wire::{TrackId, clip};
 
 /// The fields of `GET /programme` that come before its tracks.
 #[derive(Serialize)]
@@ -69,6 +71,40 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
         extent: None,
         at: view.now,
     }
+}
+
+/// The current song of a leader, for its listing in the directory.
+pub(crate) fn current(node: &Node, artwork: &Artwork) -> Current {
+    let Some((what, frames)) = node.current_song() else {
+        return Current::Nothing;
+    };
+    let plan = node.plan();
+    let text = |text: &str| clip(text, MAX_TEXT_BYTES).to_owned();
+    let ms = |frames| ms_of(frames).min(MAX_SONG_MS);
+    let song = match what {
+        OnAir::Song(id) => plan.queue().get(id).map(|entry| song::Song {
+            title: text(&entry.label.title),
+            artist: text(&entry.label.artist),
+            album: text(&entry.label.album),
+            artwork: artwork.song_of(entry),
+            duration_ms: entry.expected_frames().map(ms),
+            ..song::Song::default()
+        }),
+        OnAir::Live => live_song(node).map(|live| song::Song {
+            title: text(live.title),
+            artist: text(live.artist),
+            ..song::Song::default()
+        }),
+        OnAir::Silence => None,
+    };
+    let is_paused = plan.queue().is_paused() && what != OnAir::Live;
+    song.map_or(Current::Nothing, |song| {
+        Current::Song(song::Song {
+            position_ms: ms(frames),
+            is_advancing: node.state() == Some(State::Playing) && !is_paused,
+            ..song
+        })
+    })
 }
 
 /// The announcements that are playing or waiting, in order.
@@ -156,10 +192,7 @@ fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
         });
         entries.push((entry.clone(), queue.unavailable(entry).map(reason)));
     }
-    if let Some(live) = plan
-        .songs_from(position)
-        .find(|song| song.what == OnAir::Live && on_air == Some(OnAir::Live))
-    {
+    if let Some(live) = live_song(node).filter(|_| on_air == Some(OnAir::Live)) {
         let id = EntryId(OnAir::Live.id().0);
         let label = queue::Label::new(live.title, live.artist);
         let at = states
@@ -201,6 +234,12 @@ fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
             source: entry.source,
         }
     })
+}
+
+/// The live sound that is playing or scheduled.
+fn live_song(node: &Node) -> Option<plan::Song<'_>> {
+    let mut songs = node.plan().songs_from(node.play_position());
+    songs.find(|song| song.what == OnAir::Live)
 }
 
 fn reason(why: queue::Unavailable) -> Reason {

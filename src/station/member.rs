@@ -150,7 +150,7 @@ pub(crate) struct Member {
     truncated: Option<(TrackId, u64)>,
     /// Where the next check of `files` against the queue continues.
     last_checked_file: Option<EntryId>,
-    artwork: Artwork,
+    pub(crate) artwork: Artwork,
     copies: Copies,
     /// Requests that wait for the leader's answer, with their command numbers. The engine limits how many there are.
     commands: Vec<(u64, Reply<Done>)>,

@@ -239,3 +239,36 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
         );
     }
 }
+
+#[test]
+fn site_event_has_the_album_and_the_cover_of_another_station() {
+    let studio = studio_with(&[]);
+    let cover = picture(50_000);
+    song(&studio, "a.wav", &cover);
+    let _sender = studio.start("send --station Café a.wav");
+    let at = api(&studio);
+    let _room = studio.listener(&format!(
+        "listen --output null --events - --station hall --http {at}"
+    ));
+    wait_until("its server", || TcpStream::connect(at).is_ok());
+    let config = ureq::Agent::config_builder().proxy(None);
+    let agent: ureq::Agent = config.timeout_global(Some(TIMEOUT)).build().into();
+    let events = agent.get(format!("http://{at}/api/v1/events?site")).call();
+    let lines = BufReader::new(events.unwrap().into_body().into_reader()).lines();
+    let playing = lines.map(Result::unwrap).find_map(|line| {
+        let site: Value = serde_json::from_str(line.strip_prefix("data: ")?).unwrap();
+        let mut stations = site["stations"].as_array()?.iter();
+        let station = stations.find(|station| {
+            station["now_playing"]["cover"].is_string() && station["page"].is_string()
+        })?;
+        Some(station["now_playing"].clone())
+    });
+    let playing = playing.unwrap();
+    assert_eq!(playing["album"], "Time Out");
+    let path = playing["cover"].as_str().unwrap();
+    let (status, version, body) = fetch(at, path, "");
+    assert!(status == 200 && body == cover, "{path}: {status}");
+    assert_eq!(fetch(at, path, &version).0, 304);
+    let unknown = format!("/api/v1/stations/Caf%C3%A9/songs/{:032}/cover", 1);
+    assert_eq!(fetch(at, &unknown, "").0, 404);
+}

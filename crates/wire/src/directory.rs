@@ -1,11 +1,15 @@
 //! The station directory: leaders list their stations on one well-known group.
 
+#[doc(hidden)]
+pub mod song;
+
 use std::net::{IpAddr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
 use super::StationId;
 use super::control::{ControlError, MAX_NAME_BYTES, MAX_TEXT_BYTES};
+use song::Current;
 
 /// The first byte of every notice.
 const VERSION: u8 = b'D';
@@ -57,18 +61,41 @@ impl Notice {
     /// # Errors
     /// If it is not a notice, or has a value out of range.
     pub fn parse(datagram: &[u8]) -> Result<Notice, ControlError> {
-        let notice = datagram
+        Notice::parse_with_current(datagram).map(|(notice, _)| notice)
+    }
+
+    /// Parses a datagram, with the current song that follows a listing.
+    ///
+    /// # Errors
+    /// As for [`Notice::parse`].
+    #[doc(hidden)]
+    pub fn parse_with_current(datagram: &[u8]) -> Result<(Notice, Current), ControlError> {
+        let parsed = datagram
             .strip_prefix(&[VERSION])
-            .and_then(|body| postcard::from_bytes(body).ok());
-        let notice = notice.ok_or(ControlError::Malformed(datagram.len()))?;
+            .and_then(|body| postcard::take_from_bytes(body).ok());
+        let (notice, rest) = parsed.ok_or(ControlError::Malformed(datagram.len()))?;
+        let current = match notice {
+            Notice::Query => Current::Unknown,
+            Notice::Listing(_) => postcard::from_bytes(rest).unwrap_or_default(),
+        };
         if let Notice::Listing(listing) = &notice
             && (listing.name.len().max(listing.leader.len()) > MAX_NAME_BYTES
                 || listing.title.len().max(listing.artist.len()) > MAX_TEXT_BYTES
-                || !listing.group.ip().is_multicast())
+                || !listing.group.ip().is_multicast()
+                || !current.is_valid())
         {
             return Err(ControlError::Range("listing"));
         }
-        Ok(notice)
+        Ok((notice, current))
+    }
+}
+
+impl Listing {
+    /// Encodes the listing as a datagram, followed by the current song.
+    #[doc(hidden)]
+    pub fn to_bytes_with(&self, current: &Current) -> Vec<u8> {
+        let listing = Notice::Listing(self.clone()).to_bytes();
+        postcard::to_extend(current, listing).unwrap_or_default()
     }
 }
 
@@ -111,5 +138,74 @@ fn group_ending_in(group: SocketAddr, last: [u8; 2]) -> IpAddr {
             u16::from_be_bytes(last),
         ]
         .into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::song::{MAX_SONG_MS, Song};
+    use super::*;
+    use crate::TrackId;
+
+    fn longest() -> (Listing, Song) {
+        let (name, text) = ("n".repeat(MAX_NAME_BYTES), "t".repeat(MAX_TEXT_BYTES));
+        let listing = Listing {
+            name: name.clone(),
+            group: "[ff15::77]:65535".parse().unwrap(),
+            station: StationId(u32::MAX),
+            leader: name,
+            title: text.clone(),
+            artist: text.clone(),
+            listeners: u16::MAX,
+            has_key: true,
+            is_over: false,
+        };
+        let song = Song {
+            title: text.clone(),
+            artist: text.clone(),
+            album: text,
+            artwork: Some(TrackId([7; 16])),
+            position_ms: MAX_SONG_MS,
+            is_advancing: true,
+            duration_ms: Some(MAX_SONG_MS),
+        };
+        (listing, song)
+    }
+
+    #[test]
+    fn song_follows_the_released_listing_and_leaves_room_for_a_seal() {
+        let (listing, song) = longest();
+        let current = Current::Song(song);
+        let bytes = listing.to_bytes_with(&current);
+        assert!(bytes.len() <= 1_000, "{}", bytes.len());
+        let notice = Notice::Listing(listing);
+        let released = notice.to_bytes();
+        assert!(bytes.starts_with(&released));
+        let later = [&bytes[..], b"later"].concat();
+        assert_eq!(
+            Notice::parse_with_current(&later),
+            Ok((notice.clone(), current))
+        );
+        assert_eq!(
+            Notice::parse_with_current(&released),
+            Ok((notice, Current::Unknown))
+        );
+    }
+
+    #[test]
+    fn song_with_a_value_out_of_range_is_rejected() {
+        let changes: [fn(&mut Song); 5] = [
+            |song| song.title.push('x'),
+            |song| song.artist.push('x'),
+            |song| song.album.push('x'),
+            |song| song.position_ms += 1,
+            |song| song.duration_ms = Some(MAX_SONG_MS + 1),
+        ];
+        for change in changes {
+            let (listing, mut song) = longest();
+            change(&mut song);
+            let bytes = listing.to_bytes_with(&Current::Song(song));
+            assert_eq!(Notice::parse(&bytes), Err(ControlError::Range("listing")));
+        }
     }
 }

@@ -66,6 +66,16 @@ pub(crate) async fn load_for_node(
     library.serve(read).await
 }
 
+/// Runs `fetch`, which gets artwork from another node for a client, once there is memory for it. `None` if the result is not a picture.
+pub(crate) async fn load_forwarded<E>(
+    fetch: impl Future<Output = Result<Vec<u8>, E>>,
+) -> Result<Option<Loaded>, E> {
+    let Some(memory) = reserve(&FOR_CLIENTS, MAX_PICTURE_BYTES).await else {
+        return Ok(None);
+    };
+    Ok(Picture::from_vec(fetch.await?).map(|picture| Loaded::new(picture, memory)))
+}
+
 /// A song's artwork, if it is small enough to travel with the song. It blocks.
 pub(super) fn for_encoder(library: &SiteLibrary, song: SongId) -> Option<Picture> {
     if !has_cover(library, song) {

@@ -16,7 +16,8 @@ use lanradio_core::station::roster::MAX_NODES;
 use lanradio_sys::interface;
 use lanradio_wire::Channel;
 use lanradio_wire::control::{Hello, Message};
-use lanradio_wire::directory::{Listing, Notice};
+use lanradio_wire::directory::Listing;
+use lanradio_wire::directory::song::Current;
 use lanradio_wire::search::SearchMessage;
 
 /// The most queriers that are queued for the runtime. The engine would not remember more.
@@ -50,8 +51,8 @@ impl<P: Platform> Session<P> {
     }
 
     /// Sends a listing by broadcast or unicast. Its seal is the same as on the directory's group.
-    pub(crate) fn send_listing(&mut self, to: Destination, listing: &Listing) {
-        let plain = Notice::Listing(listing.clone()).to_bytes();
+    pub(crate) fn send_listing(&mut self, to: Destination, listing: &Listing, current: &Current) {
+        let plain = listing.to_bytes_with(current);
         let sealed = self.seal(Channel::Directory, None, plain);
         self.send_search(to, &sealed);
     }

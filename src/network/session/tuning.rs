@@ -9,7 +9,8 @@ use super::{Clocks, Platform, Route, Session};
 use crate::console::Console;
 use lanradio_core::engine::Datagram;
 use lanradio_sys::terminal::sanitize;
-use lanradio_wire::directory::{Notice, directory_of};
+use lanradio_wire::directory::song::Current;
+use lanradio_wire::directory::{Listing, Notice, directory_of};
 use lanradio_wire::{Channel, seal};
 
 /// The number of queries in a survey. Queries and answers may be lost.
@@ -31,6 +32,17 @@ impl<P: Platform> Session<P> {
             self.search.ask(self.system.now());
             self.flush_search();
         }
+    }
+
+    /// Lists this node's station on the directory's group, and in its own directory. Errors are ignored, because listings are repeated.
+    pub(crate) fn publish_listing(&mut self, listing: &Listing, current: Current) {
+        let bytes = self.seal(Channel::Directory, None, listing.to_bytes_with(&current));
+        let _ = self
+            .system
+            .send(Route::To(directory_of(self.group)), &bytes);
+        let (own, now) = (self.system.local_addr(), self.system.now());
+        self.directory
+            .handle_listing(listing.clone(), current, own, now);
     }
 
     /// Moves the session to another group.
@@ -59,11 +71,12 @@ impl<P: Platform> Session<P> {
 
     pub(super) fn handle_listing(&mut self, datagram: &Datagram<'_>) {
         let bytes = seal::unchecked(datagram.bytes).unwrap_or(datagram.bytes);
-        if let Ok(Notice::Listing(listing)) = Notice::parse(bytes) {
+        if let Ok((Notice::Listing(listing), current)) = Notice::parse_with_current(bytes) {
             if listing.is_over {
                 self.search.forget_leader(datagram.from);
             }
-            self.directory.handle_listing(listing, datagram.arrived);
+            self.directory
+                .handle_listing(listing, current, datagram.from, datagram.arrived);
             self.has_listings = true;
         }
     }

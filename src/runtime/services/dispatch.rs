@@ -167,7 +167,9 @@ impl<P: Platform> Services<P> {
     fn handle_forward_call(&mut self, call: ForwardCall) {
         let own = (!self.tuner.is_moving()).then(|| self.session.system.local_addr());
         let catalog = self.library.handle().catalog();
-        self.forwarder.handle_call(call, &self.site, &catalog, own);
+        let directory = &self.session.directory;
+        self.forwarder
+            .handle_call(call, &self.site, directory, &catalog, own);
     }
 
     fn handle_withdrawal_call(&mut self, call: WithdrawalCall) {

@@ -102,9 +102,14 @@ impl<P: Platform> Services<P> {
     /// Routes the participant's outputs, and lets the advertiser and the loudspeaker follow the station.
     pub(super) fn flush_station(&mut self) {
         self.flush_participant();
-        let engine = &mut self.participant.member.engine;
-        self.advertiser
-            .handle_timeout(&mut self.session, engine, self.tuner.is_off());
+        let member = &mut self.participant.member;
+        let engine = &mut member.engine;
+        self.advertiser.handle_timeout(
+            &mut self.session,
+            engine,
+            &member.artwork,
+            self.tuner.is_off(),
+        );
         if let Some(speaker) = &mut self.speaker {
             speaker.follow(engine.selector_mut());
             while let Some(notice) = speaker.poll_notice() {
@@ -203,7 +208,7 @@ impl<P: Platform> Services<P> {
             site_service::Output::Report(reply) => {
                 self.update_activity();
                 self.review_problems();
-                reply.send(Ok(self.site_report()));
+                reply.send(Ok(self.site_report().at(self.now())));
             }
             site_service::Output::Role(caller, reply) => {
                 reply.send(Ok(access::rights(self.role(caller), &self.site)))

@@ -1,5 +1,7 @@
 //! Tests of the status that senders, standbys and new leaders report about themselves and their station.
 
+mod now_playing;
+
 use std::time::Duration;
 
 use serde_json::{Value, json};

@@ -16,6 +16,7 @@ use super::pace::RateLimiter;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::http::response::content;
+use crate::site::report::Report;
 use crate::station::news::{News, NewsBoard, Watcher};
 use crate::station::songs::Selection;
 use lanradio_sys::clock::Clock;
@@ -128,9 +129,10 @@ impl Reader {
         });
         let has_site = known.is_some_and(|known| Arc::ptr_eq(&known.site, &news.site));
         let site = (self.wants_site && !has_site).then(|| {
+            let report = Report::clone(&news.site).at(self.clock.now());
             event(
                 "site",
-                once(serde_json::to_vec(&*news.site).unwrap_or_default()),
+                once(serde_json::to_vec(&report).unwrap_or_default()),
             )
         });
         Box::new(

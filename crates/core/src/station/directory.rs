@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use lanradio_wire::StationId;
+use lanradio_wire::directory::song::{Current, Song};
 use lanradio_wire::directory::{Listing, groups_of, is_same_name};
 use lanradio_wire::time::Instant;
 
@@ -17,13 +18,62 @@ pub const LIST_EVERY: Duration = Duration::from_secs(5);
 const LISTING_TIMEOUT: Duration = Duration::from_secs(16);
 /// The maximum number of known stations. Beyond that, the least recently heard one is evicted.
 const MAX_STATIONS: usize = 256;
+/// A position this close to the expected one is not a seek. Wi-Fi can hold multicast back for some hundred milliseconds.
+const POSITION_TOLERANCE_MS: u64 = 750;
 
 /// The stations that have been listed recently.
 #[derive(Debug)]
 pub struct Directory {
     /// The group of the unnamed station.
     home: SocketAddr,
-    listed: BTreeMap<(SocketAddr, StationId), (Listing, Instant)>,
+    listed: BTreeMap<(SocketAddr, StationId), Listed>,
+    revision: u64,
+}
+
+/// A station that has been listed.
+#[derive(Debug)]
+pub struct Listed {
+    listing: Listing,
+    leader: SocketAddr,
+    heard_at: Instant,
+    current: Current,
+    /// When `current` was heard. A listing that only confirms it changes neither.
+    current_at: Instant,
+}
+
+impl Listed {
+    /// The latest listing.
+    pub fn listing(&self) -> &Listing {
+        &self.listing
+    }
+
+    /// The UDP address that the listing came from.
+    pub fn leader(&self) -> SocketAddr {
+        self.leader
+    }
+
+    /// The current song, and the time of its position.
+    pub fn current(&self) -> (&Current, Instant) {
+        (&self.current, self.current_at)
+    }
+
+    /// Whether `current` is what follows from the known song by the mere passing of time.
+    pub fn predicts(&self, current: &Current, now: Instant) -> bool {
+        let (Current::Song(known), Current::Song(song)) = (&self.current, current) else {
+            return self.current == *current;
+        };
+        let is_at_expected_position = if known.is_advancing {
+            let expected_ms = known.position_ms + now.since(self.current_at).as_millis() as u64;
+            expected_ms.abs_diff(song.position_ms) <= POSITION_TOLERANCE_MS
+        } else {
+            known.position_ms == song.position_ms
+        };
+        let moved = Song {
+            position_ms: song.position_ms,
+            ..known.clone()
+        };
+        is_at_expected_position && moved == *song
+    }
 }
 
 impl Directory {
@@ -32,42 +82,78 @@ impl Directory {
         Directory {
             home,
             listed: BTreeMap::new(),
+            revision: 0,
         }
     }
 
-    /// Records a leader's listing, or removes the station if the listing says that it has ended.
-    pub fn handle_listing(&mut self, mut listing: Listing, now: Instant) {
+    /// Records the listing of the leader at this address, or removes the station if the listing says that it has ended.
+    pub fn handle_listing(
+        &mut self,
+        mut listing: Listing,
+        current: Current,
+        leader: SocketAddr,
+        now: Instant,
+    ) {
         let key = (listing.group, listing.station);
+        let before = self.listed.remove(&key);
         // An heir that joined with `--group` may not know the station's name, so keep the previous one.
-        if let Some((before, _)) = self.listed.remove(&key).filter(|_| listing.name.is_empty()) {
-            listing.name = before.name;
+        if let Some(before) = before.as_ref().filter(|_| listing.name.is_empty()) {
+            listing.name.clone_from(&before.listing.name);
+        }
+        let confirmed = before.filter(|before| !listing.is_over && before.predicts(&current, now));
+        if confirmed.is_none() {
+            self.revision += 1;
         }
         if listing.is_over {
             return;
         }
         if self.listed.len() >= MAX_STATIONS {
-            let oldest = self.listed.values().map(|(_, at)| *at).min();
-            self.listed.retain(|_, (_, at)| Some(*at) != oldest);
+            let oldest = self.listed.values().map(|listed| listed.heard_at).min();
+            self.listed
+                .retain(|_, listed| Some(listed.heard_at) != oldest);
         }
-        self.listed.insert(key, (listing, now));
+        let (current, current_at) =
+            confirmed.map_or((current, now), |known| (known.current, known.current_at));
+        let listed = Listed {
+            listing,
+            leader,
+            heard_at: now,
+            current,
+            current_at,
+        };
+        self.listed.insert(key, listed);
+    }
+
+    /// A number that changes when a listing brings news of a station's current song.
+    pub fn revision(&self) -> u64 {
+        self.revision
     }
 
     /// Forgets the stations whose listings have expired.
     pub fn handle_timeout(&mut self, now: Instant) {
         self.listed
-            .retain(|_, (_, at)| now.since(*at) < LISTING_TIMEOUT);
+            .retain(|_, listed| now.since(listed.heard_at) < LISTING_TIMEOUT);
     }
 
     /// The listings of all known stations, ordered by group.
     pub fn on_air(&self) -> impl Iterator<Item = &Listing> {
-        self.listed.values().map(|(listing, _)| listing)
+        self.listed.values().map(Listed::listing)
+    }
+
+    /// What is known of this station.
+    pub fn get(&self, group: SocketAddr, station: StationId) -> Option<&Listed> {
+        self.listed.get(&(group, station))
+    }
+
+    /// What is known of the station with this name. An empty name means the unnamed station.
+    pub fn get_by_name(&self, name: &str) -> Option<&Listed> {
+        let listing = self.listing_of(name)?;
+        self.get(listing.group, listing.station)
     }
 
     /// The name under which this station is listed.
     pub fn name_of(&self, group: SocketAddr, station: StationId) -> Option<&str> {
-        self.listed
-            .get(&(group, station))
-            .map(|(listing, _)| listing.name.as_str())
+        Some(&self.get(group, station)?.listing.name)
     }
 
     /// The group on which the station called `name` is on air.
@@ -122,7 +208,7 @@ impl Directory {
         let listings = self
             .listed
             .range((group, StationId(0))..=(group, StationId(u32::MAX)));
-        listings.map(|(_, (listing, _))| listing)
+        listings.map(|(_, listed)| &listed.listing)
     }
 }
 
@@ -147,7 +233,7 @@ mod tests {
             is_over: false,
         };
         let now = Instant::from_micros(second * 1_000_000);
-        directory.handle_listing(listing, now);
+        directory.handle_listing(listing, Current::Unknown, home(), now);
         directory.handle_timeout(now);
     }
 
@@ -162,8 +248,40 @@ mod tests {
             is_over: true,
             ..directory.on_air().next().unwrap().clone()
         };
-        directory.handle_listing(ended, Instant::from_micros(0));
+        directory.handle_listing(ended, Current::Unknown, home(), Instant::from_micros(0));
         assert_eq!(directory.on_air().count(), MAX_STATIONS);
+    }
+
+    #[test]
+    fn only_a_song_that_differs_from_the_prediction_is_news() {
+        let mut directory = Directory::new(home());
+        list(&mut directory, "", home(), 1, 0);
+        let listing = directory.listing_of("").unwrap().clone();
+        for (second, title, position_ms, is_advancing, is_news) in [
+            (1, "a", 0, true, true),
+            (6, "a", 5_300, true, false),
+            (11, "a", 10_600, true, false),
+            // Small errors do not add up.
+            (16, "a", 15_900, true, true),
+            (17, "a", 3_000, true, true),
+            (18, "b", 4_000, true, true),
+            (19, "b", 5_000, false, true),
+            (24, "b", 5_000, false, false),
+            (25, "b", 5_100, false, true),
+        ] {
+            let current = Current::Song(Song {
+                title: title.into(),
+                position_ms,
+                is_advancing,
+                ..Song::default()
+            });
+            let now = Instant::from_micros(second * 1_000_000);
+            let revision = directory.revision();
+            directory.handle_listing(listing.clone(), current.clone(), home(), now);
+            assert_eq!(directory.revision() != revision, is_news, "{second}");
+            let known = directory.get_by_name("").unwrap().current();
+            assert_eq!(known == (&current, now), is_news, "{second}");
+        }
     }
 
     #[test]

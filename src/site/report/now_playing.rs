@@ -1,0 +1,82 @@
+//! What a station plays, in the site's report.
+//!
+//! The passing of time is not a change. The position is that of a fixed moment, and is extrapolated only for a response or an event.
+
+use serde::{Deserialize, Serialize};
+
+use crate::api::endpoint::{Endpoint, Form, Timeout};
+use lanradio_core::station::directory::Listed;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::TrackId;
+use lanradio_wire::directory::song::Current;
+use lanradio_wire::time::Instant;
+
+/// The artwork of a song in any station's queue.
+pub(crate) const COVER_AT: Endpoint<(), ()> = Endpoint::new(
+    Form::Get,
+    "/api/v1/stations/{station}/songs/{id}/cover",
+    Timeout::Ordinary,
+);
+
+/// The song, radio or live sound that a station is playing, or has paused.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub struct NowPlaying {
+    /// The title; may be empty.
+    pub title: String,
+    /// The artist; may be empty.
+    pub artist: String,
+    /// The album; may be empty.
+    pub album: String,
+    /// The path of the artwork, which any computer of the site serves.
+    pub cover: Option<String>,
+    /// The position at the time of the response or event; `None` if the leader runs an earlier release.
+    pub position_ms: Option<u64>,
+    /// The length; `None` for a radio, for live sound, and if the leader runs an earlier release.
+    pub duration_ms: Option<u64>,
+    /// The time of `position_ms`; `None` if the position stands still.
+    #[serde(skip)]
+    advances_since: Option<Instant>,
+}
+
+impl NowPlaying {
+    /// What the station with this name plays; `None` if that is nothing.
+    pub(super) fn of(station: Option<&str>, listed: &Listed) -> Option<NowPlaying> {
+        let listing = listed.listing();
+        let (current, at) = listed.current();
+        match current {
+            Current::Nothing => None,
+            Current::Unknown if listing.title.is_empty() && listing.artist.is_empty() => None,
+            Current::Unknown => Some(NowPlaying {
+                title: sanitize(&listing.title),
+                artist: sanitize(&listing.artist),
+                ..NowPlaying::default()
+            }),
+            Current::Song(song) => Some(NowPlaying {
+                title: sanitize(&song.title),
+                artist: sanitize(&song.artist),
+                album: sanitize(&song.album),
+                cover: song.artwork.map(|song| cover_path(station, song)),
+                position_ms: Some(song.position_ms),
+                duration_ms: song.duration_ms,
+                advances_since: song.is_advancing.then_some(at),
+            }),
+        }
+    }
+
+    /// Extrapolates the position to `now`. It stops at the end of the song.
+    pub(super) fn advance(&mut self, now: Instant) {
+        if let (Some(position_ms), Some(since)) = (&mut self.position_ms, &mut self.advances_since)
+        {
+            let elapsed_ms = now.since(*since).as_millis() as u64;
+            *position_ms = (*position_ms + elapsed_ms).min(self.duration_ms.unwrap_or(u64::MAX));
+            *since = now;
+        }
+    }
+}
+
+fn cover_path(station: Option<&str>, song: TrackId) -> String {
+    let path = COVER_AT.station(station).path;
+    path.replace("{id}", &song.to_string())
+}
