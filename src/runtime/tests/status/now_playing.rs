@@ -1,6 +1,6 @@
 //! What each station plays, as a computer outside that station reports it.
 
-use crate::runtime::tests::{Flags, Id, World, flags};
+use crate::runtime::tests::{Flags, Id, World, flags, no_standby};
 use crate::site::report::now_playing::NowPlaying;
 use crate::site::request::GetSite;
 use crate::station::request::GetQueue;
@@ -80,6 +80,15 @@ fn commands_are_news_and_the_passing_of_time_is_not() {
 #[test]
 fn song_is_reported_through_a_takeover() {
     let (mut world, [sender, standby, hall]) = cafe(&["alto", "bass"]);
+    // A survivor that is alone would play solo, and not lead.
+    world.listen(
+        "witness",
+        &Flags {
+            station: Some("bar"),
+            ..no_standby()
+        },
+    );
+    world.run(3.0);
     world.wait_event(sender, "safe");
     world.kill(sender);
     world.wait_event(standby, "took_over");
