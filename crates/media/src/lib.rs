@@ -6,8 +6,8 @@
 //! [`track_encoder`] encodes a source as Opus packets, with the settings in [`opus`] that every node shares. [`library`] stores them
 //! ([`track`]), along with tracks copied from other nodes ([`copied_track`]) and artwork (`covers`).
 //!
-//! `loudness` normalises tracks, `live` paces live input, and `mixer` lays a `voice` over either. [`apart`] measures the delay between two
-//! players in a recording.
+//! `loudness` normalises tracks, `live` paces live input, and `mixer` lays a `voice` over either. `tone` gives a room its bass and treble.
+//! [`apart`] measures the delay between two players in a recording.
 
 pub mod apart;
 pub mod copied_track;
@@ -29,6 +29,8 @@ pub mod source_error;
 #[doc(hidden)]
 pub mod summary;
 pub mod tags;
+#[doc(hidden)]
+pub mod tone;
 pub mod track;
 pub mod track_encoder;
 

@@ -44,6 +44,11 @@ impl Limiter {
         }
     }
 
+    /// The gain after the last sample.
+    pub(crate) fn gain(&self) -> f32 {
+        self.gain
+    }
+
     /// Multiplies the samples by a gain that glides to `target`, and that stays below it where a peak requires.
     pub(crate) fn apply(&mut self, samples: &mut [f32], target: f32) {
         // Most slices need no limiting, and their gain hardly changes.
