@@ -21,7 +21,8 @@ pub use fault::{Cause, Fault, MAX_FAULTS};
 pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
 pub use identity::Identity;
 pub use presence::{
-    Channel, Fixed, MAX_DELAY_US, Playback, Presence, ReleasedRoom, Speaker, SpeakerId, is_name,
+    Channel, Fixed, MAX_DELAY_US, MAX_SETTINGS_BYTES, NamedSetting, Playback, Presence,
+    ReleasedRoom, Speaker, SpeakerId, is_name,
 };
 
 /// The first bytes of every datagram. Nodes of the earlier release ignore such a datagram as a malformed notice.
@@ -174,7 +175,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::control::MAX_NAME_BYTES;
+    use crate::control::{MAX_BYTES, MAX_NAME_BYTES};
+    use crate::room::{MAX_VOLUME, Volume};
 
     fn packet(body: Body) -> Packet {
         Packet {
@@ -218,6 +220,15 @@ mod tests {
             version: version.into(),
             identity: None,
             faults,
+            settings: Vec::new(),
+        }
+    }
+
+    fn setting(name: &str, value: Value) -> NamedSetting {
+        NamedSetting {
+            name: name.into(),
+            value,
+            is_fixed: true,
         }
     }
 
@@ -246,7 +257,7 @@ mod tests {
         let current = beacon(presence("0.1.3", Vec::new()));
         let bytes = current.to_bytes();
         assert_eq!(Packet::parse(&bytes), Ok(current));
-        let released = bytes.strip_suffix(b"\x050.1.3\0\0").unwrap();
+        let released = bytes.strip_suffix(b"\x050.1.3\0\0\0").unwrap();
         assert_eq!(
             Packet::parse(released),
             Ok(beacon(presence("", Vec::new())))
@@ -254,9 +265,71 @@ mod tests {
     }
 
     #[test]
+    fn settings_follow_all_fields_of_16134ff4() {
+        let without = beacon(presence("", Vec::new())).to_bytes();
+        let released = without.strip_suffix(&[0; 4]).unwrap();
+        let with = beacon(Presence {
+            settings: vec![setting("bass", Value::Number(-6))],
+            ..presence("", Vec::new())
+        });
+        let bytes = with.to_bytes();
+        assert_eq!(
+            bytes,
+            [released, b"\0\0\0\x01\x04bass\x01\x0b\x01"].concat()
+        );
+        assert_eq!(Packet::parse(&bytes), Ok(with));
+    }
+
+    #[test]
+    fn longest_settings_fit_a_datagram_with_the_most_faults() {
+        let name = "x".repeat(MAX_NAME_BYTES);
+        let longest = Fault {
+            began_s: u32::MAX,
+            ..fault(Cause::ListenerLost, &name)
+        };
+        let speaker = Speaker {
+            id: SpeakerId(u64::MAX),
+            is_id_doubtful: false,
+            is_named: true,
+            volume: Volume {
+                percent: MAX_VOLUME,
+                is_muted: false,
+            },
+            max_volume: MAX_VOLUME,
+            delay_us: MAX_DELAY_US,
+            channel: Channel::Left,
+            fixed: Fixed::default(),
+        };
+        let identity = Identity {
+            id: u64::MAX,
+            residents: u16::MAX,
+            has_settings: true,
+            since_min: u32::MAX,
+        };
+        // A list with one text has 7 bytes besides that text.
+        let with_settings_of = |bytes: usize| {
+            let presence = Presence {
+                name: name.clone(),
+                station: Some(name.clone()),
+                speaker: Some(speaker),
+                identity: Some(identity),
+                settings: vec![setting("x", Value::Text("x".repeat(bytes - 7)))],
+                ..presence(&name, vec![longest.clone(); MAX_FAULTS])
+            };
+            beacon(presence).to_bytes()
+        };
+        let bytes = with_settings_of(MAX_SETTINGS_BYTES);
+        assert!(Packet::parse(&bytes).is_ok());
+        // The largest ids, digests and times add less than 100 bytes.
+        assert!(bytes.len() + 100 <= MAX_BYTES, "{}", bytes.len());
+        let bytes = with_settings_of(MAX_SETTINGS_BYTES + 1);
+        assert_eq!(Packet::parse(&bytes), Err(ControlError::Range("site")));
+    }
+
+    #[test]
     fn fault_of_a_later_release_is_kept_as_unknown() {
         let mut bytes = beacon(presence("9", vec![fault(Cause::NoDevice, "")])).to_bytes();
-        let cause_at = bytes.len() - 3;
+        let cause_at = bytes.len() - 4;
         bytes[cause_at] = 99;
         let expected = presence("9", vec![fault(Cause::Unknown, "")]);
         assert_eq!(Packet::parse(&bytes), Ok(beacon(expected)));

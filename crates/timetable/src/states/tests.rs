@@ -98,6 +98,7 @@ fn presence(n: usize) -> Presence {
         version: String::new(),
         identity: None,
         faults: Vec::new(),
+        settings: Vec::new(),
         name: format!("room{n}"),
         http_port: 1,
         is_resident: true,

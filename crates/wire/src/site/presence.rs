@@ -6,13 +6,15 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::time::ClockOffer;
-use super::{Fault, Identity, MAX_FAULTS};
+use super::{Fault, Identity, MAX_FAULTS, Value};
 use crate::control::MAX_NAME_BYTES;
 use crate::room::{MAX_VOLUME, Volume};
 use crate::{NodeId, appended};
 
 /// The largest delay of a speaker, in either direction.
 pub const MAX_DELAY_US: i64 = 5_000_000;
+/// The size limit of [`Presence::settings`] when it is encoded. With that many bytes, the longest beacon still fits one datagram.
+pub const MAX_SETTINGS_BYTES: usize = 200;
 
 /// A node, as the other nodes of its site see it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +48,21 @@ pub struct Presence {
     /// What is wrong at the node; empty for release 16134ff4.
     #[serde(deserialize_with = "appended")]
     pub faults: Vec<Fault>,
+    /// The settings of its loudspeaker that [`Speaker`] has no field for. It lists those at their default too, so a missing one is
+    /// unknown to its release.
+    #[serde(deserialize_with = "appended")]
+    pub settings: Vec<NamedSetting>,
+}
+
+/// A setting that is in force at a loudspeaker. Its name has no fixed meaning at this level, so a new setting needs no new format.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NamedSetting {
+    /// Its name, such as `bass`.
+    pub name: String,
+    /// Its value, as the document would store it.
+    pub value: Value,
+    /// The speaker's own flag determines it.
+    pub is_fixed: bool,
 }
 
 /// What a node's station is doing.
@@ -60,7 +77,7 @@ pub enum Playback {
     Paused,
 }
 
-/// A node's loudspeaker and its settings.
+/// A node's loudspeaker and its settings. This is a released format that cannot gain a field; see [`Presence::settings`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Speaker {
     /// Its id, which stays the same across restarts.
@@ -142,6 +159,7 @@ impl Presence {
             && self.clock.is_valid()
             && self.faults.len() <= MAX_FAULTS
             && self.faults.iter().all(|fault| is_name(&fault.subject))
+            && postcard::to_slice(&self.settings, &mut [0; MAX_SETTINGS_BYTES]).is_ok()
     }
 }
 
