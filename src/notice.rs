@@ -16,7 +16,6 @@ use crate::monitor::problem::Problem;
 use crate::monitor::stats::{StatsState, stats_json};
 use crate::monitor::status::{Missing, Unavailable};
 use lanradio_core::playout::Statistics;
-use lanradio_core::site::Settings;
 use lanradio_core::station::attendance::Change;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::terminal::sanitize;
@@ -75,8 +74,14 @@ pub(crate) enum Notice {
     Volume(Volume),
     /// This room plays another station (empty for the unnamed one), or is off.
     Tuned(Option<String>),
-    /// This speaker's name, delay or channel has changed.
-    Speaker(Settings),
+    /// This speaker's name or one of its room settings has changed.
+    Speaker {
+        name: String,
+        /// Its room settings in words.
+        summary: String,
+        /// The same as a JSON object.
+        fields: Value,
+    },
     /// Another speaker of the site has started or stopped.
     Room {
         id: SpeakerId,
@@ -212,12 +217,9 @@ impl Notice {
                 Some("") => "tuned to the unnamed station".into(),
                 Some(name) => format!("tuned to {}", sanitize(name)),
             }),
-            Notice::Speaker(Settings { name, speaker, .. }) => Note(format!(
-                "this room is {}, and plays {} with a delay of {} ms",
-                sanitize(name),
-                speaker.channel.as_str(),
-                speaker.delay_us as f64 / 1e3
-            )),
+            Notice::Speaker { name, summary, .. } => {
+                Note(format!("this room is {}: {}", sanitize(name), sanitize(summary)))
+            }
             Notice::Safe { title, artist, other_computers, is_first, .. } => {
                 let holders = match other_computers {
                     0 => "another program on this computer".into(),
@@ -299,10 +301,11 @@ impl Notice {
                     json!({ "station": name, "off": station.is_none() }),
                 )
             }
-            Notice::Speaker(Settings { name, speaker, .. }) => (
-                "speaker",
-                json!({ "name": sanitize(name), "delay_ms": speaker.delay_us as f64 / 1e3, "channel": speaker.channel }),
-            ),
+            Notice::Speaker { name, fields, .. } => {
+                let mut event = fields.clone();
+                event["name"] = sanitize(name).into();
+                ("speaker", event)
+            }
             Notice::Room {
                 id,
                 name,

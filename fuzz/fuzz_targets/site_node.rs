@@ -6,14 +6,14 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use lanradio_core::site::room_settings::{CHANNEL, DELAY};
+use lanradio_core::site::room_settings::{BASS, CHANNEL, DELAY, ROOM_SETTINGS};
 use lanradio_core::site::{
     Config, Contents, Edit, Flags, Output, Site, SpeakerConfig, Write, backup,
 };
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::site::{
-    BUCKETS, Beacon, Body, Field, Key, Packet, ReleasedRoom, Route, SiteId, SpeakerId, Stamp,
-    Storage, Value, clip, resume, time,
+    BUCKETS, Beacon, Body, Field, Key, NamedSetting, Packet, ReleasedRoom, Route, SiteId,
+    SpeakerId, Stamp, Storage, Value, clip, resume, time,
 };
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
@@ -62,6 +62,9 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
             .iter()
             .map(|one| [&start[..], beacon, one].concat()),
     );
+    let odd_beacon = chunk(0, &datagram(beacon_with_odd_settings(&node.site)));
+    let set_bass = chunk(12 << 2 | EDIT, b"hall");
+    seeds.push([&start[..], beacon, &set_bass, &odd_beacon, &set_bass].concat());
     seeds
 }
 
@@ -132,7 +135,7 @@ impl Node {
 
     fn edit(&mut self, which: u8, text: &str) {
         let (room, name) = (text.to_owned(), Some(text.to_owned()));
-        let edit = match which % 12 {
+        let edit = match which % 13 {
             0 => Edit::Tune(room, name),
             1 => Edit::Volume(room, VolumeChange::By(i16::MAX)),
             2 => Edit::Volumes(None, VolumeChange::To(u16::from(which) * 9)),
@@ -144,6 +147,7 @@ impl Node {
             8 => Edit::RemoveStation(room),
             9 => Edit::SiteName(name),
             10 => Edit::MaxVolume(Some(u16::from(which) * 9)),
+            12 => Edit::Set(room, &BASS, Value::Number(i64::from(which) - 18)),
             _ => {
                 let values = backup(self.site.document()).into_iter();
                 Edit::Import(values.map(|(k, v)| (k.clone(), v.clone())).collect())
@@ -177,7 +181,14 @@ impl Node {
                 Output::Done(..) => {}
             }
         }
-        assert!(!self.site.view().rooms.is_empty());
+        let rooms = self.site.view().rooms;
+        assert!(!rooms.is_empty());
+        for member in rooms.iter().flat_map(|room| &room.members) {
+            for setting in ROOM_SETTINGS {
+                let value = member.values.or_default(setting);
+                assert!(setting.accept(&value).is_some());
+            }
+        }
     }
 }
 
@@ -192,6 +203,24 @@ fn datagram(body: Body) -> Vec<u8> {
     let site = SiteId::of(([239, 255, 77, 77], 5_004).into());
     let from = NodeId(2);
     Packet { site, from, body }.to_bytes()
+}
+
+/// A beacon with a setting that is out of range, one of the wrong type, and one of a later release.
+fn beacon_with_odd_settings(site: &Site) -> Body {
+    let [mut body, ..] = bodies(site);
+    let settings = [
+        ("bass", Value::Number(i64::MIN)),
+        ("treble", Value::Text("3".into())),
+        ("loudness", Value::Flag(true)),
+    ];
+    if let Body::Beacon(beacon) = &mut body {
+        beacon.presence.settings = Vec::from(settings.map(|(name, value)| NamedSetting {
+            name: name.into(),
+            value,
+            is_fixed: true,
+        }));
+    }
+    body
 }
 
 /// One message of each kind, from a visitor named hall.

@@ -12,13 +12,20 @@ pub struct RoomFlags(pub RoomValues);
 
 /// Parses a value as a user types it. The error is a usage message.
 pub(super) fn parse(setting: &RoomSetting, text: &str) -> Result<Value, String> {
+    let usage = || format!("use {}", setting.range());
     let value = match setting.kind {
         SettingKind::Offset { .. } => Value::Number(values::delay_us(text)?),
+        SettingKind::Decibels { .. } => Value::Number(decibels(text).ok_or_else(usage)?),
         SettingKind::Choice { .. } | SettingKind::Device => Value::Text(text.into()),
     };
-    setting
-        .accept(&value)
-        .ok_or_else(|| format!("use {}", setting.range()))
+    setting.accept(&value).ok_or_else(usage)
+}
+
+/// Parses `-6`, `+3` or `3dB`.
+fn decibels(text: &str) -> Option<i64> {
+    let text = text.trim().to_ascii_lowercase();
+    let number = text.strip_suffix("db").unwrap_or(&text);
+    number.trim_end().parse().ok()
 }
 
 /// The flag that fixes a setting; `None` if `listen` declares it itself.
@@ -38,6 +45,7 @@ fn flag(setting: &'static RoomSetting) -> Option<Arg> {
         .hide_short_help(!setting.is_in_short_help);
     match setting.kind {
         SettingKind::Offset { .. } => Some(flag.value_name("DURATION").allow_hyphen_values(true)),
+        SettingKind::Decibels { .. } => Some(flag.value_name("DB").allow_hyphen_values(true)),
         SettingKind::Choice { words, .. } => Some(flag.value_name(words.join("|"))),
         SettingKind::Device => None,
     }
@@ -63,5 +71,23 @@ impl FromArgMatches for RoomFlags {
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
         *self = RoomFlags::from_arg_matches(matches)?;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lanradio_core::site::room_settings::BASS;
+
+    use super::*;
+
+    #[test]
+    fn decibels_are_whole_numbers_within_the_range_with_or_without_their_unit() {
+        for (text, db) in [("-10", -10), ("+3", 3), ("10dB", 10), ("-6 db", -6)] {
+            assert_eq!(parse(&BASS, text), Ok(Value::Number(db)));
+        }
+        for text in ["11", "-11", "1.5", "", "dB", "6%", "99999999999999999999"] {
+            let error = parse(&BASS, text).unwrap_err();
+            assert_eq!(error, "use a whole number of decibels from -10 to 10");
+        }
     }
 }

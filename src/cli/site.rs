@@ -32,7 +32,7 @@ pub struct RoomsArgs {
     /// A room's name, or the id of one speaker.
     #[arg(value_name = "ROOM")]
     pub room: Option<String>,
-    /// The new name, delay, channel or device.
+    /// The new name, or the setting's new value.
     #[arg(value_name = "VALUE", allow_hyphen_values = true)]
     pub value: Option<String>,
     /// Exit with code 4 unless at least N rooms are online (for cron jobs).

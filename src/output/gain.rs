@@ -37,6 +37,11 @@ impl Gain {
         self.step = (self.target - self.current).abs() / RAMP;
     }
 
+    /// The gain after the last sample.
+    pub(crate) fn current(&self) -> f32 {
+        self.current
+    }
+
     /// Applies the channel selection and the gain to interleaved stereo samples.
     pub(crate) fn apply(&mut self, samples: &mut [f32]) {
         let (pairs, _) = samples.as_chunks_mut::<2>();

@@ -19,6 +19,7 @@ use lanradio_core::playout::external_rtp::Output as ForeignDecision;
 use lanradio_core::playout::player::{Output as Decision, Player};
 use lanradio_core::playout::station_selector::StationSelector;
 use lanradio_core::site::Settings;
+use lanradio_core::site::room_settings::{BASS, TREBLE};
 use lanradio_sys::wait::Waker;
 use lanradio_timetable::alarm::Repeats;
 use lanradio_wire::room::Volume;
@@ -176,6 +177,8 @@ impl Speaker for Loudspeaker {
 
     fn set_room(&mut self, settings: &Settings) {
         self.output.set_channel(settings.speaker.channel);
+        let db = |setting| settings.room.number(setting) as f32;
+        self.output.set_tone(db(&BASS), db(&TREBLE));
         if self.follows_site {
             let id = settings.room.device();
             self.has_chosen_device = id.is_some();

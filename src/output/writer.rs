@@ -28,6 +28,7 @@ use crate::output::pcm_stdout::PcmStdout;
 use crate::output::wav::{self, WavFile};
 use lanradio_core::playout::player::{LEAST_WAIT, Player};
 use lanradio_media::opus::{FRAME_VALUES, sample_to_i16};
+use lanradio_media::tone::Tone;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{Written, thread};
 use lanradio_wire::room::Volume;
@@ -88,6 +89,7 @@ pub struct Output {
     reports: Receiver<Report>,
     clips: clips::Clips,
     gain: Gain,
+    tone: Tone,
     closed: bool,
     failed: bool,
     /// How late blocks are written, for sinks where that is also when they are heard.
@@ -183,6 +185,7 @@ impl Output {
             reports,
             clips: clips::Clips::new(),
             gain: Gain::new(volume),
+            tone: Tone::default(),
             closed: false,
             failed: false,
             in_step: None,
@@ -220,6 +223,11 @@ impl Output {
         self.gain.channel = channel;
     }
 
+    /// Changes the bass and the treble of everything but the alarm.
+    pub(crate) fn set_tone(&mut self, bass_db: f32, treble_db: f32) {
+        self.tone.set(bass_db, treble_db);
+    }
+
     /// Changes the volume.
     pub fn set_volume(&mut self, volume: Volume) {
         self.gain.set(volume);
@@ -232,6 +240,10 @@ impl Output {
         }
         self.in_step = None;
         if let Sink::Device(speaker) = &mut self.sink {
+            if self.tone.is_active() {
+                // The filters lag behind a fade-out, so the last block may not end in silence.
+                speaker.interrupt();
+            }
             speaker.pause();
         }
     }
@@ -371,6 +383,7 @@ impl Output {
             drift_ppm: due.station_ppm,
         });
         self.gain.apply(samples);
+        self.tone.apply(samples, self.gain.current());
         self.clips.put_alarm(samples, self.gain.channel, due.at);
         let (queue, timeout) = match &mut self.sink {
             Sink::Null => return,
@@ -493,6 +506,7 @@ mod tests {
             reports: bounded(1).1,
             clips: clips::Clips::new(),
             gain: Gain::new(100),
+            tone: Tone::default(),
             closed: false,
             failed: false,
             in_step: None,

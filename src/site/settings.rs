@@ -27,6 +27,10 @@ pub(crate) fn to_json(setting: &RoomSetting, value: &Value) -> Json {
 pub(crate) fn from_json(setting: &RoomSetting, json: &Json) -> Option<Value> {
     match setting.kind {
         SettingKind::Offset { .. } => Some(Value::Number((json.as_f64()? * 1e3).round() as i64)),
+        SettingKind::Decibels { .. } => {
+            let db = json.as_f64().filter(|db| db.fract() == 0.0)?;
+            Some(Value::Number(db as i64))
+        }
         SettingKind::Choice { words, .. } => {
             let word = json.as_str().filter(|word| words.contains(word))?;
             Some(Value::Text(word.into()))
@@ -40,6 +44,7 @@ pub(crate) fn from_json(setting: &RoomSetting, json: &Json) -> Option<Value> {
 pub(crate) fn expected(setting: &RoomSetting) -> String {
     match setting.kind {
         SettingKind::Offset { .. } | SettingKind::Device => setting.field.into(),
+        SettingKind::Decibels { .. } => format!("{}: {}", setting.field, setting.range()),
         SettingKind::Choice { .. } => format!("a {}: {}", setting.field, setting.range()),
     }
 }
@@ -48,9 +53,20 @@ pub(crate) fn expected(setting: &RoomSetting) -> String {
 pub(crate) fn to_text(setting: &RoomSetting, value: &Value) -> String {
     match (setting.kind, value) {
         (SettingKind::Offset { .. }, Value::Number(us)) => format!("{} ms", *us as f64 / 1e3),
+        (SettingKind::Decibels { .. }, Value::Number(0)) => "0 dB".into(),
+        (SettingKind::Decibels { .. }, Value::Number(db)) => format!("{db:+} dB"),
         (_, Value::Text(text)) => text.clone(),
         _ => to_json(setting, value).to_string(),
     }
+}
+
+/// All settings in words: `delay 20 ms, channel mono`, and so on.
+pub(crate) fn summary(values: &RoomValues) -> String {
+    let parts = ROOM_SETTINGS.iter().map(|setting| {
+        let text = to_text(setting, &values.or_default(setting));
+        format!("{} {text}", setting.name())
+    });
+    Vec::from_iter(parts).join(", ")
 }
 
 impl Serialize for SettingFields {
@@ -85,6 +101,9 @@ impl schemars::JsonSchema for SettingFields {
                 SettingKind::Offset { max_us } => {
                     let max_ms = max_us / 1_000;
                     serde_json::json!({ "type": "number", "minimum": -max_ms, "maximum": max_ms })
+                }
+                SettingKind::Decibels { max_db } => {
+                    serde_json::json!({ "type": "integer", "minimum": -max_db, "maximum": max_db })
                 }
                 SettingKind::Choice { words, .. } => {
                     serde_json::json!({ "type": "string", "enum": words })

@@ -2,10 +2,13 @@
 
 use std::net::SocketAddr;
 
+use serde_json::json;
+
 use super::member::Member;
 use super::request::{ChangeVolume, PlanVolumes, StationCall};
 use crate::notice::Notice;
 use crate::output::speaker::Speaker;
+use crate::site::settings::{SettingFields, summary};
 use lanradio_core::site::{Edit, Settings, Site};
 use lanradio_core::station::Node;
 use lanradio_sys::host;
@@ -72,10 +75,14 @@ impl RoomSettings {
             member.notify(Notice::Volume(wanted.volume));
         }
         let differs = |before: Settings| {
-            before.name != settings.name || before.speaker.channel != wanted.channel
+            before.name != settings.name || !before.room.is_equivalent(&settings.room)
         };
-        if has_new_delay || before.is_some_and(differs) {
-            member.notify(Notice::Speaker(settings.clone()));
+        if before.is_some_and(differs) {
+            member.notify(Notice::Speaker {
+                name: settings.name.clone(),
+                summary: summary(&settings.room),
+                fields: json!(SettingFields(settings.room.clone())),
+            });
         }
     }
 }

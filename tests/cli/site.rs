@@ -141,6 +141,34 @@ fn speakers_with_one_name_are_a_stereo_pair_that_moves_together() {
 }
 
 #[test]
+fn bass_and_treble_are_heard_in_their_own_room() {
+    let studio = Studio::new();
+    studio.tone("low.wav", 5_000, 50.0);
+    let flat = studio.listener("listen --name flat --output file:flat.wav --events -");
+    let cut = studio.listener("listen --name cut --treble -3 --output file:cut.wav --events -");
+    site_of(&studio, 2);
+    studio.run("rooms bass cut -6").exits(0);
+    studio
+        .run("rooms treble cut 0")
+        .exits(1)
+        .says(&["--treble"]);
+    let _sender = studio.start("send low.wav --loop --buffer 2s");
+    for room in [&flat, &cut] {
+        room.wait_events("track", 1);
+        room.wait_events("stats", room.events_named("stats").len() + 2);
+        stop(room);
+    }
+    let [flat, cut] = ["flat.wav", "cut.wav"].map(|file| {
+        let samples = studio.recording(file);
+        let blocks = samples.chunks_exact(1_920);
+        let mut levels = Vec::from_iter(blocks.map(|block| strength(block, 50.0)));
+        levels.sort_by(f64::total_cmp);
+        levels[levels.len() * 3 / 4]
+    });
+    assert!((0.47..0.53).contains(&(cut / flat)), "{cut} of {flat}");
+}
+
+#[test]
 fn backup_restores_a_site_that_was_reset() {
     let studio = Studio::new();
     let disk = studio.path("disk");
@@ -153,6 +181,8 @@ fn backup_restores_a_site_that_was_reset() {
         "tune ID jazz",
         "volume ID 35",
         "rooms delay ID -20ms",
+        "rooms bass ID -6",
+        "rooms treble ID +3dB",
         "site name Home",
     ] {
         studio
@@ -160,6 +190,8 @@ fn backup_restores_a_site_that_was_reset() {
             .exits(0);
     }
     let before = site_of(&studio, 1);
+    let speaker = &before["rooms"][0]["speakers"][0];
+    assert_eq!([&speaker["bass_db"], &speaker["treble_db"]], [-6, 3]);
     on_disk("site reset")
         .finish()
         .exits(1)

@@ -152,6 +152,7 @@ impl Site {
                 version: config.version.into(),
                 identity: None,
                 faults: Vec::new(),
+                settings: Vec::new(),
             },
             flags,
             neighbours: Neighbours::default(),
@@ -413,6 +414,7 @@ impl Site {
             let settings = speaker.follow(&self.document, &self.flags, is_settled);
             presence.name = settings.name.clone();
             presence.speaker = Some(settings.speaker);
+            presence.settings = settings.room.for_beacon(&self.flags.room);
             match &settings.tuning {
                 Tuning::Automatic => {}
                 Tuning::Station(name) => presence.station = Some(name.clone()),

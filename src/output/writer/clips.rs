@@ -386,6 +386,26 @@ mod tests {
     }
 
     #[test]
+    fn tone_shapes_a_clip_but_not_the_alarm() {
+        let play = |db: f32, has_alarm: bool| {
+            let (mut file, blocks) = file();
+            file.set_tone(db, db);
+            if has_alarm {
+                sound_alarm(&mut file, ms(500), ms(0));
+            }
+            run(&mut file, 0..2_000, false);
+            let [_, right] = channels(&blocks);
+            right
+        };
+        // At full volume, a boost of 10 dB leaves a third of the level to the middle frequencies.
+        let [flat, boosted] = [0.0, 10.0].map(|db| peak(&play(db, false), 1_000..1_400));
+        assert!((0.3..0.35).contains(&(f32::from(boosted) / f32::from(flat))));
+        let alarm = play(0.0, true);
+        assert!(peak(&alarm, 600..700) > 4_600);
+        assert!(play(10.0, true) == alarm && play(-10.0, true) == alarm);
+    }
+
+    #[test]
     fn alarm_can_be_joined_late_and_change_its_sound() {
         let (mut file, blocks) = output(Sink::File);
         let start = ms(0) - 60 * 77 * FRAME - Duration::from_millis(500);

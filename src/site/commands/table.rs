@@ -44,7 +44,7 @@ fn rooms(report: &Report) -> String {
 
 /// The room settings, in the order of their columns. A device's id is too long for one.
 fn setting_columns() -> impl Iterator<Item = &'static RoomSetting> {
-    let settings = ROOM_SETTINGS.iter().copied().rev();
+    let settings = ROOM_SETTINGS.iter().copied();
     settings.filter(|setting| **setting != DEVICE)
 }
 
@@ -108,7 +108,7 @@ mod tests {
 
     #[test]
     fn pairs_offline_rooms_and_stations_are_listed() {
-        let speaker = |id, channel| json!({ "id": id, "address": "10.0.0.2", "volume_percent": 80, "channel": channel, "version": "0.1.3" });
+        let speaker = |id, channel| json!({ "id": id, "address": "10.0.0.2", "volume_percent": 80, "channel": channel, "bass_db": -6, "treble_db": 3, "version": "0.1.3" });
         let report = json!({
             "rooms": [
                 { "name": "Café\u{1b}[31m", "station": "jazz", "speakers": [speaker("0123456789", "left"), speaker("abcdef0123", "right")] },
@@ -117,10 +117,10 @@ mod tests {
             "stations": [{}, { "name": "jazz", "on_air": true, "title": "So What" }],
         });
         let expected = "\
-room  station  volume  channel  delay     id        version  state
-Café  jazz     80 %    left     0 ms      01234567  0.1.3    online at 10.0.0.2
-Café  jazz     80 %    right    0 ms      abcdef01  0.1.3    online at 10.0.0.2
-hall  off      muted   stereo   -20.5 ms  ffff0000  ?        offline
+room  station  volume  delay     channel  bass   treble  id        version  state
+Café  jazz     80 %    0 ms      left     -6 dB  +3 dB   01234567  0.1.3    online at 10.0.0.2
+Café  jazz     80 %    0 ms      right    -6 dB  +3 dB   abcdef01  0.1.3    online at 10.0.0.2
+hall  off      muted   -20.5 ms  stereo   0 dB   0 dB    ffff0000  ?        offline
 
 station  playing
 -        (not on air)

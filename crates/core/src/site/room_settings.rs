@@ -1,16 +1,16 @@
 //! The table of room settings.
 //!
 //! A row is all that a setting needs to get a flag of `listen`, an action of `lanradio rooms`, a command of the API, a field in the site's
-//! report, and its columns in the document.
+//! report, its columns in the document, and an entry in the beacon.
 //!
 //! A room's name, station, volume and volume limit are not rows, because each has rules of its own: names group speakers, for example.
 
 use std::collections::BTreeMap;
 
-use lanradio_wire::site::{Channel, MAX_DELAY_US, Speaker, Value};
+use lanradio_wire::site::{Channel, MAX_DELAY_US, NamedSetting, Speaker, Value};
 
 /// All room settings, in the order of the help.
-pub const ROOM_SETTINGS: &[&RoomSetting] = &[&DELAY, &CHANNEL, &DEVICE];
+pub const ROOM_SETTINGS: &[&RoomSetting] = &[&DELAY, &CHANNEL, &BASS, &TREBLE, &DEVICE];
 
 /// The value of [`DEVICE`] that stands for the system's default device.
 pub const DEFAULT_DEVICE: &str = "default";
@@ -31,7 +31,7 @@ pub const DELAY: RoomSetting = RoomSetting {
     is_in_short_help: true,
     action_help: "Play later than the other rooms (30ms), or earlier (-20ms)",
     example: "30ms",
-    in_beacon: Some(|speaker| (Value::Number(speaker.delay_us), speaker.fixed.delay)),
+    in_beacon: InBeacon::Speaker(|speaker| (Value::Number(speaker.delay_us), speaker.fixed.delay)),
 };
 
 /// The part of the stereo signal that a speaker plays.
@@ -48,12 +48,42 @@ pub const CHANNEL: RoomSetting = RoomSetting {
     is_in_short_help: false,
     action_help: "Play stereo, mono, left or right",
     example: "left",
-    in_beacon: Some(|speaker| {
+    in_beacon: InBeacon::Speaker(|speaker| {
         (
             Value::Text(speaker.channel.as_str().into()),
             speaker.fixed.channel,
         )
     }),
+};
+
+/// The boost or cut of a speaker's low frequencies.
+pub const BASS: RoomSetting = RoomSetting {
+    name: "bass",
+    flag: "--bass",
+    field: "bass_db",
+    column: "bass_db",
+    kind: SettingKind::Decibels { max_db: 10 },
+    flag_help: "Turn the bass up or down, from -10 to 10 dB.\n\n\
+                A boost makes the rest of the sound quieter, so that nothing clips.",
+    is_in_short_help: false,
+    action_help: "Turn the bass up or down, from -10 to 10 dB",
+    example: "-6",
+    in_beacon: InBeacon::Named,
+};
+
+/// The boost or cut of a speaker's high frequencies.
+pub const TREBLE: RoomSetting = RoomSetting {
+    name: "treble",
+    flag: "--treble",
+    field: "treble_db",
+    column: "treble_db",
+    kind: SettingKind::Decibels { max_db: 10 },
+    flag_help: "Turn the treble up or down, from -10 to 10 dB.\n\n\
+                A boost makes the rest of the sound quieter, so that nothing clips.",
+    is_in_short_help: false,
+    action_help: "Turn the treble up or down, from -10 to 10 dB",
+    example: "3",
+    in_beacon: InBeacon::Named,
 };
 
 /// The sound device that a speaker plays on.
@@ -67,7 +97,7 @@ pub const DEVICE: RoomSetting = RoomSetting {
     is_in_short_help: false,
     action_help: "Play on another sound device of the room's computer, or on its default one",
     example: DEFAULT_DEVICE,
-    in_beacon: None,
+    in_beacon: InBeacon::No,
 };
 
 /// A setting that each speaker has. The site can change it, unless the speaker's own flag has fixed it.
@@ -90,12 +120,20 @@ pub struct RoomSetting {
     pub action_help: &'static str,
     /// A value, as a user would type it.
     pub example: &'static str,
-    /// `None` for a new setting, because the beacon's `Speaker` is a released format that cannot gain a field.
-    pub(super) in_beacon: Option<BeaconReader>,
+    /// How other nodes learn the value that is in force.
+    pub(super) in_beacon: InBeacon,
 }
 
-/// Reads a setting from a running speaker's beacon: its value, and whether a flag has fixed it.
-type BeaconReader = fn(&Speaker) -> (Value, bool);
+/// Where a speaker's beacon has a setting.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum InBeacon {
+    /// In the list of named settings. This is the place for a new setting.
+    Named,
+    /// In released fields of `Speaker`. The function reads the value, and whether a flag has fixed it.
+    Speaker(fn(&Speaker) -> (Value, bool)),
+    /// Nowhere, because the value may be too long. Other nodes read it from the document.
+    No,
+}
 
 /// The type and the range of a setting.
 #[derive(Clone, Copy, Debug)]
@@ -104,6 +142,11 @@ pub enum SettingKind {
     Offset {
         /// The limit in either direction.
         max_us: i64,
+    },
+    /// A boost or a cut, in whole decibels. The default is zero.
+    Decibels {
+        /// The limit in either direction.
+        max_db: i64,
     },
     /// One of a few words.
     Choice {
@@ -139,9 +182,10 @@ impl RoomSetting {
     /// The value in its usual spelling; `None` if it has the wrong type or is out of range.
     pub fn accept(&self, value: &Value) -> Option<Value> {
         match (self.kind, value) {
-            (SettingKind::Offset { max_us }, Value::Number(us)) => {
-                (-max_us..=max_us).contains(us).then(|| value.clone())
-            }
+            (
+                SettingKind::Offset { max_us: max } | SettingKind::Decibels { max_db: max },
+                Value::Number(number),
+            ) => (-max..=max).contains(number).then(|| value.clone()),
             (SettingKind::Choice { words, .. }, Value::Text(text)) => {
                 let word = words.iter().find(|word| word.eq_ignore_ascii_case(text))?;
                 Some(Value::Text((*word).into()))
@@ -161,6 +205,9 @@ impl RoomSetting {
             SettingKind::Offset { max_us } => {
                 let max_s = max_us as f64 / 1e6;
                 format!("a {} from -{max_s} s to {max_s} s", self.name())
+            }
+            SettingKind::Decibels { max_db } => {
+                format!("a whole number of decibels from -{max_db} to {max_db}")
             }
             SettingKind::Choice { words, .. } => match words {
                 [others @ .., last] if !others.is_empty() => {
@@ -186,6 +233,18 @@ impl RoomSetting {
         }
     }
 
+    /// The value in a speaker's beacon, and whether a flag has fixed it; `None` if the beacon has no valid one.
+    pub(super) fn read(&self, speaker: &Speaker, named: &[NamedSetting]) -> Option<(Value, bool)> {
+        match self.in_beacon {
+            InBeacon::Named => {
+                let entry = named.iter().find(|entry| entry.name == self.name)?;
+                Some((self.accept(&entry.value)?, entry.is_fixed))
+            }
+            InBeacon::Speaker(read) => Some(read(speaker)),
+            InBeacon::No => None,
+        }
+    }
+
     /// The column in which a resident speaker records its flag, so that it can be shown while it is offline.
     pub(super) fn fixed_column(&self) -> String {
         format!("fixed_{}", self.column)
@@ -193,7 +252,7 @@ impl RoomSetting {
 
     fn default_value(&self) -> Value {
         match self.kind {
-            SettingKind::Offset { .. } => Value::Number(0),
+            SettingKind::Offset { .. } | SettingKind::Decibels { .. } => Value::Number(0),
             SettingKind::Choice { words, .. } => Value::Text(words[0].into()),
             SettingKind::Device => Value::Text(DEFAULT_DEVICE.into()),
         }
@@ -236,12 +295,24 @@ impl RoomValues {
             .unwrap_or_else(|| setting.default_value())
     }
 
-    /// The value of [`DELAY`].
-    pub fn delay_us(&self) -> i64 {
-        match self.get(&DELAY) {
-            Some(Value::Number(us)) => *us,
+    /// Whether all settings have the same values in both, where a missing one counts as its default.
+    pub fn is_equivalent(&self, other: &RoomValues) -> bool {
+        ROOM_SETTINGS
+            .iter()
+            .all(|setting| self.or_default(setting) == other.or_default(setting))
+    }
+
+    /// The value of a setting that is a number.
+    pub fn number(&self, setting: &RoomSetting) -> i64 {
+        match self.get(setting) {
+            Some(Value::Number(number)) => *number,
             _ => 0,
         }
+    }
+
+    /// The value of [`DELAY`].
+    pub fn delay_us(&self) -> i64 {
+        self.number(&DELAY)
     }
 
     /// The value of [`CHANNEL`].
@@ -259,11 +330,44 @@ impl RoomValues {
             _ => None,
         }
     }
+
+    /// The named settings in the beacon of a speaker that has these values, and these `flags` of its own.
+    pub(super) fn for_beacon(&self, flags: &RoomValues) -> Vec<NamedSetting> {
+        ROOM_SETTINGS
+            .iter()
+            .filter(|setting| matches!(setting.in_beacon, InBeacon::Named))
+            .map(|setting| NamedSetting {
+                name: setting.name.into(),
+                value: self.or_default(setting),
+                is_fixed: flags.get(setting).is_some(),
+            })
+            .collect()
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use lanradio_wire::site::MAX_SETTINGS_BYTES;
+
     use super::*;
+
+    /// Other nodes would reject a beacon whose settings are too long.
+    #[test]
+    fn longest_values_of_all_named_settings_fit_the_beacon() {
+        let longest = RoomValues::from_fn(|setting| {
+            Some(match setting.kind {
+                SettingKind::Offset { max_us: max } | SettingKind::Decibels { max_db: max } => {
+                    Value::Number(max)
+                }
+                SettingKind::Choice { words, .. } => {
+                    Value::Text((*words.iter().max_by_key(|word| word.len())?).into())
+                }
+                SettingKind::Device => Value::Text("x".repeat(MAX_DEVICE_BYTES)),
+            })
+        });
+        let named = longest.for_beacon(&longest);
+        assert!(postcard::to_slice(&named, &mut [0; MAX_SETTINGS_BYTES]).is_ok());
+    }
 
     #[test]
     fn released_settings_keep_their_columns_and_ranges() {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use super::document::Document;
 use super::refusal::Refusal;
-use super::room_settings::{RoomSetting, RoomValues};
+use super::room_settings::{InBeacon, RoomSetting, RoomValues};
 use super::schema::{self, RoomTunings, Row, Tuning, WayBack};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
@@ -242,6 +242,13 @@ impl Member {
         self.is_on(station) || self.home.as_deref().is_some_and(is_home)
     }
 
+    /// Whether it is running a release that does not have this setting, so that its beacon leaves the setting out.
+    pub(super) fn lacks(&self, setting: &RoomSetting) -> bool {
+        self.is_online()
+            && matches!(setting.in_beacon, InBeacon::Named)
+            && self.values.get(setting).is_none()
+    }
+
     fn has_id(&self, text: &str) -> bool {
         has_id(&self.speaker.id.to_string(), text)
     }
@@ -264,8 +271,8 @@ impl Member {
             Row::of_visitor(document, speaker.id, node.process)
         };
         let (values, fixed) = room_values(|setting| match setting.in_beacon {
-            Some(read) => Some(read(&speaker)),
-            None => {
+            InBeacon::Named | InBeacon::Speaker(_) => setting.read(&speaker, &presence.settings),
+            InBeacon::No => {
                 let fixed = row.fixed(setting).map(|value| (value, true));
                 fixed.or_else(|| Some((row.chosen(setting)?, false)))
             }
@@ -350,7 +357,7 @@ impl Member {
                 channel: true,
             },
         };
-        let (values, fixed) = room_values(|setting| Some(setting.in_beacon?(&speaker)));
+        let (values, fixed) = room_values(|setting| setting.read(&speaker, &[]));
         Member {
             name: room.name.clone(),
             speaker,

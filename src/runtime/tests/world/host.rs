@@ -31,6 +31,7 @@ use crate::server::web::service::HttpService;
 use crate::station::member::Member;
 use crate::station::participant::{Participant, Role, Sources};
 use crate::storage::Storage;
+use lanradio_core::site::room_settings::RoomValues;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::Channel;
@@ -195,7 +196,12 @@ impl Host {
 
     /// The sound device that its speaker was given; `None` for the default one.
     pub(in super::super) fn device(&self) -> Option<String> {
-        self.played.borrow().device.clone()
+        self.room().device().map(Into::into)
+    }
+
+    /// The room settings that its speaker was given.
+    pub(in super::super) fn room(&self) -> RoomValues {
+        self.played.borrow().room.clone()
     }
 
     #[track_caller]

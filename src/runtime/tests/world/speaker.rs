@@ -21,6 +21,7 @@ use crate::timetable::sounds::built_in::BuiltIn;
 use lanradio_core::playout::station_selector::StationSelector;
 use lanradio_core::playout::{external_rtp, player};
 use lanradio_core::site::Settings;
+use lanradio_core::site::room_settings::RoomValues;
 use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::alarm::Repeats;
 use lanradio_timetable::sounds::Recording;
@@ -42,8 +43,7 @@ pub(super) struct Played {
     pub(super) sounds_alarm: bool,
     /// Its sound device is unplugged.
     pub(super) is_unplugged: bool,
-    /// `None` is the default device.
-    pub(super) device: Option<String>,
+    pub(super) room: RoomValues,
     is_silenced: bool,
     /// The clips that have packets, but no start yet.
     loaded: Vec<TrackId>,
@@ -88,7 +88,7 @@ impl Speaker for RecordingSpeaker {
     fn set_volume(&mut self, _: Volume) {}
 
     fn set_room(&mut self, settings: &Settings) {
-        self.0.borrow_mut().device = settings.room.device().map(Into::into);
+        self.0.borrow_mut().room = settings.room.clone();
     }
 
     fn list_devices(&mut self, reply: Reply<Vec<Device>>) {
@@ -137,8 +137,8 @@ impl ClipPlayer for RecordingSpeaker {
     }
 
     fn readiness(&self) -> Sound {
-        match &self.0.borrow().device {
-            Some(id) if !DEVICES.contains(&id.as_str()) => Sound::Missing,
+        match self.0.borrow().room.device() {
+            Some(id) if !DEVICES.contains(&id) => Sound::Missing,
             _ => Sound::Ready,
         }
     }

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use lanradio_core::site::room_settings::{CHANNEL, DELAY, RoomValues};
+use lanradio_core::site::room_settings::{BASS, CHANNEL, DELAY, RoomValues, TREBLE};
 use lanradio_core::site::{Activity, Edit, Refusal, Tuning};
 use lanradio_wire::room::VolumeChange;
-use lanradio_wire::site::Value;
-use lanradio_wire::site::{Channel, Playback};
+use lanradio_wire::site::{Beacon, Body, Channel, NamedSetting, Playback, Route, Storage, Value};
 
 use super::world::{MS, SECOND, World};
 
@@ -287,6 +286,43 @@ fn flags_override_site_settings_which_apply_again_without_them() {
     world.hosts[0].flags = plain;
     world.reboot(&[0, 1]);
     assert_eq!(*world.settings(0), by_site);
+}
+
+#[test]
+fn setting_that_a_speaker_does_not_report_is_neither_shown_nor_changed() {
+    let mut world = World::of(&["bar", "hall"]);
+    let set = |setting| Edit::Set("hall".into(), setting, Value::Number(-6));
+    world.edit(0, set(&BASS));
+    assert_eq!(world.seen(0, 1).unwrap().values.number(&BASS), -6);
+    let named = |name: &str, number| NamedSetting {
+        name: name.into(),
+        value: Value::Number(number),
+        is_fixed: false,
+    };
+    // The first list is that of 16134ff4.
+    for settings in [Vec::new(), vec![named("bass", 11), named("loudness", 1)]] {
+        let hall = world.site(0).neighbours().next().unwrap();
+        let (addr, process, mut presence) = (hall.addr, hall.process, hall.presence.clone());
+        presence.settings = settings;
+        let beacon = Body::Beacon(Beacon {
+            route: Route::Group,
+            wants_reply: false,
+            interval_s: 3,
+            age_ms: 60_000,
+            digest: world.site(0).document().digest(),
+            storage: Storage::Stored,
+            presence,
+        });
+        world.input(0, |site, now| {
+            site.handle_message(addr, process, beacon, now).unwrap();
+        });
+        assert_eq!(world.seen(0, 1).unwrap().values.number(&BASS), 0);
+        for setting in [&BASS, &TREBLE] {
+            let refusal = world.submit(0, set(setting)).unwrap_err();
+            assert_eq!(refusal, Refusal::Released("hall".into()));
+        }
+    }
+    assert!(world.submit(0, set(&DELAY)).is_ok());
 }
 
 #[test]
