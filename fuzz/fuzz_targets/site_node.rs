@@ -12,7 +12,7 @@ use lanradio_core::site::{
 };
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::site::{
-    BUCKETS, Beacon, Body, Field, Key, NamedSetting, Packet, ReleasedRoom, Route, SiteId,
+    BUCKETS, Beacon, Body, Field, Key, NumberedSetting, Packet, ReleasedRoom, Route, SiteId,
     SpeakerId, Stamp, Storage, Value, clip, resume, time,
 };
 use lanradio_wire::time::Instant;
@@ -209,13 +209,13 @@ fn datagram(body: Body) -> Vec<u8> {
 fn beacon_with_odd_settings(site: &Site) -> Body {
     let [mut body, ..] = bodies(site);
     let settings = [
-        ("bass", Value::Number(i64::MIN)),
-        ("treble", Value::Text("3".into())),
-        ("loudness", Value::Flag(true)),
+        (1, Value::Number(i64::MIN)),
+        (2, Value::Text("3".into())),
+        (200, Value::Flag(true)),
     ];
     if let Body::Beacon(beacon) = &mut body {
-        beacon.presence.settings = Vec::from(settings.map(|(name, value)| NamedSetting {
-            name: name.into(),
+        beacon.presence.settings = Vec::from(settings.map(|(number, value)| NumberedSetting {
+            number,
             value,
             is_fixed: true,
         }));

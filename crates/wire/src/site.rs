@@ -21,7 +21,7 @@ pub use fault::{Cause, Fault, MAX_FAULTS};
 pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
 pub use identity::Identity;
 pub use presence::{
-    Channel, Fixed, MAX_DELAY_US, MAX_SETTINGS_BYTES, NamedSetting, Playback, Presence,
+    Channel, Fixed, MAX_DELAY_US, MAX_SETTINGS_BYTES, NumberedSetting, Playback, Presence,
     ReleasedRoom, Speaker, SpeakerId, is_name,
 };
 
@@ -224,9 +224,9 @@ mod tests {
         }
     }
 
-    fn setting(name: &str, value: Value) -> NamedSetting {
-        NamedSetting {
-            name: name.into(),
+    fn setting(value: Value) -> NumberedSetting {
+        NumberedSetting {
+            number: 7,
             value,
             is_fixed: true,
         }
@@ -269,14 +269,11 @@ mod tests {
         let without = beacon(presence("", Vec::new())).to_bytes();
         let released = without.strip_suffix(&[0; 4]).unwrap();
         let with = beacon(Presence {
-            settings: vec![setting("bass", Value::Number(-6))],
+            settings: vec![setting(Value::Number(-6))],
             ..presence("", Vec::new())
         });
         let bytes = with.to_bytes();
-        assert_eq!(
-            bytes,
-            [released, b"\0\0\0\x01\x04bass\x01\x0b\x01"].concat()
-        );
+        assert_eq!(bytes, [released, b"\0\0\0\x01\x07\x01\x0b\x01"].concat());
         assert_eq!(Packet::parse(&bytes), Ok(with));
     }
 
@@ -306,14 +303,14 @@ mod tests {
             has_settings: true,
             since_min: u32::MAX,
         };
-        // A list with one text has 7 bytes besides that text.
+        // A list with one text has 6 bytes besides that text.
         let with_settings_of = |bytes: usize| {
             let presence = Presence {
                 name: name.clone(),
                 station: Some(name.clone()),
                 speaker: Some(speaker),
                 identity: Some(identity),
-                settings: vec![setting("x", Value::Text("x".repeat(bytes - 7)))],
+                settings: vec![setting(Value::Text("x".repeat(bytes - 6)))],
                 ..presence(&name, vec![longest.clone(); MAX_FAULTS])
             };
             beacon(presence).to_bytes()

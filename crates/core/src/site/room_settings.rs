@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use lanradio_wire::site::{Channel, MAX_DELAY_US, NamedSetting, Speaker, Value};
+use lanradio_wire::site::{Channel, MAX_DELAY_US, NumberedSetting, Speaker, Value};
 
 /// All room settings, in the order of the help.
 pub const ROOM_SETTINGS: &[&RoomSetting] = &[&DELAY, &CHANNEL, &BASS, &TREBLE, &DEVICE];
@@ -68,7 +68,7 @@ pub const BASS: RoomSetting = RoomSetting {
     is_in_short_help: false,
     action_help: "Turn the bass up or down, from -10 to 10 dB",
     example: "-6",
-    in_beacon: InBeacon::Named,
+    in_beacon: InBeacon::Numbered(1),
 };
 
 /// The boost or cut of a speaker's high frequencies.
@@ -83,7 +83,7 @@ pub const TREBLE: RoomSetting = RoomSetting {
     is_in_short_help: false,
     action_help: "Turn the treble up or down, from -10 to 10 dB",
     example: "3",
-    in_beacon: InBeacon::Named,
+    in_beacon: InBeacon::Numbered(2),
 };
 
 /// The sound device that a speaker plays on.
@@ -127,8 +127,8 @@ pub struct RoomSetting {
 /// Where a speaker's beacon has a setting.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum InBeacon {
-    /// In the list of named settings. This is the place for a new setting.
-    Named,
+    /// In the list of numbered settings. A new setting takes the next number, and a released number never changes.
+    Numbered(u8),
     /// In released fields of `Speaker`. The function reads the value, and whether a flag has fixed it.
     Speaker(fn(&Speaker) -> (Value, bool)),
     /// Nowhere, because the value may be too long. Other nodes read it from the document.
@@ -234,10 +234,14 @@ impl RoomSetting {
     }
 
     /// The value in a speaker's beacon, and whether a flag has fixed it; `None` if the beacon has no valid one.
-    pub(super) fn read(&self, speaker: &Speaker, named: &[NamedSetting]) -> Option<(Value, bool)> {
+    pub(super) fn read(
+        &self,
+        speaker: &Speaker,
+        listed: &[NumberedSetting],
+    ) -> Option<(Value, bool)> {
         match self.in_beacon {
-            InBeacon::Named => {
-                let entry = named.iter().find(|entry| entry.name == self.name)?;
+            InBeacon::Numbered(number) => {
+                let entry = listed.iter().find(|entry| entry.number == number)?;
                 Some((self.accept(&entry.value)?, entry.is_fixed))
             }
             InBeacon::Speaker(read) => Some(read(speaker)),
@@ -331,15 +335,17 @@ impl RoomValues {
         }
     }
 
-    /// The named settings in the beacon of a speaker that has these values, and these `flags` of its own.
-    pub(super) fn for_beacon(&self, flags: &RoomValues) -> Vec<NamedSetting> {
+    /// The numbered settings in the beacon of a speaker that has these values, and these `flags` of its own.
+    pub(super) fn for_beacon(&self, flags: &RoomValues) -> Vec<NumberedSetting> {
         ROOM_SETTINGS
             .iter()
-            .filter(|setting| matches!(setting.in_beacon, InBeacon::Named))
-            .map(|setting| NamedSetting {
-                name: setting.name.into(),
-                value: self.or_default(setting),
-                is_fixed: flags.get(setting).is_some(),
+            .filter_map(|setting| match setting.in_beacon {
+                InBeacon::Numbered(number) => Some(NumberedSetting {
+                    number,
+                    value: self.or_default(setting),
+                    is_fixed: flags.get(setting).is_some(),
+                }),
+                InBeacon::Speaker(_) | InBeacon::No => None,
             })
             .collect()
     }
@@ -353,7 +359,7 @@ mod tests {
 
     /// Other nodes would reject a beacon whose settings are too long.
     #[test]
-    fn longest_values_of_all_named_settings_fit_the_beacon() {
+    fn numbered_settings_have_distinct_numbers_and_fit_the_beacon() {
         let longest = RoomValues::from_fn(|setting| {
             Some(match setting.kind {
                 SettingKind::Offset { max_us: max } | SettingKind::Decibels { max_db: max } => {
@@ -365,8 +371,9 @@ mod tests {
                 SettingKind::Device => Value::Text("x".repeat(MAX_DEVICE_BYTES)),
             })
         });
-        let named = longest.for_beacon(&longest);
-        assert!(postcard::to_slice(&named, &mut [0; MAX_SETTINGS_BYTES]).is_ok());
+        let listed = longest.for_beacon(&longest);
+        assert!(listed.is_sorted_by(|one, next| one.number < next.number));
+        assert!(postcard::to_slice(&listed, &mut [0; MAX_SETTINGS_BYTES]).is_ok());
     }
 
     #[test]

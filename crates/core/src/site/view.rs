@@ -245,7 +245,7 @@ impl Member {
     /// Whether it is running a release that does not have this setting, so that its beacon leaves the setting out.
     pub(super) fn lacks(&self, setting: &RoomSetting) -> bool {
         self.is_online()
-            && matches!(setting.in_beacon, InBeacon::Named)
+            && matches!(setting.in_beacon, InBeacon::Numbered(_))
             && self.values.get(setting).is_none()
     }
 
@@ -271,7 +271,9 @@ impl Member {
             Row::of_visitor(document, speaker.id, node.process)
         };
         let (values, fixed) = room_values(|setting| match setting.in_beacon {
-            InBeacon::Named | InBeacon::Speaker(_) => setting.read(&speaker, &presence.settings),
+            InBeacon::Numbered(_) | InBeacon::Speaker(_) => {
+                setting.read(&speaker, &presence.settings)
+            }
             InBeacon::No => {
                 let fixed = row.fixed(setting).map(|value| (value, true));
                 fixed.or_else(|| Some((row.chosen(setting)?, false)))

@@ -51,14 +51,14 @@ pub struct Presence {
     /// The settings of its loudspeaker that [`Speaker`] has no field for. It lists those at their default too, so a missing one is
     /// unknown to its release.
     #[serde(deserialize_with = "appended")]
-    pub settings: Vec<NamedSetting>,
+    pub settings: Vec<NumberedSetting>,
 }
 
-/// A setting that is in force at a loudspeaker. Its name has no fixed meaning at this level, so a new setting needs no new format.
+/// A setting that is in force at a loudspeaker. Its number has no fixed meaning at this level, so a new setting needs no new format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NamedSetting {
-    /// Its name, such as `bass`.
-    pub name: String,
+pub struct NumberedSetting {
+    /// Which setting it is. A name would make every beacon a tenth longer.
+    pub number: u8,
     /// Its value, as the document would store it.
     pub value: Value,
     /// The speaker's own flag determines it.

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use lanradio_core::site::room_settings::{BASS, CHANNEL, DELAY, RoomValues, TREBLE};
 use lanradio_core::site::{Activity, Edit, Refusal, Tuning};
 use lanradio_wire::room::VolumeChange;
-use lanradio_wire::site::{Beacon, Body, Channel, NamedSetting, Playback, Route, Storage, Value};
+use lanradio_wire::site::{
+    Beacon, Body, Channel, NumberedSetting, Playback, Route, Storage, Value,
+};
 
 use super::world::{MS, SECOND, World};
 
@@ -294,13 +296,13 @@ fn setting_that_a_speaker_does_not_report_is_neither_shown_nor_changed() {
     let set = |setting| Edit::Set("hall".into(), setting, Value::Number(-6));
     world.edit(0, set(&BASS));
     assert_eq!(world.seen(0, 1).unwrap().values.number(&BASS), -6);
-    let named = |name: &str, number| NamedSetting {
-        name: name.into(),
-        value: Value::Number(number),
+    let entry = |number, db| NumberedSetting {
+        number,
+        value: Value::Number(db),
         is_fixed: false,
     };
-    // The first list is that of 16134ff4.
-    for settings in [Vec::new(), vec![named("bass", 11), named("loudness", 1)]] {
+    // The first list is that of 16134ff4. The second has a bass out of range, and a setting of a later release.
+    for settings in [Vec::new(), vec![entry(1, 11), entry(200, 1)]] {
         let hall = world.site(0).neighbours().next().unwrap();
         let (addr, process, mut presence) = (hall.addr, hall.process, hall.presence.clone());
         presence.settings = settings;
