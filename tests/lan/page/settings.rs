@@ -16,7 +16,8 @@ fn site(studio: &Studio) -> Value {
 fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
     let studio = Studio::new();
     let counter = start_box(&studio, "Counter", "");
-    let _hall = studio.listener("listen --output null --name hall --channel left --max-volume 70");
+    let _hall =
+        studio.listener("listen --output null --name hall --channel left --bass 3 --max-volume 70");
     let phone = Browser::open(&studio.dir, &counter.page());
     phone.tap("Rooms");
     phone.wait("$(\"[aria-label='Volume, hall']\").ariaValueText === '70 %, the limit'");
@@ -31,7 +32,7 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
     let fixed =
         "$$('div.setting').filter(row => row.textContent.includes('Set on the box itself'))";
     phone.wait(&format!(
-        "{fixed}.map(row => row.querySelector('b').textContent).join() === 'Name,Sound device,Stereo or mono' && !$('select')"
+        "{fixed}.map(row => row.querySelector('b').textContent).join() === 'Name,Bass,Sound device,Stereo or mono' && $$('select').map(list => list.name).join() === 'treble'"
     ));
     let speaker = &site(&studio)["rooms"][1]["speakers"][0];
     let version = format!("lanradio {}", speaker["version"].as_str().unwrap());
@@ -42,6 +43,7 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
     phone.answer("Name", "<i>Bar");
     phone.shows("h1", &["<i>Bar"]);
     phone.set("[name=channel]", "mono");
+    phone.set("[name=bass]", "-6");
     phone.answer("Delay", "-20");
     phone.tap("Play a test sound");
     phone.wait("$('.toast').textContent.startsWith('Sent a chime')");
@@ -51,10 +53,11 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
         json!([
             room["name"],
             speaker["channel"],
+            speaker["bass_db"],
             speaker["delay_ms"].as_f64()
         ])
     };
-    let expected = json!(["<i>Bar", "mono", -20.0]);
+    let expected = json!(["<i>Bar", "mono", -6, -20.0]);
     assert_eq!(settings(), expected);
 
     let folder = studio.path("downloads");

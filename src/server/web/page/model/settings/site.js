@@ -46,11 +46,16 @@ export const setGuests = (on, uploads) => command('site/guests', on ? { on, uplo
 });
 
 /**
- * An id would rename only one speaker of a pair.
+ * What a command calls a room. An id would mean only one speaker of a pair.
+ * @param {Room} room
+ */
+const wholeRoom = room => room.speakers.length > 1 ? room.name : room.id;
+
+/**
  * @param {Room} room
  * @param {string} name
  */
-export const renameRoom = (room, name) => submit('rename', { room: room.speakers.length > 1 ? room.name : room.id, name }, `Renamed to ${name}`);
+export const renameRoom = (room, name) => submit('rename', { room: wholeRoom(room), name }, `Renamed to ${name}`);
 
 /**
  * Takes a speaker out of its room, by naming it after its computer again.
@@ -67,6 +72,29 @@ export async function separate({ id }) {
 export const setDelay = ({ id }, delay_ms) => submit('delay', { room: id, delay_ms }, `The delay is ${delay_ms} ms`);
 
 /**
+ * The expected effect of a command that sets a field of some speakers.
+ * @param {string[]} ids
+ * @param {keyof Speaker} field
+ * @param {unknown} value
+ */
+const withField = (ids, field, value) => (/** @type {Site} */ site) => {
+  const differs = site.rooms.some(room => room.speakers.some(speaker => ids.includes(speaker.id) && speaker[field] !== value));
+  site.rooms = site.rooms.map(room => ({ ...room, speakers: room.speakers.map(speaker => ids.includes(speaker.id) ? { ...speaker, [field]: value } : speaker) }));
+  return differs;
+};
+
+/**
+ * Sets the bass or the treble of all speakers of a room.
+ * @param {Room} room
+ * @param {'bass' | 'treble'} setting
+ * @param {number} db
+ */
+export const setTone = (room, setting, db) => command(`site/${setting}`, { room: wholeRoom(room), [`${setting}_db`]: db }, {
+  lane: room.id,
+  apply: withField(room.speakers.map(({ id }) => id), `${setting}_db`, db),
+});
+
+/**
  * Sets a speaker's channel or device. A device of null is the default one.
  * @param {Speaker} speaker
  * @param {'channel' | 'device'} setting
@@ -74,11 +102,7 @@ export const setDelay = ({ id }, delay_ms) => submit('delay', { room: id, delay_
  */
 export const setOutput = ({ id }, setting, value) => command(`site/${setting}`, { room: id, [setting]: value ?? undefined }, {
   lane: id,
-  apply: (/** @type {Site} */ site) => {
-    const differs = site.rooms.some(room => room.speakers.some(speaker => speaker.id === id && speaker[setting] !== value));
-    site.rooms = site.rooms.map(room => ({ ...room, speakers: room.speakers.map(speaker => speaker.id === id ? { ...speaker, [setting]: value } : speaker) }));
-    return differs;
-  },
+  apply: withField([id], setting, value),
 });
 
 /**

@@ -1,11 +1,11 @@
-// The settings of one room: its name, and the device, channel and delay of each of its loudspeakers.
+// The settings of one room: its name and its tone, and the device, channel and delay of each of its loudspeakers.
 
 /** @import { Room, Speaker } from '../../model/types.js' */
 
 import { expected } from '../../model/commands.js';
 import { problemsOfRoom } from '../../model/problems.js';
 import { replace } from '../../model/route.js';
-import { removeSpeaker, renameRoom, separate, setDelay, setOutput, testSound } from '../../model/settings/site.js';
+import { removeSpeaker, renameRoom, separate, setDelay, setOutput, setTone, testSound } from '../../model/settings/site.js';
 import { state } from '../../model/store.js';
 import { dotted } from '../../model/text.js';
 import { html } from '../../vendor.js';
@@ -18,11 +18,35 @@ import { ask, group, setting } from './rows.js';
 
 const CHANNELS = [['stereo', 'Stereo'], ['mono', 'Mono'], ['left', 'Left side only'], ['right', 'Right side only']];
 
+/** @param {number} db */
+const decibels = db => `${db > 0 ? '+' : db < 0 ? '−' : ''}${Math.abs(db)} dB`;
+/** The choices for bass and treble, from +10 dB down to −10 dB. */
+const TONES = Array.from({ length: 21 }, (_, index) => [String(10 - index), decibels(10 - index)]);
+
 /**
  * The value of a setting that the box's own flag or settings file decides.
  * @param {unknown} value
  */
 const fixedAt = value => dotted(value, 'Set on the box itself');
+
+/**
+ * @param {Room} room
+ * @param {'bass' | 'treble'} name
+ * @param {string} title
+ */
+function tone(room, name, title) {
+  const fixed = room.speakers.find(speaker => speaker.fixed.includes(name));
+  const db = (fixed ?? room.speakers.find(speaker => speaker.online) ?? room.speakers[0])[`${name}_db`] ?? 0;
+  return fixed ? setting(title, fixedAt(decibels(db))) : select(title, String(db), db => setTone(room, name, Number(db)), name, TONES);
+}
+
+/** @param {Room} room */
+const toneGroup = room => group('Tone', [
+  tone(room, 'bass', 'Bass'),
+  tone(room, 'treble', 'Treble'),
+  room.speakers.some(speaker => speaker.bass_db > 0 || speaker.treble_db > 0)
+    && html`<p class="note">A boost makes the rest of the sound quieter, so that nothing distorts.</p>`,
+]);
 
 /** @param {{ speaker: Speaker }} props */
 function Device({ speaker }) {
@@ -93,5 +117,6 @@ export function RoomSettings() {
   return html`<header class="title"><h1>${room.name}</h1></header>
     ${problemNotes(problemsOfRoom(room))}
     ${group('Room', isNameFixed ? setting('Name', fixedAt(room.name)) : setting('Name', room.name, askName))}
+    ${!room.speakers.some(speaker => speaker.outdated) && toneGroup(room)}
     ${room.speakers.map((speaker, index) => speakerGroup(room, speaker, index))}`;
 }
