@@ -340,6 +340,7 @@ mod tests {
             version: version.into(),
             identity: None,
             faults: Vec::new(),
+            settings: Vec::new(),
         };
         let nodes = [
             node(Playback::Paused, "1.0"),

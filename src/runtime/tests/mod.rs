@@ -22,6 +22,7 @@ mod status;
 mod storage;
 mod temporary_moves;
 mod timetable;
+mod tone;
 mod tuning;
 mod unused_stations;
 mod uploads;

@@ -278,6 +278,9 @@ impl<'a> Editor<'a> {
             });
         }
         for member in members {
+            if member.lacks(setting) {
+                return Err(Refusal::Released(member.name.clone()));
+            }
             check_free(member, member.fixed.get(setting).is_some(), setting.flag)?;
             self.set(member, [(setting.column, Some(value.clone()))])?;
         }
