@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
+pub use super::system::process::unblock_signals;
 use super::system::process::{Group, prepare};
 use super::thread;
 
@@ -36,6 +37,15 @@ pub struct Child {
     /// Hands the process back to the thread that started it, which reaps it and then closes `reaped`.
     to_reap: Sender<std::process::Child>,
     reaped: Receiver<()>,
+}
+
+/// Keeps lanradio's environment variables from `command`. They are of no use to another program, and some name the files of secrets.
+pub fn remove_own_variables(command: &mut Command) {
+    for (name, _) in std::env::vars_os() {
+        if name.as_encoded_bytes().starts_with(b"LANRADIO_") {
+            command.env_remove(name);
+        }
+    }
 }
 
 impl Child {
@@ -162,6 +172,23 @@ mod tests {
         drop(child);
         assert!(!std::fs::exists(entry).unwrap());
         assert_eq!(out.read(&mut [0]).unwrap(), 0);
+    }
+
+    #[test]
+    fn child_blocks_signals_unless_they_are_unblocked() {
+        for is_unblocked in [false, true] {
+            let mut command = Command::new("grep");
+            command.args(["-q", "SigBlk:.0*$", "/proc/self/status"]);
+            if is_unblocked {
+                unblock_signals(&mut command);
+            }
+            let limits = Limits {
+                memory_bytes: 64 << 20,
+                cpu: None,
+            };
+            let status = Child::spawn(command, limits).unwrap().wait(TIMEOUT);
+            assert_eq!(status.unwrap().unwrap().success(), is_unblocked);
+        }
     }
 
     #[test]

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 
-use lanradio_sys::process::Limits;
+use lanradio_sys::process::{Limits, remove_own_variables};
 use lanradio_sys::shares::WatchedFile;
 use lanradio_sys::system::process::STDIN_PATH;
 
@@ -159,11 +159,7 @@ pub(super) fn hls(
 impl Invocation {
     fn new() -> Invocation {
         let mut command = Command::new("ffmpeg");
-        for (name, _) in std::env::vars_os() {
-            if name.as_encoded_bytes().starts_with(b"LANRADIO_") {
-                command.env_remove(name);
-            }
-        }
+        remove_own_variables(&mut command);
         command
             .env_remove("FFREPORT")
             .env_remove("http_proxy")

@@ -6,7 +6,7 @@ use std::process::{Child, Command};
 use std::time::Duration;
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use nix::sys::signal::{Signal, killpg};
+use nix::sys::signal::{SigSet, Signal, killpg};
 use nix::unistd::{Pid, getpid, getppid, setsid};
 
 use super::kernel;
@@ -37,6 +37,13 @@ pub(crate) fn prepare(command: &mut Command, memory_bytes: u64, cpu: Option<Dura
     };
     // SAFETY: the closure makes only system calls that are async-signal-safe, and does not allocate.
     unsafe { command.pre_exec(confine) };
+}
+
+/// Makes `command` start with no signal blocked. A script needs that, because `kill` and `timeout` otherwise have no effect in it.
+#[expect(unsafe_code, reason = "this call belongs between fork and exec")]
+pub fn unblock_signals(command: &mut Command) {
+    // SAFETY: the closure makes only calls that are async-signal-safe, and does not allocate.
+    unsafe { command.pre_exec(|| Ok(SigSet::empty().thread_set_mask()?)) };
 }
 
 /// Lowers a limit, unless it is lower already or the system does not support it.

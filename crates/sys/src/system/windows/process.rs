@@ -28,6 +28,9 @@ pub(crate) fn prepare(command: &mut Command, _: u64, _: Option<Duration>) {
     command.creation_flags(CREATE_NEW_PROCESS_GROUP | CREATE_NO_WINDOW);
 }
 
+/// Does nothing, because Windows has no signal mask.
+pub fn unblock_signals(_: &mut Command) {}
+
 /// A child and its descendants. The system kills them when the handle closes, however this program ends.
 #[derive(Debug)]
 pub(crate) struct Group(OwnedHandle);
