@@ -60,6 +60,7 @@ pub mod station;
 pub mod timetable;
 
 mod address;
+mod amplifier;
 mod atomic_file;
 mod client;
 mod debug;

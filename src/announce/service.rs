@@ -110,6 +110,13 @@ impl AnnounceService {
         }
     }
 
+    /// Whether this room is playing a clip, or has been offered one.
+    pub(crate) fn has_incoming_clip(&self) -> bool {
+        self.protocol
+            .as_deref()
+            .is_some_and(Clips::has_incoming_clip)
+    }
+
     /// Announces a sound that is encoded already.
     ///
     /// # Errors

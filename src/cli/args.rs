@@ -2,6 +2,7 @@
 //!
 //! Every flag has an environment variable `LANRADIO_…`, and can be set in a file (`settings`).
 
+mod amplifier;
 mod common;
 pub(super) mod examples;
 mod library;
@@ -21,6 +22,7 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use super::room_settings::RoomFlags;
 use super::values;
 use crate::output::writer::OutputConfig;
+pub use amplifier::AmplifierArgs;
 pub use common::{Color, CommonArgs};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;
@@ -65,6 +67,9 @@ pub struct SendArgs {
     /// Also play on this computer's default sound device, in sync with the other rooms.
     #[arg(long, env = "LANRADIO_LISTEN", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub listen: bool,
+    /// How the amplifier is switched.
+    #[command(flatten)]
+    pub amplifier: AmplifierArgs,
     /// What it offers to the library.
     #[command(flatten)]
     pub offer: OfferArgs,
@@ -132,6 +137,9 @@ pub struct ListenArgs {
     /// The room settings that it fixes.
     #[command(flatten)]
     pub room: RoomFlags,
+    /// How the amplifier is switched.
+    #[command(flatten)]
+    pub amplifier: AmplifierArgs,
     /// Exit when the music ends, instead of waiting for more.
     #[arg(long, env = "LANRADIO_ONCE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub once: bool,

@@ -85,6 +85,7 @@ fn with_heading(flag: Arg) -> Arg {
         "key_file" | "ask_key" | "no_key" => "Passphrase",
         "library" | "allow_private_addresses" => "Library",
         "resident" | "disk_cache" | "upload_quota" => "Storage",
+        "amplifier" | "amplifier_idle" => "Amplifier",
         "clock" => "Timetable",
         "events" | "verbose" | "quiet" | "color" => "Logging",
         _ => return flag,

@@ -69,6 +69,7 @@ pub(super) fn send(
         live_format: order.live_format,
         live_idle: order.live_idle,
         is_unicast_only: args.unicast,
+        amplifier: args.amplifier.config(),
         site: SiteOptions {
             library: LibraryOptions::Own(offer),
             allows_private_addresses: args.offer.allow_private_addresses,
@@ -162,6 +163,7 @@ pub(super) fn listen(
         &target()?,
         room,
         site,
+        args.amplifier.config(),
         &remotes(&args.remotes, &args.loudness),
         console,
     )

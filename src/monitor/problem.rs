@@ -42,6 +42,8 @@ pub enum Code {
     RoomOffline,
     /// A room's sound device is missing or broken.
     NoDevice,
+    /// The program that switches a room's amplifier fails.
+    AmplifierFailing,
     /// A room does not get the sound of its station.
     NoSignal,
     /// A room's sound keeps having gaps.
@@ -131,9 +133,10 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 22] = [
+    pub(crate) const ALL: [Code; 23] = [
         Code::RoomOffline,
         Code::NoDevice,
+        Code::AmplifierFailing,
         Code::NoSignal,
         Code::Dropouts,
         Code::RadioUnreachable,

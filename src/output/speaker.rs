@@ -68,6 +68,10 @@ pub(crate) trait Speaker: ClipPlayer {
     fn fill(&mut self, now: Instant);
     /// When [`Speaker::fill`] is next due.
     fn poll_timeout(&self) -> Option<Instant>;
+    /// Whether a clip, a bell or the alarm is playing, or is scheduled to.
+    fn has_clip(&self) -> bool {
+        self.poll_timeout().is_some()
+    }
     /// Changes the volume, and stores it for the next run.
     fn set_volume(&mut self, volume: Volume);
     /// Applies the room's settings that shape the sound, such as its channel and its device.

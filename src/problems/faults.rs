@@ -51,6 +51,11 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             format!("{name} has no loudspeaker"),
             "plug it in, or choose another",
         ),
+        Cause::AmplifierFails => of_room(
+            Code::AmplifierFailing,
+            format!("{name} cannot switch its amplifier {subject}"),
+            "switch it by hand, and see the log of that computer for the reason",
+        ),
         Cause::NoSignal => of_room(
             Code::NoSignal,
             format!("{name} is silent, because the music does not reach it"),

@@ -24,6 +24,7 @@ const ORDER: &[&str] = &[
     "monitor",
     "notice",
     "output",
+    "amplifier",
     "sources",
     "client",
     "resident",

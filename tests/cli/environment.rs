@@ -27,6 +27,7 @@ fn bad_value_in_a_variable_is_a_usage_error_that_names_it() {
         ("LANRADIO_OUTPUT", "file:", "listen"),
         ("LANRADIO_VOLUME", "201", "listen --output null"),
         ("LANRADIO_TIMEOUT", "soon", "listen --output null"),
+        ("LANRADIO_AMPLIFIER_IDLE", "5", "listen --output null"),
         ("LANRADIO_ONCE", "maybe", "listen --output null"),
         ("LANRADIO_COLOR", "sometimes", "listen --output null"),
     ] {

@@ -116,6 +116,11 @@ impl Clips {
         });
     }
 
+    /// Whether a clip is being received, is waiting for its turn, or is playing in this room.
+    pub fn has_incoming_clip(&self) -> bool {
+        self.inbox.poll_timeout().is_some()
+    }
+
     /// The next deadline; `None` while no clip is open.
     pub fn poll_timeout(&self) -> Option<Instant> {
         let cancellations = self.cancellations.iter().map(Cancellation::poll_timeout);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::amplifier::AmplifierConfig;
 use crate::api::remotes::Remotes;
 use crate::console::Console;
 use crate::error::AppError;
@@ -83,15 +84,16 @@ pub fn in_room(
         room: flags,
         ..SiteOptions::default()
     };
-    in_site(config, target, room, site, remotes, console)
+    in_site(config, target, room, site, None, remotes, console)
 }
 
-/// Like `in_room`, with the site options that only the command line can set.
+/// Like `in_room`, with the options that only the command line can set.
 pub(crate) fn in_site(
     config: &ListenConfig,
     target: &Target,
     room: Room,
     mut site: SiteOptions,
+    amplifier: Option<AmplifierConfig>,
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
@@ -165,6 +167,9 @@ pub(crate) fn in_site(
         .set_volume(volume, room.most);
     if let Some(buffer) = longest {
         driver.services.participant.check_buffer(buffer);
+    }
+    if let Some(config) = amplifier {
+        driver.services.use_amplifier(config);
     }
     driver.run()
 }

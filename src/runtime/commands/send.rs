@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
+use crate::amplifier::AmplifierConfig;
 use crate::api::remotes::Remotes;
 use crate::console::Console;
 use crate::error::AppError;
@@ -103,6 +104,8 @@ pub(crate) struct Extras {
     pub(crate) live_idle: Duration,
     /// The station puts no media on multicast.
     pub(crate) is_unicast_only: bool,
+    /// It is ignored unless the sender also listens.
+    pub(crate) amplifier: Option<AmplifierConfig>,
     /// The site options. If they have no volume limit, that of [`Options::room`] applies.
     pub(crate) site: SiteOptions,
 }
@@ -119,6 +122,7 @@ impl Default for Extras {
             live_format: SampleFormat::default(),
             live_idle: DEFAULT_IDLE,
             is_unicast_only: false,
+            amplifier: None,
             site: SiteOptions::default(),
         }
     }
@@ -313,6 +317,9 @@ fn start(
     driver.services.participant.check_buffer(config.buffer);
     if extras.is_unicast_only {
         driver.services.participant.member.engine.set_unicast_only();
+    }
+    if let Some(amplifier) = extras.amplifier.filter(|_| config.listens) {
+        driver.services.use_amplifier(amplifier);
     }
     let engine = &mut driver.services.participant.member.engine;
     if config.listens {

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use super::Services;
+use crate::amplifier::Amplifier;
 use crate::debug::{Flaw, has_flaw};
 use crate::network::session::Platform;
 use crate::problems::Inputs;
@@ -26,6 +27,7 @@ impl<P: Platform> Services<P> {
                 .map(|name| Symptom::about(Cause::FolderHangs, name)),
         );
         symptoms.extend(self.with_timetable(|timetable, cx| timetable.symptoms(cx)));
+        symptoms.extend(self.amplifier.as_ref().and_then(Amplifier::symptom));
         symptoms.extend(overruled_edit(&self.site));
         if !has_flaw(Flaw::FaultsStayUnreported) {
             self.problems.handle_symptoms(symptoms, now);

@@ -95,6 +95,7 @@ impl<P: Platform> Services<P> {
             participant: Participant::new(member, role, sources, session.started, now),
             library: parts.library,
             speaker: parts.speaker,
+            amplifier: None,
             storage: parts.storage,
             servers: parts.servers,
             needs_turn: false,
@@ -179,7 +180,7 @@ impl<P: Platform> Services<P> {
         self.timetable.handle_exit(self.now());
     }
 
-    /// Waits for the output's writer.
+    /// Waits for the output's writer, and then switches the amplifier off.
     ///
     /// # Errors
     /// If a recording is incomplete.
@@ -189,6 +190,7 @@ impl<P: Platform> Services<P> {
         if let Some(text) = warning {
             self.report(Notice::Warning(text));
         }
+        self.close_amplifier();
         if has_failed {
             Err(AppError::Files(
                 "the recording is incomplete, see above".into(),

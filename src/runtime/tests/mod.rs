@@ -1,5 +1,6 @@
 //! Tests of whole commands in virtual time, and the steps that they share.
 
+mod amplifier;
 mod announcing;
 mod command_flags;
 mod commands;

@@ -31,6 +31,11 @@ impl Alarm {
         self.room.current()
     }
 
+    /// Whether this node sounds an alarm, or is about to.
+    pub(super) fn is_alert(&self) -> bool {
+        self.watch.is_alert()
+    }
+
     pub(super) fn handle_timeout(
         &mut self,
         time: Option<SiteTime>,

@@ -1,11 +1,14 @@
-//! The timetable's part in the site's rooms and stations: temporary moves, the stations that rules need, and the test sound.
+//! The timetable's part in the site's rooms and stations: temporary moves, the stations that rules need, the next sound, and the test sound.
+
+use std::time::Duration;
 
 use super::{Context, TimetableService};
 use crate::api::error::RequestError;
 use crate::api::request::Call;
 use crate::site::request::TestSound;
 use lanradio_core::site::{Site, WayBack};
-use lanradio_timetable::states;
+use lanradio_timetable::clock::SiteTime;
+use lanradio_timetable::{Action, Edge, Rule, states};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::time::Instant;
 
@@ -46,6 +49,37 @@ impl TimetableService {
             .iter()
             .filter_map(|rule| rule.station.as_deref());
         named.any(|name| is_same_name(name, station))
+    }
+
+    /// Whether this node sounds an alarm, or is about to.
+    pub(crate) fn is_alert(&self) -> bool {
+        self.alarm.is_alert()
+    }
+
+    /// When a rule next makes this room sound, if that is `within` this time. At volume 0, only a rule for the volume can.
+    pub(crate) fn next_sound(
+        &self,
+        site: &Site,
+        within: Duration,
+        now: Instant,
+    ) -> Option<Instant> {
+        let time = self.clock.time().filter(SiteTime::is_trusted)?;
+        let room = site.presence();
+        let speaker = room.speaker.filter(|speaker| !speaker.volume.is_muted)?;
+        let is_turned_down = speaker.volume.percent == 0;
+        let matters = |rule: &Rule| {
+            matches!(rule.action, Action::Volume(_)) == is_turned_down
+                && rule.addresses(&room.name, speaker.id, room.station.as_deref())
+        };
+        let mut due = self
+            .table
+            .between(time.at(now), time.at(now + within), matters);
+        let next = due.find(|one| {
+            // The end of a span at volume 0 restores the volume from before.
+            let is_quiet_span = one.rule.action == Action::Volume(0);
+            (one.edge == Edge::End) == is_quiet_span
+        })?;
+        Some(time.local(next.at))
     }
 
     /// Plays the test sound, as soon as it is encoded.

@@ -130,6 +130,8 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::SongsUnavailable => (10, 2),
         // The music is restarted after 5 s off the air, and the nodes take turns.
         Cause::MusicCannotStart => (12, 2),
+        // A call that has failed is repeated after 2 s.
+        Cause::AmplifierFails => (5, 0),
         // These are reported only once they are certain.
         Cause::RadioUnreachable
         | Cause::DiskFull

@@ -51,6 +51,8 @@ pub enum Cause {
     ListenerSilent,
     /// One of its bells has rung before its time, and will not ring again. The subject is the interval between the two.
     BellRangEarly,
+    /// It cannot switch its amplifier. The subject is `on` or `off`.
+    AmplifierFails,
     /// A cause that only a later release knows. It is never sent.
     #[serde(other)]
     Unknown,
