@@ -10,6 +10,7 @@
 //! 4. [`Services::handle_timeout`];
 //! 5. [`Services::poll_output`] until it returns `None`.
 
+mod amplifier;
 mod dispatch;
 mod health;
 mod interface;
@@ -20,6 +21,7 @@ mod routing;
 use std::collections::VecDeque;
 
 use super::config::NodeConfig;
+use crate::amplifier::Amplifier;
 use crate::announce::service::AnnounceService;
 use crate::discovery::advertiser::{self, Advertiser};
 use crate::discovery::site_id::{self, Membership, PublicId};
@@ -56,6 +58,8 @@ pub(crate) use lifecycle::label;
 pub(crate) struct Services<P> {
     pub(crate) session: Session<P>,
     pub(crate) participant: Participant,
+    /// `None` without `--amplifier`.
+    pub(crate) amplifier: Option<Amplifier>,
     /// The replicated document, and who is running. All services share it.
     site: Site,
     site_service: SiteService,
@@ -174,6 +178,7 @@ impl<P: Platform> Services<P> {
         self.with_timetable(TimetableService::handle_timeout);
         self.flush_services();
         self.run_clips();
+        self.run_amplifier();
     }
 
     /// Does the periodic work. Call it for each [`Output::Tick`].
@@ -197,6 +202,8 @@ impl<P: Platform> Services<P> {
         let (node, artwork) = (member.engine.node(), &member.artwork);
         self.advertiser
             .handle_tick(&mut self.session, node, artwork, &self.site);
+        self.schedule_amplifier();
+        self.run_amplifier();
         self.check_health();
         self.update_activity();
         self.site_service.handle_tick(&mut self.site, now);
