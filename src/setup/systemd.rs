@@ -11,6 +11,8 @@ use lanradio_sys::process::{Child, Limits};
 const LISTENER: &str = "lanradio-listen.service";
 /// The services that send a folder, which get the same passphrase.
 const SENDERS: &str = "lanradio-send@*.service";
+/// The AirPlay service, which gets it too. Unlike a name, a pattern causes no error if the unit is not installed.
+const AIRPLAY: &str = "lanradio-airplay*.service";
 
 /// A restart may take 20 s to hand the music over, and 10 s to mount the folders.
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -55,7 +57,7 @@ pub(super) fn restart() -> Result<(), AppError> {
 
 /// Restarts those of lanradio's services that are running.
 pub(super) fn restart_running() -> Result<(), AppError> {
-    systemctl(&["try-restart", LISTENER, SENDERS]).map(drop)
+    systemctl(&["try-restart", LISTENER, SENDERS, AIRPLAY]).map(drop)
 }
 
 fn property(name: &str) -> Result<String, AppError> {
