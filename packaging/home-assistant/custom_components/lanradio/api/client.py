@@ -1,0 +1,148 @@
+"""The requests to a site, which survive the loss of the computer that serves them."""
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable
+from http import HTTPStatus
+import secrets
+import time
+from typing import Any
+from urllib.parse import quote
+
+from .errors import (
+    LanradioError,
+    NotSentError,
+    PasswordError,
+    RefusedError,
+    UnreachableError,
+)
+from .failover import Failover
+from .models import Bells, Json, Room, Site
+from .node import API, Node
+
+# A request is repeated for this long, which outlasts a takeover. A later command
+# would surprise its sender.
+RETRY_FOR_S = 15
+RETRY_DELAY_S = 0.25
+
+
+class Client:
+    """The API of a whole site."""
+
+    def __init__(self, failover: Failover) -> None:
+        """Send requests to the computer that `failover` chooses."""
+        self._failover = failover
+
+    async def connect(self) -> Site:
+        """Choose a computer, and return its report."""
+        return await self._failover.connect()
+
+    async def follow(self, on_site: Callable[[Site], None]) -> None:
+        """Report the site and every change. Raise once no computer will serve."""
+        while True:
+            node = await self._failover.node()
+            try:
+                await node.follow(on_site)
+            except UnreachableError, PasswordError:
+                # The next round tells whether the other computers fail as well.
+                pass
+            finally:
+                node.abandon()
+            await asyncio.sleep(RETRY_DELAY_S)
+
+    async def tune(self, room: Room, station: str, *, is_new: bool = False) -> None:
+        """Move a room to a station. A new station ends once no room needs it."""
+        await self._command(
+            "site/tune", room=room.id, station=station, temporary_station=is_new
+        )
+
+    async def switch(self, room: Room, *, on: bool) -> None:
+        """Switch a room off, or on again with the station that it had."""
+        await self._command("site/tune", room=room.id, off=not on)
+
+    async def set_volume(self, room: Room, percent: int) -> None:
+        """Set the volume of a room, which also unmutes it."""
+        await self._command("site/volume", room=room.id, percent=percent)
+
+    async def mute(self, room: Room, *, muted: bool) -> None:
+        """Mute or unmute a room."""
+        await self._command("site/volume", room=room.id, muted=muted)
+
+    async def control(self, station: str, command: str, **fields: Any) -> None:
+        """Send a playback command or `enqueue` to a station."""
+        await self._command(f"stations/{quote(station, safe='')}/{command}", **fields)
+
+    async def announce(
+        self, rooms: Iterable[Room], sound: bytes, *, chime: bool
+    ) -> list[str]:
+        """Play a sound in these rooms, and return lanradio's warnings."""
+        query = [("room", speaker) for room in rooms for speaker in room.speaker_ids]
+        if chime:
+            query.append(("chime", ""))
+        # An announcement has no id, so a second copy would play too.
+        response = await self._send(
+            lambda node: node.upload("announce", query, sound), is_repeatable=False
+        )
+        return list(response["warnings"])
+
+    async def get_bells(self) -> Bells:
+        """Return whether today's bells are silenced."""
+        return Bells.from_json(await self.get("schedule"))
+
+    async def silence_bells(self, *, silent: bool) -> None:
+        """Silence today's bells, or bring them back."""
+        await self._command("schedule/silence", on=silent)
+
+    async def get(self, path: str, **query: str) -> Json:
+        """Read a route below the API's root, such as one of the library's."""
+        return await self._send(lambda node: node.get(path, query))
+
+    async def get_cover(self, cover: str) -> tuple[bytes, str]:
+        """Return the picture that a `cover` field names, and its content type."""
+        return await self._send(lambda node: node.get_image(cover.removeprefix(API)))
+
+    async def _command(self, path: str, **fields: Any) -> None:
+        # All attempts share one id, so a station carries the command out once. The
+        # site's commands set absolute values, which may safely be set twice.
+        body = {**fields, "id": secrets.token_hex(8)}
+        await self._send(lambda node: node.post(path, body))
+
+    async def _send[T](
+        self, request: Callable[[Node], Awaitable[T]], *, is_repeatable: bool = True
+    ) -> T:
+        """Make a request, and repeat it while another attempt may succeed."""
+        give_up_at = time.monotonic() + RETRY_FOR_S
+        while True:
+            node = await self._failover.node()
+            try:
+                return await _with_password_check(request, node)
+            except LanradioError as error:
+                if isinstance(error, UnreachableError | PasswordError):
+                    node.abandon()
+                may_repeat = _was_ignored(error) or (is_repeatable and _may_pass(error))
+                if not may_repeat or time.monotonic() > give_up_at:
+                    raise
+            await asyncio.sleep(RETRY_DELAY_S)
+
+
+async def _with_password_check[T](
+    request: Callable[[Node], Awaitable[T]], node: Node
+) -> T:
+    """Make a request, and find out whether a wrong password made us a guest."""
+    try:
+        return await request(node)
+    except RefusedError as error:
+        if error.status == HTTPStatus.FORBIDDEN:
+            await node.get_site()
+        raise
+
+
+def _was_ignored(error: LanradioError) -> bool:
+    """Return whether the request has certainly not been carried out."""
+    return isinstance(error, NotSentError | PasswordError)
+
+
+def _may_pass(error: LanradioError) -> bool:
+    """Return whether the cause of the error may be gone at the next attempt."""
+    if isinstance(error, RefusedError):
+        return error.status == HTTPStatus.SERVICE_UNAVAILABLE
+    return isinstance(error, UnreachableError)

@@ -1,0 +1,203 @@
+"""The parts of the site's report and of the timetable that the client uses."""
+
+from dataclasses import dataclass
+from datetime import UTC, datetime, time, timedelta
+from typing import Any, Self
+
+type Json = dict[str, Any]
+
+# Requests call the unnamed station this, and responses call it null.
+MAIN_STATION = "-"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Speaker:
+    """One listening program."""
+
+    id: str
+    resident: bool
+    version: str | None
+    page: str | None
+
+    @classmethod
+    def from_json(cls, speaker: Json) -> Self:
+        """Parse a speaker of the site's report."""
+        return cls(
+            id=speaker["id"],
+            resident=speaker["resident"],
+            version=speaker["version"],
+            page=speaker["page"],
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class Room:
+    """One speaker, or several that share a name."""
+
+    id: str
+    name: str
+    online: bool
+    off: bool
+    movable: bool
+    # While the room is off, this is the station to which it returns.
+    station: str
+    volume_percent: int | None
+    muted: bool
+    speakers: tuple[Speaker, ...]
+
+    @classmethod
+    def from_json(cls, room: Json) -> Self:
+        """Parse a room of the site's report."""
+        return cls(
+            id=room["id"],
+            name=room["name"],
+            online=room["online"],
+            off=room["off"],
+            movable=room["movable"],
+            station=room["last_station"] or MAIN_STATION,
+            volume_percent=room["volume_percent"],
+            muted=room["muted"],
+            speakers=tuple(map(Speaker.from_json, room["speakers"])),
+        )
+
+    @property
+    def speaker_ids(self) -> list[str]:
+        """Return the ids of the room's speakers."""
+        return [speaker.id for speaker in self.speakers]
+
+    def plays(self, station: str) -> bool:
+        """Return whether the room is running, switched on and tuned to a station."""
+        return self.online and not self.off and _is_same_name(self.station, station)
+
+
+@dataclass(frozen=True, kw_only=True)
+class NowPlaying:
+    """The song, radio or live sound that a station plays."""
+
+    title: str
+    artist: str
+    album: str
+    cover: str | None
+    # None if the leader runs an older release.
+    position_ms: int | None
+    position_at: datetime
+    duration_ms: int | None
+
+    @classmethod
+    def from_json(cls, playing: Json) -> Self:
+        """Parse a report that has just arrived."""
+        return cls(
+            title=playing["title"],
+            artist=playing["artist"],
+            album=playing["album"],
+            cover=playing["cover"],
+            position_ms=playing["position_ms"],
+            position_at=datetime.now(UTC),
+            duration_ms=playing["duration_ms"],
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class Station:
+    """A queue, which any number of rooms play in step."""
+
+    name: str
+    paused: bool
+    now_playing: NowPlaying | None
+
+    @classmethod
+    def from_json(cls, station: Json) -> Self:
+        """Parse a station of the site's report."""
+        playing = station["now_playing"]
+        return cls(
+            name=station["name"] or MAIN_STATION,
+            paused=station["paused"],
+            now_playing=NowPlaying.from_json(playing) if playing else None,
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class Problem:
+    """An entry in the list of problems."""
+
+    code: str
+    room: str | None
+    since: str
+    text: str
+    remedy: str
+
+    @classmethod
+    def from_json(cls, problem: Json) -> Self:
+        """Parse a problem of the site's report."""
+        return cls(
+            code=problem["code"],
+            room=problem["room"],
+            since=problem["since"],
+            text=problem["text"],
+            remedy=problem["remedy"],
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class Site:
+    """The rooms, stations and problems of a building."""
+
+    id: str | None
+    name: str | None
+    has_passphrase: bool
+    rooms: tuple[Room, ...]
+    stations: tuple[Station, ...]
+    problems: tuple[Problem, ...]
+    timetable_revision: int
+    clock_trusted: bool
+
+    @classmethod
+    def from_json(cls, site: Json) -> Self:
+        """Parse the site's report."""
+        return cls(
+            id=site["id"],
+            name=site["name"],
+            has_passphrase=site["key"],
+            rooms=tuple(map(Room.from_json, site["rooms"])),
+            stations=tuple(map(Station.from_json, site["stations"])),
+            problems=tuple(map(Problem.from_json, site["problems"])),
+            timetable_revision=site["timetable"]["revision"],
+            clock_trusted=site["timetable"]["clock"]["trusted"],
+        )
+
+    @property
+    def speakers(self) -> dict[str, Speaker]:
+        """Return the speakers of all rooms by their ids."""
+        return {speaker.id: speaker for room in self.rooms for speaker in room.speakers}
+
+    def station(self, name: str) -> Station | None:
+        """Return the station of this name, if it is listed."""
+        return next(
+            (station for station in self.stations if _is_same_name(station.name, name)),
+            None,
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class Bells:
+    """Whether today's bells are silenced."""
+
+    # None while the site does not know the date.
+    silent_today: bool | None
+    until_midnight: timedelta | None
+
+    @classmethod
+    def from_json(cls, schedule: Json) -> Self:
+        """Parse the timetable."""
+        if schedule["today"] is None:
+            return cls(silent_today=None, until_midnight=None)
+        now = datetime.fromisoformat(schedule["clock"]["now"])
+        midnight = datetime.combine(now.date() + timedelta(days=1), time(), now.tzinfo)
+        return cls(
+            silent_today=schedule["today"] in schedule["silent_days"],
+            until_midnight=midnight - now,
+        )
+
+
+def _is_same_name(first: str, second: str) -> bool:
+    return first.lower() == second.lower()

@@ -1,0 +1,12 @@
+"""Constants of the lanradio integration."""
+
+import logging
+from typing import Final
+
+DOMAIN: Final = "lanradio"
+LOGGER = logging.getLogger(__package__)
+
+# In a config entry's data: the last known URL of each speaker's computer.
+CONF_PAGES: Final = "pages"
+
+DEFAULT_PORT: Final = 7777

@@ -1,0 +1,36 @@
+"""Stations as Home Assistant's sources and groups."""
+
+from itertools import count
+
+from .api import MAIN_STATION, Room, Site
+
+# The web page's name for the unnamed station.
+MAIN_SOURCE = "Main"
+# A station's name can have 64 bytes. The rest is for the ending that is added here.
+ROOM_NAME_BYTES = 48
+
+
+def source_of(site: Site, station: str) -> str:
+    """Return the name under which a station is listed as a source."""
+    if station == MAIN_STATION:
+        return MAIN_STATION if site.station(MAIN_SOURCE) else MAIN_SOURCE
+    listed = site.station(station)
+    return listed.name if listed else station
+
+
+def sources(site: Site) -> dict[str, str]:
+    """Return the stations by the names of their sources, the unnamed one first."""
+    names = [MAIN_STATION, *(station.name for station in site.stations)]
+    return {source_of(site, name): name for name in names}
+
+
+def own_station(site: Site, room: Room) -> str:
+    """Return a station on which a room can play alone, named as the web page does.
+
+    The site remembers every name for ever, so the same few are used again.
+    """
+    stem = room.name.encode()[:ROOM_NAME_BYTES].decode(errors="ignore").strip()
+    names = (f"{stem} music" + (f" {n}" if n > 1 else "") for n in count(1))
+    return next(
+        name for name in names if not any(other.plays(name) for other in site.rooms)
+    )
