@@ -1,5 +1,6 @@
 """The lanradio integration: one config entry for each site."""
 
+from homeassistant.config_entries import ConfigEntryState
 from homeassistant.const import Platform
 from homeassistant.core import HomeAssistant
 from homeassistant.helpers import device_registry as dr
@@ -28,5 +29,7 @@ async def async_remove_config_entry_device(
     hass: HomeAssistant, entry: LanradioConfigEntry, device: dr.AnyDeviceEntry
 ) -> bool:
     """Let the user delete a room that the site no longer lists."""
+    if entry.state is not ConfigEntryState.LOADED:
+        return False
     in_use = {entry.entry_id, *entry.runtime_data.rooms}
     return all(key not in in_use for _, key in device.identifiers)

@@ -92,7 +92,7 @@ class Client:
         """Silence today's bells, or bring them back."""
         await self._command("schedule/silence", on=silent)
 
-    async def get(self, path: str, **query: str) -> Json:
+    async def get(self, path: str, /, **query: str) -> Json:
         """Read a route below the API's root, such as one of the library's."""
         return await self._send(lambda node: node.get(path, query))
 
