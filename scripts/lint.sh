@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 # These scripts predate the check. Every other script is checked.
 unchecked='^(scripts/(cross|demo|emulate|fuzz|music|no-cc|packages|samples|setup|systems)|tests/installed/(cargo|deb|support))\.sh$'
-mapfile -t scripts < <(find .ci/run scripts tests fuzz/*.sh -name '*.sh' -o -name run | grep -Ev "$unchecked")
+mapfile -t scripts < <(find .ci/run packaging scripts tests fuzz/*.sh -name '*.sh' -o -name run | grep -Ev "$unchecked")
 
 set -x
 cargo fmt --all --check
@@ -13,6 +13,7 @@ cargo fmt --check --manifest-path fuzz/Cargo.toml
 shellcheck --external-sources "${scripts[@]}"
 cppcheck --quiet --error-exitcode=1 --enable=warning,portability tests/lan/boxes/cards.c
 scripts/lint-page.sh
+scripts/lint-python.sh
 cargo clippy --workspace --locked --all-targets --test lan -- -D warnings
 RUSTDOCFLAGS="-D warnings" cargo doc --workspace --locked --no-deps
 # Clippy links nothing, so libopus and libFuzzer are not compiled.

@@ -1,4 +1,8 @@
-"""Uses python-mpd2 as Home Assistant does: reads the state, waits for a change, and reads it again. Prints each state as an event."""
+"""Uses python-mpd2 as Home Assistant does.
+
+It reads the state, waits for a change, and reads it again. Each state is printed as
+an event.
+"""
 
 import asyncio
 import itertools
@@ -9,19 +13,27 @@ import time
 
 from mpd.asyncio import MPDClient
 
-
 numbers = itertools.count(1)
 
 
 async def tell(client, event):
-    state = {"t_us": time.monotonic_ns() // 1000, "at": time.strftime("%FT%T%z"), "event": event, "number": next(numbers), "status": await client.status(), "song": await client.currentsong()}
+    state = {
+        "t_us": time.monotonic_ns() // 1000,
+        "at": time.strftime("%FT%T%z"),
+        "event": event,
+        "number": next(numbers),
+        "status": await client.status(),
+        "song": await client.currentsong(),
+    }
     print(json.dumps(state), flush=True)
 
 
 async def ask(client):
     """Commands that come by standard input."""
     lines = asyncio.StreamReader()
-    await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)
+    await asyncio.get_running_loop().connect_read_pipe(
+        lambda: asyncio.StreamReaderProtocol(lines), sys.stdin
+    )
     while line := (await lines.readline()).decode().split():
         await getattr(client, line[0])(*line[1:])
 
