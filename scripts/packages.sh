@@ -34,6 +34,8 @@ linux() { # linux ARCHITECTURE: a .deb, and a .tar.gz of the same files
     install -D -s --strip-program="$gnu-strip" "$(program_of "$1")" "$root/usr/bin/lanradio"
     cp -r "$work/share" "$root/usr/"
     install -D -m 644 -t "$root/usr/lib/systemd/system" packaging/*.service
+    install -D -m 644 -t "$root/usr/lib/systemd/system/shairport-sync.service.d" packaging/shairport-sync.service.d/*
+    install -D packaging/airplay.sh "$root/usr/lib/lanradio/airplay"
     install -D -m 644 -t "$root/usr/lib/systemd/user" packaging/user/*.service
     # On armhf, libasound2t64 has another time_t than the one that this is built with.
     [ "$1" != armhf ] || alsa=libasound2
@@ -48,6 +50,7 @@ Maintainer: $maintainer
 Installed-Size: $(du -sk "$root/usr" | cut -f 1)
 Depends: libc6 (>= $glibc), libgcc-s1, $alsa
 Recommends: ffmpeg
+Suggests: shairport-sync
 Section: sound
 Priority: optional
 Description: multi-room audio on the local network, with no server
@@ -58,7 +61,7 @@ Description: multi-room audio on the local network, with no server
  other formats that it does not decode itself.
 END
     SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH dpkg-deb --root-owner-group -Zxz --build "$root" "$dist/lanradio_${version}_$1.deb" >/dev/null
-    sed -i 's|/usr/bin/|/usr/local/bin/|' "$root"/usr/lib/systemd/*/*.service
+    sed -i 's|/usr/bin/|/usr/local/bin/|; s|/usr/lib/lanradio/|/usr/local/lib/lanradio/|' "$root"/usr/lib/systemd/*/*.service
     tar -C "$root" --sort=name --owner=0 --group=0 --mtime="@$SOURCE_DATE_EPOCH" --transform "s/^usr/lanradio-$version/" \
         -czf "$dist/lanradio-$version-linux-$1.tar.gz" usr
 }
@@ -70,6 +73,12 @@ windows() {
     licences "$(triple_of windows)" >"$root/LICENSES.txt"
     sed -i 's/\r\?$/\r/' "$root"/*.{txt,cmd}
     zip -q -9 -X -j "$dist/lanradio-$version-windows-amd64.zip" "$root"/*
+}
+
+home_assistant() { # a .zip to unpack in Home Assistant's configuration folder
+    cp -r packaging/home-assistant "$work/"
+    sed -i "s/\"version\": \".*\"/\"version\": \"$version\"/" "$work/home-assistant/custom_components/lanradio/manifest.json"
+    (cd "$work/home-assistant" && zip -q -9 -X -r "$dist/lanradio-$version-home-assistant.zip" custom_components -x '*/__pycache__/*')
 }
 
 cargo build --profile "$profile" --locked # whatever is asked for: it writes the man pages
@@ -86,4 +95,5 @@ for system; do
     [ "$system" = amd64 ] || scripts/cross.sh "$system" build --profile "$profile"
     if [ "$system" = windows ]; then windows; else linux "$system"; fi
 done
+home_assistant
 cd "$dist" && sha256sum lanradio* >SHA256SUMS && ls -lh

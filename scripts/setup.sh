@@ -101,6 +101,7 @@ look_for_box_tools() {
     [ -d "/usr/src/$(apt-cache depends linux-headers-amd64 2>/dev/null | sed -n 's/.*Depends: //p')/include" ] ||
         need "the kernel's headers" linux-headers-amd64 - - -
     has lintian || need lintian lintian - - -
+    [ "$level" != test-box ] || has zip || need zip zip - - -
 }
 
 look() {
