@@ -66,11 +66,11 @@ def async_update_devices(
 def _removed_speakers(site: Site, previous: Site | None) -> set[str]:
     """Return the speakers that somebody has removed since the previous report.
 
-    Only a resident stays listed while it is offline, so any other speaker may just
-    have been switched off. A computer that is starting lacks the site's id, and may
-    not know all rooms yet.
+    Only an offline resident can be removed. A speaker that leaves the list while it
+    is online is no resident, and may just have been switched off. A computer that
+    is starting lacks the site's id, and may not know all rooms yet.
     """
     if previous is None or site.id is None or site.id != previous.id:
         return set()
-    residents = {key for key, speaker in previous.speakers.items() if speaker.resident}
-    return residents - site.speakers.keys()
+    offline = {key for key, speaker in previous.speakers.items() if not speaker.online}
+    return offline - site.speakers.keys()

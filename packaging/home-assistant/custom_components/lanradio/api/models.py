@@ -15,7 +15,7 @@ class Speaker:
     """One listening program."""
 
     id: str
-    resident: bool
+    online: bool
     version: str | None
     page: str | None
 
@@ -24,7 +24,7 @@ class Speaker:
         """Parse a speaker of the site's report."""
         return cls(
             id=speaker["id"],
-            resident=speaker["resident"],
+            online=speaker["online"],
             version=speaker["version"],
             page=speaker["page"],
         )
@@ -48,13 +48,14 @@ class Room:
     @classmethod
     def from_json(cls, room: Json) -> Self:
         """Parse a room of the site's report."""
+        station, last_station = room["station"], room["last_station"]
         return cls(
             id=room["id"],
             name=room["name"],
             online=room["online"],
             off=room["off"],
             movable=room["movable"],
-            station=room["last_station"] or MAIN_STATION,
+            station=(last_station if room["off"] else station) or MAIN_STATION,
             volume_percent=room["volume_percent"],
             muted=room["muted"],
             speakers=tuple(map(Speaker.from_json, room["speakers"])),
