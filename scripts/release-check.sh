@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks what a release promises: nodes of earlier releases play along, the API matches its description, and every package
-# installs and plays.
+# Checks what a release promises: nodes of earlier releases play along, the API matches its description, Home Assistant controls
+# a site, and every package installs and plays.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
@@ -41,6 +41,7 @@ step with_release 16134ff4 'test(/network::released::|mixed_site/)'
 step with_passphrase
 step sample_files
 step scripts/check-api.sh
+step scripts/check-home-assistant.sh
 step scripts/packages.sh
 step scripts/test-box.sh
 step under_wine
@@ -48,4 +49,5 @@ step lan_tests systems
 step tests/installed/cargo.sh
 step tests/installed/deb.sh debian
 step tests/installed/deb.sh ubuntu
+step tests/installed/airplay.sh
 finish

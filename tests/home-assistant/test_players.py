@@ -1,0 +1,133 @@
+"""What a room's player shows and does."""
+
+from datetime import UTC, datetime
+
+import pytest
+
+from assistant import ActionError
+from building import ALBUM, ARTIST, SONG_S, TITLES
+from waiting import until
+
+
+def position_s(player):
+    """Return the position that Home Assistant's frontend would show now."""
+    since = datetime.fromisoformat(player["media_position_updated_at"])
+    return player["media_position"] + (datetime.now(UTC) - since).total_seconds()
+
+
+def play_elsewhere(box):
+    """Move a room to the station "jazz", which plays the third song."""
+    box.post("site/tune", room=box.name, station="jazz")
+    box.post("stations/jazz/enqueue", find=TITLES[2], when="replace")
+
+
+def test_player_shows_the_song_with_artwork_through_the_proxy(ha, building):
+    player = ha.expect(
+        building.hall.player,
+        friendly_name="hall",
+        media_artist=ARTIST,
+        media_album_name=ALBUM,
+        media_duration=SONG_S,
+        source="Main",
+    )
+    real_s = building.hall.get("queue")["position_ms"] / 1000
+    assert position_s(player) == pytest.approx(real_s, abs=2)
+    picture = until(lambda: ha.state(building.hall.player)["entity_picture"])
+    assert picture.startswith("/api/media_player_proxy/")
+    assert ha.download(picture).content == building.cover
+
+
+def test_artwork_of_another_station_arrives_too(ha, building):
+    box = building.others(building.serving())[0]
+    play_elsewhere(box)
+    ha.expect(box.player, source="jazz", media_title=TITLES[2])
+    picture = until(lambda: ha.state(box.player)["entity_picture"])
+    assert ha.download(picture).content == building.cover
+
+
+def test_changes_from_elsewhere_are_pushed(ha, building):
+    box = building.others(building.serving())[0]
+    box.post("site/volume", room="hall", percent=35)
+    ha.expect(building.hall.player, volume_level=0.35)
+    box.post("next")
+    ha.expect(building.hall.player, media_title=TITLES[1])
+    box.post("seek", to_ms=60_000)
+    until(lambda: 59 < position_s(ha.state(building.hall.player)) < 70, timeout_s=10)
+
+
+def test_playback_commands_reach_the_station(ha, building):
+    hall = building.hall
+    ha.act("media_next_track", hall.player)
+    until(lambda: hall.title() == TITLES[1])
+    ha.act("media_pause", hall.player)
+    ha.expect(building.kitchen.player, state="paused")
+    ha.act("media_seek", hall.player, seek_position=1)
+    until(lambda: hall.get("queue")["position_ms"] == 1000)
+    ha.expect(hall.player, media_position=1)
+    ha.act("media_previous_track", hall.player)
+    ha.act("media_play", hall.player)
+    ha.expect(hall.player, state="playing", media_title=TITLES[0])
+
+
+def test_volume_and_mute_change_one_room(ha, building):
+    hall = building.hall
+    ha.act("volume_set", hall.player, volume_level=0.3)
+    ha.expect(hall.player, volume_level=0.3)
+    ha.act("volume_up", hall.player)
+    ha.act("volume_mute", hall.player, is_volume_muted=True)
+    ha.expect(hall.player, volume_level=0.35, is_volume_muted=True)
+    rooms = hall.get("site")["rooms"]
+    assert {r["name"]: (r["volume_percent"], r["muted"]) for r in rooms} == {
+        "hall": (35, True),
+        "kitchen": (100, False),
+        "terrace": (100, False),
+    }
+    ha.act("volume_mute", hall.player, is_volume_muted=False)
+    ha.expect(hall.player, volume_level=0.35, is_volume_muted=False)
+
+
+def test_room_returns_to_its_source_when_switched_on(ha, building):
+    hall = building.hall
+    play_elsewhere(building.terrace)
+    until(lambda: "jazz" in ha.state(hall.player)["source_list"])
+    ha.act("select_source", hall.player, source="jazz")
+    ha.expect(hall.player, source="jazz", media_title=TITLES[2])
+    ha.act("turn_off", hall.player)
+    ha.expect(hall.player, state="off")
+    assert hall.room("hall")["off"]
+    ha.act("turn_on", hall.player)
+    ha.expect(hall.player, state="playing", source="jazz", media_title=TITLES[2])
+    ha.expect(building.kitchen.player, source="Main", media_title=TITLES[0])
+
+
+def test_rooms_leave_and_join_groups(ha, building):
+    kitchen, hall, terrace = (box.player for box in building.boxes)
+    for player in (kitchen, hall, terrace):
+        ha.expect(player, group_members=[hall, kitchen, terrace])
+    ha.act("unjoin", terrace)
+    ha.expect(terrace, group_members=[terrace], source="terrace music", state="idle")
+    ha.expect(kitchen, group_members=[hall, kitchen], state="playing")
+    ha.act("play_media", terrace, media_content_type="music", media_content_id="third")
+    ha.act("join", terrace, group_members=[hall])
+    for player in (hall, terrace):
+        ha.expect(player, group_members=[hall, terrace], media_title=TITLES[2])
+    ha.expect(kitchen, group_members=[kitchen], media_title=TITLES[0])
+    assert building.hall.room("hall")["station"] == "terrace music"
+
+
+def test_mistakes_are_explained(ha, building):
+    hall = building.hall
+    with pytest.raises(OSError, match="404") as refusal:
+        hall.post("stations/-/enqueue", playlist="nowhere")
+    with pytest.raises(ActionError, match="service_validation_error") as error:
+        ha.act(
+            "play_media",
+            hall.player,
+            media_content_type="playlist",
+            media_content_id="nowhere",
+        )
+    assert str(error.value).split("lanradio: ")[1][:20] in str(refusal.value)
+    with pytest.raises(ActionError, match='no station "polka"'):
+        ha.act("select_source", hall.player, source="polka")
+    with pytest.raises(ActionError, match="is not a room"):
+        ha.act("join", hall.player, group_members=["media_player.television"])
