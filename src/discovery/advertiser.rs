@@ -86,11 +86,11 @@ impl Advertiser {
         self.listed = None;
     }
 
-    /// Lists and announces the station when due, if this node leads it. Withdraws the listing when the station ends.
+    /// Lists and announces the station when due, if this node leads it or plays solo. Withdraws the listing when the station ends.
     fn list(&mut self, session: &mut Session<impl Platform>, engine: &Engine, artwork: &Artwork) {
         let node = engine.node();
         let now = session.now();
-        if !matches!(node.state(), Some(State::Playing | State::Idle)) {
+        if !matches!(node.state(), Some(State::Playing | State::Idle)) && !node.is_solo() {
             // After a handover the station continues, and the successor announces it.
             let has_ended = node.state().is_some() || node.followed_term().is_none();
             if let Some((listing, _)) = self.listed.take().filter(|_| has_ended) {

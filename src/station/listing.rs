@@ -73,7 +73,7 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
     }
 }
 
-/// The current song of a leader, for its listing in the directory.
+/// The current song of the node that is sending, for its listing in the directory.
 pub(crate) fn current(node: &Node, artwork: &Artwork) -> Current {
     let Some((what, frames)) = node.current_song() else {
         return Current::Nothing;
@@ -98,10 +98,11 @@ pub(crate) fn current(node: &Node, artwork: &Artwork) -> Current {
         OnAir::Silence => None,
     };
     let is_paused = plan.queue().is_paused() && what != OnAir::Live;
+    let is_playing = node.state() == Some(State::Playing) || node.is_solo();
     song.map_or(Current::Nothing, |song| {
         Current::Song(song::Song {
             position_ms: ms(frames),
-            is_advancing: node.state() == Some(State::Playing) && !is_paused,
+            is_advancing: is_playing && !is_paused,
             ..song
         })
     })

@@ -80,7 +80,6 @@ fn commands_are_news_and_the_passing_of_time_is_not() {
 #[test]
 fn song_is_reported_through_a_takeover() {
     let (mut world, [sender, standby, hall]) = cafe(&["alto", "bass"]);
-    // A survivor that is alone would play solo, and not lead.
     world.listen(
         "witness",
         &Flags {
@@ -94,6 +93,19 @@ fn song_is_reported_through_a_takeover() {
     world.wait_event(standby, "took_over");
     world.run(20.0);
     assert_follows(&mut world, hall, standby, "alto");
+}
+
+#[test]
+fn song_is_reported_while_the_last_computer_plays_solo() {
+    let (mut world, [sender, standby, hall]) = cafe(&["alto", "bass"]);
+    world.wait_event(sender, "safe");
+    world.kill(sender);
+    for title in ["alto", "bass"] {
+        world.run(35.0);
+        let member = &world[standby].services().participant.member;
+        assert!(member.engine.node().is_solo());
+        assert_follows(&mut world, hall, standby, title);
+    }
 }
 
 #[test]

@@ -86,7 +86,7 @@ impl Node {
     }
 
     /// Whether this node is sending frames because it hears no other node.
-    pub(crate) fn is_solo(&self) -> bool {
+    pub fn is_solo(&self) -> bool {
         matches!(&self.role, Role::Following(following) if matches!(following.cover_state, CoverState::Solo(_)))
     }
 
