@@ -27,7 +27,7 @@ help:
 	@echo "make lint           formatting, clippy, shellcheck, the web page, Python, docs, and type checks for Windows and macOS"
 	@echo "make test-lan       tests with network namespaces, a sound server, a browser and other programs; needs root"
 	@echo "make test-box       the Debian package in virtual machines with mock sound cards; needs root"
-	@echo "make figures        measure on a quiet machine and rewrite docs/measurements.md; needs root"
+	@echo "make figures        measure on a quiet machine and rewrite docs/design/measurements.md; needs root"
 	@echo "make soak           the long versions of the tests; needs root"
 	@echo "make fuzz           run each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
 	@echo "make release-check  earlier releases, the HTTP API, Home Assistant, packages, test-box, Windows and ARM; needs root"

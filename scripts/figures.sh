@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures every figure with the program as it is packaged, and rewrites docs/measurements.md from this one run.
+# Measures every figure with the program as it is packaged, and rewrites docs/design/measurements.md from this one run.
 # A missed bound fails the job. Nothing else should run on the machine meanwhile.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -26,5 +26,5 @@ step cargo bench --locked --bench figures -- snapcast resident idle unicast hour
 cpu=$(sed -n '/^model name/{s/.*: //p;q}' /proc/cpuinfo)
 machine="$(nproc) cores (${cpu:-unknown}), Linux $(uname -r | cut -d- -f1), $(rustc --version | cut -d' ' -f1-2)"
 cargo bench --quiet --locked --bench figures -- page "$(date -u +%F), at commit $commit, on $machine" >"$target/measurements.md"
-cp "$target/measurements.md" docs/measurements.md
+cp "$target/measurements.md" docs/design/measurements.md
 finish

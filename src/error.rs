@@ -109,7 +109,7 @@ pub enum AppError {
 }
 
 impl AppError {
-    /// The exit code (`docs/events-and-api.md`).
+    /// The exit code (`docs/reference/events.md`).
     pub fn exit_code(&self) -> u8 {
         match self {
             AppError::NoStation { .. } => 3,

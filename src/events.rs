@@ -1,6 +1,6 @@
 //! The event stream for scripts: one JSON object per line.
 //!
-//! The format is the same for every command (`docs/events-and-api.md`). Lines are written by a separate thread, so a slow reader never
+//! The format is the same for every command (`docs/reference/events.md`). Lines are written by a separate thread, so a slow reader never
 //! blocks the node.
 
 pub mod event_log;

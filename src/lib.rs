@@ -9,7 +9,7 @@
 //! files and decodes frames, and [`time`] has the time types of both. [`app`] has the commands, such as [`app::send::run`] and
 //! [`app::listen::run`].
 //!
-//! The hidden modules are public only for the program's own tests, and may change. `docs/architecture.md` describes them.
+//! The hidden modules are public only for the program's own tests, and may change. `docs/contributing/architecture.md` describes them.
 
 mod compat;
 pub use compat::*;

@@ -1,6 +1,6 @@
 //! The site's music library: the folders that nodes offer, and what people choose from them.
 //!
-//! The index itself is `lanradio_catalog`. `docs/library.md` describes the feature, and `docs/library-protocol.md` its replication.
+//! The index itself is `lanradio_catalog`. `docs/use/library.md` describes the feature, and `docs/spec/library-protocol.md` its replication.
 
 pub mod choice;
 pub(crate) mod commands;

@@ -25,7 +25,7 @@ use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
 pub(crate) use merge::Merge;
 pub(crate) use timetable::TimetableNotice;
 
-/// One report. `docs/events-and-api.md` describes the events and their fields.
+/// One report. `docs/reference/events.md` describes the events and their fields.
 #[derive(Clone, Debug)]
 pub(crate) enum Notice {
     /// A line for the console only.

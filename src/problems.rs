@@ -1,4 +1,4 @@
-//! The site's one list of problems. `docs/problems.md` has the rules.
+//! The site's one list of problems. `docs/operate/problems.md` has the rules.
 //!
 //! Every node compiles the list itself, from the faults in the beacons and from what it knows of the document, the library and the
 //! timetable. So the list needs no leader and no music on air, and any node that is running can say what is wrong.

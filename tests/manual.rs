@@ -15,8 +15,8 @@ fn root() -> &'static Path {
 
 /// The README, CONTRIBUTING.md and the pages under `docs`, each with its text.
 fn pages() -> Vec<(PathBuf, String)> {
-    let docs = fs::read_dir(root().join("docs")).unwrap();
-    let docs = docs.map(|entry| entry.unwrap().path());
+    let docs = walkdir::WalkDir::new(root().join("docs")).into_iter();
+    let docs = docs.map(|entry| entry.unwrap().into_path());
     let docs = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     let paths = docs.chain(["README.md", "CONTRIBUTING.md"].map(|name| root().join(name)));
     paths
@@ -101,7 +101,7 @@ fn every_event_has_its_row() {
     let pairs = pairs.filter(|(_, rest)| rest.starts_with(",json!") || rest.starts_with(",fields"));
     let names: BTreeSet<&str> = pairs.map(|(name, _)| name).collect();
     assert!(names.contains("track") && names.len() > 10, "{names:?}");
-    let page = fs::read_to_string(root().join("docs/events-and-api.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/reference/events.md")).unwrap();
     let missing: Vec<_> = names
         .iter()
         .filter(|name| !page.contains(&format!("| `{name}` |")))
@@ -156,12 +156,12 @@ fn parse_declared(expression: &str) -> Option<Amounts> {
 #[test]
 fn constants_of_the_protocol_are_those_of_the_code() {
     let pages = [
-        "docs/library-protocol.md",
-        "docs/protocol.md",
-        "docs/queue-protocol.md",
-        "docs/resume-protocol.md",
-        "docs/site-protocol.md",
-        "docs/unicast-protocol.md",
+        "docs/spec/library-protocol.md",
+        "docs/spec/protocol.md",
+        "docs/spec/queue-protocol.md",
+        "docs/spec/resume-protocol.md",
+        "docs/spec/site-protocol.md",
+        "docs/spec/unicast-protocol.md",
     ];
     let pages = pages.map(|page| fs::read_to_string(root().join(page)).unwrap());
     let lines = pages.iter().flat_map(|page| page.lines());

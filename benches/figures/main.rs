@@ -1,4 +1,4 @@
-//! The cost figures of `docs/measurements.md`, and the page itself.
+//! The cost figures of `docs/design/measurements.md`, and the page itself.
 //!
 //!     cargo bench --bench figures -- snapcast resident idle unicast hour skip device queue edits library timetable
 //!     cargo bench --bench figures -- page "WHEN AND WHERE"

@@ -1,4 +1,4 @@
-//! Rendering of `docs/measurements.md` from the figures of one run.
+//! Rendering of `docs/design/measurements.md` from the figures of one run.
 
 use std::fmt::Write;
 

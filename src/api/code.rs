@@ -11,7 +11,7 @@ macro_rules! codes {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(rename_all = "snake_case")]
-        #[allow(missing_docs, reason = "docs/api.md describes the codes")]
+        #[allow(missing_docs, reason = "docs/reference/api.md describes the codes")]
         pub enum ErrorCode {
             $($($code,)+)+
         }
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn manual_lists_every_code_with_its_status() {
-        let manual = include_str!("../../docs/api.md");
+        let manual = include_str!("../../docs/reference/api.md");
         for code in ErrorCode::ALL {
             let name = serde_json::to_string(code).unwrap().replace('"', "`");
             let row = format!("| {} | {name} |", code.http_status());

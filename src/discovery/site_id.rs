@@ -1,7 +1,7 @@
 //! The site's public id, and the host name that contains it.
 //!
 //! People print the name, so the id follows only from what outlasts any single computer: the group, and the identity that the residents
-//! store. The passphrase plays no part, so the name reveals nothing of it, and stays when it changes. `docs/discovery-protocol.md` has the
+//! store. The passphrase plays no part, so the name reveals nothing of it, and stays when it changes. `docs/spec/discovery-protocol.md` has the
 //! rules.
 
 use std::fmt;

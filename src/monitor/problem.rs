@@ -1,4 +1,4 @@
-//! The entries of the site's list of problems, and their forms for terminals and for Prometheus. `docs/problems.md` describes the codes.
+//! The entries of the site's list of problems, and their forms for terminals and for Prometheus. `docs/operate/problems.md` describes the codes.
 
 use std::time::Duration;
 
@@ -283,7 +283,7 @@ mod tests {
 
     #[test]
     fn manual_lists_every_code() {
-        let manual = include_str!("../../docs/problems.md");
+        let manual = include_str!("../../docs/operate/problems.md");
         for (index, code) in Code::ALL.into_iter().enumerate() {
             assert_eq!(code as usize, index);
             assert!(

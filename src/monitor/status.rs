@@ -1,6 +1,6 @@
 //! The document of `GET /status`, shared by the server and the commands.
 //!
-//! Other releases send fewer or more fields, so every field has a default and unknown ones are ignored. `docs/api.md` defines them.
+//! Other releases send fewer or more fields, so every field has a default and unknown ones are ignored. `docs/reference/api.md` defines them.
 
 use std::collections::BTreeMap;
 

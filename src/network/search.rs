@@ -1,7 +1,7 @@
 //! The search for stations by broadcast and unicast, as a state machine without I/O.
 //!
 //! It runs beside multicast discovery rather than after it, because a node cannot tell a network without multicast from one without a
-//! station. `docs/discovery-protocol.md` has the rules.
+//! station. `docs/spec/discovery-protocol.md` has the rules.
 
 #[cfg(test)]
 mod tests;

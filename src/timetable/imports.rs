@@ -1,4 +1,4 @@
-//! The queries and the responses of the imports of spreadsheets and calendars. `docs/timetable-api.md` describes their fields.
+//! The queries and the responses of the imports of spreadsheets and calendars. `docs/reference/timetable-api.md` describes their fields.
 
 use jiff::civil::Date;
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,7 @@
 //! Delivery of clips: announcements that the addressed rooms mix into their own sound.
 //!
 //! The announcer sends a clip's Opus packets to each addressed speaker, measures that speaker's clock, and tells it the start on that
-//! clock. No station has a part in it, so it works whatever the rooms are playing. `docs/clip-protocol.md` has the rules.
+//! clock. No station has a part in it, so it works whatever the rooms are playing. `docs/spec/clip-protocol.md` has the rules.
 
 mod announcer;
 mod audience;

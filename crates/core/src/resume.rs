@@ -2,7 +2,7 @@
 //!
 //! A resident node records the queue and the position on its disk. When it finds its station off the air, it offers what it has stored,
 //! and the node with the newest offer founds the station again. Every node, resident or not, records the end of a queue in the site's
-//! document, so that a resident which was away does not bring it back. `docs/resume-protocol.md` has the rules.
+//! document, so that a resident which was away does not bring it back. `docs/spec/resume-protocol.md` has the rules.
 //!
 //! * `history`: the station's row in the document; `stops`: whether staff have stopped its music
 //! * `transitions`: a station begins or ends; `following`: it is on air

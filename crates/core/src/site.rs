@@ -1,7 +1,7 @@
 //! The site: the state that all nodes of a building share, whichever station they are on.
 //!
 //! It has two parts. The [`Document`] is persistent: it holds rooms, stations and settings, and every node can edit it without a leader.
-//! Presence is soft state: each running node reports its activity in beacons. [`View`] joins the two. `docs/site-protocol.md` has the
+//! Presence is soft state: each running node reports its activity in beacons. [`View`] joins the two. `docs/spec/site-protocol.md` has the
 //! rules.
 //!
 //! * `document`, `schema`, `edits`, `guests`, `visitors`: the replicated data, its meaning, and the changes that people make

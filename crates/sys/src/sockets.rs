@@ -3,7 +3,7 @@
 //! The media (group:port), RTCP (group:port+1), control (group:port+2) and station directory sockets only receive. One unicast socket sends
 //! everything and identifies the node; [`ports`] chooses its port. Two more sockets receive the directory by broadcast and unicast.
 //!
-//! One thread owns all sockets and drains them before it acts (`docs/architecture.md`). They are drained in turn, so that a flood of media
+//! One thread owns all sockets and drains them before it acts (`docs/contributing/architecture.md`). They are drained in turn, so that a flood of media
 //! cannot starve control. A socket counts as drained at the first datagram that arrived after the wait ended, so that a flood cannot make
 //! the thread miss its deadlines either. A socket is read only if the wait reported it readable, or if it was not waited on: media that is
 //! not needed yet stays in the kernel, with its timestamps, until something is due. On systems without timestamps, every packet wakes the

@@ -1,6 +1,6 @@
 //! Measured figures and their goals.
 //!
-//! `make figures` collects them as JSON lines in the file that `FIGURES_OUT` names, and renders `docs/measurements.md` from that file.
+//! `make figures` collects them as JSON lines in the file that `FIGURES_OUT` names, and renders `docs/design/measurements.md` from that file.
 
 use std::fmt;
 use std::fs::File;

@@ -1,7 +1,7 @@
 //! Ringing of bells in one room, and the room's record of them.
 //!
 //! A room *claims* a bell in its record, gives the disk a second to store the claim, and then rings. No bell therefore rings twice, and no
-//! room depends on another. `docs/timetable-protocol.md` has the rules.
+//! room depends on another. `docs/spec/timetable-protocol.md` has the rules.
 //!
 //! * [`Bells`] is the state machine of one room. It takes a [`View`], and returns [`Output`]s.
 //! * [`Entry`] is a line of its record, and [`Contents`] reads the record's file.

@@ -1,4 +1,4 @@
-//! The site's time, which the nodes agree on from the clocks that can be trusted. `docs/clock-protocol.md` has the rules.
+//! The site's time, which the nodes agree on from the clocks that can be trusted. `docs/spec/clock-protocol.md` has the rules.
 //!
 //! Every node holds the time on its own local clock. The node with the highest rank is the *keeper*: it steers the time by the median of
 //! the best system clocks. The others *follow* it by probes. No election is needed, because a new keeper already has the same time.

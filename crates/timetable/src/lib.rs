@@ -1,7 +1,7 @@
 //! The timetable: bells, opening hours and the alarm, with no controller that can fail.
 //!
 //! The rules are part of the site's document, so every node has them. Each room works out by itself what is due, on a clock that the nodes
-//! agree on. This crate is pure: time, bytes and seeds are arguments. `docs/timetable-protocol.md` describes the protocol.
+//! agree on. This crate is pure: time, bytes and seeds are arguments. `docs/spec/timetable-protocol.md` describes the protocol.
 //!
 //! * [`Timetable`], [`Rule`], [`When`], [`Calendar`] and [`Edit`]: the data, and the changes that people make
 //! * [`clock`]: the site's time; [`bells`]: when a room rings, and its record of that; [`states`]: music and volume

@@ -1,6 +1,6 @@
 //! The datagrams of a site: all nodes of one building, whichever station they are on.
 //!
-//! They travel on the directory's group, and by unicast. `docs/site-protocol.md` has the rules.
+//! They travel on the directory's group, and by unicast. `docs/spec/site-protocol.md` has the rules.
 
 pub mod clip;
 mod fault;

@@ -29,7 +29,7 @@ pub(crate) type HttpResult<T = Response> = Result<T, RequestError>;
 pub(crate) struct ErrorBody<'a> {
     /// A sentence for people, which may be reworded.
     error: &'a str,
-    /// The kind of error, for programs. Each code always has the same status; docs/api.md lists them.
+    /// The kind of error, for programs. Each code always has the same status; docs/reference/api.md lists them.
     code: ErrorCode,
 }
 

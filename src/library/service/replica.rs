@@ -2,7 +2,7 @@
 //!
 //! A node that offers a volume is authoritative for it. While no node offers it, every holder lists it, and the latest version wins. A
 //! volume that leaves the library gets a tombstone, which is listed only while some node still lists the volume. So while no volume is
-//! away, only the offers cause traffic. `docs/library-protocol.md` has the rules.
+//! away, only the offers cause traffic. `docs/spec/library-protocol.md` has the rules.
 
 mod entry;
 

@@ -1,4 +1,4 @@
-//! Tests that run the commands in the guides `docs/school.md` and `docs/cafe.md`.
+//! Tests that run the commands in the guides `docs/start/school.md` and `docs/start/cafe.md`.
 //!
 //! Each box is a folder, which stands in for its `/etc`. The boxes have no clock that can be trusted, like a Raspberry Pi
 //! without a network. `apt` and `setup` cannot run here, so `make test-box` runs them, and these tests leave the boxes as they would.
@@ -21,7 +21,7 @@ fn school_guide_leads_to_bells_in_every_room() {
     let mut building = Building::new(&["Office", "Upstairs", "Gym"]);
     let calendar = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nSUMMARY:Founders' day\nDTSTART;VALUE=DATE:20970305\nEND:VEVENT\nEND:VCALENDAR\n";
     fs::write(building.studio.path("holidays.ics"), calendar).unwrap();
-    building.follow("docs/school.md");
+    building.follow("docs/start/school.md");
 
     let report = building.json("schedule");
     assert_eq!(report["zone"], "Europe/London");
@@ -60,7 +60,7 @@ fn cafe_guide_leads_to_music_and_a_closing_announcement() {
     for file in ["closing.mp3", "offer.mp3"] {
         building.studio.tagged(file, 500, "Announcement", "Café");
     }
-    building.follow("docs/cafe.md");
+    building.follow("docs/start/cafe.md");
 
     assert_eq!(building.set_time(MONDAY, "09:00:00")["events"], json!([]));
     for (time, song, volumes) in [
@@ -150,7 +150,7 @@ impl Building {
         if line.starts_with("sudo apt ") {
             // `tests/installed` installs the package in this way.
             assert!(
-                source("docs/install.md").contains(&format!("    {line}\n")),
+                source("docs/start/install.md").contains(&format!("    {line}\n")),
                 "{line}"
             );
         } else if line == "sudo lanradio setup" {

@@ -1,4 +1,4 @@
-//! The guide `docs/cafe.md`, followed on a phone from the moment that `lanradio setup` has finished on both boxes.
+//! The guide `docs/start/cafe.md`, followed on a phone from the moment that `lanradio setup` has finished on both boxes.
 
 use std::fs;
 

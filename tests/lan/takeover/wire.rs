@@ -179,7 +179,7 @@ impl Wire {
         complaints
     }
 
-    /// A leader sends each frame of its term once, and all other nodes mark what they send (invariant R2 in `docs/protocol.md`).
+    /// A leader sends each frame of its term once, and all other nodes mark what they send (invariant R2 in `docs/spec/protocol.md`).
     fn unmarked_repeats(&self) -> Vec<String> {
         let mut complaints = Vec::new();
         let mut sent = BTreeSet::new();

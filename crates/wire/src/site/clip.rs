@@ -1,6 +1,6 @@
 //! Messages that deliver a clip: an announcement that the addressed rooms mix into their own sound.
 //!
-//! `docs/clip-protocol.md` has the rules.
+//! `docs/spec/clip-protocol.md` has the rules.
 
 use serde::{Deserialize, Serialize};
 

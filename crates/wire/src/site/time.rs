@@ -1,4 +1,4 @@
-//! The messages by which the nodes of a site agree on the time of day. `docs/clock-protocol.md` has the rules.
+//! The messages by which the nodes of a site agree on the time of day. `docs/spec/clock-protocol.md` has the rules.
 
 use std::ops::Range;
 

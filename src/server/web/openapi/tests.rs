@@ -159,7 +159,7 @@ fn document() -> Value {
             "title": "lanradio",
             "version": "1",
             "description": "Every computer that sends or listens serves this API, by default on port 7777. Later releases may add fields \
-                            and error codes. Names, titles and labels are untrusted text. The manual is docs/api.md.",
+                            and error codes. Names, titles and labels are untrusted text. The manual is docs/reference/api.md.",
             "license": { "name": "MIT or Apache 2.0", "identifier": env!("CARGO_PKG_LICENSE") },
         },
         "servers": [{ "url": "/" }],
@@ -176,7 +176,7 @@ fn document() -> Value {
                     "type": "apiKey",
                     "in": "query",
                     "name": "signature",
-                    "description": "Instead of the password, as the last parameter. See \"Signed requests\" in docs/protocol.md.",
+                    "description": "Instead of the password, as the last parameter. See \"Signed requests\" in docs/spec/protocol.md.",
                 },
             },
         },

@@ -1,4 +1,4 @@
-//! Random edits and faults, and the invariants of `docs/site-protocol.md`.
+//! Random edits and faults, and the invariants of `docs/spec/site-protocol.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
