@@ -1,13 +1,14 @@
-//! Tests that run the commands in the guides `docs/start/school.md` and `docs/start/cafe.md`.
+//! Tests that run the commands in the guides `two-rooms.md`, `school.md` and `cafe.md` of `docs/start`.
 //!
-//! Each box is a folder, which stands in for its `/etc`. The boxes have no clock that can be trusted, like a Raspberry Pi
-//! without a network. `apt` and `setup` cannot run here, so `make test-box` runs them, and these tests leave the boxes as they would.
+//! In the last two, each box is a folder, which stands in for its `/etc`. The boxes have no clock that can be trusted, like a
+//! Raspberry Pi without a network. `apt` and `setup` cannot run here, so `make test-box` runs them, and these tests leave the boxes as they would.
 
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use testkit::{Finished, Process, Studio, binary, wait_until};
 
@@ -15,6 +16,50 @@ use testkit::{Finished, Process, Studio, binary, wait_until};
 const MONDAY: &str = "2097-03-04";
 const TUESDAY: &str = "2097-03-05";
 const FRIDAY: &str = "2097-03-08";
+
+#[test]
+fn two_rooms_guide_leads_to_music_that_outlasts_its_sender() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("Music")).unwrap();
+    for (song, hz) in [("first", 440.0), ("second", 660.0)] {
+        studio.tone(&format!("Music/{song}.wav"), 2_000, hz);
+    }
+    let page = source("docs/start/two-rooms.md");
+    let commands: Vec<&str> = page
+        .lines()
+        .filter_map(|line| line.strip_prefix("    lanradio ")?.split('#').next())
+        .collect();
+    let [kitchen, study, send, controls @ .., stop] = commands.as_slice() else {
+        panic!("the guide has too few commands: {commands:?}");
+    };
+
+    let rooms =
+        [kitchen, study].map(|line| studio.start(&format!("{line} --output null --events -")));
+    let sender = studio.start(send);
+    for room in &rooms {
+        room.wait_event("track");
+    }
+    wait_until("both rooms to be listed", || {
+        studio.run("rooms --expect 2").code() == Some(0)
+    });
+    for line in controls {
+        studio.run(line).exits(0);
+    }
+    rooms[1].wait_event_that("volume", |volume| volume["percent"] == 50);
+
+    sender.signal(Signal::SIGINT);
+    sender.wait_for_code(0);
+    let seen = rooms
+        .each_ref()
+        .map(|room| room.events_named("track").len());
+    for (room, seen) in rooms.iter().zip(seen) {
+        room.wait_events("track", seen + 1);
+    }
+    studio.run(stop).exits(0);
+    for room in &rooms {
+        room.wait_event("off_air");
+    }
+}
 
 #[test]
 fn school_guide_leads_to_bells_in_every_room() {
