@@ -178,7 +178,7 @@ impl Building {
         let mut boxes = 0..1;
         for line in text.lines() {
             match (line.strip_prefix("    # on "), line.strip_prefix("    ")) {
-                (Some("every box"), _) => boxes = 0..self.names.len(),
+                (Some("every computer"), _) => boxes = 0..self.names.len(),
                 (Some(other), _) => panic!("which boxes are {other}?"),
                 (None, Some(command)) => {
                     for at in boxes.clone() {
