@@ -45,7 +45,7 @@ main() {
 # Waits until a listener has said where it listens.
 await_line() {
     local tries=0
-    until grep -q "lanradio: group" "$1" 2>/dev/null; do
+    until grep -q "lanradio: running on" "$1" 2>/dev/null; do
         tries=$((tries + 1))
         [ $tries -lt 100 ] || { echo "A listener does not start; see $1." >&2; exit 1; }
         sleep 0.1

@@ -172,7 +172,13 @@ impl Session {
         else {
             return Ok(None);
         };
+        let (interface, address) = (network.0.interface.name.clone(), network.0.source);
         let mut session = Session::on_network(start, network, config, target, peers, console)?;
+        let passphrase = match session.gate {
+            Some(_) => ", with a passphrase",
+            None => "",
+        };
+        console.note(&format!("running on {interface} ({address}){passphrase}"));
         if session.system.interface().loopback && config.interface.is_none() {
             session.warn(console, &no_network_warning(config.group.ip()));
         }
@@ -201,13 +207,8 @@ impl Session {
         session.began_down = choice.down;
         session.start_search(peers, console)?;
         session.look_up(console);
-        let key = if session.gate.is_some() {
-            ", with a passphrase"
-        } else {
-            ""
-        };
-        console.note(&format!(
-            "group {} on {} ({}){key}",
+        console.detail(&format!(
+            "group {} on {} ({})",
             session.group, choice.interface.name, choice.source
         ));
         console.detail(&format!(

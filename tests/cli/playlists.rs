@@ -42,5 +42,5 @@ fn address_without_a_scheme_is_refused_before_the_station_starts() {
     let refused = Studio::new().run("send 127.0.0.1:8000/live").exits(1);
     refused
         .says(&["http://127.0.0.1:8000/live"])
-        .says_not(&["group"]);
+        .says_not(&["running on"]);
 }

@@ -49,7 +49,7 @@ fn missing_folder_is_refused_before_joining() {
         .run("listen --output file:nowhere/out.wav")
         .exits(1)
         .says(&["nowhere", "create it first"])
-        .says_not(&["group"]);
+        .says_not(&["running on"]);
 }
 
 #[test]
@@ -73,7 +73,7 @@ fn paths_need_not_be_utf_8() {
         .arg("--events")
         .arg(OsStr::from_bytes(b"\xff.jsonl"));
     let listener = Process::spawn(command);
-    listener.wait_stderr("group");
+    listener.wait_stderr("running on");
     studio.run("send a.wav").exits(0);
     listener.finish().exits(0);
     let path = |name: &[u8]| studio.dir.join(OsStr::from_bytes(name));

@@ -172,15 +172,17 @@ fn colours_follow_the_flag_the_variables_and_the_terminal() {
 }
 
 #[test]
-fn interface_is_printed_at_start() {
+fn interface_is_printed_at_start_and_the_group_only_on_request_or_failure() {
     let studio = Studio::new();
     studio.tone("a.wav", 100, 440.0);
+    let sent = studio.run("send a.wav").exits(0);
+    sent.says(&["running on lo"]).says_not(&[&studio.group()]);
     studio
-        .run("send a.wav")
+        .run("send -v a.wav")
         .exits(0)
-        .says(&["lo", &studio.group()]);
+        .says(&[&studio.group()]);
     studio
         .run("listen --output null --timeout 100ms")
         .exits(3)
-        .says(&["lo", &studio.group()]);
+        .says(&["running on lo", &studio.group()]);
 }

@@ -93,7 +93,11 @@ fn nothing_to_play_is_an_error_with_the_remedy() {
     for word in ["empty", "cover.jpg"] {
         let line = format!("send {word}");
         let said = ["no music in", word, "name "];
-        studio.run(&line).exits(1).says(&said).says_not(&["group"]);
+        studio
+            .run(&line)
+            .exits(1)
+            .says(&said)
+            .says_not(&["running on"]);
     }
     studio
         .run(r"send D:\Music\song.mp3")

@@ -110,11 +110,11 @@ fn long_wait_prints_hints_and_normal_playback_prints_no_statistics() {
     let alone = Studio::new();
     let waiting = alone.start("listen --output null");
 
-    waiting.wait_stderr("waiting for a station on lo");
+    waiting.wait_stderr("waiting for music");
     let waited = waiting.age();
     assert!(
         waited >= Duration::from_millis(900),
-        "where it waits is said after 1 s, not {waited:?}"
+        "that it waits is said after 1 s, not {waited:?}"
     );
     assert!(!waiting.stderr().contains("firewall"), "that comes later");
     waiting.wait_stderr("firewall");
@@ -127,6 +127,7 @@ fn long_wait_prints_hints_and_normal_playback_prints_no_statistics() {
     waiting
         .finish()
         .exits(0)
+        .says(&["on air on lo", &alone.group()])
         .says(&["firewall", "docker", "host", "wi-fi", "--interface"])
         .says_not(&["\r"]);
 
