@@ -9,7 +9,7 @@ use unicode_width::UnicodeWidthStr;
 
 use super::health_details::{self, clock, of_length, of_signed_ms};
 use super::problem::{self, Code, Problem};
-use super::status::{Missing, NodeStatus, SongSummary, StationStatus};
+use super::status::{Delivery, Missing, NodeStatus, SongSummary, StationStatus};
 use crate::console::title_of;
 use lanradio_sys::terminal::sanitize;
 
@@ -22,7 +22,7 @@ const GAPS: [usize; COLUMNS.len()] = [1, 2, 2, 2, 2, 2, 2, 0];
 /// The number of upcoming titles that are listed without `-v`.
 pub(crate) const TITLES: usize = 5;
 
-/// Formats the status as text. With `everything`, it includes all titles and the statistics of every listener. `problems` are
+/// Formats the status as text. With `everything`, it includes all titles, and the role and statistics of every node. `problems` are
 /// those of the whole site, or `None` if they are unknown.
 pub(crate) fn table(
     status: &StationStatus,
@@ -75,7 +75,12 @@ pub(crate) fn table(
         let term = status.term.counter;
         out += &format!("station {station}, term {term}, quorum {}\n", status.quorum);
     }
-    out + "\n" + &node_table(status.nodes.iter().collect(), everything)
+    let nodes = if everything || status.nodes.iter().any(needs_attention) {
+        node_table(status.nodes.iter().collect(), everything)
+    } else {
+        health_table(&status.nodes)
+    };
+    out + "\n" + &nodes
 }
 
 /// Whether the problem is that of a listener that the leader lists as missing, and so already has a line.
@@ -113,6 +118,18 @@ fn listens(node: &NodeStatus) -> bool {
 
 fn is_degraded(node: &NodeStatus) -> bool {
     node.health.suffers == Some(true)
+}
+
+/// Whether something is wrong with the node or with its multicast, so that roles and delivery matter.
+fn needs_attention(node: &NodeStatus) -> bool {
+    is_degraded(node) || node.delivery == Some(Delivery::Unicast)
+}
+
+/// Formats only the name and the health of each node.
+fn health_table(nodes: &[NodeStatus]) -> String {
+    let rows = std::iter::once(COLUMNS.map(String::from)).chain(nodes.iter().map(row));
+    let rows = rows.map(|[_, name, .., health]| [name, health]);
+    columns(&Vec::from_iter(rows))
 }
 
 /// Formats a row for each node. Nodes with problems come first, the worst on top, and have their statistics below them.
@@ -286,17 +303,37 @@ mod tests {
             node("cellar", "standby", Some(&listener(24, 0))),
             node("new", "listener", None),
         ];
-        let mut expected = lines(&nodes, false);
-        let at = expected.iter().position(|line| line.contains("cellar"));
-        let figures = [
+        let summary = [
+            "nothing is playing",
+            "sent by kitchen · 1 listening, all well",
+        ];
+        let plain = [
+            "",
+            "name     health",
+            "kitchen  not listening",
+            "cellar   loses 4.8 %, all repaired",
+            "new      has not reported yet",
+        ];
+        assert_eq!(lines(&nodes, false), [&summary[..], &plain].concat());
+        let detailed = [
+            "station 0badcafe, term 1, quorum 1",
+            "",
+            " name     role       delivery   copied  buffer  sync  health",
+            " kitchen  leader     –          0 %     500 ms  –     not listening",
+            " cellar   standby 1  multicast  0 %     500 ms  –     loses 4.8 %, all repaired",
             "    frames         90000 received, 24 repaired",
             "    repaired       24 by unicast",
             "    lost in a row  longest 1 (20 ms)",
+            " new      listener   –          –       –       –     has not reported yet",
         ];
-        let at = at.unwrap() + 1;
-        expected.splice(at..at, figures.map(String::from));
-        expected.insert(2, "station 0badcafe, term 1, quorum 1".into());
-        assert_eq!(lines(&nodes, true), expected);
+        assert_eq!(lines(&nodes, true), [&summary[..], &detailed].concat());
+    }
+
+    #[test]
+    fn delivery_is_shown_once_a_room_needs_unicast() {
+        let lines = lines(&[node("bar", "listener", Some(&listener(0, 0)))], false);
+        let row = " bar   listener  unicast   0 %     500 ms  –     no gaps";
+        assert_eq!(lines.last().unwrap(), row);
     }
 
     #[test]
@@ -357,7 +394,7 @@ mod tests {
     #[test]
     fn status_from_an_older_leader_is_shown_without_the_missing_fields() {
         let old = json!({"name": "bar", "role": "listener", "rank": null, "replica_percent": 7, "received": 5, "lost": 0, "concealed": 1, "buffer_ms": 500});
-        let lines = lines(&[old], false);
+        let lines = lines(&[old], true);
         let row = " bar   listener  –         7 %     500 ms  –     –";
         assert_eq!(lines.last().unwrap(), row);
     }

@@ -109,24 +109,26 @@ fn status_lists_the_nodes_the_current_song_and_the_queue() {
     );
     let table = studio.run("status").exits(0);
     let table = String::from_utf8(table.stdout).unwrap();
+    let detailed = studio.run("status -v").exits(0);
+    let detailed = String::from_utf8(detailed.stdout).unwrap();
     for word in [
         "kitchen",
         "hall",
         "bar",
-        "leader",
-        "standby",
-        "listener",
         "one",
         "two",
         "next: two",
-        "delivery",
-        "copied",
-        "sync",
         "sent by kitchen · 2 listening, all well",
         "no gaps",
         "not listening",
     ] {
         assert!(table.contains(word), "{word}: {table}");
+    }
+    for word in [
+        "leader", "standby", "listener", "delivery", "copied", "sync",
+    ] {
+        assert!(!table.contains(word), "{word}: {table}");
+        assert!(detailed.contains(word), "{word}: {detailed}");
     }
 }
 
