@@ -85,6 +85,7 @@ pub(crate) fn edit(
     endpoint: &Endpoint<SavedBody, Edited>,
     bodies: Vec<SavedBody>,
 ) -> Result<(), AppError> {
+    let confirmation = confirmation(&bodies);
     let mut last = None;
     for mut body in bodies {
         if body.queue {
@@ -108,9 +109,27 @@ pub(crate) fn edit(
                 songs.skipped
             ));
         }
+    } else if let Some(line) = confirmation {
+        client.note(&line);
     }
     warn_unless_stored(done.is_stored(), client.console);
     Ok(())
+}
+
+/// Says what the commands did, unless they have saved songs, which only the response can count.
+fn confirmation(bodies: &[SavedBody]) -> Option<String> {
+    let body = bodies.first()?;
+    let name = body.name.as_ref()?;
+    Some(match (&body.new_name, body.position, body.to) {
+        (Some(new_name), ..) => format!("renamed {name} to {new_name}"),
+        (_, Some(from), Some(to)) => {
+            format!("moved song {} of {name} to position {}", from + 1, to + 1)
+        }
+        (_, Some(_), None) if bodies.len() == 1 => format!("removed 1 song from {name}"),
+        (_, Some(_), None) => format!("removed {} songs from {name}", bodies.len()),
+        _ if body.address.is_some() => format!("saved the radio {name}"),
+        _ => format!("deleted {name}"),
+    })
 }
 
 /// Fetches all pages of a playlist, and joins them.

@@ -1,5 +1,6 @@
 //! The commands `rooms`, `tune` and `site`.
 
+mod confirmation;
 pub(crate) mod local;
 pub(crate) mod survey;
 pub(crate) mod table;
@@ -123,7 +124,7 @@ fn note_unless_on_air(report: &Report, room: &str, name: &str, console: &mut dyn
             .iter()
             .map(|name| {
                 if name.is_empty() {
-                    "- (the unnamed one)"
+                    "- (the main station)"
                 } else {
                     name
                 }
@@ -139,7 +140,7 @@ fn note_unless_on_air(report: &Report, room: &str, name: &str, console: &mut dyn
     }
 }
 
-/// Sends one command of `POST /api/v1/site/{command}`.
+/// Sends one command of `POST /api/v1/site/{command}`, and says what it did.
 ///
 /// # Errors
 /// If no node is running, or the edit is refused.
@@ -149,6 +150,9 @@ pub(crate) fn edit(
     body: &SiteBody,
 ) -> Result<(), AppError> {
     let done = client.call(EDIT.command(command), body)?;
+    if let Some(line) = confirmation::of(command, body) {
+        client.note(&line);
+    }
     warn_unless_applied(done, client.console);
     Ok(())
 }
@@ -225,6 +229,7 @@ pub(crate) fn import(client: &mut Client<'_>, file: Option<&Path>) -> Result<(),
     backup::parse(text.as_bytes()).map_err(|error| failed(&error))?;
     let backup = serde_json::from_str(&text).map_err(|error| failed(&error))?;
     let done = client.call(IMPORT, &backup)?;
+    client.note(&format!("restored the backup from {name}"));
     warn_unless_applied(done, client.console);
     warn_unless_stored(done.is_stored(), client.console);
     Ok(())

@@ -88,7 +88,13 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
         Task::Import(sheet) => return imports::sheet(client, &sheet),
         Task::Holidays(calendar) => return imports::calendar(client, calendar),
         Task::Add(arguments) => add(client, *arguments)?,
-        Task::Rules(command, rules) => edit(client, command, &Arguments { rules, ..empty })?,
+        Task::Rules(command, rules) => {
+            let noun = if rules.len() == 1 { "rule" } else { "rules" };
+            // All three commands end in an e.
+            let line = format!("{command}d {noun} {}", rules.join(", "));
+            edit(client, command, &Arguments { rules, ..empty })?;
+            client.note(&line);
+        }
         Task::Try(id) => {
             let rule = Some(id.clone());
             let done = client.call(COMMAND.command("try"), &Arguments { rule, ..empty })?;
@@ -113,8 +119,10 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
         Task::Silence(day, is_on) => days::silence(client, day, is_on)?,
         Task::StoreSound(file, replaced) => store_sound(client, &file, replaced)?,
         Task::RemoveSound(name) => {
+            let line = format!("removed the sound {name}");
             let name = Some(name);
             edit(client, "remove-sound", &Arguments { name, ..empty })?;
+            client.note(&line);
         }
         Task::Alarm(sound, volume) => alarm(client, &sound, volume)?,
         Task::ClearAlarm => {

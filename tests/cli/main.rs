@@ -52,3 +52,4 @@ mod timetable;
 mod typed;
 mod uploads;
 mod usage;
+mod wording;

@@ -106,10 +106,28 @@ pub fn change(
             return Ok(());
         }
     }
+    if let Some(line) = wish.confirmation() {
+        client.note(&line);
+    }
     Ok(())
 }
 
 impl Wish {
+    /// Says what the command did. It is `None` if the effect can be heard at once.
+    fn confirmation(&self) -> Option<String> {
+        Some(match self {
+            Wish::Plain("clear") => "cleared the queue; lanradio undo brings it back".into(),
+            Wish::Plain("shuffle") => "shuffled the upcoming songs".into(),
+            Wish::Remove(_) => match self.numbers().len() {
+                1 => "removed 1 song".into(),
+                count => format!("removed {count} songs"),
+            },
+            Wish::Move(from, to) => format!("moved song {from} to position {to}"),
+            Wish::Repeat(mode) => format!("set repeat to {mode}"),
+            Wish::Plain(_) | Wish::Play(_) | Wish::Seek(_) => return None,
+        })
+    }
+
     /// The numbers of the songs whose ids the command needs, in ascending order.
     fn numbers(&self) -> BTreeSet<usize> {
         match self {

@@ -41,6 +41,10 @@ pub fn volume(
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     let client = &mut Client::new(&mut session, console);
     let text = list_or_change(client, room, change)?;
+    // After Ctrl-C, the change may not have been sent.
+    if let Some(change) = change.filter(|_| !client.session.system.signals.stop_asked()) {
+        client.note(&confirmation(room, change));
+    }
     if let Some(VolumeChange::To(percent @ 1..)) = change
         && let Some(report) = site::commands::try_fetch(client)
     {
@@ -50,6 +54,20 @@ pub fn volume(
         }
     }
     Ok(text)
+}
+
+fn confirmation(room: Option<&str>, change: VolumeChange) -> String {
+    let rooms = room.unwrap_or("the rooms");
+    match change {
+        VolumeChange::To(percent) if room.is_none() => {
+            format!("set the loudest room to {percent} %, and the others in proportion")
+        }
+        VolumeChange::To(percent) => format!("set the volume of {rooms} to {percent} %"),
+        VolumeChange::By(step @ 0..) => format!("turned {rooms} up by {step}"),
+        VolumeChange::By(step) => format!("turned {rooms} down by {}", step.unsigned_abs()),
+        VolumeChange::Mute(true) | VolumeChange::MutedAt(_) => format!("muted {rooms}"),
+        VolumeChange::Mute(false) => format!("unmuted {rooms}"),
+    }
 }
 
 fn list_or_change(
