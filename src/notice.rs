@@ -214,8 +214,8 @@ impl Notice {
             Notice::Restored { is_paused: true, .. } => Note("resuming the queue that this computer has stored; it is paused".into()),
             Notice::Tuned(station) => Note(match station.as_deref() {
                 None => "this room is off (turn it on with lanradio tune)".into(),
-                Some("") => "tuned to the unnamed station".into(),
-                Some(name) => format!("tuned to {}", sanitize(name)),
+                Some("") => "moved to the main station".into(),
+                Some(name) => format!("moved to the station {}", sanitize(name)),
             }),
             Notice::Speaker { name, summary, .. } => {
                 Note(format!("this room is {}: {}", sanitize(name), sanitize(summary)))

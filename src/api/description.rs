@@ -123,7 +123,7 @@ impl Description {
         };
         if path.contains("{station}") {
             let schema = json!({ "type": "string", "minLength": 1, "examples": [UNNAMED] });
-            let meaning = format!("The station's name, or `{UNNAMED}` for the unnamed one.");
+            let meaning = format!("The station's name, or `{UNNAMED}` for the main station.");
             operation.add_parameter("path", "station", true, &meaning, schema);
         }
         operation

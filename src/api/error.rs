@@ -25,7 +25,7 @@ pub enum RequestError {
     NoQueueCopy,
     #[error("the queue is full ({0} songs); remove some songs first")]
     QueueFull(usize),
-    #[error("no listener with that name is missing; see lanradio status")]
+    #[error("no room with that name is missing; see lanradio status")]
     NotMissing,
     #[error("this node does not have plan {:06x}", .0.0)]
     NoSuchPlan(PlanDigest),
@@ -114,7 +114,7 @@ pub enum RequestError {
     TooManyRequests,
     #[error("too many commands at once; try again")]
     TooManyCommands,
-    #[error("the node did not respond in time; try again")]
+    #[error("the computer did not respond in time; try again")]
     Timeout,
     /// The operating system refused a resource.
     #[error("{0}")]

@@ -97,7 +97,7 @@ impl Station {
 }
 
 fn table(stations: &[Station]) -> String {
-    let mut rows = vec![["name", "group", "listeners", "passphrase", "playing"].map(String::from)];
+    let mut rows = vec![["name", "group", "rooms", "passphrase", "playing"].map(String::from)];
     rows.extend(stations.iter().map(|station| {
         [
             station.name.as_deref().unwrap_or("–").into(),

@@ -85,7 +85,7 @@ fn check(
 
 fn ask(present: &str, user: &mut dyn Dialogue) -> Result<String, AppError> {
     loop {
-        let answer = user.ask_value("The music folder on this box, or none", present)?;
+        let answer = user.ask_value("The music folder on this computer, or none", present)?;
         match interpret(&answer, present) {
             Ok(chosen) => return Ok(chosen),
             Err(why) => user.say(&why),
@@ -106,7 +106,7 @@ fn interpret(answer: &str, present: &str) -> Result<String, String> {
         let path = path.and_then(|path| path.into_os_string().into_string().ok());
         path.ok_or_else(|| {
             let shown = folder.display();
-            format!("{shown} is not a folder on this box; give the path of one, or {NONE}")
+            format!("{shown} is not a folder on this computer; give the path of one, or {NONE}")
         })
     });
     Ok(folders.collect::<Result<Vec<_>, _>>()?.join(":"))

@@ -10,7 +10,7 @@ use super::machine::{Key, Machine};
 use crate::error::AppError;
 use crate::key::key_file::{self, Phrases};
 
-const OPEN: &str = "This box has no passphrase, so anybody on the network can control it.";
+const OPEN: &str = "This computer has no passphrase, so anybody on the network can control it.";
 
 /// The result of an attempt to join the other boxes.
 enum Joining {
@@ -25,19 +25,19 @@ enum Joining {
 #[derive(Debug, thiserror::Error)]
 enum Obstacle {
     #[error(
-        "no other box answers; switch one on, and check that both are on the same network (see `lanradio doctor`)"
+        "no other computer answers; switch one on, and check that both are on the same network (see `lanradio doctor`)"
     )]
     NoAnswer,
     #[error(
-        "these words are not the passphrase of the box at {0}; `sudo lanradio key` on that box shows it"
+        "these words are not the passphrase of the computer at {0}; `sudo lanradio key` on that computer shows it"
     )]
     WrongWords(IpAddr),
     #[error(
-        "the box at {0} has a passphrase; put its six words into a file, and name that with --key-file"
+        "the computer at {0} has a passphrase; put its six words into a file, and name that with --key-file"
     )]
     NoWords(IpAddr),
     #[error(
-        "the box at {0} has no passphrase to check the words against; to join it as it is, leave out --key-file"
+        "the computer at {0} has no passphrase to check the words against; to join it as it is, leave out --key-file"
     )]
     NoPassphrase(IpAddr),
 }
@@ -55,16 +55,16 @@ pub(super) fn settle(
     match (machine.key()?, &answers.phrases) {
         (Key::Present(present), Some(given)) if present.first != given.first => {
             Err(AppError::Refused(
-                "this box has another passphrase, which setup never replaces; change it with `sudo lanradio key enter`".into(),
+                "this computer has another passphrase, which setup never replaces; change it with `sudo lanradio key enter`".into(),
             ))
         }
         (Key::Present(present), _) => {
-            user.say("This box keeps its passphrase. `sudo lanradio key` shows it.");
+            user.say("This computer keeps its passphrase. `sudo lanradio key` shows it.");
             check_company(Some(&present), answers, machine, user)
         }
         (Key::Ignored, given) => {
             let file = machine.settings_path().display();
-            let fact = format!("`no-key` in {file} makes this box run without a passphrase");
+            let fact = format!("`no-key` in {file} makes this computer run without a passphrase");
             if given.is_some() {
                 return Err(AppError::Refused(format!("{fact}; remove that line")));
             }
@@ -85,7 +85,7 @@ fn stays_open(answers: &Answers, user: &mut dyn Dialogue) -> Result<bool, AppErr
         return Ok(true);
     }
     user.confirm(
-        "This box runs without a passphrase. Keep it that way?",
+        "This computer runs without a passphrase. Keep it that way?",
         Some(true),
     )
 }
@@ -112,7 +112,7 @@ fn check_company(
         "run setup again, and give it the six words at a terminal or with --key-file"
     };
     let text = format!(
-        "box at {at} has a passphrase that this one lacks, so they do not play together; to join it, {remedy}"
+        "computer at {at} has a passphrase that this one lacks, so they do not play together; to join it, {remedy}"
     );
     if answers.is_first_box == Some(false) {
         return Err(AppError::Refused(format!("the {text}")));
@@ -131,20 +131,20 @@ fn is_first_box(
     }
     if !user.is_attended() {
         return Err(AppError::Refused(
-            "setup has no terminal to ask whether this is the first box; add --first-box yes or --first-box no".into(),
+            "setup has no terminal to ask whether this is the first computer; add --first-box yes or --first-box no".into(),
         ));
     }
     let boxes = machine.find_boxes(None)?;
     if let Some(at) = boxes.locked.or(boxes.matching) {
         user.say(&format!("lanradio is already running at {at}."));
     }
-    let is_first = user.confirm("Is this the first box in the building?", None)?;
+    let is_first = user.confirm("Is this the first computer in the building?", None)?;
     match boxes.locked {
         Some(at) if is_first => {
             user.say(&format!(
-                "The box at {at} has a passphrase already. A first box would not play together with it."
+                "The computer at {at} has a passphrase already. A first computer would not play together with it."
             ));
-            Ok(!user.confirm("Join that box instead?", Some(true))?)
+            Ok(!user.confirm("Join that computer instead?", Some(true))?)
         }
         _ => Ok(is_first),
     }
@@ -169,11 +169,11 @@ fn found(
     };
     machine.save_key(&phrases)?;
     if user.is_attended() {
-        user.say("This is the passphrase. The other boxes will ask for it, and `sudo lanradio key` shows it again:");
+        user.say("This is the passphrase. The other computers will ask for it, and `sudo lanradio key` shows it again:");
         user.say(&format!("    {}", phrases.first));
     } else {
         // Unattended output ends up in logs.
-        user.say("This box has a new passphrase. `sudo lanradio key` shows it.");
+        user.say("This computer has a new passphrase. `sudo lanradio key` shows it.");
     }
     Ok(())
 }
@@ -183,7 +183,9 @@ fn wants_passphrase(machine: &dyn Machine, user: &mut dyn Dialogue) -> Result<bo
         "Without a passphrase, anybody on the network can change the music and the timetable.",
     );
     if machine.was_in_use() {
-        user.say("If you create one now, run setup again on all other boxes, and enter it there.");
+        user.say(
+            "If you create one now, run setup again on all other computers, and enter it there.",
+        );
     }
     user.confirm("Create a passphrase?", Some(true))
 }
@@ -195,25 +197,27 @@ fn join(
     user: &mut dyn Dialogue,
 ) -> Result<(), AppError> {
     loop {
-        user.say("Looking for the other boxes.");
+        user.say("Looking for the other computers.");
         let joining = try_joining(answers, machine, user)?;
         // Ctrl-C cuts a search short, so its result may be wrong.
         user.check_stop()?;
         let obstacle = match joining {
             Joining::Open(at) => {
                 user.say(&format!(
-                    "The box at {at} has no passphrase, so this one joins it without."
+                    "The computer at {at} has no passphrase, so this one joins it without."
                 ));
                 return Ok(());
             }
             Joining::Accepted(at, phrases) => {
-                user.say(&format!("The box at {at} has accepted the passphrase."));
+                user.say(&format!(
+                    "The computer at {at} has accepted the passphrase."
+                ));
                 return machine.save_key(&phrases);
             }
             Joining::Failed(obstacle) => obstacle,
         };
         if types_words(answers, user) {
-            user.say(&format!("This box cannot join: {obstacle}."));
+            user.say(&format!("This computer cannot join: {obstacle}."));
             if user.confirm("Try again?", Some(true))? {
                 continue;
             }
@@ -260,7 +264,7 @@ fn types_words(answers: &Answers, user: &dyn Dialogue) -> bool {
 /// Asks which site is meant, if one with a passphrase and one without share the network.
 fn prefers_open(locked: IpAddr, open: IpAddr, user: &mut dyn Dialogue) -> Result<bool, AppError> {
     user.say(&format!(
-        "The box at {locked} has a passphrase, and the one at {open} has none."
+        "The computer at {locked} has a passphrase, and the one at {open} has none."
     ));
     Ok(!user.confirm("Does your building have a passphrase?", None)?)
 }

@@ -112,7 +112,7 @@ fn find_by_ear(machine: &mut dyn Machine, user: &mut dyn Dialogue) -> Result<(),
             }
         }
         user.say(if listed.is_empty() {
-            "This box has no sound card. Plug one in."
+            "This computer has no sound card. Plug one in."
         } else {
             "That was the last device. Check the loudspeaker's cable, power and volume."
         });

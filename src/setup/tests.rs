@@ -126,7 +126,7 @@ fn silence_of_the_user_or_of_the_network_does_not_make_a_first_box() {
     let mut machine = FakeBox::fresh();
     attended(&mut machine, &["", "perhaps"]).fails("stopped");
     unattended(&mut machine, Answers::default()).fails("--first-box");
-    attended(&mut machine, &["n", "", "n"]).fails("no other box answers");
+    attended(&mut machine, &["n", "", "n"]).fails("no other computer answers");
     assert_eq!(machine.log, [""; 0]);
 }
 
@@ -183,7 +183,7 @@ fn open_box_in_use_gets_a_passphrase_only_on_request() {
     let mut machine = open_box();
     attended(&mut machine, &["n", "y", "", "", "", ""])
         .succeeds()
-        .shows("run setup again on all other boxes");
+        .shows("run setup again on all other computers");
     assert!(is_drawn(&machine.key.unwrap().first));
 }
 
@@ -193,7 +193,7 @@ fn first_box_beside_one_with_a_passphrase_must_be_confirmed() {
         let mut machine = beside(&[Some(WORDS)]);
         attended(&mut machine, &[typed, REST].concat())
             .succeeds()
-            .shows("Join that box instead?");
+            .shows("Join that computer instead?");
         assert_eq!(machine.key.unwrap().first == WORDS, joins);
     }
 }
@@ -223,7 +223,7 @@ fn further_box_saves_the_words_once_they_are_accepted_and_only_then_starts() {
     let typed = ["n", "one two", "y", "", "One-Two three four five six"];
     attended(&mut machine, &[&typed[..], &REST].concat())
         .succeeds()
-        .shows("not the passphrase of the box at 10.0.0.1");
+        .shows("not the passphrase of the computer at 10.0.0.1");
     assert_eq!(machine.key.unwrap().first, WORDS);
     assert_eq!(machine.log[..2], ["key", "start"]);
 }
@@ -231,8 +231,8 @@ fn further_box_saves_the_words_once_they_are_accepted_and_only_then_starts() {
 #[test]
 fn further_box_that_cannot_join_says_why_and_changes_nothing() {
     for (others, words, why) in [
-        (&[][..], Some(WORDS), "no other box answers"),
-        (&[], None, "no other box answers"),
+        (&[][..], Some(WORDS), "no other computer answers"),
+        (&[], None, "no other computer answers"),
         (&[Some(WORDS)], Some("wrong words"), "not the passphrase"),
         (&[Some(WORDS)], None, "--key-file"),
         (&[Some(WORDS), None], None, "--key-file"),

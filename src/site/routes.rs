@@ -297,7 +297,7 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
     Ok(match command {
         "tune" if given.station.is_none() && given.off == Some(false) => Edit::TurnOn(room()?),
         "tune" if given.station.is_some() == (given.off == Some(true)) => {
-            return Err(needs("either station (\"\" for the unnamed one) or off"));
+            return Err(needs("either station (\"\" for the main station) or off"));
         }
         "tune" if given.temporary || given.temporary_station == Some(true) => Edit::Move(Move {
             is_station_temporary: given.temporary_station != Some(false),

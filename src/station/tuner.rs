@@ -140,9 +140,7 @@ impl Tuner {
         };
         // The node has heard nothing that it wants on its group, so it has nothing to hand over.
         if let Some((group, name)) = wanted.filter(|(group, _)| *group != cx.session.group) {
-            cx.participant
-                .member
-                .note(format!("tuning to {name} (group {group})"));
+            cx.participant.member.note(format!("joining {name}"));
             cx.session.tune(group);
             cx.participant.member.engine.handle_other_group();
         }
@@ -234,7 +232,7 @@ impl Tuner {
             }
             _ => {}
         }
-        Some((home, "the unnamed station".into()))
+        Some((home, "the main station".into()))
     }
 }
 

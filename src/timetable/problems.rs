@@ -68,7 +68,7 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
         list(stations.filter(|station| !station.is_empty() && !is_tuned(station))).map(|names| {
             Condition::new(
                 Code::RuleUnheard,
-                format!("no room is tuned to the station {names} yet, which the timetable names"),
+                format!("no room is on the station {names} yet, which the timetable names"),
                 "move a room there on the web page or with lanradio tune",
             )
             .about("stations")

@@ -24,7 +24,7 @@ pub(crate) fn table(report: &Report) -> String {
 
 fn rooms(report: &Report) -> String {
     if report.rooms.is_empty() {
-        return "no rooms; run lanradio listen on a computer with speakers\n".into();
+        return "no rooms; run lanradio listen on a computer with a loudspeaker\n".into();
     }
     let names = setting_columns().map(RoomSetting::name);
     let heading = ["room", "station", "volume"]

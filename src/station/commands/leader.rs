@@ -112,9 +112,7 @@ impl Status {
         if count >= expected {
             return Ok(());
         }
-        let mut parts = vec![format!(
-            "listeners with sound: {count} of {expected} expected"
-        )];
+        let mut parts = vec![format!("rooms with sound: {count} of {expected} expected")];
         parts.extend(self.station.missing.iter().map(Missing::in_words));
         Err(AppError::TooFew(parts.join("; ")))
     }
@@ -137,8 +135,8 @@ pub fn dismiss(
     };
     if client.ask_leader(DISMISS, &query)?.is_some() {
         console.note(
-            &name.map_or("cleared the list of missing listeners".into(), |name| {
-                format!("removed {name} from the list of missing listeners")
+            &name.map_or("cleared the list of missing rooms".into(), |name| {
+                format!("removed {name} from the list of missing rooms")
             }),
         );
     }

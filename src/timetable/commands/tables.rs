@@ -225,7 +225,7 @@ fn place(rule: &Rule) -> String {
     match rule.station.as_deref() {
         _ if !rule.rooms.is_empty() => rule.rooms.join(", "),
         None if rule.play.is_none() => "all rooms".into(),
-        None | Some("") => "the unnamed station".into(),
+        None | Some("") => "the main station".into(),
         Some(station) => format!("station {station}"),
     }
 }

@@ -122,7 +122,7 @@ fn forged_listing_does_not_divert_a_listener_with_the_passphrase() {
         .socket()
         .send_to(&Notice::Listing(lure).to_bytes(), directory_of(group))
         .unwrap();
-    open.wait_stderr("tuning to bar");
+    open.wait_stderr("joining bar");
     let _bar = sender(&lan, 0, "jazz", "--station bar");
     assert_eq!(first_song(&locked), "jazz");
     assert!(!locked.stderr().contains("tuning"));

@@ -69,7 +69,7 @@ fn dead_listeners_stay_missing_through_a_takeover_until_they_return_or_are_dismi
     studio
         .run("dismiss guest")
         .exits(1)
-        .says(&["no listener with that name"]);
+        .says(&["no room with that name"]);
     assert_eq!(missing(&studio), ["cellar&co"]);
     studio.run("stop").exits(0);
     heir.wait_event_after("off_air", "stats");

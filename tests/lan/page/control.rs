@@ -71,7 +71,7 @@ fn wait_for_delivery(page: &Browser) {
     ));
     page.tap("Settings");
     page.tap(room.as_str().unwrap());
-    page.wait("$$('.setting').some(row => /(multi|uni)cast$/.test(row.textContent))");
+    page.wait("$$('.setting').some(row => /gets (the shared stream|a stream of its own .unicast.)$/.test(row.textContent))");
 }
 
 #[test]

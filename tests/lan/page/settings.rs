@@ -30,7 +30,7 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
     phone.tap("Settings");
     phone.tap("hall");
     let fixed =
-        "$$('div.setting').filter(row => row.textContent.includes('Set on the box itself'))";
+        "$$('div.setting').filter(row => row.textContent.includes('Set on the computer itself'))";
     phone.wait(&format!(
         "{fixed}.map(row => row.querySelector('b').textContent).join() === 'Name,Bass,Sound device,Stereo or mono' && $$('select').map(list => list.name).join() === 'treble'"
     ));

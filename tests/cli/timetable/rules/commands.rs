@@ -72,10 +72,7 @@ fn rules_are_added_listed_disabled_and_removed() {
     studio
         .run("schedule add 2020-01-01 23:00 --announce chime --station bar")
         .exits(0)
-        .says(&[
-            "no room is tuned to the station bar",
-            "not due within a year",
-        ]);
+        .says(&["no room is on the station bar", "not due within a year"]);
 
     let shown = timetable(&studio);
     let ids = column(&shown["rules"], "id");

@@ -84,7 +84,7 @@ echo "the first box, at a terminal, with a umask that would hide the settings fr
 umask 077
 SUDO_USER=pi open_terminal
 umask 022
-answer 'first box' y
+answer 'first computer' y
 answer 'Create a passphrase? [Y/n]' ''
 answer 'name [box]' Counter
 # Chime 1 is on the dongle, and chime 2 on the headphone jack. HDMI has no screen.
@@ -156,7 +156,7 @@ echo "as a further box, it saves nothing until a running box has accepted the wo
 systemctl disable --quiet --now lanradio-listen
 lanradio site reset
 mv /etc/lanradio.key /root/words
-refuses 'no other box answers' --first-box no --key-file /root/words
+refuses 'no other computer answers' --first-box no --key-file /root/words
 is_untouched
 ip address add 10.77.0.2/24 dev eth0
 lanradio listen --quiet --interface 10.77.0.2 --key-file /root/words --name Office --output null --page off &
@@ -164,12 +164,12 @@ office=$!
 await 30 lanradio rooms --key-file /root/words --expect 1
 refuses --key-file --first-box no
 open_terminal
-answer 'first box' y
-answer 'Join that box instead? [Y/n]' ''
+answer 'first computer' y
+answer 'Join that computer instead? [Y/n]' ''
 answer 'six words' 'these are not the right words'
 answer 'Try again?' n
 close_terminal 1
-expect 'not the passphrase of the box at 10.77.0.2' cat "$screen"
+expect 'not the passphrase of the computer at 10.77.0.2' cat "$screen"
 is_untouched
 lanradio setup --first-box no --key-file /dev/stdin --name Hall < <(echo "${words^^}")
 [ "$(cat /etc/lanradio.key)" = "$words" ] || fail "the passphrase was not saved"

@@ -27,7 +27,7 @@ export const isLostListener = ({ code, room }) => code === 'room_offline' && !st
  * @param {string} name
  */
 export async function dismissListener(name) {
-  const elsewhere = `This page cannot reach the music that ${name} played. Try again on the page of a box that plays it.`;
+  const elsewhere = `This page cannot reach the music that ${name} played. Try again on the page of a computer that plays it.`;
   const leader = state.peers.find(peer => peer.role === 'leader');
   const node = leader?.page && !leader.is_here ? { origin: new URL(leader.page).origin, id: leader.id } : undefined;
   try {

@@ -44,7 +44,7 @@ function Lock() {
   };
   return html`<main class="lock"><form id="lock" class="card" onSubmit=${onSubmit}>
     <h1>Enter the password</h1>
-    <p>On one of the building's boxes, run <code>sudo lanradio qr</code> for a QR code to scan, or <code>sudo lanradio key page</code> for the password.
+    <p>On one of the building's computers, run <code>sudo lanradio qr</code> for a QR code to scan, or <code>sudo lanradio key page</code> for the password.
       If you started lanradio by hand, leave out <code>sudo</code>.</p>
     <input id="password" ref=${field} type="password" autocomplete="current-password" placeholder="Password" aria-label="Web page password" required />
     ${state.lock === 'wrong' && html`<p id="wrong" class="note" role="alert">

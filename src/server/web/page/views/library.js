@@ -49,7 +49,7 @@ function Summary({ sections, current }) {
 
 const noSongs = () => [
   empty('library', 'The library is empty', isStaff()
-    ? html`Add files from this device. Or name your music folder: with <code>sudo lanradio setup</code> on a box, and
+    ? html`Add files from this device. Or name your music folder: with <code>sudo lanradio setup</code> on a computer with the Debian package, and
       with <code>lanradio listen --library FOLDER</code> on any other computer.`
     : 'Nobody has added any music yet.'),
   html`<div class="tools centred">${isStaff() ? button('add', 'Add music', addMusic, { class: 'filled' }) : state.mayUpload && uploadButton(true)}</div>`,

@@ -110,7 +110,7 @@ export function Rooms() {
   }
   return html`<header class="title"><h1>Rooms</h1></header>
     ${!site.rooms.length && empty('room', 'No room is listening yet',
-      html`On a box, run <code>sudo lanradio setup</code>. On any other computer with speakers, run <code>lanradio listen</code>.`)}
+      html`On a computer with the Debian package, run <code>sudo lanradio setup</code>. On any other computer with a loudspeaker, run <code>lanradio listen</code>.`)}
     <div class="cards">
       ${stations.map(station => stationCard(site, station))}
       ${off.length > 0 && html`<section class="card station" aria-label="Rooms that are off"><h2>Off</h2><ul>${off.map(roomRow)}</ul></section>`}

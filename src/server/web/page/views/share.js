@@ -33,6 +33,6 @@ export const openShare = () => openSheet('Open on another phone', '', () => {
   return html`<div class="share">
     <${QrCode} origin=${numericOrigin()} />
     ${pageLink(numericOrigin())}
-    ${named && html`<small>For a bookmark that works whichever box is on:</small>${pageLink(named)}`}
+    ${named && html`<small>For a bookmark that works whichever computer is on:</small>${pageLink(named)}`}
   </div>`;
 });

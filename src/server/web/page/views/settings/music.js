@@ -14,7 +14,7 @@ import { group } from './rows.js';
 
 /** @param {Song} song */
 function songLine(song) {
-  const ask = () => openSheet(`Delete “${titleOf(song)}”?`, 'Its file is deleted from the box.', () => item('remove', 'Delete the song', () => deleteUpload(song)));
+  const ask = () => openSheet(`Delete “${titleOf(song)}”?`, 'Its file is deleted from its computer.', () => item('remove', 'Delete the song', () => deleteUpload(song)));
   return html`<li key=${song.id} class="setting">
     ${words(titleOf(song), dotted(!song.available && 'Unavailable', song.artist, song.album))}
     ${iconButton('remove', `Delete ${titleOf(song)}`, ask, { 'aria-haspopup': 'dialog' })}

@@ -23,11 +23,14 @@ const decibels = db => `${db > 0 ? '+' : db < 0 ? '−' : ''}${Math.abs(db)} dB`
 /** The choices for bass and treble, from +10 dB down to −10 dB. */
 const TONES = Array.from({ length: 21 }, (_, index) => [String(10 - index), decibels(10 - index)]);
 
+/** @type {Record<string, string>} */
+const DELIVERIES = { multicast: 'gets the shared stream', unicast: 'gets a stream of its own (unicast)' };
+
 /**
  * The value of a setting that the box's own flag or settings file decides.
  * @param {unknown} value
  */
-const fixedAt = value => dotted(value, 'Set on the box itself');
+const fixedAt = value => dotted(value, 'Set on the computer itself');
 
 /**
  * @param {Room} room
@@ -54,7 +57,7 @@ function Device({ speaker }) {
   const isFixed = value?.fixed ?? speaker.fixed.includes('device');
   /** @type {{ id: string, name: string }[]} */
   const devices = value?.devices ?? [];
-  const options = [['', 'The box’s default'], ...devices.map(({ id, name }) => [id, name])];
+  const options = [['', 'The computer’s default'], ...devices.map(({ id, name }) => [id, name])];
   const chosen = speaker.device ?? '';
   if (!options.some(([id]) => id === chosen)) options.push([chosen, value ? `${chosen} (not plugged in)` : chosen]);
   const name = options.find(([id]) => id && id === value?.chosen)?.[1];
@@ -73,9 +76,9 @@ function Device({ speaker }) {
 function removal(room, speaker) {
   const isPair = room.speakers.length > 1;
   const [title, name] = isPair ? ['Remove this loudspeaker', `a loudspeaker of ${room.name}`] : ['Remove this room', room.name];
-  if (speaker.online) return setting(title, 'To remove it, first switch its box off.');
+  if (speaker.online) return setting(title, 'To remove it, first switch its computer off.');
   const remove = async () => await removeSpeaker(speaker, name) && replace('settings');
-  return setting(title, '', () => openSheet(`Remove ${name}?`, 'It comes back if its box is switched on again.', () => item('remove', 'Remove it', remove)));
+  return setting(title, '', () => openSheet(`Remove ${name}?`, 'It comes back if its computer is switched on again.', () => item('remove', 'Remove it', remove)));
 }
 
 /**
@@ -92,9 +95,9 @@ function speakerGroup(room, speaker, index) {
     save: text => setDelay(speaker, Number(text)),
   });
   const delivery = state.peers.find(peer => peer.name === room.name)?.delivery;
-  const box = speaker.online ? dotted(`lanradio ${speaker.version}`, speaker.address, !isPair && delivery && `gets its sound by ${delivery}`) : 'Offline';
+  const box = speaker.online ? dotted(`lanradio ${speaker.version}`, speaker.address, !isPair && DELIVERIES[delivery ?? '']) : 'Offline';
   return group(isPair ? `Loudspeaker ${index + 1}` : 'Loudspeaker', [
-    speaker.outdated ? html`<p class="note">Update lanradio on this box to change its settings here.</p>` : [
+    speaker.outdated ? html`<p class="note">Update lanradio on this room’s computer to change its settings here.</p>` : [
       speaker.online && html`<${Device} key=${speaker.id} speaker=${speaker} />`,
       fixed.includes('channel') ? setting('Stereo or mono', fixedAt(CHANNELS.find(([id]) => id === channel)?.[1]))
         : select('Stereo or mono', channel ?? 'stereo', channel => setOutput(speaker, 'channel', channel), 'channel', CHANNELS),
@@ -111,7 +114,7 @@ export function RoomSettings() {
   if (!room) return html`<h1 class="unseen">Room</h1>${empty('room', 'This room is gone', 'It has been removed, or its computer is off.')}`;
   const askName = () => ask('Name', {
     label: 'Name of the room', value: room.name, field: { required: true, pattern: '.*\\S.*' },
-    help: 'Two boxes with the same name form one room, such as a stereo pair.', save: name => renameRoom(room, name),
+    help: 'Two computers with the same name form one room, such as a stereo pair.', save: name => renameRoom(room, name),
   });
   const isNameFixed = room.speakers.some(speaker => speaker.outdated || speaker.fixed.includes('name'));
   return html`<header class="title"><h1>${room.name}</h1></header>

@@ -40,7 +40,7 @@ function building({ name, max_volume_percent: limit }) {
 function confirmGuests() {
   const warning = html`<p class="inset">
     The building has no passphrase, so every phone becomes a guest, and so does this one. To keep control from a phone, first
-    run <code>sudo lanradio setup</code> on the boxes and set a passphrase.
+    run <code>sudo lanradio setup</code> on every computer and set a passphrase.
   </p>`;
   openSheet('Make every phone a guest?', '', () => [warning, item('wish', 'Yes, make every phone a guest', () => setGuests(true, false))]);
 }
@@ -74,8 +74,8 @@ function roomRow(room) {
 function addresses() {
   const named = namedOrigin();
   return group('Address of this page', [
-    named && setting('For bookmarks', [pageLink(named), 'It works whichever box is on, but some phones cannot open it.']),
-    setting('This box', [pageLink(numericOrigin()), 'It works on every phone, while this box is on and keeps its address.']),
+    named && setting('For bookmarks', [pageLink(named), 'It works whichever computer is on, but some phones cannot open it.']),
+    setting('This address', [pageLink(numericOrigin()), 'It works on every phone, while its computer is on and keeps its address.']),
   ]);
 }
 
