@@ -36,6 +36,8 @@ const MAX_TRIED: usize = 3;
 pub(crate) enum Output {
     /// Make this request, and pass the result to [`Forwarder::handle_fetched`].
     Fetch(Job),
+    /// The same for a picture, which may take long.
+    FetchArtwork(Job),
     /// Add these songs to this node's own station.
     Enqueue(Call<Enqueue>),
     /// Pass these songs to this process's host of the named station, because no node of that station has answered.
@@ -154,20 +156,23 @@ impl Forwarder {
             return call.refuse(RequestError::TooManyRequests);
         }
         let (path, body) = path_and_body(&call);
-        let limit_bytes = match call {
-            ForwardCall::ForwardCover(_) => MAX_PICTURE_BYTES,
-            _ => MAX_LIST_BYTES,
-        };
         let key = self.random.bits();
-        self.waiting.insert(key, (call, nodes));
-        self.outputs.push_back(Output::Fetch(Job {
+        let job = Job {
             key,
             addr,
             path,
             body,
-            limit_bytes,
+            limit_bytes: MAX_LIST_BYTES,
             timeout: FORWARD_TIMEOUT,
-        }));
+        };
+        self.outputs.push_back(match call {
+            ForwardCall::ForwardCover(_) => Output::FetchArtwork(Job {
+                limit_bytes: MAX_PICTURE_BYTES,
+                ..job
+            }),
+            _ => Output::Fetch(job),
+        });
+        self.waiting.insert(key, (call, nodes));
     }
 }
 

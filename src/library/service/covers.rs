@@ -21,6 +21,8 @@ use lanradio_wire::cover::MAX_COVER_BYTES;
 static FOR_CLIENTS: Semaphore = Semaphore::const_new(40 << 20);
 /// The same for other nodes. With one budget for both, two nodes that ask each other for artwork could deadlock.
 static FOR_NODES: Semaphore = Semaphore::const_new(24 << 20);
+/// The same for pictures of other stations, one at a time. Their node reads them within its own [`FOR_CLIENTS`].
+static FORWARDED: Semaphore = Semaphore::const_new(20 << 20);
 
 /// How long a picture may take, including the wait for memory. The largest crosses a slow Wi-Fi in this time.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
@@ -66,11 +68,13 @@ pub(crate) async fn load_for_node(
     library.serve(read).await
 }
 
-/// Runs `fetch`, which gets artwork from another node for a client, once there is memory for it. `None` if the result is not a picture.
+/// Runs `fetch`, which gets artwork from another node for a client, once there is memory for it. `None` if that takes too long, or the
+/// result is not a picture.
 pub(crate) async fn load_forwarded<E>(
     fetch: impl Future<Output = Result<Vec<u8>, E>>,
 ) -> Result<Option<Loaded>, E> {
-    let Some(memory) = reserve(&FOR_CLIENTS, MAX_PICTURE_BYTES).await else {
+    let reserved = tokio::time::timeout(TIMEOUT, reserve(&FORWARDED, MAX_PICTURE_BYTES));
+    let Ok(Some(memory)) = reserved.await else {
         return Ok(None);
     };
     Ok(Picture::from_vec(fetch.await?).map(|picture| Loaded::new(picture, memory)))

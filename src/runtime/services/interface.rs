@@ -45,6 +45,8 @@ pub(crate) enum Purpose {
     Copy,
     /// A client's request for another station.
     Forward,
+    /// A client's request for another station's artwork, which must not delay commands.
+    Artwork,
     /// A sound of the timetable.
     Sound,
 }

@@ -262,6 +262,9 @@ impl<P: Platform> Services<P> {
             forwarder::Output::Fetch(job) => {
                 self.outputs.push_back(Output::Fetch(Purpose::Forward, job))
             }
+            forwarder::Output::FetchArtwork(job) => {
+                self.outputs.push_back(Output::Fetch(Purpose::Artwork, job))
+            }
             forwarder::Output::Enqueue(call) => self.handle_pick_call(call.into()),
             forwarder::Output::Devices(reply) => self.list_devices(reply),
             forwarder::Output::Host(station, call) => {
