@@ -15,6 +15,8 @@ const WAKE_AHEAD: Duration = Duration::from_secs(30);
 const MIN_OFF: Duration = Duration::from_secs(30);
 /// A crash may have left the amplifier on, so a silent room switches it off after the start. It first waits this long to find its station.
 const START_GRACE: Duration = Duration::from_secs(10);
+/// While the room sounds, `on` is repeated this often, because a smart plug may have lost power, or another program may have switched it off.
+const REPEAT_EVERY: Duration = Duration::from_secs(300);
 /// The first delay before a failed call is repeated, and the longest.
 const FIRST_RETRY: Duration = Duration::from_secs(2);
 const MAX_RETRY: Duration = Duration::from_secs(30);
@@ -34,7 +36,7 @@ pub(super) struct Control {
     wanted: Option<Power>,
     /// When to switch off, unless there is more sound.
     off_at: Instant,
-    /// `None` before the first call.
+    /// `None` while the amplifier's state is unknown.
     last_call: Option<(Power, Progress)>,
     retry: DoublingDelay,
     failed: Option<Power>,
@@ -44,7 +46,7 @@ pub(super) struct Control {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Progress {
     Running,
-    Succeeded,
+    Succeeded { at: Instant },
     Failed { retry_at: Instant },
 }
 
@@ -74,11 +76,13 @@ impl Control {
     pub(super) fn handle_sound(&mut self, now: Instant) {
         self.wanted = Some(Power::On);
         self.off_at = self.off_at.max(now + self.idle);
+        self.repeat_if_older(REPEAT_EVERY, now);
     }
 
     pub(super) fn handle_scheduled(&mut self, at: Instant, now: Instant) {
         if at <= now + WAKE_AHEAD {
             self.handle_sound(now);
+            self.repeat_if_older(LOOK_AHEAD, at);
         }
         if at <= now + LOOK_AHEAD {
             self.off_at = self.off_at.max(at);
@@ -95,7 +99,7 @@ impl Control {
             self.failed = (!has_succeeded).then_some(*power);
         }
         *progress = if has_succeeded {
-            Progress::Succeeded
+            Progress::Succeeded { at: now }
         } else {
             let retry_at = now + self.retry.advance();
             Progress::Failed { retry_at }
@@ -110,7 +114,7 @@ impl Control {
         let wanted = self.wanted?;
         match self.last_call {
             Some((_, Progress::Running)) => return None,
-            Some((power, Progress::Succeeded)) if power == wanted => return None,
+            Some((power, Progress::Succeeded { .. })) if power == wanted => return None,
             Some((power, Progress::Failed { retry_at })) if power == wanted => {
                 if now < retry_at {
                     return None;
@@ -129,12 +133,23 @@ impl Control {
     }
 
     pub(super) fn is_off(&self) -> bool {
-        self.last_call == Some((Power::Off, Progress::Succeeded))
+        matches!(
+            self.last_call,
+            Some((Power::Off, Progress::Succeeded { .. }))
+        )
     }
 
     /// The state into which the amplifier could not be switched.
     pub(super) fn failed(&self) -> Option<Power> {
         self.failed
+    }
+
+    /// Makes `on` due again if its last success lies more than `age` before `time`.
+    fn repeat_if_older(&mut self, age: Duration, time: Instant) {
+        if matches!(self.last_call, Some((Power::On, Progress::Succeeded { at })) if at + age < time)
+        {
+            self.last_call = None;
+        }
     }
 }
 
@@ -191,9 +206,19 @@ mod tests {
     #[test]
     fn amplifier_stays_on_for_a_bell_that_is_near() {
         let sounds = |second| second == 0;
-        assert_eq!(calls(sounds, &[160], true), [(0, On), (260, Off)]);
+        assert_eq!(
+            calls(sounds, &[160], true),
+            [(0, On), (130, On), (260, Off)]
+        );
         let expected = [(0, On), (100, Off), (131, On), (261, Off)];
         assert_eq!(calls(sounds, &[161], true), expected);
+    }
+
+    #[test]
+    fn switching_on_is_repeated_during_long_music_and_before_a_bell() {
+        assert_eq!(calls(|_| true, &[], true), [(0, On), (301, On)]);
+        let expected = [(0, On), (70, On), (371, On)];
+        assert_eq!(calls(|_| true, &[100], true), expected);
     }
 
     #[test]

@@ -221,6 +221,8 @@ fn bell_has_half_a_minute_and_the_amplifier_stays_on_for_one_that_is_near() {
     add_rules(&mut world, hall, vec![bell("06:18"), bell("06:19")]);
     relay.wait(&mut world, On);
     let switched_at = world.now;
+    // Each bell has its own call, with no `off` in between.
+    relay.wait(&mut world, On);
     relay.wait(&mut world, Off);
     let [first, second] = world[hall].clips[..] else {
         panic!("{:?}", world[hall].clips);
