@@ -12,7 +12,7 @@ use super::{Flags, Id, World, flags, looped, resident};
 use crate::amplifier::Power::{self, Off, On};
 use crate::amplifier::{Amplifier, Failure, Switch};
 use crate::monitor::problem::Code;
-use crate::site::request::TestSound;
+use crate::site::request::{MoveTemporarily, TestSound};
 use crate::timetable::request::EditTimetable;
 use lanradio_core::site;
 use lanradio_timetable::{Action, Alarm, Edit, Rule};
@@ -285,6 +285,28 @@ fn scheduled_music_and_a_scheduled_volume_have_half_a_minute() {
     assert_eq!(percent(&mut world), 0);
     world.run(4.0);
     assert_eq!(percent(&mut world), 100);
+}
+
+#[test]
+fn room_that_is_off_until_opening_time_has_half_a_minute() {
+    let (mut world, hall, relay) = hall_with(&resident(&Card::default()));
+    world.offer(hall, &["a", "b"]);
+    let album = Action::Play {
+        music: "Album".into(),
+        shuffle: false,
+    };
+    let hours = Rule::new("06:18-07:00".parse().unwrap(), album);
+    add_rules(&mut world, hall, vec![hours]);
+    let request = MoveTemporarily {
+        number: world.random.bits(),
+        wanted: site::Move::lasting("hall".into(), None),
+    };
+    world.ask(hall, request).unwrap();
+    relay.wait(&mut world, On);
+    world.run(28.0);
+    assert!(world[hall].heard.is_empty());
+    world.run(10.0);
+    assert!(!world[hall].heard.is_empty());
 }
 
 #[test]

@@ -67,9 +67,15 @@ impl TimetableService {
         let room = site.presence();
         let speaker = room.speaker.filter(|speaker| !speaker.volume.is_muted)?;
         let is_turned_down = speaker.volume.percent == 0;
+        let view = site.view();
+        let own = view.find_room(&speaker.id.to_string()).ok();
+        let home = own.and_then(|own| own.main().home.as_deref());
         let matters = |rule: &Rule| {
+            let addresses = |station| rule.addresses(&room.name, speaker.id, station);
+            // A room that was moved temporarily returns when its home's music starts.
+            let returns = matches!(rule.action, Action::Play { .. }) && addresses(home);
             matches!(rule.action, Action::Volume(_)) == is_turned_down
-                && rule.addresses(&room.name, speaker.id, room.station.as_deref())
+                && (addresses(room.station.as_deref()) || returns)
         };
         let mut due = self
             .table
