@@ -11,7 +11,7 @@ use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
 
 use super::control::Power;
 use lanradio_sys::clock::Clock;
-use lanradio_sys::process::{Child, Limits, remove_own_variables, unblock_signals};
+use lanradio_sys::process::{Child, Limits, remove_own_variables, reset_signals_and_priority};
 use lanradio_sys::thread;
 
 /// A run is killed after this time. It is enough for a request to a smart plug on bad Wi-Fi.
@@ -127,7 +127,7 @@ fn execute(
 ) -> Result<(), Failure> {
     let mut command = Command::new(&path);
     remove_own_variables(&mut command);
-    unblock_signals(&mut command);
+    reset_signals_and_priority(&mut command);
     // Our standard input and output may be carrying sound. Its standard error is ours, so its reasons reach the log.
     command
         .arg(power.as_str())

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
-pub use super::system::process::unblock_signals;
+pub use super::system::process::reset_signals_and_priority;
 use super::system::process::{Group, prepare};
 use super::thread;
 
@@ -180,7 +180,7 @@ mod tests {
             let mut command = Command::new("grep");
             command.args(["-q", "SigBlk:.0*$", "/proc/self/status"]);
             if is_unblocked {
-                unblock_signals(&mut command);
+                reset_signals_and_priority(&mut command);
             }
             let limits = Limits {
                 memory_bytes: 64 << 20,

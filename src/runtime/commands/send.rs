@@ -313,6 +313,9 @@ fn start(
             is_volume_fixed: room.ignores_stored,
         }),
     };
+    if extras.amplifier.is_some() && !config.listens {
+        console.note("--amplifier has no effect without --listen");
+    }
     let mut driver = Driver::start(session, node, role, sources, speaker, console)?;
     driver.services.participant.check_buffer(config.buffer);
     if extras.is_unicast_only {

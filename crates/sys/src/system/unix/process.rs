@@ -5,6 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::process::{Child, Command};
 use std::time::Duration;
 
+use nix::libc;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::{SigSet, Signal, killpg};
 use nix::unistd::{Pid, getpid, getppid, setsid};
@@ -39,11 +40,19 @@ pub(crate) fn prepare(command: &mut Command, memory_bytes: u64, cpu: Option<Dura
     unsafe { command.pre_exec(confine) };
 }
 
-/// Makes `command` start with no signal blocked. A script needs that, because `kill` and `timeout` otherwise have no effect in it.
-#[expect(unsafe_code, reason = "this call belongs between fork and exec")]
-pub fn unblock_signals(command: &mut Command) {
-    // SAFETY: the closure makes only calls that are async-signal-safe, and does not allocate.
-    unsafe { command.pre_exec(|| Ok(SigSet::empty().thread_set_mask()?)) };
+/// Makes `command` start with no signal blocked, and without this program's raised priority. In a script, `kill` and `timeout` would
+/// otherwise have no effect, and a busy loop would compete with the sound.
+#[expect(unsafe_code, reason = "these calls belong between fork and exec")]
+pub fn reset_signals_and_priority(command: &mut Command) {
+    // SAFETY: the closure makes only plain system calls, and does not allocate.
+    unsafe {
+        command.pre_exec(|| {
+            if libc::getpriority(libc::PRIO_PROCESS, 0) < 0 {
+                libc::setpriority(libc::PRIO_PROCESS, 0, 0);
+            }
+            Ok(SigSet::empty().thread_set_mask()?)
+        })
+    };
 }
 
 /// Lowers a limit, unless it is lower already or the system does not support it.

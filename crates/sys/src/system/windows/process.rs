@@ -28,8 +28,8 @@ pub(crate) fn prepare(command: &mut Command, _: u64, _: Option<Duration>) {
     command.creation_flags(CREATE_NEW_PROCESS_GROUP | CREATE_NO_WINDOW);
 }
 
-/// Does nothing, because Windows has no signal mask.
-pub fn unblock_signals(_: &mut Command) {}
+/// Does nothing, because Windows has no signal mask, and a child does not inherit a raised priority.
+pub fn reset_signals_and_priority(_: &mut Command) {}
 
 /// A child and its descendants. The system kills them when the handle closes, however this program ends.
 #[derive(Debug)]
