@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
+use super::settings_files::is_open_to_others;
 use crate::settings_text::{Line, flag_name};
 use crate::sources::files::names::in_home;
 use lanradio_sys::terminal::{cut, sanitize};
@@ -18,6 +19,8 @@ use lanradio_sys::terminal::{cut, sanitize};
 const MIN_SIMILARITY: f64 = 0.7;
 /// Errors truncate an invalid word to this many columns.
 const MAX_SHOWN_COLUMNS: usize = 40;
+/// Why a file that others can write must not name a program.
+const OPEN_TO_OTHERS: &str = "any user can create this file, so it cannot name a program; move this line to your own settings file";
 
 /// The settings of all files. A later one overrides an earlier one.
 #[derive(Debug, Default)]
@@ -61,6 +64,9 @@ impl Settings {
                     Line::Section(name) => section = Some(command_named(name, cli).map_err(wrong)?),
                     Line::Setting(key, value) => {
                         let flag = flag_named(key, section, cli).map_err(wrong)?;
+                        if flag.get_id() == "amplifier" && is_open_to_others(path) {
+                            return Err(wrong(OPEN_TO_OTHERS.into()));
+                        }
                         settings.push(Setting {
                             command: section.map(|command| command.get_name().to_owned()),
                             flag: flag.get_id().clone(),

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use lanradio_media::text::as_text;
 use lanradio_sys::shares;
-use lanradio_sys::system::files::settings_folders;
+use lanradio_sys::system::files::{IS_SYSTEM_FOLDER_OPEN, settings_folders};
 
 /// The name of a settings file.
 pub(super) const NAME: &str = "lanradio.conf";
@@ -34,6 +34,12 @@ pub(super) fn read() -> Result<Vec<(PathBuf, String)>, Unreadable> {
         Err(source) => Some(Err(Unreadable { path, source })),
     };
     paths.filter_map(with_text).collect()
+}
+
+/// Whether another user of this computer may have written the settings file at `path`.
+pub(super) fn is_open_to_others(path: &Path) -> bool {
+    let [system, _] = settings_folders();
+    IS_SYSTEM_FOLDER_OPEN && path.parent() == system.as_deref()
 }
 
 fn text_of(path: &Path) -> io::Result<String> {

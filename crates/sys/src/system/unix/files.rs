@@ -39,6 +39,9 @@ pub fn spool_folder() -> PathBuf {
     }
 }
 
+/// Whether any user may create a file in the system-wide configuration folder.
+pub const IS_SYSTEM_FOLDER_OPEN: bool = false;
+
 /// The system-wide and the per-user configuration folders.
 pub fn settings_folders() -> [Option<PathBuf>; 2] {
     let at_home = || folder_in("HOME").map(|home| home.join(".config"));

@@ -22,6 +22,9 @@ pub fn state_folder() -> Option<PathBuf> {
     folder_in("LOCALAPPDATA").map(|path| path.join("lanradio"))
 }
 
+/// Whether any user may create a file in the system-wide configuration folder.
+pub const IS_SYSTEM_FOLDER_OPEN: bool = true;
+
 /// The system-wide and the per-user configuration folders.
 pub fn settings_folders() -> [Option<PathBuf>; 2] {
     ["PROGRAMDATA", "APPDATA"].map(folder_in)
