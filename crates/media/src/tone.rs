@@ -105,7 +105,7 @@ impl Filters {
             bass: Shelf::new(Band::Low, BASS_HZ),
             treble: Shelf::new(Band::High, TREBLE_HZ),
             trim: 1.0,
-            limiter: Limiter::new(CEILING, 1.0),
+            limiter: Limiter::for_playback(CEILING),
         }
     }
 

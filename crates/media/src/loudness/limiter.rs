@@ -28,6 +28,8 @@ const COVERED_OVERSHOOT: f32 = 0.1;
 /// Amplifies interleaved stereo at 48 kHz, and lowers the gain around every sample that would exceed a ceiling.
 pub(crate) struct Limiter {
     ceiling: f32,
+    /// Measures the peak that must stay below the ceiling.
+    peak: fn(&[f32]) -> f32,
     /// The gain after the last sample.
     gain: f32,
     /// Steps until the gain may rise again.
@@ -35,12 +37,21 @@ pub(crate) struct Limiter {
 }
 
 impl Limiter {
-    /// A limiter whose gain starts at `gain`.
+    /// A limiter for sound that is encoded next. Its gain starts at `gain`.
     pub(crate) fn new(ceiling: f32, gain: f32) -> Limiter {
         Limiter {
             ceiling,
+            peak: coded_peak,
             gain,
             hold: 0,
+        }
+    }
+
+    /// A limiter for sound that is played next, and so needs no room for a codec's overshoot.
+    pub(crate) fn for_playback(ceiling: f32) -> Limiter {
+        Limiter {
+            peak: peak_of,
+            ..Limiter::new(ceiling, 1.0)
         }
     }
 
@@ -53,7 +64,7 @@ impl Limiter {
     pub(crate) fn apply(&mut self, samples: &mut [f32], target: f32) {
         // Most slices need no limiting, and their gain hardly changes.
         let is_near = (self.gain - target).abs() <= INAUDIBLE_STEP * target;
-        if is_near && coded_peak(samples) * target <= self.ceiling {
+        if is_near && (self.peak)(samples) * target <= self.ceiling {
             self.gain = target;
             self.hold = 0;
             for value in samples.iter_mut() {
@@ -63,7 +74,7 @@ impl Limiter {
         }
         // The highest gain for each step, which leaves time to reach the gains of the steps after it.
         let steps = samples.chunks(STEP_VALUES);
-        let mut limits: Vec<f32> = steps.map(|step| self.ceiling / coded_peak(step)).collect();
+        let mut limits: Vec<f32> = steps.map(|step| self.ceiling / (self.peak)(step)).collect();
         let mut later = f32::INFINITY;
         for limit in limits.iter_mut().rev() {
             *limit = limit.min(later * ATTACK);

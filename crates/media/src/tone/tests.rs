@@ -83,6 +83,14 @@ fn boost_costs_less_level_at_a_lower_volume_and_a_cut_costs_none() {
 }
 
 #[test]
+fn bass_cut_leaves_loud_treble_alone() {
+    let loud = Vec::from_iter(sine(8_100.0).iter().map(|value| value * 0.95));
+    let played = play(&mut settled(-1.0, 0.0, 1.0), &loud, 1.0);
+    let ratio = peak_of(&played[SECOND / 2..]) / peak_of(&loud);
+    assert!((0.99..1.01).contains(&ratio), "{ratio}");
+}
+
+#[test]
 fn flat_setting_leaves_every_bit_alone_also_after_a_boost() {
     let sound = noise(0.2, 0.0);
     let bits = |sound: &[f32]| Vec::from_iter(sound.iter().map(|value| value.to_bits()));
