@@ -295,7 +295,9 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
     let needs = |what: &str| format!("{command} needs {what}");
     let room = || given.room(command);
     Ok(match command {
-        "tune" if given.station.is_none() && given.off == Some(false) => Edit::TurnOn(room()?),
+        "tune" if given.station.is_none() && given.off == Some(false) && !given.temporary => {
+            Edit::TurnOn(room()?)
+        }
         "tune" if given.station.is_some() == (given.off == Some(true)) => {
             return Err(needs("either station (\"\" for the main station) or off"));
         }

@@ -35,6 +35,8 @@ pub struct NowPlaying {
     pub position_ms: Option<u64>,
     /// The length; `None` for a radio, for live sound, and if the leader runs an earlier release.
     pub duration_ms: Option<u64>,
+    /// Whether the position advances. It stands still during a pause, and while the station waits for its music.
+    pub advancing: bool,
     /// The time of `position_ms`; `None` if the position stands still.
     #[serde(skip)]
     advances_since: Option<Instant>,
@@ -60,6 +62,7 @@ impl NowPlaying {
                 cover: song.artwork.map(|song| cover_path(station, song)),
                 position_ms: Some(song.position_ms),
                 duration_ms: song.duration_ms,
+                advancing: song.is_advancing,
                 advances_since: song.is_advancing.then_some(at),
             }),
         }

@@ -65,9 +65,11 @@ fn commands_are_news_and_the_passing_of_time_is_not() {
         (Change::Resume, "alto"),
         (Change::Next(None), "bass"),
     ] {
+        let advances = change != Change::Pause;
         world.change(sender, change);
         world.run(1.5);
-        assert_follows(&mut world, hall, sender, title);
+        let song = assert_follows(&mut world, hall, sender, title);
+        assert_eq!(song.advancing, advances);
         assert_no_news(&mut world, hall);
         assert_follows(&mut world, hall, sender, title);
         assert_follows(&mut world, sender, sender, title);
