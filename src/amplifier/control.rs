@@ -187,7 +187,7 @@ mod tests {
     #[test]
     fn unknown_state_is_switched_off_only_if_the_room_stays_silent() {
         assert_eq!(calls(|_| false, &[], true), [(10, Off)]);
-        assert_eq!(calls(|second| second >= 9, &[], true), [(9, On)]);
+        assert_eq!(calls(|second| second >= 9, &[], true), [(9, On), (310, On)]);
     }
 
     #[test]

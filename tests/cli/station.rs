@@ -35,7 +35,7 @@ fn without_a_station_status_and_stop_exit_3_after_a_second() {
 #[test]
 fn ctrl_c_ends_status_and_stop_before_they_give_up() {
     let studio = Studio::new();
-    for line in ["status", "stop"] {
+    for line in ["status -v", "stop -v"] {
         let asking = studio.listener(line);
         asking.signal(Signal::SIGINT);
         let finished = asking.finish().exits(0);
