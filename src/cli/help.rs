@@ -4,9 +4,30 @@
 //! all would bury the few that matter to a small command such as `next`. Only the help of `send` and `listen` lists them all; the other
 //! commands point there.
 
-use clap::{Arg, Args, Command};
+mod groups;
+
+use clap::{Arg, Args, Command, CommandFactory};
 
 use super::args::CommonArgs;
+use super::commands::Cli;
+pub use groups::{GROUPS, Group};
+
+/// The complete tree of commands, for the manual. It depends neither on the environment nor on this computer.
+pub fn reference() -> Command {
+    let neutral = |flag: Arg| match flag.get_id().as_str() {
+        // Its default depends on this computer's memory.
+        "cache" => flag.default_value(None::<&str>).hide_env_values(true),
+        _ => flag.hide_env_values(true),
+    };
+    complete(Cli::command().mut_subcommands(|command| command.mut_args(neutral)))
+}
+
+/// Whether this is one of the flags that every command accepts.
+pub fn is_shared(flag: &Arg) -> bool {
+    let shared = CommonArgs::augment_args(Command::new(""));
+    let mut shared = shared.get_arguments();
+    shared.any(|one| one.get_id() == flag.get_id())
+}
 
 /// The last line of a help that leaves out shared flags.
 const POINTER: &str = "For more flags (network, passphrase, logging), see `lanradio help listen`.";

@@ -5,7 +5,7 @@ pub mod commands;
 mod conflicts;
 pub mod console;
 mod generate;
-mod help;
+pub mod help;
 mod live_line;
 mod mirror;
 mod music;
