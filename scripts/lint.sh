@@ -14,7 +14,8 @@ shellcheck --external-sources "${scripts[@]}"
 cppcheck --quiet --error-exitcode=1 --enable=warning,portability tests/lan/boxes/cards.c
 scripts/lint-page.sh
 scripts/lint-python.sh
-cargo clippy --workspace --locked --all-targets --test lan -- -D warnings
+# Cargo ignores --test beside --all-targets, which leaves out a test program with `test = false`.
+cargo clippy --workspace --locked --lib --bins --tests --benches --examples --test lan -- -D warnings
 RUSTDOCFLAGS="-D warnings" cargo doc --workspace --locked --no-deps
 # Clippy links nothing, so libopus and libFuzzer are not compiled.
 CMAKE=true CUSTOM_LIBFUZZER_PATH=unused/libfuzzer.a cargo clippy --locked --manifest-path fuzz/Cargo.toml \
