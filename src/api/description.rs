@@ -108,6 +108,7 @@ impl Description {
             "operationId": operation_id(method, path),
             "tags": [self.tag],
             "summary": summary,
+            "x-permission": if method == "get" { "read" } else { "control" },
             "responses": { "4XX": error, "5XX": error },
         });
         let item = self.paths.entry(path).or_insert(Value::Null);
@@ -123,10 +124,15 @@ impl Description {
         };
         if path.contains("{station}") {
             let schema = json!({ "type": "string", "minLength": 1, "examples": [UNNAMED] });
-            let meaning = format!("The station's name, or `{UNNAMED}` for the unnamed one.");
+            let meaning = format!("The station's name, or `{UNNAMED}` for the main station.");
             operation.add_parameter("path", "station", true, &meaning, schema);
         }
         operation
+    }
+
+    /// Sets the permission of an operation. By default, GET needs `read`, and the other methods need `control`.
+    pub(crate) fn set_permission(&mut self, method: &str, path: &str, permission: &str) {
+        self.paths[path].get_mut(method).unwrap()["x-permission"] = permission.into();
     }
 
     /// The method and the router's path of each operation.
@@ -157,6 +163,7 @@ impl Operation<'_> {
     /// Marks the operation as one that needs no password, even if the site has a passphrase.
     pub(crate) fn public(mut self) -> Self {
         self.fields()["security"] = json!([]);
+        self.fields()["x-permission"] = "none".into();
         self
     }
 

@@ -13,13 +13,21 @@ use lanradio_catalog::{self as catalog, AlbumId, SongId};
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Library"))]
 #[serde(default)]
 pub(crate) struct Summary {
+    /// The number of albums.
     pub(crate) albums: usize,
+    /// The number of artists.
     pub(crate) artists: usize,
+    /// The number of genres.
     pub(crate) genres: usize,
+    /// Whether any computer is scanning its folders.
     pub(crate) scanning: bool,
+    /// The number of songs.
     pub(crate) songs: usize,
+    /// The offered folders.
     pub(crate) sources: Vec<Source>,
+    /// The number of songs that are unavailable.
     pub(crate) unavailable: usize,
+    /// The number of years that have songs.
     pub(crate) years: usize,
 }
 
@@ -28,12 +36,17 @@ pub(crate) struct Summary {
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LibrarySource"))]
 #[serde(default)]
 pub(crate) struct Source {
+    /// Whether its computer and its disk are there.
     pub(crate) available: bool,
+    /// The computer's name.
     pub(crate) computer: String,
+    /// Its path on that computer; empty unless the client is staff.
     pub(crate) folder: String,
     /// Only staff see the paths.
     pub(crate) left_out: Vec<Omission>,
+    /// Whether it is being scanned.
     pub(crate) scanning: bool,
+    /// The number of its songs.
     pub(crate) songs: usize,
 }
 
@@ -42,11 +55,17 @@ pub(crate) struct Source {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Found {
+    /// Up to 12 matching albums.
     pub(crate) albums: Vec<Album>,
+    /// Up to 12 matching artists.
     pub(crate) artists: Vec<Artist>,
+    /// Up to 12 matching genres.
     pub(crate) genres: Vec<Genre>,
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// The matching songs, the best first.
     pub(crate) songs: Vec<Song>,
+    /// The length of the whole list.
     pub(crate) total: usize,
 }
 
@@ -54,8 +73,11 @@ pub(crate) struct Found {
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct SongPage {
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// The songs, by path.
     pub(crate) songs: Vec<Song>,
+    /// The length of the whole list.
     pub(crate) total: usize,
 }
 
@@ -63,8 +85,11 @@ pub(crate) struct SongPage {
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct AlbumPage {
+    /// The albums, by artist and title.
     pub(crate) albums: Vec<Album>,
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// The length of the whole list.
     pub(crate) total: usize,
 }
 
@@ -72,9 +97,13 @@ pub(crate) struct AlbumPage {
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct AlbumContents {
+    /// The album.
     pub(crate) album: Album,
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// Its songs, by disc and track.
     pub(crate) songs: Vec<Song>,
+    /// The length of the whole list.
     pub(crate) total: usize,
 }
 
@@ -82,8 +111,11 @@ pub(crate) struct AlbumContents {
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct ArtistPage {
+    /// The artists, by name.
     pub(crate) artists: Vec<Artist>,
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// The length of the whole list.
     pub(crate) total: usize,
 }
 
@@ -92,8 +124,11 @@ pub(crate) struct ArtistPage {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct GenrePage {
+    /// The genres, by name.
     pub(crate) genres: Vec<Genre>,
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// The length of the whole list.
     pub(crate) total: usize,
 }
 
@@ -102,8 +137,11 @@ pub(crate) struct GenrePage {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct YearPage {
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// The length of the whole list.
     pub(crate) total: usize,
+    /// The years, in ascending order.
     pub(crate) years: Vec<Year>,
 }
 
@@ -111,9 +149,13 @@ pub(crate) struct YearPage {
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct FolderContents {
+    /// The subfolders, which come first.
     pub(crate) folders: Vec<Folder>,
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// The songs in the folder itself.
     pub(crate) songs: Vec<Song>,
+    /// The length of the whole list.
     pub(crate) total: usize,
 }
 
@@ -122,25 +164,43 @@ pub(crate) struct FolderContents {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Song {
+    /// The album from the tags; may be empty.
     pub(crate) album: String,
+    /// The album's artist from the tags; may be empty.
     pub(crate) album_artist: String,
+    /// The id of its album; null if it has no album tag.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub(crate) album_id: Option<AlbumId>,
+    /// The artist from the tags; may be empty.
     pub(crate) artist: String,
+    /// Each value of `artist`.
     pub(crate) artists: Vec<String>,
+    /// False while its computer or disk is unavailable, unless some computer has a copy.
     pub(crate) available: bool,
+    /// The URL path of its artwork, which has at most 16 MiB; null if it has none.
     pub(crate) cover: Option<String>,
+    /// The date from the tags; may be empty.
     pub(crate) date: String,
+    /// Its disc's number, from its tags or its path; null if neither has one.
     pub(crate) disc: Option<u16>,
+    /// The length that the file states; null if it states none.
     pub(crate) duration_ms: Option<u64>,
+    /// The genre from the tags; may be empty.
     pub(crate) genre: String,
+    /// Each value of `genre`.
     pub(crate) genres: Vec<String>,
+    /// Its id, which stays the same for as long as the file keeps its path.
     #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub(crate) id: Option<SongId>,
+    /// Its path in the library.
     pub(crate) path: String,
+    /// Its title, which is never empty.
     pub(crate) title: String,
+    /// Its track number, from its tags or its path; null if neither has one.
     pub(crate) track: Option<u16>,
+    /// Whether it is a lasting upload, which staff can delete.
     pub(crate) uploaded: bool,
+    /// The year in its `date`; null if there is none.
     pub(crate) year: Option<u16>,
 }
 
@@ -149,13 +209,20 @@ pub(crate) struct Song {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Album {
+    /// Its artist; may be empty.
     pub(crate) artist: String,
+    /// Whether it is available.
     pub(crate) available: bool,
+    /// The URL path of its artwork; null if it has none.
     pub(crate) cover: Option<String>,
+    /// Its date; may be empty.
     pub(crate) date: String,
+    /// Its id.
     #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub(crate) id: Option<AlbumId>,
+    /// The number of its songs.
     pub(crate) songs: usize,
+    /// Its title.
     pub(crate) title: String,
 }
 
@@ -164,8 +231,11 @@ pub(crate) struct Album {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Artist {
+    /// The number of their albums.
     pub(crate) albums: usize,
+    /// The artist's name.
     pub(crate) name: String,
+    /// The number of their songs.
     pub(crate) songs: usize,
 }
 
@@ -174,8 +244,11 @@ pub(crate) struct Artist {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Genre {
+    /// The number of its albums.
     pub(crate) albums: usize,
+    /// The genre's name.
     pub(crate) name: String,
+    /// The number of its songs.
     pub(crate) songs: usize,
 }
 
@@ -184,7 +257,9 @@ pub(crate) struct Genre {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Year {
+    /// The number of its songs.
     pub(crate) songs: usize,
+    /// The year.
     pub(crate) year: u16,
 }
 
@@ -193,8 +268,11 @@ pub(crate) struct Year {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Folder {
+    /// The last part of its path.
     pub(crate) name: String,
+    /// Its path in the library.
     pub(crate) path: String,
+    /// The number of songs in and below it.
     pub(crate) songs: usize,
 }
 

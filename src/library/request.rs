@@ -95,17 +95,18 @@ pub(crate) struct EnqueueBody {
     /// The songs from this year, decade or span of years.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Years>"))]
     pub(crate) year: Option<Years>,
-    /// The songs in and below this folder.
+    /// The songs in and below this folder. The empty path is the whole library.
     pub(crate) folder: Option<String>,
-    /// The best match for these words.
+    /// The best match for these words: a song, or an album, artist, genre or years of exactly this name.
     pub(crate) find: Option<String>,
-    /// The saved playlist or the playlist file of this name.
+    /// The saved playlist of this name, or the playlist file of this name or path.
     pub(crate) playlist: Option<String>,
     /// The saved radio of this name.
     pub(crate) radio: Option<String>,
     /// A stream or a file on the internet.
     pub(crate) address: Option<String>,
-    /// Except with `find`, `radio` and `address`: add only this song and those after it. With `repeat`, the earlier ones follow.
+    /// Except with `find`, `radio` and `address`: add only this song and those after it. With `repeat`, the earlier ones follow. It cannot
+    /// be combined with `shuffle`.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub(crate) start_at: Option<SongId>,
     /// Where the songs go; by default, at the end.
@@ -218,11 +219,15 @@ pub struct Enqueued {
 pub struct Added {
     /// Always true.
     done: bool,
+    /// The number of songs that were added.
     pub(crate) added: usize,
+    /// The number of unavailable and missing songs, which were left out.
     pub(crate) skipped: usize,
-    /// The id of the first new entry.
+    /// The id of the first added song in the queue.
     first: Option<String>,
+    /// The title of the first added song.
     pub(crate) title: String,
+    /// The artist of the first added song.
     pub(crate) artist: String,
 }
 

@@ -32,26 +32,37 @@ pub(crate) struct StatusQuery {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct StationStatus {
+    /// The station's id.
     pub(crate) station: String,
     /// The leader's name.
     pub(crate) name: String,
+    /// The leader's term.
     pub(crate) term: TermStatus,
     /// The leader's id.
     pub(crate) leader: String,
+    /// How many nodes must agree (`--quorum`).
     pub(crate) quorum: u16,
+    /// The station's buffer.
     pub(crate) buffer_ms: u64,
+    /// The current song; null if nothing is playing.
     pub(crate) playing: Option<Playing>,
+    /// Whether the music is paused.
     pub(crate) paused: bool,
+    /// Whether live sound is on air.
     pub(crate) live: bool,
+    /// How many announcements are playing or waiting.
     pub(crate) announcements: usize,
-    /// The upcoming songs, up to the request's limit. The server appends them piece by piece.
+    /// The upcoming songs that can play, up to the request's limit. The server appends them piece by piece.
     #[serde(skip_serializing)]
     #[cfg_attr(test, schemars(!skip_serializing))]
     pub(crate) queue: Vec<SongSummary>,
     /// The number of upcoming songs, whatever the limit.
     pub(crate) waiting: Option<usize>,
+    /// The number of upcoming songs that cannot play.
     pub(crate) unavailable: Unavailable,
+    /// This node, followed by all other nodes that it knows.
     pub(crate) nodes: Vec<NodeStatus>,
+    /// The listeners that are gone or silent.
     pub(crate) missing: Vec<Missing>,
 }
 
@@ -60,7 +71,9 @@ pub(crate) struct StationStatus {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct TermStatus {
+    /// Increases with each new leader.
     pub(crate) counter: u32,
+    /// The leader's node id.
     pub(crate) leader: String,
 }
 
@@ -69,10 +82,15 @@ pub(crate) struct TermStatus {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct SongSummary {
+    /// The title from the tags, or else from the file's name.
     pub(crate) title: String,
+    /// The artist; may be empty.
     pub(crate) artist: String,
+    /// The album; null if there is no album tag.
     pub(crate) album: Option<String>,
+    /// The URL path of the artwork; null if there is none, or it has not been copied yet.
     pub(crate) cover: Option<String>,
+    /// The length. Until encoding finishes, it is the length that the file states, or null.
     pub(crate) duration_ms: Option<u64>,
 }
 
@@ -83,6 +101,7 @@ pub(crate) struct SongSummary {
 pub(crate) struct Playing {
     #[serde(flatten)]
     pub(crate) song: SongSummary,
+    /// The position in the song.
     pub(crate) position_ms: u64,
 }
 
@@ -124,9 +143,13 @@ impl Reason {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Unavailable {
+    /// The total.
     pub(crate) songs: usize,
+    /// Those whose computer has left.
     pub(crate) sender_gone: usize,
+    /// Those whose file cannot be read.
     pub(crate) file_missing: usize,
+    /// Those that the leader cannot copy from any computer.
     pub(crate) no_copy: usize,
 }
 
@@ -231,14 +254,21 @@ impl Delivery {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct NodeStatus {
+    /// The node's id.
     pub(crate) id: String,
+    /// Its name.
     pub(crate) name: String,
+    /// Its UDP address and port.
     pub(crate) addr: String,
+    /// Its role in the station.
     pub(crate) role: Role,
-    /// Its position in the takeover order.
+    /// Its position in the takeover order, from 0; null if it would not take over.
     pub(crate) rank: Option<usize>,
+    /// How it gets its sound; null for the leader, and for older releases.
     pub(crate) delivery: Option<Delivery>,
+    /// Its volume; null if it plays no sound, or has not reported yet.
     pub(crate) volume_percent: Option<u16>,
+    /// Whether it is muted; null if it plays no sound, or has not reported yet.
     pub(crate) muted: Option<bool>,
     #[serde(flatten)]
     pub(crate) health: Health,
@@ -251,18 +281,29 @@ pub(crate) struct NodeStatus {
 pub(crate) struct Health {
     #[serde(flatten)]
     pub(crate) counters: Counters,
+    /// How much of the queue it has copied.
     pub(crate) replica_percent: Option<u8>,
+    /// Its buffer.
     pub(crate) buffer_ms: Option<u32>,
+    /// Whether it plays or records, rather than only sending.
     pub(crate) listens: Option<bool>,
+    /// The variation in the arrival times of its packets.
     pub(crate) jitter_ms: Option<f64>,
+    /// How late its sound leaves the sound device; null while nothing is playing.
     pub(crate) sync_us: Option<i32>,
+    /// How much faster the station's clock runs than its sound device's; null while nothing is playing.
     pub(crate) drift_ppm: Option<f64>,
+    /// The share of frames lost in the last ten seconds; null if it received nothing in that time.
     pub(crate) loss_percent: Option<f64>,
+    /// The share of frames concealed in the last ten seconds; null if it received nothing in that time.
     pub(crate) concealed_percent: Option<f64>,
+    /// Whether the room has gaps or no sound.
     pub(crate) suffers: Option<bool>,
+    /// Whether there is no sound at all.
     pub(crate) silent: Option<bool>,
     /// The health in words.
     pub(crate) fares: Option<String>,
+    /// The time since its last report.
     pub(crate) report_age_s: Option<f64>,
 }
 
@@ -271,21 +312,35 @@ pub(crate) struct Health {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Counters {
+    /// Frames received.
     pub(crate) received: Option<u64>,
+    /// Frames that arrived too late to play.
     pub(crate) late: Option<u64>,
+    /// Frames that never arrived.
     pub(crate) lost: Option<u64>,
+    /// Frames that were lost in transit, but replaced in time.
     pub(crate) repaired: Option<u64>,
+    /// The repaired frames, by source.
     pub(crate) repaired_by: Option<RepairedBy>,
+    /// Frames that were concealed.
     pub(crate) concealed: Option<u64>,
+    /// Packets that arrived twice.
     pub(crate) duplicate: Option<u64>,
+    /// Packets that arrived out of order.
     pub(crate) reordered: Option<u64>,
+    /// How often the sound device ran out of samples.
     pub(crate) underruns: Option<u64>,
+    /// How often the sound was cut to bring the room back in step.
     pub(crate) cuts: Option<u64>,
+    /// Packets that were rejected.
     pub(crate) rejected: Option<u64>,
     /// A histogram over [`BURST_BUCKETS`].
     pub(crate) loss_bursts: Option<BTreeMap<String, u64>>,
+    /// The most frames that were lost in a row.
     pub(crate) longest_burst: Option<u32>,
+    /// The median time of a repair; null before the first one.
     pub(crate) repair_ms_p50: Option<f64>,
+    /// The 99th percentile of that time; null before the first repair.
     pub(crate) repair_ms_p99: Option<f64>,
 }
 
@@ -294,8 +349,11 @@ pub(crate) struct Counters {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct RepairedBy {
+    /// From the node's own copy of the song.
     pub(crate) replica: u64,
+    /// From a packet to this node alone.
     pub(crate) unicast: u64,
+    /// From a packet to the group.
     pub(crate) multicast: u64,
 }
 
@@ -345,10 +403,15 @@ pub(crate) fn to_ms(us: u32) -> f64 {
 )]
 #[serde(default)]
 pub(crate) struct Missing {
+    /// Its node id.
     node: String,
+    /// Its name.
     pub(super) name: String,
+    /// Whether it is gone (`lost`) or has no sound (`silent`).
     reason: MissingReason,
+    /// When that began, in UTC.
     since: String,
+    /// How long it has lasted.
     for_s: u32,
 }
 

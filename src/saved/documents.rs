@@ -10,6 +10,7 @@ use lanradio_catalog::{self as catalog, PlaylistEntry, SongId};
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Playlists {
+    /// The playlists.
     pub(crate) playlists: Vec<Playlist>,
     /// The number of all playlists, if only a page of them was asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -20,7 +21,9 @@ pub(crate) struct Playlists {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Playlist {
+    /// Its name.
     pub(crate) name: String,
+    /// The number of its songs.
     pub(crate) songs: usize,
     /// Only for a file.
     #[serde(flatten)]
@@ -31,10 +34,11 @@ pub(crate) struct Playlist {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct PlaylistFile {
-    /// How many of its entries are not in the library.
+    /// For a playlist file: how many of its entries are not in the library.
     pub(crate) missing: usize,
+    /// For a playlist file: its path in the library.
     pub(crate) path: String,
-    /// Always true.
+    /// For a playlist file: always true.
     pub(crate) read_only: bool,
 }
 
@@ -42,9 +46,13 @@ pub(crate) struct PlaylistFile {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct PlaylistPage<S = PlaylistSong> {
+    /// The playlist's name.
     pub(crate) name: String,
+    /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// The songs, in order.
     pub(crate) songs: Vec<S>,
+    /// The length of the whole list.
     pub(crate) total: usize,
     /// Only for a file.
     #[serde(flatten)]
@@ -70,6 +78,7 @@ pub(crate) struct MissingSong {
     pub(crate) artist: Option<String>,
     /// Always false.
     pub(crate) available: bool,
+    /// Its id.
     #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub(crate) id: SongId,
     /// Its title, if the site remembers the song; or its name in a playlist file.
@@ -81,6 +90,7 @@ pub(crate) struct MissingSong {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Radios {
+    /// The saved radios.
     pub(crate) radios: Vec<Radio>,
 }
 
@@ -91,6 +101,7 @@ pub(crate) struct Radio {
     /// Only staff see it, because it may contain a password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) address: Option<String>,
+    /// Its name.
     pub(crate) name: String,
 }
 
@@ -109,11 +120,14 @@ pub(crate) struct Edited {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct SongsAdded {
+    /// For `save` and `add`: the number of songs that were added.
     pub(crate) added: usize,
+    /// The artist of the first of them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) artist: Option<String>,
     /// The number of the queue's songs that are not in the library.
     pub(crate) skipped: usize,
+    /// The title of the first of them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) title: Option<String>,
 }

@@ -78,12 +78,13 @@ pub(crate) struct SavedBody {
     /// The current and waiting songs of a station.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) queue: bool,
-    /// The station whose `queue` is meant.
+    /// The station whose `queue` is meant; by default, that of the answering computer.
     pub(crate) station: Option<String>,
     /// A song's position in the playlist, counted from 0.
     pub(crate) position: Option<usize>,
     /// Its new position.
     pub(crate) to: Option<usize>,
+    /// The playlist's new name.
     pub(crate) new_name: Option<String>,
     /// The radio's address on the internet.
     pub(crate) address: Option<String>,

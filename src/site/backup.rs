@@ -16,6 +16,7 @@ type Table = BTreeMap<String, BTreeMap<String, Scalar>>;
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct Backup {
+    /// The version of the format.
     lanradio_site: u32,
     #[serde(flatten)]
     tables: BTreeMap<String, Table>,

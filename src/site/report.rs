@@ -101,7 +101,7 @@ pub struct Radio {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Room {
-    /// The id of its first speaker.
+    /// The id of its first speaker. Unlike the ids of `GET /api/v1/rooms`, it survives a restart.
     pub id: String,
     /// The room's name.
     pub name: String,
@@ -153,7 +153,8 @@ pub struct Speaker {
     /// Its room settings, such as `delay_ms` and `channel`.
     #[serde(flatten)]
     pub settings: SettingFields,
-    /// The names of the settings that are fixed by its command-line flags.
+    /// Which of `name`, `station`, `delay`, `channel`, `bass`, `treble` and `device` its own flags determine. `device` is listed only for a
+    /// resident.
     pub fixed: Vec<String>,
 }
 
@@ -174,7 +175,7 @@ pub struct Station {
     pub artist: String,
     /// What it is playing or has paused; `None` if that is nothing.
     pub now_playing: Option<NowPlaying>,
-    /// The web page of one of its nodes.
+    /// The web page of one of its nodes; null if none can be reached.
     pub page: Option<String>,
     /// Whether the node that made this report is tuned to it.
     pub is_here: bool,

@@ -66,9 +66,9 @@ pub(crate) struct SiteBody {
     /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
-    /// A room's name or id.
+    /// A room's name or id. In a stereo pair, an id means one speaker for `rename`, `remove`, `test-sound` and a speaker's settings.
     pub(crate) room: Option<String>,
-    /// The station's name; empty for the unnamed one.
+    /// The station's name; `-` or the empty name for the main station.
     pub(crate) station: Option<String>,
     /// `true` tunes the room to no station. `false` without `station` returns it to its last one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -81,18 +81,20 @@ pub(crate) struct SiteBody {
     /// All rooms of the site.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) all: bool,
-    /// The new name. Without it, the name is removed.
+    /// The new name. Without it, the site has no name, or the speaker is named after its computer again.
     pub(crate) name: Option<String>,
-    /// The volume, from 0 to 200.
+    /// The volume or its limit, from 0 to 200.
     #[cfg_attr(test, schemars(range(max = lanradio_wire::room::MAX_VOLUME)))]
     pub(crate) percent: Option<u16>,
     /// A positive or negative step of the volume.
     pub(crate) by: Option<i16>,
     /// Whether to mute or to unmute.
     pub(crate) muted: Option<bool>,
+    /// Whether clients that are not staff are guests.
     pub(crate) on: Option<bool>,
     /// Whether guests may also upload songs. By default they may.
     pub(crate) uploads: Option<bool>,
+    /// How many wishes of one guest can wait in a queue, from 1 to 100.
     pub(crate) limit: Option<u16>,
     /// The fields of the room settings, such as `delay_ms`. Any other field is refused.
     #[serde(flatten)]

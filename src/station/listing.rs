@@ -40,7 +40,9 @@ pub(super) struct Programme {
 pub(super) struct Track {
     /// Its id, for `GET /tracks/{id}.opus`.
     track: String,
+    /// The title from the file's tags.
     title: String,
+    /// The artist; may be empty.
     artist: String,
     /// The frame at which it starts; `None` until it is scheduled.
     first_frame: Option<u64>,

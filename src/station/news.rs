@@ -35,11 +35,11 @@ pub struct Queue {
     /// The repeat mode.
     #[serde(with = "RepeatName")]
     pub repeat: Repeat,
-    /// The number of announcements that are playing or waiting.
+    /// The number of announcements to the whole station that are playing or waiting.
     pub announcements: usize,
     /// The number of songs that cannot play.
     pub unavailable: Unavailable,
-    /// Whether this node can put back songs that were removed.
+    /// Whether there is a `clear`, `remove` or replacement to undo.
     pub can_undo: bool,
     /// How `songs` relates to the whole queue. [`Queue::to_json`] fills it in; released leaders always list every song and omit it.
     #[serde(flatten)]
@@ -83,7 +83,7 @@ pub struct Rooms {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "StationRoom"))]
 pub struct Room {
-    /// Identifies the computer in the `volume` command.
+    /// Identifies the computer in the `volume` command. It changes at each start.
     #[serde(serialize_with = "as_text", deserialize_with = "node_from_text")]
     #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     pub id: NodeId,
@@ -97,7 +97,7 @@ pub struct Room {
     pub role: Role,
     /// Whether it plays or records the station.
     pub listens: bool,
-    /// Its volume, if it listens.
+    /// Its volume, from 0 to 200, where 100 leaves the level unchanged; null if it plays no sound.
     pub volume_percent: Option<u16>,
     /// Whether it is muted. Muting leaves the volume unchanged.
     pub muted: Option<bool>,

@@ -27,9 +27,10 @@ pub struct Song {
     pub artist: String,
     /// The album from the file's tags.
     pub album: Option<String>,
-    /// The path of its artwork in the HTTP API.
+    /// The URL path of its artwork, a JPEG, PNG or WebP of at most 16 MiB; null if there is none, or it has not been copied yet. The songs
+    /// of an album share one if it has at most 1 MiB.
     pub cover: Option<String>,
-    /// Its length, if known.
+    /// Its length. Until encoding finishes, it is the length that the file states, or null.
     pub duration_ms: Option<u64>,
     /// Whether it has played, is playing or is waiting.
     pub state: SongState,
@@ -194,7 +195,7 @@ impl fmt::Debug for Songs {
 pub struct Selection {
     /// Only the current song, and this many upcoming and played songs each.
     pub around: Option<usize>,
-    /// Only songs whose title, artist or album contain all of these words.
+    /// Only songs whose title, artist or album contain all of these words, ignoring case.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub find: String,
     /// The number of those songs to skip.

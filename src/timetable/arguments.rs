@@ -41,9 +41,11 @@ pub(crate) struct Arguments {
     pub(crate) rooms: Vec<String>,
     /// The rule's station; empty for the unnamed one.
     pub(crate) station: Option<String>,
+    /// What people call the rule or the day.
     pub(crate) label: Option<String>,
+    /// Whether the rule is in force.
     pub(crate) enabled: Option<bool>,
-    /// An IANA time zone.
+    /// An IANA time zone. With `add`, a site without a zone adopts it; by default, it is the node's own.
     pub(crate) zone: Option<String>,
     /// A weekday, a date or a range such as `2027-03-01..2027-03-05`, or a list of them.
     pub(crate) days: Option<Words>,

@@ -19,7 +19,7 @@ pub(crate) struct SheetQuery {
     pub(crate) announce: Option<String>,
     /// The rooms of the rules that name none. This parameter may be repeated.
     pub(crate) room: Vec<String>,
-    /// The client's time zone.
+    /// The client's time zone, which a site without one adopts.
     pub(crate) zone: Option<String>,
     /// Whether to remove the rules that the spreadsheet lacks.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -65,6 +65,7 @@ pub(crate) struct SheetImport {
     pub(crate) edit: Done,
     /// The new rules, without their ids.
     pub(crate) added_rules: Vec<Rule>,
+    /// The rules that the import removes.
     pub(crate) removed_rules: Vec<Rule>,
 }
 
@@ -93,6 +94,7 @@ pub(crate) struct CalendarImport {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct CalendarTitle {
+    /// The events' title.
     pub(crate) title: String,
     /// A day type, or `ignore`.
     pub(crate) r#type: String,
@@ -107,8 +109,11 @@ pub(crate) struct CalendarTitle {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct SilencedDays {
+    /// The label that they get.
     pub(crate) label: String,
+    /// The day type that they get.
     pub(crate) r#type: String,
+    /// The dates.
     #[cfg_attr(test, schemars(with = "Vec<crate::api::schema::Date>"))]
     pub(crate) dates: Vec<Date>,
 }

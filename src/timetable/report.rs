@@ -25,23 +25,37 @@ const LOOK_AHEAD: SignedDuration = SignedDuration::from_hours(366 * 24);
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Schedule"))]
 #[serde(default)]
 pub(crate) struct Report {
+    /// The site's IANA time zone; null until the first rule is added.
     pub(crate) zone: Option<String>,
+    /// The site's clock.
     pub(crate) clock: Clock,
+    /// The date; null without a trusted time.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Date>"))]
     pub(crate) today: Option<Date>,
+    /// The alarm; null while it is off.
     pub(crate) alarm: Option<Alarm>,
+    /// Sentences that name the rooms in which the alarm cannot sound, whether or not it is on.
     pub(crate) alarm_warnings: Vec<String>,
+    /// The rules, by time of day.
     pub(crate) rules: Vec<Rule>,
+    /// The days that were asked for, up to 7. Without `from` or a trusted time, the list is empty.
     pub(crate) days: Vec<Day>,
+    /// The next event; where one rule ends as another starts, the start. It is null if there is none within a year, and without a trusted
+    /// time.
     pub(crate) next: Option<Event>,
+    /// The days that have a day type.
     pub(crate) special_days: Vec<SpecialDay>,
+    /// The dates without bells, from today on.
     #[cfg_attr(test, schemars(with = "Vec<crate::api::schema::Date>"))]
     pub(crate) silent_days: Vec<Date>,
+    /// The names of all day types.
     pub(crate) day_types: Vec<String>,
     /// What the imports of calendars do with these titles. Release 16134ff4 lacks the field.
     #[cfg_attr(test, schemars(with = "Vec<TitleChoice>"))]
     pub(crate) title_choices: Option<Vec<TitleChoice>>,
+    /// The sounds that rules can name.
     pub(crate) sounds: Vec<Sound>,
+    /// A sentence for each thing that keeps a rule from working.
     pub(crate) warnings: Vec<String>,
     /// The problems of the whole site, including those that `warnings` has.
     pub(crate) problems: Vec<Problem>,
@@ -53,7 +67,9 @@ pub(crate) struct Report {
 pub(crate) struct Clock {
     #[serde(flatten)]
     pub(crate) trust: Trust,
+    /// The site's time.
     pub(crate) now: String,
+    /// The same, in milliseconds since 1970.
     pub(crate) unix_ms: i64,
 }
 
@@ -61,18 +77,28 @@ pub(crate) struct Clock {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Rule {
+    /// Its id.
     pub(crate) id: String,
+    /// Its days and times.
     pub(crate) when: String,
+    /// Its sound, if it is a bell. A rule has only one of `announce`, `play` and `volume`.
     pub(crate) announce: Option<String>,
+    /// Its music.
     pub(crate) play: Option<String>,
     /// What `play` names, if that is known: `playlist`, `radio`, `folder`, `album`, `artist`, `genre`, `year` or `song`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) play_kind: Option<String>,
+    /// Its volume, in per cent.
     pub(crate) volume: Option<u16>,
+    /// Whether the music plays in random order.
     pub(crate) shuffle: bool,
+    /// The rooms that it addresses; empty for all.
     pub(crate) rooms: Vec<String>,
+    /// Its station, which is empty for the main station; null if it names none.
     pub(crate) station: Option<String>,
+    /// What people call it.
     pub(crate) label: String,
+    /// Whether it is in force.
     pub(crate) enabled: bool,
 }
 
@@ -80,20 +106,29 @@ pub(crate) struct Rule {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Day {
+    /// The date.
     #[cfg_attr(test, schemars(with = "crate::api::schema::Date"))]
     pub(crate) date: Date,
+    /// Its day type.
     pub(crate) r#type: String,
+    /// What people call it.
     pub(crate) label: String,
+    /// Whether it has no bells.
     pub(crate) silent: bool,
+    /// Its first 500 events.
     pub(crate) events: Vec<Event>,
+    /// How many more events it has.
     pub(crate) more: usize,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "RuleEvent"))]
 pub(crate) struct Event {
+    /// When it is due.
     pub(crate) at: String,
+    /// The id of its rule.
     pub(crate) rule: String,
+    /// `start`, or `end` when a span of music or volume ends.
     pub(crate) edge: Edge,
 }
 
@@ -109,8 +144,11 @@ pub(crate) enum Edge {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct SpecialDay {
+    /// A weekday, a date or a range: `wed`, `2027-03-01` or `2027-03-01..2027-03-05`.
     pub(crate) days: String,
+    /// Its day type.
     pub(crate) r#type: String,
+    /// What people call it.
     pub(crate) label: String,
 }
 
@@ -118,6 +156,7 @@ pub(crate) struct SpecialDay {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct TitleChoice {
+    /// The title of a calendar's events.
     pub(crate) title: String,
     /// A day type, or `ignore`.
     pub(crate) r#type: String,
@@ -127,8 +166,11 @@ pub(crate) struct TitleChoice {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Sound {
+    /// Its name.
     pub(crate) name: String,
+    /// Whether it comes with lanradio.
     pub(crate) built_in: bool,
+    /// The length of a stored sound.
     pub(crate) duration_ms: Option<u64>,
 }
 
@@ -141,15 +183,23 @@ pub(crate) struct Sound {
 )]
 #[serde(default)]
 pub(crate) struct Done {
+    /// True, except in a preview.
     pub(crate) done: bool,
+    /// Whether the running rooms have the change.
     pub(crate) applied: bool,
+    /// Whether a resident's disk has it.
     pub(crate) stored: bool,
+    /// Sentences about what will not work, such as the rooms in which the alarm cannot sound.
     pub(crate) warnings: Vec<String>,
+    /// The ids of the added or changed rules, including those that the timetable had already.
     pub(crate) rules: Vec<String>,
+    /// How many rules or special days are new.
     pub(crate) added: usize,
+    /// How many an import or `remove` has removed.
     pub(crate) removed: usize,
     /// The number of rules in the timetable that are not among `rules`.
     pub(crate) others: usize,
+    /// The site's time zone.
     pub(crate) zone: Option<String>,
     /// The next event of any of `rules`.
     pub(crate) next: Option<Event>,
@@ -351,7 +401,9 @@ fn sounds(table: &Timetable) -> Vec<Sound> {
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "BellLog"))]
 #[serde(default)]
 pub struct Log {
+    /// The bells, the newest first.
     pub(crate) bells: Vec<Bell>,
+    /// Sentences that name the rooms whose logs are missing.
     pub(crate) warnings: Vec<String>,
 }
 
@@ -360,10 +412,15 @@ pub struct Log {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct Bell {
+    /// When it was due.
     pub(crate) at: String,
+    /// Its rule's label.
     pub(crate) label: String,
+    /// Its outcome in each room.
     pub(crate) rooms: Vec<Outcome>,
+    /// Its rule's id.
     pub(crate) rule: String,
+    /// Its sound.
     pub(crate) sound: String,
 }
 
@@ -372,7 +429,9 @@ pub(crate) struct Bell {
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "BellOutcome"))]
 #[serde(default)]
 pub(crate) struct Outcome {
+    /// The room's name.
     pub(crate) name: String,
+    /// What happened to the bell there.
     #[cfg_attr(test, schemars(with = "crate::api::schema::BellOutcome"))]
     pub(crate) outcome: String,
     /// The reason in words; `None` if it rang.

@@ -86,20 +86,20 @@ pub(crate) struct CommandBody {
     /// The song to put it in front of; by default, it goes to the end.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) before: Option<String>,
-    /// The new position, from the start of the song.
+    /// The new position, from the start of the song; at most a year.
     #[cfg_attr(test, schemars(range(max = MAX_SEEK_MS)))]
     pub(crate) to_ms: Option<u64>,
-    /// A step forwards, or backwards if it is negative.
+    /// A step forwards, or backwards if it is negative; at most a year.
     pub(crate) by_ms: Option<i64>,
     /// The repeat mode.
     #[cfg_attr(test, schemars(with = "Option<crate::station::news::RepeatName>"))]
     pub(crate) mode: Option<String>,
     /// The id or name of a room; by default, the computer that answers.
     pub(crate) room: Option<String>,
-    /// The volume of all rooms together, instead of one `room`.
+    /// Changes all rooms instead of one `room`, and keeps the balance between them. Muted rooms stay muted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) all: bool,
-    /// The volume, from 0 to 200.
+    /// The volume, from 0 to 200. For one room, it also unmutes, unless `muted` is true.
     #[cfg_attr(test, schemars(range(max = lanradio_wire::room::MAX_VOLUME)))]
     pub(crate) percent: Option<u16>,
     /// A positive or negative step of the volume.

@@ -95,6 +95,7 @@ struct PlanQuery {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Stopped {
+    /// Whether the music was stopped.
     stopped: bool,
 }
 
@@ -102,6 +103,7 @@ pub(crate) struct Stopped {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Dismissed {
+    /// The listeners that were taken off the list.
     dismissed: Vec<String>,
 }
 

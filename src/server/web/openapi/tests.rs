@@ -22,7 +22,7 @@ use crate::{announce, library, outlets, saved, site, station, timetable};
 use lanradio_sys::wait::Waiter;
 
 /// If this variable is set, the test rewrites the committed file.
-const REWRITE: &str = "LANRADIO_REWRITE_OPENAPI";
+const REWRITE: &str = "LANRADIO_REWRITE";
 
 /// The routes that are not part of the API: the web page with its files, and those that only other nodes use.
 const UNDESCRIBED: &[(&str, &str)] = &[
@@ -46,6 +46,22 @@ const UNDESCRIBED: &[(&str, &str)] = &[
     ("post", "/library/forget"),
 ];
 
+/// The operations whose permission does not follow from their method.
+const PERMISSIONS: &[(&str, &str, &str)] = &[
+    ("get", "/api/v1/library/uploads", "control"),
+    ("get", "/api/v1/site/devices", "control"),
+    ("get", "/api/v1/site/export", "control"),
+    ("get", "/api/v1/schedule/sounds/{id}", "node"),
+    ("post", "/api/v1/enqueue", "add_songs"),
+    ("post", "/api/v1/stations/{station}/enqueue", "add_songs"),
+    ("post", "/api/v1/withdraw", "add_songs"),
+    ("post", "/api/v1/stations/{station}/withdraw", "add_songs"),
+    ("post", "/api/v1/songs", "add_songs"),
+    ("put", "/api/v1/songs/{name}", "add_songs"),
+    ("put", "/{name}", "add_songs"),
+    ("post", "/stop", "stop"),
+];
+
 #[test]
 fn committed_description_is_current() {
     // Tabs make the file a third smaller than spaces, and the program contains it.
@@ -58,7 +74,7 @@ fn committed_description_is_current() {
     }
     assert!(
         env::var_os(REWRITE).is_some(),
-        "docs/openapi.json is stale; run make openapi"
+        "docs/openapi.json is stale; run make reference"
     );
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     fs::write(root.join("docs/openapi.json"), text).unwrap();
@@ -149,6 +165,9 @@ fn description() -> Description {
     api.feature("streams", events::describe);
     api.feature("streams", outlets::routes::describe);
     api.feature("timetable", timetable::routes::describe);
+    for (method, path, permission) in PERMISSIONS {
+        api.set_permission(method, path, permission);
+    }
     api
 }
 
@@ -159,7 +178,8 @@ fn document() -> Value {
             "title": "lanradio",
             "version": "1",
             "description": "Every computer that sends or listens serves this API, by default on port 7777. Later releases may add fields \
-                            and error codes. Names, titles and labels are untrusted text. The manual is docs/reference/api.md.",
+                            and error codes. Names, titles and labels are untrusted text. The manual is docs/reference/api.md, \
+                            which also explains the values of `x-permission`.",
             "license": { "name": "MIT or Apache 2.0", "identifier": env!("CARGO_PKG_LICENSE") },
         },
         "servers": [{ "url": "/" }],
