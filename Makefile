@@ -15,8 +15,9 @@ endif
 
 FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
+TARGET := $(abspath $(or $(CARGO_TARGET_DIR),target))
 
-.PHONY: help demo install test lint check-systems test-lan test-box figures soak fuzz release-check proof packages bench instructions openapi music clean
+.PHONY: help demo install test lint check-systems test-lan test-box figures soak fuzz release-check proof packages bench instructions manual reference openapi music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
@@ -30,12 +31,13 @@ help:
 	@echo "make figures        measure on a quiet machine and rewrite docs/design/measurements.md; needs root"
 	@echo "make soak           the long versions of the tests; needs root"
 	@echo "make fuzz           run each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
-	@echo "make release-check  earlier releases, the HTTP API, Home Assistant, packages, test-box, Windows and ARM; needs root"
+	@echo "make release-check  earlier releases, the HTTP API, Home Assistant, the manual, packages, test-box, Windows and ARM; needs root"
 	@echo "make proof          figures, soak, fuzz and release-check"
 	@echo "make packages       build the .deb, .tar.gz, and .zip for Windows and Home Assistant in dist/; SYSTEMS='arm64 windows' limits the systems"
 	@echo "make bench          run the criterion benchmarks"
 	@echo "make instructions   count the instructions per frame on amd64, arm64 and armhf, under qemu"
-	@echo "make openapi        generate docs/openapi.json again, after a change to the HTTP API"
+	@echo "make manual         build the manual as a web site, in target/manual"
+	@echo "make reference      generate docs/openapi.json and the reference pages again, after a change to the HTTP API or the help"
 	@echo "make music          compose the demo's music again"
 	@echo "make clean          remove everything that was built"
 
@@ -105,9 +107,15 @@ instructions:
 	@scripts/setup.sh release-check
 	@scripts/instructions.sh
 
-openapi:
+manual:
+	@scripts/setup.sh manual
+	PATH="$(TARGET)/mdbook/bin:$$PATH" mdbook build --dest-dir "$(TARGET)/manual"
+
+# The page of routes is made from the OpenAPI description, so that comes first.
+reference openapi:
 	@scripts/setup.sh build
-	LANRADIO_REWRITE_OPENAPI=1 cargo test --workspace --locked --lib openapi
+	LANRADIO_REWRITE=1 cargo test --workspace --locked --lib openapi::tests::committed_description
+	LANRADIO_REWRITE=1 cargo test --workspace --locked --test manual generated::
 
 music:
 	@scripts/setup.sh test
