@@ -85,8 +85,9 @@ cargo build --profile "$profile" --locked # whatever is asked for: it writes the
 rm -rf "$work" "$dist" && mkdir -p "$dist"
 env -i "$(program_of amd64)" --generate "$work/share"
 gzip -9n "$work"/share/man/man1/*
-install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md
-find docs -type f -exec install -D -m 644 {} "$work/share/doc/lanradio/{}" \;
+install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md CONTRIBUTING.md LICENSE-*
+# The manual, and the pictures and licences to which the README links.
+find docs assets/README.md assets/*.png src/server/web/page/*.LICENSE -type f -exec install -D -m 644 {} "$work/share/doc/lanradio/{}" \;
 install -m 644 -t "$work/share/doc/lanradio" packaging/copyright
 licences x86_64-unknown-linux-gnu >"$work/share/doc/lanradio/LICENSES.txt"
 printf 'lanradio (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' \

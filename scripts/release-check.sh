@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks what a release promises: nodes of earlier releases play along, the API matches its description, Home Assistant controls
-# a site, and every package installs and plays.
+# a site, the manual builds, and every package installs and plays.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
@@ -39,6 +39,7 @@ step with_release 6c19b42 'not test(/mixed_site/)'
 step with_release b316df9 'test(/released::/) - test(/mixed_site/)'
 step with_release 16134ff4 'test(/network::released::|mixed_site/)'
 step with_passphrase
+step make --no-print-directory manual
 step sample_files
 step scripts/check-api.sh
 step scripts/check-home-assistant.sh

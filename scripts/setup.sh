@@ -1,7 +1,7 @@
 #!/bin/sh
 # Is everything here that `make LEVEL` needs? Looks first; installs what is missing where it may; else says what to do.
 #
-#   scripts/setup.sh build|test|lint|check-systems|fuzz|test-lan|test-box|figures|packages|release-check
+#   scripts/setup.sh build|test|lint|check-systems|fuzz|test-lan|test-box|figures|manual|packages|release-check
 #
 # Without this, a machine with no cmake answers with a build script's panic of fifty lines. It installs only with
 # apt-get, and only as root or with a sudo that asks nothing; otherwise it stops with one line that can be pasted.
@@ -13,9 +13,9 @@ oldest_minor=88 # rust-version of Cargo.toml is 1.88
 level=${1:-build}
 PATH=$PATH:/usr/sbin:/sbin # where Debian keeps nft and ip, and a user's PATH does not look
 case $level in
-build | test | lint | check-systems | fuzz | packages) ;;
+build | test | lint | check-systems | fuzz | manual | packages) ;;
 test-lan | test-box | figures | release-check) [ "$(id -u)" = 0 ] || { echo "lanradio set-up: network namespaces need root; run make with  sudo -E" >&2; exit 1; } ;;
-*) echo "usage: $0 build|test|lint|check-systems|fuzz|test-lan|test-box|figures|packages|release-check" >&2; exit 2 ;;
+*) echo "usage: $0 build|test|lint|check-systems|fuzz|test-lan|test-box|figures|manual|packages|release-check" >&2; exit 2 ;;
 esac
 
 say() { echo "lanradio set-up: $*" >&2; }
@@ -221,7 +221,15 @@ install_schemathesis() { # into a virtual environment, which keeps a copy of the
     python3 -m venv "$venv" && "$venv/bin/pip" install --quiet --requirement "$pinned" >&2 && cp "$pinned" "$venv"
 }
 
+install_mdbook() { # into the target folder, unless mdBook 0.5 is on the PATH
+    books=${CARGO_TARGET_DIR:-$(dirname "$0")/../target}/mdbook
+    case $(PATH=$books/bin:$PATH mdbook --version 2>/dev/null) in "mdbook v0.5."*) return ;; esac
+    say "installing mdBook into $books"
+    cargo install --locked --debug --root "$books" --no-default-features --features search --version 0.5.2 mdbook >&2
+}
+
 check_rust
+[ "$level" != manual ] || { install_mdbook && exit; } || stop "could not install mdBook 0.5: see the messages above"
 look
 [ -z "$what" ] || { install_with_apt && look; } || true
 [ -z "$what" ] || stop "missing: $what; install with:  $(how)"
