@@ -334,7 +334,7 @@ pub(crate) struct Counters {
     pub(crate) cuts: Option<u64>,
     /// Packets that were rejected.
     pub(crate) rejected: Option<u64>,
-    /// A histogram over [`BURST_BUCKETS`].
+    /// How often each number of frames was lost in a row. The keys are [`BURST_BUCKETS`].
     pub(crate) loss_bursts: Option<BTreeMap<String, u64>>,
     /// The most frames that were lost in a row.
     pub(crate) longest_burst: Option<u32>,

@@ -82,6 +82,7 @@ pub(crate) struct CalendarImport {
     pub(crate) known: bool,
     /// The day type of the titles without a choice, or `ignore`.
     pub(crate) r#type: String,
+    /// The titles of its events, without the past ones.
     pub(crate) titles: Vec<CalendarTitle>,
     /// The school days that lose their bells.
     pub(crate) silenced: Vec<SilencedDays>,

@@ -178,7 +178,7 @@ fn type_of(schema: &Value) -> String {
 
 fn type_named(kind: &str, schema: &Value) -> String {
     match kind {
-        "array" => format!("list of {}", type_of(&schema["items"])),
+        "array" => format!("list ({})", type_of(&schema["items"])),
         "string" if schema["pattern"].is_string() => code(text(&schema["pattern"])),
         "string" if schema["format"] == "date" => "date".into(),
         "integer" | "number" if schema["minimum"].as_f64().is_some_and(|least| least < 0.0) => {
@@ -190,7 +190,7 @@ fn type_named(kind: &str, schema: &Value) -> String {
             format!("object with {}", joined(fields, ", "))
         }
         "object" if schema["additionalProperties"].is_object() => {
-            format!("map of {}", type_of(&schema["additionalProperties"]))
+            format!("map ({})", type_of(&schema["additionalProperties"]))
         }
         _ => kind.into(),
     }
