@@ -46,17 +46,17 @@ pub struct SendArgs {
     /// Play the songs in random order.
     #[arg(long, env = "LANRADIO_SHUFFLE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub shuffle: bool,
-    /// Replace music whose sender has left.
+    /// Replace music whose sending computer has left.
     ///
-    /// When a sender is stopped with Ctrl-C or drops out, the other computers play its music to the end. With --replace, your music replaces
+    /// When a `send` is stopped with Ctrl-C or its computer drops out, the other computers play its music to the end. With --replace, your music replaces
     /// that music within seconds, whoever sent it. Music whose `send` is still running is kept.
-    #[arg(long, env = "LANRADIO_REPLACE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_REPLACE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
     pub replace: bool,
     /// Send the music to each room separately, never by multicast.
     ///
     /// On Wi-Fi with few rooms, this takes less airtime. Rooms that get no multicast switch to unicast by themselves, without this flag. VLC
-    /// and other RTP players cannot play such a station. The first sender decides for everybody.
-    #[arg(long, env = "LANRADIO_UNICAST", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    /// and other RTP players cannot play such a station. The first `send` decides for all rooms.
+    #[arg(long, env = "LANRADIO_UNICAST", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
     pub unicast: bool,
     /// What comes before the queue, and after it.
     #[command(flatten)]
@@ -64,7 +64,9 @@ pub struct SendArgs {
     /// How it is encoded.
     #[command(flatten)]
     pub encoder: EncoderArgs,
-    /// Also play on this computer's default sound device, in sync with the other rooms.
+    /// Also play on this computer.
+    ///
+    /// It plays on the default sound device, in sync with the other rooms.
     #[arg(long, env = "LANRADIO_LISTEN", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub listen: bool,
     /// How the amplifier is switched.
@@ -88,10 +90,10 @@ pub struct SendArgs {
 #[derive(Debug, Args)]
 pub struct EncoderArgs {
     /// Opus bitrate in kbit/s, 6 to 510; higher sounds better.
-    #[arg(long, env = "LANRADIO_BITRATE", value_name = "KBPS", default_value = "128", value_parser = values::bitrate)]
+    #[arg(long, env = "LANRADIO_BITRATE", value_name = "KBPS", default_value = "128", value_parser = values::bitrate, hide_short_help = true)]
     pub bitrate: u32,
     /// Encoder effort, 0 to 10; more than the default is rarely audible.
-    #[arg(long, env = "LANRADIO_COMPLEXITY", value_name = "0..10", default_value_t = EncoderConfig::default().complexity, value_parser = clap::value_parser!(u8).range(0..=10))]
+    #[arg(long, env = "LANRADIO_COMPLEXITY", value_name = "0..10", default_value_t = EncoderConfig::default().complexity, value_parser = clap::value_parser!(u8).range(0..=10), hide_short_help = true)]
     pub complexity: u8,
     /// Whether all is made equally loud.
     #[command(flatten)]
@@ -104,10 +106,12 @@ pub struct AddArgs {
     /// Music files, folders, playlists or cue sheets.
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// Add the library's best match for these words: a song, or an album, artist, genre, year or decade of this name.
+    /// Add the library's best match for these words.
+    ///
+    /// The match is a song, or an album, artist, genre, year or decade of this name.
     #[arg(long, env = "LANRADIO_FIND", value_name = "TEXT")]
     pub find: Option<String>,
-    /// With --find: play it now, and keep the songs that were waiting.
+    /// With --find: play it now, ahead of the queue.
     #[arg(long, env = "LANRADIO_NOW", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub now: bool,
     /// Insert the music after the current song.
@@ -127,11 +131,15 @@ pub struct AddArgs {
 /// `lanradio listen`.
 #[derive(Debug, Args)]
 pub struct ListenArgs {
-    /// Where to play: a sound device (its name, or a word of its description; see `lanradio devices`), a WAV file, - for standard output (s16le,
-    /// 48 kHz, stereo), or null to discard the sound.
-    #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "default|NAME|null|file:PATH.wav|-", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]
+    /// The sound device (see `lanradio devices`), or a WAV file.
+    ///
+    /// Give default, a device's name or a word of its description, file:PATH.wav, - for standard output (s16le, 48 kHz, stereo), or null to
+    /// discard the sound.
+    #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "OUTPUT", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]
     pub output: OutputConfig,
-    /// Volume, 0 to 200 percent; 100 leaves the level unchanged. Without this flag, the last volume is restored.
+    /// Volume, 0 to 200 percent.
+    ///
+    /// 100 leaves the level unchanged. Without this flag, the last volume is restored.
     #[arg(long, env = "LANRADIO_VOLUME", value_name = "PERCENT", default_value = "100", value_parser = values::volume)]
     pub volume: u16,
     /// The room settings that it fixes.
@@ -143,10 +151,10 @@ pub struct ListenArgs {
     /// Exit when the music ends, instead of waiting for more.
     #[arg(long, env = "LANRADIO_ONCE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub once: bool,
-    /// Never take over when the sender drops out, and keep no copy of the music.
-    #[arg(long, env = "LANRADIO_NO_STANDBY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    /// Never take over when the sending computer drops out, and keep no copy of the music.
+    #[arg(long, env = "LANRADIO_NO_STANDBY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
     pub no_standby: bool,
-    /// Takeover priority: when the sender drops out, the computer with the highest number takes over.
+    /// When the sending computer drops out, the computer with the highest number takes over.
     #[arg(
         long,
         env = "LANRADIO_PRIORITY",
@@ -157,10 +165,12 @@ pub struct ListenArgs {
     )]
     pub priority: i16,
     /// Memory for the copy of the music; 512MiB holds about nine hours.
+    ///
+    /// The default is 512MiB, or a third of the computer's memory if that is less.
     #[arg(long, env = "LANRADIO_CACHE", value_name = "SIZE", default_value = format!("{}MiB", host::cache_mib()), value_parser = values::size, hide_short_help = true)]
     pub cache: u64,
     /// Give up, with exit code 3, if nothing is on air for this long (default: wait forever).
-    #[arg(long, env = "LANRADIO_TIMEOUT", value_name = "DURATION", value_parser = values::duration)]
+    #[arg(long, env = "LANRADIO_TIMEOUT", value_name = "DURATION", value_parser = values::duration, hide_short_help = true)]
     pub timeout: Option<Duration>,
     /// The shortest buffer that --buffer auto may choose (default 60ms).
     #[arg(long, env = "LANRADIO_MIN_BUFFER", value_name = "DURATION", value_parser = values::buffer_limit, hide_short_help = true)]
@@ -196,8 +206,13 @@ pub struct SdpArgs {
 /// `lanradio status`.
 #[derive(Debug, Args)]
 pub struct StatusArgs {
-    /// Exit with code 4 unless at least N listeners have sound (for cron jobs).
-    #[arg(long, env = "LANRADIO_EXPECT", value_name = "N")]
+    /// Exit with code 4 unless at least N rooms have sound (for cron jobs).
+    #[arg(
+        long,
+        env = "LANRADIO_EXPECT",
+        value_name = "N",
+        hide_short_help = true
+    )]
     pub expect: Option<usize>,
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]

@@ -8,7 +8,7 @@ use super::args::{
     AddArgs, AnnounceArgs, BridgeArgs, CommonArgs, DevicesArgs, DismissArgs, DoctorArgs, KeyArgs,
     LibraryArgs, LibraryCommand, ListArgs, ListenArgs, MoveArgs, PlainArgs, PlayArgs, RelayArgs,
     RemoveArgs, RepeatArgs, RepeatMode, SdpArgs, SearchArgs, SeekArgs, SendArgs, SetupArgs,
-    StatusArgs, VolumeArgs, examples, sounds,
+    StatusArgs, VolumeArgs, examples,
 };
 use super::node::{self, common_config};
 use super::saved::{PlaylistArgs, RadioArgs};
@@ -42,7 +42,7 @@ use crate::timetable::commands::status::{idle_status, with_site};
 use lanradio_sys::sockets::Join;
 use lanradio_sys::standard_error;
 
-/// A radio station on the local network that nobody can knock off the air.
+/// Play music in sync in every room, over the local network and with no server.
 #[derive(Debug, Parser)]
 #[command(name = "lanradio", version = crate::version::VERSION, before_help = examples::EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
 pub struct Cli {
@@ -54,29 +54,29 @@ pub struct Cli {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Play music to everybody on this network.
+    /// Send music from this computer to the rooms.
     ///
     /// If something is already on air, your music is queued after it.
     #[command(before_help = examples::SEND_EXAMPLES)]
     Send(SendArgs),
     /// Add music to the queue, then exit.
     ///
-    /// Exits once another computer has copied the music. If nothing is on air, the waiting listeners start playing it.
+    /// Exits once another computer has copied the music. If nothing is on air, the waiting rooms start playing it.
     #[command(before_help = examples::ADD_EXAMPLES)]
     Add(AddArgs),
-    /// Play what is on air, in sync with the other rooms.
+    /// Make this computer a room, which plays in sync with the others.
     ///
-    /// Waits for music and plays it until you press Ctrl-C. If the sender drops out, this computer can take over. Also plays Opus over RTP
-    /// from ffmpeg or GStreamer.
+    /// Waits for music and plays it until you press Ctrl-C. If the sending computer drops out, this one can take over. Also plays Opus over
+    /// RTP from ffmpeg or GStreamer.
     #[command(before_help = examples::LISTEN_EXAMPLES)]
     Listen(ListenArgs),
     /// Play an announcement over the music, in every room.
-    #[command(before_help = sounds::ANNOUNCE_EXAMPLES)]
+    #[command(before_help = examples::ANNOUNCE_EXAMPLES)]
     Announce(AnnounceArgs),
-    /// Show the current song, the listeners and their health.
+    /// Show the current song, the rooms and their health.
     ///
-    /// A ! marks listeners that hear gaps or no sound at all. The statistics below them show why; -v shows them for every listener. They
-    /// count 20 ms frames since that listener started. Repaired: lost in transit but replaced in time, so the loss was inaudible. Late:
+    /// A ! marks rooms that have gaps or no sound at all. The statistics below them show why; -v shows them for every room. They
+    /// count 20 ms frames since that room started. Repaired: lost in transit but replaced in time, so the loss was inaudible. Late:
     /// arrived too late to play; a longer --buffer helps. Lost: never arrived; check Wi-Fi, cables and switches. Gaps: heard as silence.
     #[command(before_help = examples::STATUS_EXAMPLES)]
     Status(StatusArgs),
@@ -95,7 +95,7 @@ pub enum Command {
     Play(PlayArgs),
     /// Pause or resume the music.
     Toggle(PlainArgs),
-    /// Jump to a position in the current song: 1:30, +30 or -10 (seconds).
+    /// Jump to a position in the current song.
     Seek(SeekArgs),
     /// Remove songs from the queue.
     Remove(RemoveArgs),
@@ -104,7 +104,7 @@ pub enum Command {
     /// Search the library for songs.
     #[command(before_help = examples::SEARCH_EXAMPLES)]
     Search(SearchArgs),
-    /// List the library's folders, or check them for changes now.
+    /// List the library's folders, genres or years, or look for new music.
     #[command(before_help = examples::LIBRARY_EXAMPLES)]
     Library(LibraryArgs),
     /// List, save, edit or play the building's playlists.
@@ -116,27 +116,26 @@ pub enum Command {
     /// Show or change the volume of each room.
     #[command(before_help = examples::VOLUME_EXAMPLES)]
     Volume(VolumeArgs),
-    /// List the rooms, or change one's name, delay or channel.
+    /// List the rooms, or change a room's name or sound.
     #[command(before_help = examples::ROOMS_EXAMPLES)]
     Rooms(RoomsArgs),
     /// Move a room to another station, or turn it off.
     #[command(before_help = examples::TUNE_EXAMPLES)]
     Tune(TuneArgs),
-    /// Back up, restore or reset the building's rooms and settings.
+    /// Set up guests and the volume limit; back up or restore the site.
+    ///
+    /// The site is all of a building's rooms and settings.
     #[command(before_help = examples::SITE_EXAMPLES)]
     Site(SiteArgs),
     /// Show or change the timetable: bells, opening hours and holidays.
-    ///
-    /// A rule's days are mon-fri, sat,sun, daily, 2027-12-24 or 2027-12-01..2027-12-24. Its times are 08:00, 08:00-23:00, or 10:00-18:00
-    /// every 20m. A rule runs on normal days, unless it has a date or begins with a day type, as in 'short 08:00' or 'any daily 08:00'.
-    #[command(before_help = timetable::SCHEDULE_EXAMPLES)]
+    #[command(before_help = examples::SCHEDULE_EXAMPLES)]
     Schedule(ScheduleArgs),
     /// Repeat an alarm sound in every room, until it is cleared.
     ///
     /// The alarm silences everything else, and also sounds in rooms that are muted or off. It is not a certified safety system.
-    #[command(before_help = timetable::ALARM_EXAMPLES)]
+    #[command(before_help = examples::ALARM_EXAMPLES)]
     Alarm(AlarmArgs),
-    /// Show the address of the web page that controls the music, as a QR code.
+    /// Show the address of the web page, as a QR code for phones.
     Qr(PlainArgs),
     /// Empty the queue; the current song plays to its end.
     Clear(PlainArgs),
@@ -146,10 +145,10 @@ pub enum Command {
     Shuffle(PlainArgs),
     /// Repeat the queue or the current song.
     Repeat(RepeatArgs),
-    /// Print an SDP file that lets VLC, ffplay and other players tune in.
+    /// Print an SDP file that lets VLC or ffplay play the station.
     #[command(before_help = examples::SDP_EXAMPLES)]
     Sdp(SdpArgs),
-    /// Send the station to an Icecast server, for listeners anywhere.
+    /// Send the station to an Icecast server, to be heard anywhere.
     ///
     /// If this computer drops out, another one takes over the relay. Ctrl-C ends the relay.
     Relay(RelayArgs),
@@ -158,8 +157,16 @@ pub enum Command {
     /// List sound devices and networks; a star marks the defaults.
     Devices(DevicesArgs),
     /// List the stations that are on air on this network.
+    ///
+    /// A station is a queue and the rooms that play it. Without --station, commands use the main station, which is written as -.
     Stations(ListArgs),
     /// Make this computer a room that plays whenever it is switched on.
+    ///
+    /// Asks for the room's name, the sound device, the music and the passphrase; each flag answers one question. Without a terminal, it asks
+    /// nothing, and keeps what no flag changes.
+    ///
+    /// --key-file holds the six words. With --no-key, the first computer gets no passphrase. A computer that is already in use without one
+    /// gets one only from --key-file.
     Setup(SetupArgs),
     /// Create, show or enter the passphrase that keeps strangers out.
     ///
@@ -171,7 +178,7 @@ pub enum Command {
     ///
     /// Checks this computer, and its connection to every other computer that runs lanradio. Exits with code 0 if it finds no problem.
     Doctor(DoctorArgs),
-    /// Stop showing a listener as missing.
+    /// Stop showing a room as missing in `lanradio status`.
     Dismiss(DismissArgs),
 }
 

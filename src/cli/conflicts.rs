@@ -212,7 +212,7 @@ pub(super) fn check_buffer(
         {
             return refuse(
                 matches.subcommand_name().unwrap_or_default(),
-                "--buffer auto works only with listen; send sets one buffer for all listeners, so give a duration from 40ms to 5s",
+                "--buffer auto works only with listen; send sets one buffer for all rooms, so give a duration from 40ms to 5s",
             );
         }
         Command::Listen(args) => args,

@@ -1,10 +1,12 @@
 //! The command line: [`commands`], flags ([`args`], [`values`]), help, messages on standard error ([`console`]) and exit codes.
 
+mod actions;
 pub mod args;
 pub mod commands;
 mod conflicts;
 pub mod console;
 mod generate;
+mod groups;
 pub mod help;
 mod live_line;
 mod mirror;
@@ -55,7 +57,7 @@ pub fn main() -> ExitCode {
     if let [_, flag, share] = &words[..]
         && flag == "--generate"
     {
-        return match generate::write(&help::complete(cli), share.as_ref()) {
+        return match generate::write(&help::complete(cli), help::reference(), share.as_ref()) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => fail(
                 format!("cannot write to {}: {error}", share.display()),
@@ -66,7 +68,7 @@ pub fn main() -> ExitCode {
     if let Some(answer) = typed::answer(&words, &cli) {
         return fail(answer.trim_end(), USAGE);
     }
-    let (matches, settings) = match parse(help::concise(cli), words) {
+    let (matches, settings) = match parse(cli, &words) {
         Ok(parsed) => parsed,
         Err(mistake) => return fail(mistake, USAGE),
     };
@@ -141,29 +143,30 @@ fn print_error(text: &str) {
     let _ = writeln!(std::io::stderr(), "lanradio: {text}");
 }
 
-/// Builds the clap command. Empty variables count as unset, because they are common in unit and compose files. The short help omits the
-/// names of variables.
+/// Builds the clap command. Empty variables count as unset, because they are common in unit and compose files.
 fn command_line() -> clap::Command {
     let is_empty = |name: &OsStr| std::env::var_os(name).is_some_and(|value| value.is_empty());
-    let is_short = std::env::args_os().any(|word| word == "-h");
     let adjust_env = move |arg: clap::Arg| match arg.get_env() {
         Some(name) if is_empty(name) => arg.env(None::<&'static str>),
-        _ => arg.hide_env(is_short),
+        _ => arg,
     };
     Cli::command().mut_subcommands(move |command| command.mut_args(adjust_env))
 }
 
 /// Parses the arguments, with the settings files as defaults. `--help` works even if a file has an error.
-fn parse(cli: clap::Command, words: Vec<OsString>) -> Result<(clap::ArgMatches, Settings), String> {
+fn parse(cli: clap::Command, words: &[OsString]) -> Result<(clap::ArgMatches, Settings), String> {
     let files = settings_files::read().map_err(|error| error.to_string());
     let settings = files.and_then(|files| Settings::parse(&files, &cli));
     let cli = settings.as_ref().unwrap_or(&Settings::default()).apply(cli);
     let command = words.get(1).cloned().unwrap_or_default();
-    let matches = cli.try_get_matches_from(words);
-    Ok((
-        matches.unwrap_or_else(|error| exit_with_hints(error, &command)),
-        settings?,
-    ))
+    let matches = match cli.clone().try_get_matches_from(words) {
+        Ok(matches) => matches,
+        Err(error) => match help::asked_for(cli, words, &error) {
+            Some(help) => help.exit(),
+            None => exit_with_hints(error, &command),
+        },
+    };
+    Ok((matches, settings?))
 }
 
 /// Prints clap's error with a hint at what was probably meant, and exits. If the value came from a variable, it names the variable, because

@@ -22,7 +22,7 @@ use crate::station::commands::enqueue;
 #[derive(Debug, Args)]
 pub struct PlaylistArgs {
     /// What to do; omit it to list the playlists.
-    #[arg(value_name = "WHAT")]
+    #[arg(value_name = "ACTION")]
     pub what: Option<PlaylistCommand>,
     /// The playlist's name.
     #[arg(value_name = "NAME")]
@@ -52,22 +52,22 @@ pub enum PlaylistCommand {
     List,
     /// List the songs of a playlist, with their numbers.
     Show,
-    /// Save the current and upcoming songs under this name, or the best match for some words.
+    /// Save the queue, or music from the library, as a playlist.
     #[value(alias = "create")]
     Save,
-    /// Append the best match for some words, or else the current and upcoming songs.
+    /// Append music from the library, or the queue.
     #[value(alias = "append")]
     Add,
-    /// Remove the songs with these numbers; without numbers, delete the playlist.
+    /// Remove songs from a playlist.
     #[value(alias = "rm")]
     Remove,
-    /// Move a song from one number to another.
+    /// Move a song within a playlist.
     Move,
     /// Give a playlist another name.
     Rename,
     /// Delete a playlist.
     Delete,
-    /// Play a playlist now, and keep what was waiting.
+    /// Play a playlist now, ahead of the queue.
     #[value(alias = "load")]
     Play,
 }
@@ -76,7 +76,7 @@ pub enum PlaylistCommand {
 #[derive(Debug, Args)]
 pub struct RadioArgs {
     /// What to do; omit it to list the radios.
-    #[arg(value_name = "WHAT")]
+    #[arg(value_name = "ACTION")]
     pub what: Option<RadioCommand>,
     /// The radio's name.
     #[arg(value_name = "NAME")]
@@ -98,13 +98,13 @@ pub enum RadioCommand {
     /// List the radios.
     #[value(alias = "ls")]
     List,
-    /// Save an address under this name.
+    /// Save a radio's address under a name.
     #[value(alias = "save")]
     Add,
     /// Remove a radio.
     #[value(aliases = ["delete", "rm"])]
     Remove,
-    /// Play a radio now, and keep what was waiting.
+    /// Play a radio now, ahead of the queue.
     Play,
 }
 
@@ -114,10 +114,10 @@ pub struct SavedArgs {
     /// Play it after the current song.
     #[arg(long, env = "LANRADIO_NEXT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub next: bool,
-    /// Play it after all that is waiting.
+    /// Play it at the end of the queue.
     #[arg(long, env = "LANRADIO_END", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub end: bool,
-    /// Print lists as JSON, for scripts.
+    /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub json: bool,
 }

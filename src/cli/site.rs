@@ -27,7 +27,7 @@ use lanradio_wire::room::MAX_VOLUME;
 #[derive(Debug, Args)]
 pub struct RoomsArgs {
     /// What to change; omit it to list the rooms.
-    #[arg(value_name = "WHAT", requires = "room")]
+    #[arg(value_name = "ACTION", requires = "room")]
     pub what: Option<RoomsCommand>,
     /// A room's name, or the id of one speaker.
     #[arg(value_name = "ROOM")]
@@ -36,7 +36,12 @@ pub struct RoomsArgs {
     #[arg(value_name = "VALUE", allow_hyphen_values = true)]
     pub value: Option<String>,
     /// Exit with code 4 unless at least N rooms are online (for cron jobs).
-    #[arg(long, env = "LANRADIO_EXPECT", value_name = "N")]
+    #[arg(
+        long,
+        env = "LANRADIO_EXPECT",
+        value_name = "N",
+        hide_short_help = true
+    )]
     pub expect: Option<usize>,
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
@@ -70,10 +75,7 @@ impl ValueEnum for RoomsCommand {
 
     fn to_possible_value(&self) -> Option<PossibleValue> {
         let (name, help) = match self {
-            RoomsCommand::Rename => (
-                "rename",
-                "Name a room. Speakers with the same name form one room; \"\" restores the host name",
-            ),
+            RoomsCommand::Rename => ("rename", "Give a room another name"),
             RoomsCommand::Set(setting) => (setting.name(), setting.action_help),
             RoomsCommand::Remove => ("remove", "Take a room that is offline off the list"),
         };
@@ -98,7 +100,7 @@ pub struct TuneArgs {
 /// Where `lanradio tune` moves a room, and for how long.
 #[derive(Debug, Args)]
 pub struct DestinationArgs {
-    /// A station's name, - for the unnamed station, or off.
+    /// A station's name, - for the main station, or off.
     #[arg(value_name = "STATION|off")]
     pub to: String,
     /// Return the room at the next start or end of the opening hours that it leaves.
@@ -119,7 +121,7 @@ impl<'a> From<&'a DestinationArgs> for Destination<'a> {
 #[derive(Debug, Args)]
 pub struct SiteArgs {
     /// What to do.
-    #[arg(value_name = "WHAT")]
+    #[arg(value_name = "ACTION")]
     pub what: SiteCommand,
     /// The file, name or number; on or off.
     #[arg(value_name = "VALUE")]
@@ -132,20 +134,19 @@ pub struct SiteArgs {
 /// What `site` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum SiteCommand {
-    /// Write a backup of the rooms, stations, playlists, radios and settings to a file, or print it.
+    /// Back up the rooms, playlists, radios, timetable and settings.
     Export,
-    /// Restore a backup from a file, or from standard input.
+    /// Restore a backup.
     Import,
-    /// Make this computer forget its site, queue and cached songs, before it moves to another building. Uploads stay.
+    /// Make this computer forget the site, its queue and its cached songs.
     Reset,
-    /// Name the site; "" removes the name.
+    /// Name the site, such as your café or school.
     Name,
-    /// Limit the volume of all rooms that have no --max-volume of their own; 200 removes the limit.
+    /// Limit the volume of all rooms.
     MaxVolume,
-    /// With on, phones and other computers can only search, wish for songs and upload them, unless they have the password; wishes
-    /// leaves out the uploads; off ends that.
+    /// Let guests wish for songs, but not control the music.
     Guests,
-    /// Set how many wishes of one guest can wait in a queue (default: 3).
+    /// Set how many wishes of one guest can wait in a queue.
     WishLimit,
     /// Take a station that is not in use off the list.
     RemoveStation,

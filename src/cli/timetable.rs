@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 use jiff::civil::DateTime;
 
+use super::actions;
 use super::args::CommonArgs;
 use super::settings::Source;
 use super::values;
@@ -19,31 +20,11 @@ use crate::timetable::imports::CalendarQuery;
 use lanradio_timetable::spreadsheet::Defaults;
 use lanradio_timetable::{Choice, Days, Mapping, Replace};
 
-pub(super) const SCHEDULE_EXAMPLES: &str = "\
-Examples:
-  lanradio schedule                        the rules, today's events, and what comes next
-  lanradio schedule show 2027-03-01        that day's events, or why no bell rings
-  lanradio schedule add 'mon-fri 08:00' --announce bell.mp3 --room Upstairs
-  lanradio schedule add 'daily 08:00-23:00' --play Jazz --shuffle --station bar
-  lanradio schedule add 'daily 22:00' --volume 30
-  lanradio schedule add 'sat 10:00-18:00 every 20m' --announce offer.mp3
-  lanradio schedule day holiday 2027-12-23..2028-01-06 --label Christmas
-  lanradio schedule import bells.csv       add the rules of a spreadsheet
-  lanradio schedule holidays district.ics --map 'Early Dismissal=short' --dry-run
-  lanradio schedule log                    what rang, where, and what was missed
-";
-pub(super) const ALARM_EXAMPLES: &str = "\
-Examples:
-  lanradio alarm siren                     repeat the built-in siren in every room
-  lanradio alarm lockdown.mp3 --volume 80  repeat a recording
-  lanradio alarm --clear                   end the alarm
-";
-
 /// `lanradio schedule`.
 #[derive(Debug, Args)]
 pub struct ScheduleArgs {
     /// What to do; omit it to show the timetable.
-    #[arg(value_name = "WHAT")]
+    #[arg(value_name = "ACTION")]
     pub what: Option<ScheduleCommand>,
     /// The days and times, the ids of rules, or the file.
     #[arg(value_name = "VALUE")]
@@ -64,13 +45,13 @@ pub struct ScheduleArgs {
         value_name = "MUSIC"
     )]
     pub play: Option<String>,
-    /// With --play: in a new random order in every lap.
+    /// With --play: in a new random order each time through.
     #[arg(id = "schedule_shuffle", long = "shuffle", env = "LANRADIO_SCHEDULE_SHUFFLE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub shuffle: bool,
     /// Set the volume, 0 to 200 percent.
     #[arg(id = "schedule_volume", long = "volume", env = "LANRADIO_SCHEDULE_VOLUME", value_name = "PERCENT", value_parser = values::volume)]
     pub volume: Option<u16>,
-    /// Only in this room, instead of all rooms or those on --station. Repeat the flag for more rooms.
+    /// Only in this room; repeat the flag for more rooms.
     #[arg(
         id = "schedule_room",
         long = "room",
@@ -78,7 +59,7 @@ pub struct ScheduleArgs {
         value_name = "NAME"
     )]
     pub rooms: Vec<String>,
-    /// What the rule or special day is called, such as "Period 1".
+    /// A label for the rule, such as "Period 1".
     #[arg(
         id = "schedule_label",
         long = "label",
@@ -86,7 +67,7 @@ pub struct ScheduleArgs {
         value_name = "TEXT"
     )]
     pub label: Option<String>,
-    /// With import: the days of the rows that name none, such as mon-fri or 'short mon-fri'.
+    /// The days of the rows that name none, such as mon-fri or 'short mon-fri'.
     #[arg(
         id = "schedule_days",
         long = "days",
@@ -94,19 +75,19 @@ pub struct ScheduleArgs {
         value_name = "DAYS"
     )]
     pub days: Option<String>,
-    /// With import: remove all rules that are not in the file. On a terminal, it asks first.
+    /// Remove all rules that are not in the file. On a terminal, it asks first.
     #[arg(id = "schedule_replace", long = "replace", env = "LANRADIO_SCHEDULE_REPLACE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub replace: bool,
-    /// With import: remove the rules that are not in the file, but only for the day types that it has.
+    /// Remove the rules that are not in the file, but only for the day types that it has.
     #[arg(id = "schedule_replace_types", long = "replace-types", env = "LANRADIO_SCHEDULE_REPLACE_TYPES", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub replace_types: bool,
-    /// With import --replace: do not ask.
+    /// With --replace: do not ask.
     #[arg(id = "schedule_yes", long = "yes", env = "LANRADIO_SCHEDULE_YES", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub yes: bool,
-    /// With import or holidays: show what would change, and change nothing.
+    /// Show what would change, and change nothing.
     #[arg(id = "schedule_dry_run", long = "dry-run", env = "LANRADIO_SCHEDULE_DRY_RUN", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub dry_run: bool,
-    /// With holidays: the day type of the titles that are not mapped, or ignore (default: as last time, or else holiday).
+    /// The day type of the titles that are not mapped, or ignore (default: as last time, or else holiday).
     #[arg(
         id = "schedule_type",
         long = "type",
@@ -114,7 +95,9 @@ pub struct ScheduleArgs {
         value_name = "TYPE"
     )]
     pub day_type: Option<String>,
-    /// With holidays: give the events with this title a day type, now and in later imports; 'TITLE=' forgets that. Repeat the flag for more titles.
+    /// Give the events with this title a day type, now and in later imports.
+    ///
+    /// 'TITLE=' forgets that. Repeat the flag for more titles.
     #[arg(
         id = "schedule_map",
         long = "map",
@@ -122,7 +105,9 @@ pub struct ScheduleArgs {
         value_name = "TITLE=TYPE"
     )]
     pub mappings: Vec<String>,
-    /// With holidays: leave out the events with this title, now and in later imports. Repeat the flag for more titles.
+    /// Leave out the events with this title, now and in later imports.
+    ///
+    /// Repeat the flag for more titles.
     #[arg(
         id = "schedule_ignore",
         long = "ignore",
@@ -130,7 +115,7 @@ pub struct ScheduleArgs {
         value_name = "TITLE"
     )]
     pub ignored: Vec<String>,
-    /// With holidays: name the calendar, so that the import replaces the earlier one with this name and no other.
+    /// Name the calendar, so that the import replaces the earlier one with this name and no other.
     #[arg(
         id = "schedule_calendar",
         long = "calendar",
@@ -138,7 +123,7 @@ pub struct ScheduleArgs {
         value_name = "NAME"
     )]
     pub calendar: Option<String>,
-    /// With no-bells: let the bells ring again.
+    /// Let the bells ring again.
     #[arg(id = "schedule_undo", long = "undo", env = "LANRADIO_SCHEDULE_UNDO", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub undo: bool,
     /// Print JSON, for scripts.
@@ -152,40 +137,40 @@ pub struct ScheduleArgs {
 /// What `schedule` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ScheduleCommand {
-    /// Show the rules, today's events, and what comes next; or with a date, that day's events.
+    /// Show the timetable, or one day's events.
     #[value(aliases = ["ls", "show"])]
     List,
-    /// Add a rule for '[DAY TYPE] [WEEKDAYS|DATES] TIMES', with --announce, --play or --volume.
+    /// Add a rule that rings a bell, plays music or sets the volume.
     Add,
-    /// Remove the rules with these ids.
+    /// Remove rules.
     #[value(aliases = ["delete", "rm"])]
     Remove,
-    /// Put disabled rules in force again.
+    /// Resume disabled rules.
     Enable,
-    /// Keep rules, but do not carry them out.
+    /// Suspend rules without removing them.
     Disable,
     /// Carry out a rule now.
     #[value(alias = "test")]
     Try,
     /// Show what rang, where, and what was missed.
     Log,
-    /// List the special days; day TYPE DAYS... assigns a day type, and day remove DAYS... ends that.
+    /// List or set holidays and other special days.
     #[value(alias = "days")]
     Day,
-    /// Make holidays, or days of other types, of the events in a calendar (ICS) file.
+    /// Import holidays and other special days from a calendar.
     Holidays,
     /// Silence the bells today, tomorrow, or on a date.
     NoBells,
-    /// Add the rules of a spreadsheet (CSV or .xlsx) file, and the sounds beside it that it names.
+    /// Add the rules of a spreadsheet.
     Import,
     /// Write the rules to a CSV file, or print them.
     Export,
-    /// List the sounds; or sound add FILE, sound replace NAME FILE, sound remove NAME.
+    /// List, add, replace or remove the bells' sounds.
     #[value(alias = "sounds")]
     Sound,
-    /// Show or set the site's time zone, such as Europe/Berlin.
+    /// Show or set the timetable's time zone.
     Zone,
-    /// Show the site's time; or set it to this computer's (now), or to a time such as '2027-03-01 08:00'.
+    /// Show or set the time that the timetable follows.
     Time,
 }
 
@@ -355,44 +340,29 @@ fn holidays(args: &ScheduleArgs, file: PathBuf) -> Result<Task, String> {
 
 /// Refuses a typed flag that the action would ignore.
 fn check_flags(what: ScheduleCommand, source: Sources<'_>) -> Result<(), String> {
-    use ScheduleCommand::{Add, Day, Holidays, Import, NoBells};
-    let flags: [(&str, &[ScheduleCommand]); 16] = [
-        ("announce", &[Add, Import]),
-        ("play", &[Add]),
-        ("shuffle", &[Add]),
-        ("volume", &[Add]),
-        ("room", &[Add, Import]),
-        ("label", &[Add, Day]),
-        ("days", &[Import]),
-        ("replace", &[Import]),
-        ("replace-types", &[Import]),
-        ("yes", &[Import]),
-        ("dry-run", &[Import, Holidays]),
-        ("type", &[Holidays]),
-        ("map", &[Holidays]),
-        ("ignore", &[Holidays]),
-        ("calendar", &[Holidays]),
-        ("undo", &[NoBells]),
-    ];
-    let is_ignored = |(flag, actions): &&(&str, &[ScheduleCommand])| {
+    let actions = actions::of("schedule");
+    let own = what.to_possible_value();
+    let is_own = |name: &&str| own.as_ref().is_some_and(|own| own.get_name() == *name);
+    let flags = actions.iter().flat_map(|action| action.flags);
+    // Every action accepts these two.
+    for flag in flags.filter(|flag| !["json", "station"].contains(flag)) {
+        let users = actions.iter().filter(|action| action.flags.contains(flag));
+        let users = Vec::from_iter(users.map(|action| action.name));
         let id = format!("schedule_{}", flag.replace('-', "_"));
-        !actions.contains(&what) && source(&id) == Source::Typed
-    };
-    match flags.iter().find(is_ignored) {
-        Some((flag, actions)) => {
-            let names = actions.iter().filter_map(ValueEnum::to_possible_value);
-            let names = Vec::from_iter(names.map(|name| name.get_name().to_owned()));
-            Err(format!(
+        if source(&id) == Source::Typed && !users.iter().any(is_own) {
+            return Err(format!(
                 "--{flag} works only with schedule {}",
-                names.join(" or ")
-            ))
+                users.join(" or ")
+            ));
         }
-        None if what == Import && source("station") == Source::Typed => Err(
+    }
+    if what == ScheduleCommand::Import && source("station") == Source::Typed {
+        return Err(
             "import takes no --station; use --room, or give the spreadsheet a station column"
                 .into(),
-        ),
-        None => Ok(()),
+        );
     }
+    Ok(())
 }
 
 fn days(words: &[String]) -> Result<Vec<String>, String> {

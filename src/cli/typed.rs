@@ -9,6 +9,7 @@ use std::path::Path;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, Error};
 
+use super::groups::GROUPS;
 use crate::sources::files::music_files;
 use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;
@@ -50,6 +51,13 @@ pub(super) fn words(typed: impl IntoIterator<Item = OsString>, cli: &Command) ->
         words[1..=at].rotate_right(1);
     }
     words
+}
+
+/// The first of `words` after the command that is neither a flag nor a flag's value.
+pub(super) fn first_argument<'a>(words: &'a [OsString], cli: &Command) -> Option<&'a OsStr> {
+    let mut pairs = words.windows(2);
+    let pair = pairs.find(|pair| !is_flag(&pair[1]) && !takes_value(&pair[0], cli))?;
+    Some(&pair[1])
 }
 
 /// Whether `word` is a flag that requires a value. The next word is then that value, even if it looks like a command.
@@ -127,17 +135,16 @@ pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
     } else {
         format!("there is no command '{shown}'. The commands are:\n")
     };
-    for command in cli
-        .get_subcommands()
-        .filter(|command| command.get_name() != "help")
-    {
-        let about = command.get_about().map(ToString::to_string);
-        let line = format!(
-            "  lanradio {:<10}{}",
-            command.get_name(),
-            about.unwrap_or_default()
-        );
-        text += &(line + "\n");
+    for group in GROUPS {
+        text += &format!("\n{}:\n", group.title);
+        for command in group
+            .commands
+            .iter()
+            .filter_map(|name| cli.find_subcommand(name))
+        {
+            let about = command.get_about().cloned().unwrap_or_default();
+            text += &format!("  lanradio {:<10}{about}\n", command.get_name());
+        }
     }
     Some(text)
 }
@@ -152,7 +159,7 @@ pub(super) fn hint(error: &Error, command: &OsStr) -> Option<&'static str> {
     let listens = command == "listen";
     match error.kind() {
         ErrorKind::UnknownArgument if sends && LISTENER_FLAGS.contains(&arg) => {
-            Some("Set this flag on each listener, for example: lanradio listen --volume 50")
+            Some("Set this flag in each room, for example: lanradio listen --volume 50")
         }
         ErrorKind::UnknownArgument if listens && !is_flag(OsStr::new(arg)) => {
             Some("`lanradio listen` takes no arguments: it finds the music by itself.")
@@ -186,7 +193,7 @@ fn how_to_send(music: &[OsString]) -> String {
         .map(|word| quoted(&sanitize(&word.to_string_lossy())));
     let words: Vec<_> = words.collect();
     format!(
-        "to play this to everybody on the network, run: lanradio send {}",
+        "to play this in every room, run: lanradio send {}",
         words.join(" ")
     )
 }

@@ -2,7 +2,16 @@
 
 use testkit::{Process, Studio};
 
-const COMMANDS: [&str; 7] = ["", "send", "listen", "sdp", "schedule", "alarm", "setup"];
+const COMMANDS: [&str; 8] = [
+    "",
+    "send",
+    "listen",
+    "sdp",
+    "schedule",
+    "schedule add",
+    "alarm",
+    "setup",
+];
 
 /// Stdout of `line`, which must succeed and be silent on stderr.
 fn text(studio: &Studio, line: &str) -> String {
@@ -138,6 +147,15 @@ fn help_shows_the_defaults() {
 }
 
 #[test]
+fn site_without_an_action_lists_them_and_fails() {
+    let finished = Studio::new()
+        .run("site")
+        .exits(2)
+        .says(&["Actions:", "guests", "max-volume"]);
+    assert!(finished.stdout.is_empty());
+}
+
+#[test]
 fn version_is_the_package_version() {
     let studio = Studio::new();
     for flag in ["--version", "-V"] {
@@ -173,6 +191,11 @@ fn man_pages_and_completions_know_every_flag_of_the_help() {
     for flag in flags {
         assert!(page.contains(flag) && bash.contains(flag), "{flag}");
     }
+    let add = read("man/man1/lanradio-schedule-add.1").replace(r"\-", "-");
+    assert!(
+        add.contains("--announce") && !add.contains("--dry-run"),
+        "{add}"
+    );
     studio
         .run("--generate /dev/null")
         .exits(1)

@@ -11,31 +11,28 @@ use lanradio_wire::election::MAX_QUORUM;
 /// Flags of every command.
 #[derive(Debug, Args)]
 pub struct CommonArgs {
-    /// Delay between sending and playback, 40ms to 5s. A longer buffer copes with a worse network.
+    /// Delay before the rooms play, 40ms to 5s; longer copes with a worse network.
     ///
-    /// `send` sets the buffer for everybody (default 500ms). `listen` can use a different one, but is then out of sync with the other rooms;
+    /// `send` sets the buffer for all rooms (default 500ms). `listen` can use a different one, but is then out of sync with the other rooms;
     /// `listen --buffer auto` keeps the buffer as short as the network allows.
     #[arg(short, long, env = "LANRADIO_BUFFER", value_name = "DURATION", value_parser = values::buffer)]
     pub buffer: Option<Buffer>,
-    /// The station's name, if there are several stations (see `lanradio stations`).
+    /// The station, if there are several (see `lanradio stations`).
     #[arg(short, long, env = "LANRADIO_STATION", value_name = "NAME", value_parser = values::station)]
     pub station: Option<String>,
     /// Select the station by multicast group: an address that begins with 239, and an even port.
     #[arg(short, long, env = "LANRADIO_GROUP", value_name = "ADDR[:PORT]", default_value = values::DEFAULT_GROUP, value_parser = values::group)]
     pub group: SocketAddr,
-    /// The file that holds the station's passphrase (default: the file written by `lanradio key`, if it exists).
-    #[arg(
-        long,
-        env = "LANRADIO_KEY_FILE",
-        value_name = "PATH",
-        hide_short_help = true
-    )]
+    /// The file that holds the passphrase.
+    ///
+    /// The default is the file written by `lanradio key`, if it exists.
+    #[arg(long, env = "LANRADIO_KEY_FILE", value_name = "PATH")]
     pub key_file: Option<PathBuf>,
     /// Prompt for the passphrase, and do not save it.
-    #[arg(long, env = "LANRADIO_ASK_KEY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
+    #[arg(long, env = "LANRADIO_ASK_KEY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub ask_key: bool,
-    /// Ignore this computer's passphrase, to use an open station.
-    #[arg(long, env = "LANRADIO_NO_KEY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
+    /// Use no passphrase, even if this computer has one.
+    #[arg(long, env = "LANRADIO_NO_KEY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub no_key: bool,
     /// The network interface to use, by name or address (see `lanradio devices`).
     #[arg(short, long, env = "LANRADIO_INTERFACE", value_name = "NAME|ADDR")]
@@ -48,22 +45,17 @@ pub struct CommonArgs {
     /// Multicast TTL: 1 stays on this network; add 1 for each router on the way.
     #[arg(long, env = "LANRADIO_TTL", value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     pub ttl: u8,
-    /// The name that others see for this computer (default: its host name).
+    /// The room's name (default: the computer's name).
     #[arg(short, long, env = "LANRADIO_NAME", value_name = "NAME", value_parser = values::name)]
     pub name: Option<String>,
     /// Play only while at least this many computers are connected (default 1).
     ///
     /// With 1, the music continues on any computer that is left. With more than half of all computers, at most one side keeps playing if the
-    /// network splits in two. The first sender sets the quorum for everybody.
-    #[arg(long, env = "LANRADIO_QUORUM", value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(MAX_QUORUM)), hide_short_help = true)]
+    /// network splits in two. The first `send` sets the quorum for all computers.
+    #[arg(long, env = "LANRADIO_QUORUM", value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(MAX_QUORUM)))]
     pub quorum: Option<u16>,
     /// Address and port on which this computer serves HTTP to the other computers (default: one of the station's ports).
-    #[arg(
-        long,
-        env = "LANRADIO_HTTP",
-        value_name = "ADDR:PORT",
-        hide_short_help = true
-    )]
+    #[arg(long, env = "LANRADIO_HTTP", value_name = "ADDR:PORT")]
     pub http: Option<SocketAddr>,
     /// Log events to this file, one JSON object per line; - is standard output.
     #[arg(long, env = "LANRADIO_EVENTS", value_name = "PATH")]

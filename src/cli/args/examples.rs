@@ -2,13 +2,14 @@
 
 pub(in crate::cli) const EXAMPLES: &str = "\
 Examples:
-  lanradio send song.flac      play a song to everybody on this network
-  lanradio listen              play it on each of the other computers
+  lanradio listen              on each room's computer: play what is sent
+  lanradio send Music/         on any computer: send a folder to the rooms
+  lanradio qr                  open the web page on a phone, to control it all
 ";
 pub(in crate::cli) const SEND_EXAMPLES: &str = "\
 Examples:
   lanradio send first.mp3 second.flac      two songs, one after the other
-  lanradio send --loop Music/              all music in a folder, on repeat
+  lanradio send --loop Music/              a whole folder, on repeat
   lanradio send https://ADDRESS            internet radio
   lanradio send --input default            the microphone
 ";
@@ -20,23 +21,25 @@ Examples:
 ";
 pub(in crate::cli) const SEARCH_EXAMPLES: &str = "\
 Examples:
-  lanradio search edith                    songs by Édith Piaf, among others
+  lanradio search edith                    finds Édith Piaf, among others
   lanradio search --json blue rondo        for scripts
 ";
 pub(in crate::cli) const LIBRARY_EXAMPLES: &str = "\
 Examples:
-  lanradio listen --library ~/Music        offer a folder to the whole building
-  lanradio library                         list the folders of all computers
-  lanradio library rescan                  find new files now, instead of within a minute
+  lanradio listen --library ~/Music        add a folder to the library
+  lanradio library                         list all computers' folders
+  lanradio library rescan                  look for new files now
 ";
 pub(in crate::cli) const PLAYLIST_EXAMPLES: &str = "\
 Examples:
+  lanradio playlist                        list the playlists
   lanradio playlist save Morning           save the queue
   lanradio playlist add Morning take five  add a song from the library
   lanradio playlist play Morning --loop    play it now, on repeat
 ";
 pub(in crate::cli) const RADIO_EXAMPLES: &str = "\
 Examples:
+  lanradio radio                           list the radios
   lanradio radio add Jazz https://ADDRESS  save an internet radio
   lanradio radio play Jazz --station bar   play it now
 ";
@@ -48,43 +51,67 @@ Examples:
 ";
 pub(in crate::cli) const LISTEN_EXAMPLES: &str = "\
 Examples:
-  lanradio listen                          play whatever is on air, now and later
-  lanradio listen -o USB --volume 50%      on another sound device, at half volume
-  lanradio listen -o heard.wav --once      record what is on air, then exit
-  lanradio listen -o - | aplay -f cd -r 48000     play through another program
+  lanradio listen --name Kitchen           play whatever is sent, now and later
+  lanradio listen -o USB --volume 50%      on a USB sound card, at half volume
+  lanradio listen -o heard.wav --once      record the music, then exit
+  lanradio listen -o - | aplay -f cd -r 48000
 ";
 pub(in crate::cli) const STATUS_EXAMPLES: &str = "\
 Examples:
-  lanradio status                          the current song, the listeners and their health
+  lanradio status                          the song, and each room's health
   lanradio status -v                       with all statistics
   lanradio status --json | jq .playing     for scripts
 ";
 pub(in crate::cli) const KEY_EXAMPLES: &str = "\
 Examples:
-  lanradio key                             on the first computer: create a six-word passphrase
-  lanradio key enter                       on every other computer: enter that passphrase
+  lanradio key                             on the first computer: create it
+  lanradio key enter                       on every other computer: enter it
 ";
 pub(in crate::cli) const SDP_EXAMPLES: &str = "\
 Examples:
-  lanradio sdp > station.sdp && ffplay -protocol_whitelist file,rtp,udp station.sdp
+  lanradio sdp > station.sdp
+  ffplay -protocol_whitelist file,rtp,udp station.sdp
   lanradio sdp --group 239.255.1.2:6000
 ";
 pub(in crate::cli) const ROOMS_EXAMPLES: &str = "\
 Examples:
-  lanradio rooms                           all rooms, also while nothing is on air
-  lanradio rooms rename pi-2 Terrace       or delay Terrace 30ms, channel Terrace mono
+  lanradio rooms                           list the rooms
+  lanradio rooms rename pi-2 Terrace       give a room a name
+  lanradio rooms delay Terrace 30ms        make it play later
   lanradio rooms remove Cellar             forget a room that is offline
 ";
 pub(in crate::cli) const TUNE_EXAMPLES: &str = "\
 Examples:
-  lanradio tune Terrace jazz               play what lanradio send --station jazz sends
-  lanradio tune Terrace -                  play the unnamed station
+  lanradio tune Terrace jazz               play the station jazz
+  lanradio tune Terrace -                  play the main station
   lanradio tune Terrace off                play nothing
-  lanradio tune Terrace jazz --temporary   return at the next opening or closing time
+  lanradio tune Terrace jazz --temporary   until the next opening or closing
 ";
 pub(in crate::cli) const SITE_EXAMPLES: &str = "\
 Examples:
-  lanradio site export site.json           back up the rooms, stations and settings
-  lanradio site import site.json           restore them
-  sudo lanradio site reset                 before this computer moves to another building
+  lanradio site guests wishes              guests can only search and wish
+  lanradio site max-volume 80              no room plays louder than 80 %
+  lanradio site export site.json           back up the rooms and settings
+";
+pub(in crate::cli) const SCHEDULE_EXAMPLES: &str = "\
+Examples:
+  lanradio schedule                        the rules, and what comes next
+  lanradio schedule add 'mon-fri 08:00' --announce bell
+  lanradio schedule add 'daily 08:00-23:00' --play Jazz --shuffle
+  lanradio schedule day holiday 2027-12-23..2028-01-06
+";
+pub(in crate::cli) const ALARM_EXAMPLES: &str = "\
+Examples:
+  lanradio alarm siren                     repeat the built-in siren
+  lanradio alarm lockdown.mp3 --volume 80  repeat a recording
+  lanradio alarm --clear                   end the alarm
+";
+pub(in crate::cli) const ANNOUNCE_EXAMPLES: &str = "\
+Examples:
+  lanradio announce --chime closing.mp3    a recording of up to a minute
+  lanradio announce --input                speak, then press Ctrl-C
+  espeak-ng --stdout 'Lunch!' | lanradio announce -
+  lanradio announce --room Kitchen --room Hall bell.mp3
+  lanradio announce --everywhere bell.mp3  in the rooms of all stations
+  lanradio announce --cancel               stop a wrong announcement
 ";

@@ -9,7 +9,9 @@ use super::common::CommonArgs;
 /// The flags of `send` and `listen` that concern the library.
 #[derive(Debug, Args)]
 pub struct OfferArgs {
-    /// Offer the music in this folder to the whole building; repeat the flag for more folders.
+    /// Add the music in this folder to the library.
+    ///
+    /// Every room can then play it. Repeat the flag for more folders.
     #[arg(long, env = "LANRADIO_LIBRARY", value_name = "FOLDER")]
     pub library: Vec<PathBuf>,
     /// Let saved radios, and addresses from phones and apps, lead this computer to servers on private networks.
@@ -27,7 +29,13 @@ pub struct SearchArgs {
     #[arg(long, env = "LANRADIO_LIMIT", value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=1_000))]
     pub limit: u16,
     /// Skip this many songs.
-    #[arg(long, env = "LANRADIO_OFFSET", value_name = "N", default_value_t = 0)]
+    #[arg(
+        long,
+        env = "LANRADIO_OFFSET",
+        value_name = "N",
+        default_value_t = 0,
+        hide_short_help = true
+    )]
     pub offset: u32,
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
@@ -41,7 +49,7 @@ pub struct SearchArgs {
 #[derive(Debug, Args)]
 pub struct LibraryArgs {
     /// What to do; omit it to list the library's folders and what they leave out.
-    #[arg(value_name = "WHAT")]
+    #[arg(value_name = "ACTION")]
     pub what: Option<LibraryCommand>,
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
@@ -60,6 +68,6 @@ pub enum LibraryCommand {
     Years,
     /// Look for new, changed and deleted files now.
     Rescan,
-    /// Drop the folders whose computer or disk is away.
+    /// Drop the folders whose computer or disk is unavailable.
     Forget,
 }

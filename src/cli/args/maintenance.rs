@@ -15,7 +15,7 @@ use lanradio_wire::keys::Password;
 #[derive(Debug, Args)]
 pub struct KeyArgs {
     /// What to do. The passphrase is never given as an argument, because other users could see it.
-    #[arg(value_name = "WHAT", default_value = "show")]
+    #[arg(value_name = "ACTION", default_value = "show")]
     pub what: KeyCommand,
     /// What all commands share.
     #[command(flatten)]
@@ -37,13 +37,13 @@ pub enum KeyCommand {
     Api,
     /// Print the password for Prometheus.
     Metrics,
-    /// Step 1 of changing the passphrase: create a second one, which is also accepted.
+    /// Change the passphrase, step 1: create a second one.
     Next,
-    /// Step 2, on the other computers: enter the second passphrase.
+    /// Step 2: enter the second passphrase on the other computers.
     EnterNext,
-    /// Step 3, on every computer: use the second passphrase, but still accept the old one.
+    /// Step 3: use the second passphrase, but still accept the old one.
     Switch,
-    /// Step 4, on every computer: stop accepting the old passphrase.
+    /// Step 4: stop accepting the old passphrase.
     Retire,
 }
 
@@ -70,8 +70,8 @@ pub struct DoctorArgs {
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub json: bool,
-    /// The sound device to check; use null on a computer that only sends.
-    #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "default|NAME|null", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]
+    /// The sound device to check, or null on a computer that only sends.
+    #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "DEVICE", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]
     pub output: OutputConfig,
     /// How long to test the network, 2s to 10min.
     #[arg(long, env = "LANRADIO_DURATION", value_name = "DURATION", default_value = "10s", value_parser = duration)]
@@ -92,7 +92,7 @@ fn duration(text: &str) -> Result<Duration, String> {
 /// `lanradio dismiss`.
 #[derive(Debug, Args)]
 pub struct DismissArgs {
-    /// A listener that `lanradio status` shows as missing; omit it to dismiss all of them.
+    /// A room that `lanradio status` shows as missing; omit it to dismiss all of them.
     #[arg(value_name = "ROOM")]
     pub room: Option<String>,
     /// What all commands share.

@@ -56,7 +56,7 @@ pub struct MoveArgs {
 /// `lanradio volume`.
 #[derive(Debug, Args)]
 pub struct VolumeArgs {
-    /// A room (the name of its computer) and a volume: a percentage, +N, -N, mute or unmute. Omit the room to change all rooms.
+    /// A room's name and a volume: a percentage, +N, -N, mute or unmute. Omit the room to change all rooms.
     #[arg(value_name = "ROOM|VOLUME", num_args = 0..=2, allow_negative_numbers = true)]
     pub words: Vec<String>,
     /// What all commands share.

@@ -17,10 +17,15 @@ pub struct RemoteArgs {
     /// The highest volume that anybody can set for this room, from any computer.
     #[arg(long, env = "LANRADIO_MAX_VOLUME", value_name = "PERCENT", default_value = "200", value_parser = values::volume, hide_short_help = true)]
     pub max_volume: u16,
-    /// Who may control the music here from phones and other computers; guests can only search and add songs, and that holds for the whole site (default: key if there is a passphrase, otherwise everyone).
+    /// Who may control the music here from phones and other computers.
+    ///
+    /// With key, whoever has a password; this is the default if there is a passphrase, and everyone is the default otherwise. With guests,
+    /// all but the staff can only search, wish for songs and upload them, and that holds for the whole site (see `lanradio help site guests`).
     #[arg(long, env = "LANRADIO_CONTROL", value_name = "WHO", value_parser = ["everyone", "guests", "key"], hide_short_help = true)]
     pub control: Option<String>,
-    /// Let MPD clients, such as M.A.L.P. on a phone, control the music (default port: 6600).
-    #[arg(long, env = "LANRADIO_MPD", value_name = "ADDR:PORT", value_parser = values::server, num_args = 0..=1, require_equals = true, default_missing_value = "on")]
+    /// Let MPD apps control the music.
+    ///
+    /// M.A.L.P. on a phone is such an app. The default port is 6600.
+    #[arg(long, env = "LANRADIO_MPD", value_name = "ADDR:PORT", value_parser = values::server, num_args = 0..=1, require_equals = true, default_missing_value = "on", hide_short_help = true)]
     pub mpd: Option<ServerAt>,
 }

@@ -8,13 +8,15 @@ use lanradio_wire::site::time::Source;
 /// The flags that make `send` or `listen` a permanent part of the building.
 #[derive(Debug, Args)]
 pub struct ResidentArgs {
-    /// Store the rooms, the queue and the songs on this computer, and resume after a power cut.
+    /// Remember everything, and resume after a power cut.
+    ///
+    /// A resident computer stores the rooms, the settings, the queue and its songs.
     #[arg(long, env = "LANRADIO_RESIDENT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub resident: bool,
-    /// Disk space for a resident's songs (default: 2GiB, and at most a quarter of the free space).
+    /// With --resident: disk space for the queue's songs (default: 2GiB, and at most a quarter of the free space).
     #[arg(long, env = "LANRADIO_DISK_CACHE", value_name = "SIZE", value_parser = size_or_off, hide_short_help = true)]
     pub disk_cache: Option<u64>,
-    /// Disk space for the songs that staff upload to a resident (default: 4GiB, and at most half of the free space).
+    /// With --resident: disk space for the songs that staff upload (default: 4GiB, and at most half of the free space).
     #[arg(long, env = "LANRADIO_UPLOAD_QUOTA", value_name = "SIZE", value_parser = size_or_off, hide_short_help = true)]
     pub upload_quota: Option<u64>,
     /// Whether the timetable may use this computer's clock; auto trusts network time, a battery clock and a virtual machine.

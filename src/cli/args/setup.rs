@@ -7,25 +7,22 @@ use super::common::CommonArgs;
 
 const EXAMPLES: &str = "\
 Examples:
-  sudo lanradio setup                      asks for the room's name, the sound card, the music and the passphrase
-  sudo lanradio setup --first-box yes --name Counter --output USB --library /srv/music
+  sudo lanradio setup                      answer a few questions
+  sudo lanradio setup --first-box yes --name Counter --library /srv/music
   sudo lanradio setup --first-box no --key-file words.txt --name Terrace
-
-Without a terminal, it asks nothing, and keeps what no flag changes. --name is the room's name. --key-file holds the six words.
-With --no-key, the first box gets no passphrase. A box that is already in use without one gets one only from --key-file.
 ";
 
 /// `lanradio setup`.
 #[derive(Debug, Args)]
 #[command(before_help = EXAMPLES)]
 pub struct SetupArgs {
-    /// Whether this is the building's first box, or joins boxes that are running.
+    /// Whether this is the building's first computer, or joins others that are running.
     #[arg(long, env = "LANRADIO_FIRST_BOX", value_name = "yes|no", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     pub first_box: Option<bool>,
     /// The sound device: its name, or a word of its description (see `lanradio devices`).
     #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "default|NAME")]
     pub output: Option<String>,
-    /// The folder whose music this box offers to the building.
+    /// The folder whose music this computer adds to the library.
     #[arg(long, env = "LANRADIO_LIBRARY", value_name = "FOLDER|none")]
     pub library: Option<String>,
     /// What all commands share.

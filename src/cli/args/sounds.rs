@@ -11,26 +11,22 @@ use crate::cli::values;
 use crate::sources::live::sample_format::SampleFormat;
 use lanradio_core::clips::Address;
 
-pub(in crate::cli) const ANNOUNCE_EXAMPLES: &str = "\
-Examples:
-  lanradio announce --chime closing.mp3    a recording of up to a minute
-  lanradio announce --input                speak, then press Ctrl-C
-  espeak-ng --stdout 'Lunch!' | lanradio announce -
-  lanradio announce --room Kitchen --room Hall bell.mp3
-  lanradio announce --everywhere bell.mp3  in the rooms of all stations
-  lanradio announce --cancel               stop a wrong announcement
-";
-
 /// What `send` has before the queue, and after it.
 #[derive(Debug, Args)]
 pub struct OrderArgs {
-    /// Send live sound from a microphone or line-in (see `lanradio devices`); the input "lanradio" is whatever this computer plays. The queue
-    /// pauses meanwhile.
-    #[arg(long, env = "LANRADIO_INPUT", value_name = "default|NAME|lanradio", num_args = 0..=1, default_missing_value = "default")]
+    /// Send live sound from a microphone or line-in.
+    ///
+    /// Give default, or a name from `lanradio devices`; the input "lanradio" is whatever this computer plays. The queue pauses meanwhile.
+    #[arg(long, env = "LANRADIO_INPUT", value_name = "DEVICE", num_args = 0..=1, default_missing_value = "default")]
     pub input: Option<String>,
     /// Send live sound from another program, through standard input (-) or a named pipe: WAV and other formats, or raw stereo PCM (see
     /// --live-format and --live-rate).
-    #[arg(long, env = "LANRADIO_LIVE", value_name = "-|PIPE")]
+    #[arg(
+        long,
+        env = "LANRADIO_LIVE",
+        value_name = "-|PIPE",
+        hide_short_help = true
+    )]
     pub live: Option<PathBuf>,
     /// Sample rate of raw PCM in the --live pipe.
     #[arg(long, env = "LANRADIO_LIVE_RATE", value_name = "HZ", default_value_t = 44_100, value_parser = clap::value_parser!(u32).range(8_000..=384_000), hide_short_help = true)]
@@ -64,12 +60,14 @@ pub struct AnnounceArgs {
     #[arg(value_name = "FILE")]
     pub file: Option<PathBuf>,
     /// Speak into this microphone instead, until Ctrl-C (see `lanradio devices`).
-    #[arg(long, env = "LANRADIO_INPUT", value_name = "default|NAME", num_args = 0..=1, default_missing_value = "default")]
+    #[arg(long, env = "LANRADIO_INPUT", value_name = "DEVICE", num_args = 0..=1, default_missing_value = "default")]
     pub input: Option<String>,
     /// Play a chime first.
     #[arg(long, env = "LANRADIO_CHIME", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub chime: bool,
-    /// Play it only in this room, whatever station that is on (see `lanradio rooms`). Repeat the flag for more rooms.
+    /// Play it only in this room (see `lanradio rooms`).
+    ///
+    /// The room may be on any station. Repeat the flag for more rooms.
     #[arg(long, env = "LANRADIO_ROOM", value_name = "NAME")]
     pub room: Vec<String>,
     /// Play it in the rooms of all stations, except those that are off.

@@ -26,8 +26,8 @@ pub const DELAY: RoomSetting = RoomSetting {
     kind: SettingKind::Offset {
         max_us: MAX_DELAY_US,
     },
-    flag_help: "Play this much later than the other rooms, or earlier (-20ms) to compensate for an amplifier's latency.\n\n\
-                The maximum is 5s. A negative delay must leave at least 40ms of the buffer.",
+    flag_help: "Play this much later than the other rooms, or earlier (-20ms).\n\n\
+                A negative delay compensates for an amplifier's latency, and must leave at least 40ms of the buffer. The maximum is 5s.",
     is_in_short_help: true,
     action_help: "Play later than the other rooms (30ms), or earlier (-20ms)",
     example: "30ms",
@@ -44,7 +44,7 @@ pub const CHANNEL: RoomSetting = RoomSetting {
         words: &["stereo", "mono", "left", "right"],
         for_one_speaker: &["left", "right"],
     },
-    flag_help: "Play only one channel, or both as mono. Two listeners with the same --name, left and right, are a stereo pair.",
+    flag_help: "Play only one channel, or both as mono. Two speakers with the same --name, left and right, are a stereo pair.",
     is_in_short_help: false,
     action_help: "Play stereo, mono, left or right",
     example: "left",
