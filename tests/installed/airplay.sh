@@ -74,6 +74,7 @@ page = 0.0.0.0:7777
 mpd = yes
 [send]
 listen = yes
+live-idle = 0
 live-rate = 22050
 END
 boot
