@@ -12,8 +12,23 @@ pinned=scripts/python/$1.txt
 root=$(realpath -m "${CARGO_TARGET_DIR:-target}")/python
 venv=$root/$1
 
+# pipx and uv's own installer put it there, which a shell may not have on its PATH yet.
+PATH=$PATH:$HOME/.local/bin
+
 say() { echo "lanradio set-up: $*" >&2; }
 has() { command -v "$1" >/dev/null; }
+
+how_to_install_uv() {
+    if has pipx; then
+        echo 'pipx install uv'
+    elif has apt-get; then
+        echo 'sudo apt-get install pipx && pipx install uv'
+    elif has brew; then
+        echo 'brew install uv'
+    else
+        echo 'curl -LsSf https://astral.sh/uv/install.sh | sh'
+    fi
+}
 
 find_python() {
     # A shim of pyenv can be on the PATH without working.
@@ -26,7 +41,7 @@ find_python() {
     elif has uv; then
         uv python install --no-bin "$version" >&2 && uv python find "$version"
     else
-        say "Python $version is missing: install it with its venv module, or install uv or micromamba, which fetch it"
+        say "Python $version is missing: install it with its venv module, or install uv, which fetches it, with:  $(how_to_install_uv)"
         return 1
     fi
 }
