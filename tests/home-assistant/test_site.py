@@ -1,8 +1,11 @@
 """The site's own entities, and rooms that come and go."""
 
+import copy
+import importlib
+
 import pytest
 
-from assistant import ActionError
+from assistant import COMPONENTS, ActionError
 from waiting import until
 
 PROBLEM = "binary_sensor.lanradio_problem"
@@ -54,6 +57,18 @@ def test_only_a_room_that_has_left_can_be_deleted(ha, building, make_box):
     laptop.shut_down()
     ha.expect(laptop.player, state="unavailable")
     delete("laptop")
+
+
+def test_room_of_a_release_before_sites_is_left_out(building, monkeypatch):
+    monkeypatch.syspath_prepend(COMPONENTS / "lanradio")
+    building.power_on()
+    report = building.hall.get("site")
+    names = [room["name"] for room in report["rooms"]]
+    old = copy.deepcopy(report["rooms"][0]) | {"name": "attic"}
+    old["speakers"][0]["outdated"] = True
+    report["rooms"].append(old)
+    site = importlib.import_module("api").Site.from_json(report)
+    assert [room.name for room in site.rooms] == names
 
 
 def test_switch_silences_todays_bells(ha, building):

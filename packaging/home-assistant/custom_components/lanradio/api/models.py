@@ -159,7 +159,7 @@ class Site:
             id=site["id"],
             name=site["name"],
             has_passphrase=site["key"],
-            rooms=tuple(map(Room.from_json, site["rooms"])),
+            rooms=tuple(map(Room.from_json, filter(_can_be_controlled, site["rooms"]))),
             stations=tuple(map(Station.from_json, site["stations"])),
             problems=tuple(map(Problem.from_json, site["problems"])),
             timetable_revision=site["timetable"]["revision"],
@@ -198,6 +198,14 @@ class Bells:
             silent_today=schedule["today"] in schedule["silent_days"],
             until_midnight=midnight - now,
         )
+
+
+def _can_be_controlled(room: Json) -> bool:
+    """Return whether a room takes part in the site.
+
+    Releases from before sites take no commands, and have a new id at each start.
+    """
+    return not all(speaker["outdated"] for speaker in room["speakers"])
 
 
 def _is_same_name(first: str, second: str) -> bool:
