@@ -233,6 +233,8 @@ check_rust
 look
 [ -z "$what" ] || { install_with_apt && look; } || true
 [ -z "$what" ] || stop "missing: $what; install with:  $(how)"
+[ "$level" != lint ] || "$(dirname "$0")/python-env.sh" lint
+[ "$level" != release-check ] || "$(dirname "$0")/python-env.sh" home-assistant
 case $level in test-lan | test-box | figures | release-check)
     cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest >&2 ||
         stop "cargo-nextest is missing: install it as https://nexte.st describes" ;;

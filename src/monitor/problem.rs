@@ -22,7 +22,7 @@ pub struct Problem {
     pub room: Option<String>,
     /// The computer that has it, if it concerns a computer's disk, clock or work.
     pub computer: Option<String>,
-    /// The station that has it, if it concerns a station; `-` is the unnamed one.
+    /// The station that has it, if it concerns a station; `-` is the main station.
     pub station: Option<String>,
     /// When it began, or when the answering computer first noticed it.
     #[cfg_attr(test, schemars(with = "crate::api::schema::Timestamp"))]
@@ -215,7 +215,7 @@ impl Condition {
         Condition { computer, ..self }
     }
 
-    /// `name` is empty for the unnamed station.
+    /// `name` is empty for the main station.
     #[must_use]
     pub(crate) fn on_station(self, name: &str) -> Condition {
         let station = Some(sanitize(if name.is_empty() { UNNAMED } else { name }));

@@ -41,7 +41,7 @@ pub struct Report {
     pub residents: usize,
     /// The rooms, sorted by name.
     pub rooms: Vec<Room>,
-    /// The stations, sorted by name. The unnamed one is first.
+    /// The stations, sorted by name. The main station is first.
     pub stations: Vec<Station>,
     /// The site's music.
     pub library: Library,
@@ -107,9 +107,9 @@ pub struct Room {
     pub name: String,
     /// Whether at least one of its speakers is running.
     pub online: bool,
-    /// Its station; `None` if that is the unnamed one, or the room is off.
+    /// Its station; `None` if that is the main station, or the room is off.
     pub station: Option<String>,
-    /// The station that it is tuned to, or returns to when it is turned on; `None` for the unnamed one.
+    /// The station that it is tuned to, or returns to when it is turned on; `None` for the main station.
     pub last_station: Option<String>,
     /// Whether it is tuned to no station.
     pub off: bool,
@@ -163,7 +163,7 @@ pub struct Speaker {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Station {
-    /// The station's name; `None` for the unnamed one.
+    /// The station's name; `None` for the main station.
     pub name: Option<String>,
     /// Whether it has a leader.
     pub on_air: bool,
@@ -292,7 +292,7 @@ impl Report {
 }
 
 impl Room {
-    /// Whether it is tuned to this station; `None` is the unnamed one.
+    /// Whether it is tuned to this station; `None` is the main station.
     pub(crate) fn is_on(&self, station: Option<&str>) -> bool {
         !self.off
             && is_same_name(

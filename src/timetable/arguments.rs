@@ -39,7 +39,7 @@ pub(crate) struct Arguments {
     pub(crate) shuffle: bool,
     /// The rooms that the rule addresses; empty for all.
     pub(crate) rooms: Vec<String>,
-    /// The rule's station; empty for the unnamed one.
+    /// The rule's station; empty for the main station.
     pub(crate) station: Option<String>,
     /// What people call the rule or the day.
     pub(crate) label: Option<String>,

@@ -50,7 +50,7 @@ pub(crate) struct Report {
     pub(crate) silent_days: Vec<Date>,
     /// The names of all day types.
     pub(crate) day_types: Vec<String>,
-    /// What the imports of calendars do with these titles. Release 16134ff4 lacks the field.
+    /// What the imports of calendars do with these titles. Release 0.1.2 lacks the field.
     #[cfg_attr(test, schemars(with = "Vec<TitleChoice>"))]
     pub(crate) title_choices: Option<Vec<TitleChoice>>,
     /// The sounds that rules can name.

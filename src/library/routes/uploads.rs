@@ -75,8 +75,11 @@ struct UploadPage {
     used_bytes: u64,
     /// What is left of the quota.
     free_bytes: u64,
+    /// The number of items that were skipped.
     offset: usize,
+    /// The lasting uploads.
     songs: Vec<Song>,
+    /// The length of the whole list.
     total: usize,
 }
 
@@ -97,7 +100,9 @@ struct KeptUpload {
     /// Its id in the library.
     #[cfg_attr(test, schemars(with = "crate::api::schema::ShortId"))]
     id: SongId,
+    /// Its title.
     title: String,
+    /// Its artist; may be empty.
     artist: String,
 }
 

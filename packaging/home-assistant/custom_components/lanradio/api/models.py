@@ -82,6 +82,7 @@ class NowPlaying:
     # None if the leader runs an older release.
     position_ms: int | None
     position_at: datetime
+    is_advancing: bool
     duration_ms: int | None
 
     @classmethod
@@ -94,6 +95,7 @@ class NowPlaying:
             cover=playing["cover"],
             position_ms=playing["position_ms"],
             position_at=datetime.now(UTC),
+            is_advancing=playing["advancing"],
             duration_ms=playing["duration_ms"],
         )
 
