@@ -9,10 +9,11 @@ import sys
 
 from websockets.sync.client import connect
 
-from building import BRIDGE_ADDRESS, http
+from building import BRIDGE_ADDRESS, HOST_NAME, http
 from waiting import until
 
 URL = f"http://{BRIDGE_ADDRESS}:8123"
+NAMED_URL = f"http://{HOST_NAME}:8123"
 COMPONENTS = Path(__file__).parents[2] / "packaging/home-assistant/custom_components"
 FLOWS = "/api/config/config_entries/flow"
 START_S = 300
@@ -20,6 +21,9 @@ START_S = 300
 CONFIGURATION = f"""
 homeassistant:
   internal_url: {URL}
+  external_url: {NAMED_URL}
+  media_dirs:
+    local: MEDIA_FOLDER
 zeroconf:
 logger:
   default: warning
@@ -36,7 +40,11 @@ class Assistant:
     def __init__(self, folder):
         self.folder = folder / "home-assistant"
         shutil.copytree(COMPONENTS, self.folder / "custom_components")
-        (self.folder / "configuration.yaml").write_text(CONFIGURATION)
+        self.media = self.folder / "media"
+        self.media.mkdir()
+        (self.folder / "configuration.yaml").write_text(
+            CONFIGURATION.replace("MEDIA_FOLDER", str(self.media))
+        )
         self.log = self.folder / "output.log"
         self._process = None
         self._token = None

@@ -10,6 +10,8 @@ from waiting import until
 
 LANRADIO = os.environ["LANRADIO_BINARY"]
 BRIDGE_ADDRESS = "10.77.0.1"
+HOST_NAME = "homeassistant.test"
+NAS_NAME = "nas.test"
 
 ALBUM = "Hiss & Hum"
 ARTIST = "Édith+Noise"
@@ -38,6 +40,14 @@ def make_bridge():
         "link set lan up",
         "route add default dev lan",
     )
+
+
+def name_bridge(folder):
+    """Give the bridge's address host names, in the tests' own mount namespace."""
+    assert os.getpid() == 1, "run scripts/check-home-assistant.sh, which isolates this"
+    hosts = folder / "hosts"
+    hosts.write_text(f"127.0.0.1 localhost\n{BRIDGE_ADDRESS} {HOST_NAME} {NAS_NAME}\n")
+    run("mount", "--bind", hosts, "/etc/hosts")
 
 
 def make_music(folder):
@@ -200,6 +210,11 @@ class Box:
             (song["title"] for song in songs if song["state"] == "playing"), None
         )
 
+    def upcoming(self):
+        """Return the ids of the current and the waiting songs of its station."""
+        songs = self.get("queue")["songs"]
+        return [song["id"] for song in songs if song["state"] != "played"]
+
     def listeners(self):
         return sum(node["listens"] for node in self.get("rooms")["rooms"])
 
@@ -266,7 +281,10 @@ class Building:
             self.kitchen.post("site/tune", room=box.name, station="-")
             self.kitchen.post("site/volume", room=box.name, percent=100)
         album = self.kitchen.get("library/albums")["albums"][0]["id"]
-        self.kitchen.post("stations/-/enqueue", album=album, when="replace")
+        added = self.kitchen.post("stations/-/enqueue", album=album, when="replace")
+        # The queue of the previous test may have been at the same title.
+        until(lambda: all(box.upcoming()[:1] == [added["first"]] for box in self.boxes))
+        until(lambda: all(len(box.upcoming()) == len(TITLES) for box in self.boxes))
         until(lambda: all(box.title() == TITLES[0] for box in self.boxes))
         until(lambda: all(box.listeners() == len(self.boxes) for box in self.boxes))
 

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from assistant import Assistant
-from building import TITLES, Box, Building, make_bridge, make_music
+from building import TITLES, Box, Building, make_bridge, make_music, name_bridge
 from waiting import until
 
 PASSPHRASE = "acid acorn acre acts afar affix"
@@ -19,8 +19,9 @@ def music(tmp_path_factory):
 
 
 @pytest.fixture(scope="session")
-def bridge():
+def bridge(tmp_path_factory):
     make_bridge()
+    name_bridge(tmp_path_factory.mktemp("names"))
 
 
 @pytest.fixture(scope="session", params=[None, PASSPHRASE], ids=["open", "passphrase"])

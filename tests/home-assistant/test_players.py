@@ -1,5 +1,6 @@
 """What a room's player shows and does."""
 
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 
 import pytest
@@ -13,6 +14,11 @@ def position_s(player):
     """Return the position that Home Assistant's frontend would show now."""
     since = datetime.fromisoformat(player["media_position_updated_at"])
     return player["media_position"] + (datetime.now(UTC) - since).total_seconds()
+
+
+def to(action, players, **data):
+    """Return a step of a script."""
+    return {"action": f"media_player.{action}", "data": {"entity_id": players, **data}}
 
 
 def play_elsewhere(box):
@@ -67,6 +73,76 @@ def test_playback_commands_reach_the_station(ha, building):
     ha.act("media_previous_track", hall.player)
     ha.act("media_play", hall.player)
     ha.expect(hall.player, state="playing", media_title=TITLES[0])
+
+
+def test_action_on_all_rooms_of_a_station_runs_once(ha, building):
+    hall, players = building.hall, [box.player for box in building.boxes]
+    for action, title in [
+        ("next", "Second"),
+        ("next", "Third"),
+        ("previous", "Second"),
+    ]:
+        if action == "previous":
+            # Later in a song, "previous" would only restart it.
+            ha.act("media_player.media_pause", players)
+            ha.act("media_player.media_seek", players, seek_position=0)
+        ha.act(f"media_player.media_{action}_track", players)
+        until(lambda title=title: hall.title() == title)
+    total = hall.get("queue")["total"]
+    song = {"media_content_type": "music", "media_content_id": "first"}
+    ha.act("media_player.play_media", players, enqueue="add", **song)
+    assert (hall.title(), hall.get("queue")["total"]) == ("Second", total + 1)
+
+
+def test_action_on_two_stations_reaches_both(ha, building):
+    play_elsewhere(building.terrace)
+    ha.expect(building.terrace.player, source="jazz", state="playing")
+    ha.act("media_player.media_pause", [box.player for box in building.boxes])
+    for box in building.boxes:
+        ha.expect(box.player, state="paused")
+
+
+def test_two_presses_of_next_skip_two_songs(ha, building):
+    boxes = [building.hall, building.kitchen]
+    with ThreadPoolExecutor() as threads:
+        list(threads.map(lambda box: ha.act("media_next_track", box.player), boxes))
+    until(lambda: building.hall.title() == TITLES[2])
+
+
+def test_two_steps_of_a_script_skip_two_songs(ha, building):
+    step = to("media_next_track", [box.player for box in building.boxes])
+    ha.command("execute_script", sequence=[step, step])
+    until(lambda: building.hall.title() == TITLES[2])
+
+
+def test_room_that_is_off_leaves_the_others_music_alone(ha, building):
+    hall, kitchen = building.hall, building.kitchen
+    kitchen.post("next")
+    kitchen.post("seek", to_ms=30_000)
+    actions = ["turn_off", "media_pause", "media_next_track", "media_previous_track"]
+    steps = [to(action, hall.player) for action in actions]
+    seek = to("media_seek", hall.player, seek_position=1)
+    ha.command("execute_script", sequence=[*steps, seek])
+    queue = kitchen.get("queue")
+    assert (kitchen.title(), queue["paused"]) == (TITLES[1], False)
+    assert queue["position_ms"] > 25_000
+
+    steps = [to("turn_on", hall.player), to("media_next_track", hall.player)]
+    ha.command("execute_script", sequence=steps)
+    until(lambda: kitchen.title() == TITLES[2])
+
+
+def test_play_switches_a_room_on_and_resumes_its_station(ha, building):
+    hall = building.hall
+    play_elsewhere(building.terrace)
+    hall.post("site/tune", room="hall", station="jazz")
+    ha.expect(hall.player, source="jazz", state="playing")
+    for station in ["jazz", "-"]:
+        hall.post(f"stations/{station}/pause")
+    ha.act("turn_off", hall.player)
+    ha.act("media_play", hall.player)
+    ha.expect(hall.player, source="jazz", state="playing")
+    assert building.kitchen.get("queue")["paused"]
 
 
 def test_volume_and_mute_change_one_room(ha, building):

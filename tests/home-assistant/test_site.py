@@ -9,6 +9,7 @@ from assistant import COMPONENTS, ActionError
 from waiting import until
 
 PROBLEM = "binary_sensor.lanradio_problem"
+BYTES_PER_SECOND = 48_000 * 4
 NO_BELLS = "switch.lanradio_no_bells_today"
 
 
@@ -20,7 +21,7 @@ def test_room_appears_goes_offline_as_a_problem_and_is_removed(ha, building, mak
     assert ha.devices()["cellar"]["via_device_id"] == ha.devices()["lanradio"]["id"]
     # A new resident needs a moment to enter itself in the site.
     until(lambda: cellar.get("site")["id"] == building.hall.get("site")["id"])
-    until(cellar.recording.exists)
+    until(lambda: cellar.recording.stat().st_size > 3 * BYTES_PER_SECOND)
 
     cellar.cut_power()
     ha.expect(cellar.player, state="unavailable")

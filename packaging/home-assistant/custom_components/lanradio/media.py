@@ -1,12 +1,21 @@
 """Sound from Home Assistant's media sources and from URLs."""
 
+from ipaddress import ip_address
+from socket import AF_INET
+
 import aiohttp
+from yarl import URL
 
 from homeassistant.components import media_source
 from homeassistant.components.media_player import async_process_play_media_url
 from homeassistant.core import HomeAssistant
 from homeassistant.exceptions import HomeAssistantError, ServiceValidationError
-from homeassistant.helpers.aiohttp_client import async_get_clientsession
+from homeassistant.helpers.aiohttp_client import (
+    HomeAssistantTCPConnector,
+    async_get_clientsession,
+)
+from homeassistant.helpers.network import is_hass_url
+from homeassistant.util.network import is_ip_address
 
 from .const import DOMAIN
 
@@ -28,6 +37,33 @@ async def async_resolve(hass: HomeAssistant, media_id: str, entity_id: str) -> s
             translation_placeholders={"media_id": media_id},
         )
     return async_process_play_media_url(hass, media_id)
+
+
+async def async_private_ip(hass: HomeAssistant, url: str) -> str | None:
+    """Return a private IPv4 address of the URL's host, if that is given by name."""
+    # Home Assistant's resolver also knows the names in .local.
+    connector = async_get_clientsession(hass).connector
+    assert isinstance(connector, HomeAssistantTCPConnector)
+    try:
+        host = URL(url).raw_host
+        if not host or is_ip_address(host):
+            return None
+        found = await connector.async_resolve_host(host)
+    except OSError, ValueError:
+        # lanradio may know the name, and it explains what is wrong with a URL.
+        return None
+    ips = (entry["host"] for entry in found if entry["family"] == AF_INET)
+    return next((ip for ip in ips if not ip_address(ip).is_global), None)
+
+
+def own_url_at(hass: HomeAssistant, url: str, ip: str) -> str | None:
+    """Return Home Assistant's own URL with this IP address for its host name.
+
+    Any other server, a certificate or a proxy on another port may need the name.
+    """
+    parsed, api = URL(url), hass.config.api
+    is_direct = api is not None and parsed.scheme == "http" and parsed.port == api.port
+    return str(parsed.with_host(ip)) if is_direct and is_hass_url(hass, url) else None
 
 
 async def async_download(hass: HomeAssistant, url: str) -> bytes:

@@ -25,21 +25,21 @@ from homeassistant.components.media_player import (
 from homeassistant.config_entries import ConfigEntryState
 from homeassistant.const import Platform
 from homeassistant.core import Event, HomeAssistant, callback
-from homeassistant.exceptions import ServiceValidationError
+from homeassistant.exceptions import HomeAssistantError, ServiceValidationError
 from homeassistant.helpers import device_registry as dr, entity_registry as er
 from homeassistant.helpers.entity_platform import AddConfigEntryEntitiesCallback
 
 from . import library, stations
 from .announcer import Announcer, Sound
-from .api import Json, LanradioError, NowPlaying, Room
+from .api import LanradioError, NowPlaying, Room
 from .const import DOMAIN, LOGGER
 from .coordinator import LanradioConfigEntry, SiteCoordinator
 from .devices import async_devices
 from .entity import LanradioEntity, unique_id
 from .errors import action_errors, translated
-from .media import async_resolve
+from .playback import Caller, Music, Playback
 
-# The calls of one announcement have to run together in order to be merged.
+# The calls of one action have to run together in order to be merged.
 PARALLEL_UPDATES = 0
 
 FEATURES = (
@@ -66,12 +66,8 @@ TUNING_FEATURES = (
     | MediaPlayerEntityFeature.TURN_ON
 )
 
-WHEN = {
-    MediaPlayerEnqueue.ADD: "end",
-    MediaPlayerEnqueue.NEXT: "next",
-    MediaPlayerEnqueue.PLAY: "now",
-    MediaPlayerEnqueue.REPLACE: "replace",
-}
+# A report arrives within this time, even if its computer has just lost power.
+REPORT_TIMEOUT_S = 10
 
 SPEECH_PREFIX = "media-source://tts/"
 
@@ -84,13 +80,16 @@ async def async_setup_entry(
     """Set up a player for each room, now and whenever one appears."""
     coordinator = entry.runtime_data
     announcer = Announcer(hass, entry, coordinator.client)
+    playback = Playback(hass, entry, coordinator.client)
     added: set[str] = set()
 
     @callback
     def add_new_rooms() -> None:
         if keys := [key for key in coordinator.rooms if key not in added]:
             added.update(keys)
-            async_add_entities(RoomPlayer(coordinator, announcer, key) for key in keys)
+            async_add_entities(
+                RoomPlayer(coordinator, announcer, playback, key) for key in keys
+            )
 
     @callback
     def forget_removed_rooms(event: Event[dr.EventDeviceRegistryUpdatedData]) -> None:
@@ -113,11 +112,16 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
     _attr_volume_step = 0.05
 
     def __init__(
-        self, coordinator: SiteCoordinator, announcer: Announcer, key: str
+        self,
+        coordinator: SiteCoordinator,
+        announcer: Announcer,
+        playback: Playback,
+        key: str,
     ) -> None:
         """Create the player of the room whose device has this key."""
         super().__init__(coordinator, coordinator.config_entry, key, is_room=True)
         self._announcer = announcer
+        self._playback = playback
         self._client = coordinator.client
         self._library = library.Library(self._client, self.get_browse_image_url)
         self._key = key
@@ -209,14 +213,12 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
     @override
     async def async_turn_on(self) -> None:
         """Switch the room on, with the station that it had."""
-        with action_errors():
-            await self._client.switch(self._room, on=True)
+        await self._async_switch(on=True)
 
     @override
     async def async_turn_off(self) -> None:
         """Switch the room off. Its station plays on in other rooms."""
-        with action_errors():
-            await self._client.switch(self._room, on=False)
+        await self._async_switch(on=False)
 
     @override
     async def async_set_volume_level(self, volume: float) -> None:
@@ -275,7 +277,7 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
 
     @override
     async def async_media_play(self) -> None:
-        """Resume the station, and switch the room on if it is off."""
+        """Switch the room on if it is off, and resume the station that it then has."""
         if self._room.off:
             await self.async_turn_on()
         await self._async_control("resume")
@@ -320,15 +322,13 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
                 )
             return
 
-        choice = await self._async_choice(media_type, media_id)
-        # As on the web page, a song or a radio only interrupts the queue.
-        is_single = choice.keys() & {"songs", "radio", "address", "find"}
-        default = MediaPlayerEnqueue.PLAY if is_single else MediaPlayerEnqueue.REPLACE
-        enqueue = kwargs.get(ATTR_MEDIA_ENQUEUE) or default
-        await self._async_control(
-            "enqueue", **choice, when=WHEN[enqueue], keep_wishes=True
-        )
-        if self._room.off and WHEN[enqueue] in ("now", "replace"):
+        enqueue = kwargs.get(ATTR_MEDIA_ENQUEUE)
+        with action_errors():
+            await self._playback.async_enqueue(
+                self._caller(), Music(media_type, media_id, enqueue)
+            )
+        is_for_later = enqueue in (MediaPlayerEnqueue.ADD, MediaPlayerEnqueue.NEXT)
+        if self._room.off and not is_for_later:
             await self.async_turn_on()
 
     @override
@@ -391,15 +391,35 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
             )
         }
 
-    async def _async_control(self, command: str, **fields: Any) -> None:
-        with action_errors():
-            await self._client.control(self._room.station, command, **fields)
+    def _caller(self) -> Caller:
+        return Caller(self.entity_id, self._room, self._context)
 
-    async def _async_choice(self, media_type: str, media_id: str) -> Json:
-        """Return the field of `enqueue` that names this music."""
-        if media_id.startswith(("http://", "https://", media_source.URI_SCHEME)):
-            return {"address": await async_resolve(self.hass, media_id, self.entity_id)}
-        return library.choice_of(media_type, media_id)
+    async def _async_control(self, command: str, **fields: int) -> None:
+        # The station that the room remembers may be playing in other rooms.
+        if self._room.off:
+            return
+        with action_errors():
+            await self._playback.async_control(self._caller(), command, **fields)
+
+    async def _async_switch(self, *, on: bool) -> None:
+        """Switch the room, and wait for the report that the next command relies on."""
+        with action_errors():
+            await self._client.switch(self._room, on=on)
+        reported = asyncio.Event()
+        stop_listening = self.coordinator.async_add_listener(reported.set)
+        try:
+            async with asyncio.timeout(REPORT_TIMEOUT_S):
+                while self._room.off == on:
+                    await reported.wait()
+                    reported.clear()
+        except TimeoutError as error:
+            raise HomeAssistantError(
+                translation_domain=DOMAIN,
+                translation_key="not_switched",
+                translation_placeholders={"room": self._room.name},
+            ) from error
+        finally:
+            stop_listening()
 
     async def _async_browse_sources(self, media_id: str | None) -> BrowseMedia:
         return await media_source.async_browse_media(

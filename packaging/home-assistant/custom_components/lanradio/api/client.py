@@ -23,6 +23,8 @@ from .node import API, Node
 # would surprise its sender.
 RETRY_FOR_S = 15
 RETRY_DELAY_S = 0.25
+# A stream that has not started by then is of no use.
+START_TIMEOUT_S = 20
 
 
 class Client:
@@ -69,7 +71,29 @@ class Client:
 
     async def control(self, station: str, command: str, **fields: Any) -> None:
         """Send a playback command or `enqueue` to a station."""
-        await self._command(f"stations/{quote(station, safe='')}/{command}", **fields)
+        await self._command(_path_of(station, command), **fields)
+
+    async def play_stream(self, station: str, url: str) -> bool:
+        """Interrupt the queue for a URL, and return whether it has started.
+
+        `enqueue` reports only a failure within a second. After any failure, the
+        queue continues.
+        """
+        path = _path_of(station, "enqueue")
+        added = await self._command(path, address=url, when="now")
+        give_up_at = time.monotonic() + START_TIMEOUT_S
+        while time.monotonic() < give_up_at:
+            await asyncio.sleep(RETRY_DELAY_S)
+            queue = await self.get(_path_of(station, "queue"), around="1")
+            states = {song["id"]: song["state"] for song in queue["songs"]}
+            match states.get(added["first"]):
+                case None:
+                    return False
+                case "played":
+                    return True
+                case "playing" if queue["position_ms"]:
+                    return True
+        return False
 
     async def announce(
         self, rooms: Iterable[Room], sound: bytes, *, chime: bool
@@ -100,11 +124,11 @@ class Client:
         """Return the picture that a `cover` field names, and its content type."""
         return await self._send(lambda node: node.get_image(cover.removeprefix(API)))
 
-    async def _command(self, path: str, **fields: Any) -> None:
+    async def _command(self, path: str, **fields: Any) -> Json:
         # All attempts share one id, so a station carries the command out once. The
         # site's commands set absolute values, which may safely be set twice.
         body = {**fields, "id": secrets.token_hex(8)}
-        await self._send(lambda node: node.post(path, body))
+        return await self._send(lambda node: node.post(path, body))
 
     async def _send[T](
         self, request: Callable[[Node], Awaitable[T]], *, is_repeatable: bool = True
@@ -122,6 +146,10 @@ class Client:
                 if not may_repeat or time.monotonic() > give_up_at:
                     raise
             await asyncio.sleep(RETRY_DELAY_S)
+
+
+def _path_of(station: str, route: str) -> str:
+    return f"stations/{quote(station, safe='')}/{route}"
 
 
 async def _with_password_check[T](
