@@ -158,7 +158,7 @@ pub enum Command {
     Devices(DevicesArgs),
     /// List the stations that are on air on this network.
     ///
-    /// A station is a queue and the rooms that play it. Without --station, commands use the main station, which is written as -.
+    /// A station is a queue and the rooms that play it. The main station has no name, and is written as `-`.
     Stations(ListArgs),
     /// Make this computer a room that plays whenever it is switched on.
     ///

@@ -48,6 +48,11 @@ pub(super) fn complete(cli: Command) -> Command {
     cli.mut_subcommands(flags::without_idle)
 }
 
+/// Also hides the shared flags that a command rarely needs, from its help and from the usage lines of its errors.
+pub(super) fn concise(cli: Command) -> Command {
+    complete(cli).mut_subcommands(flags::without_rare)
+}
+
 /// The help that `words` ask for, given the error with which the parser `cli` stopped. `None` if they ask for none.
 ///
 /// As in clap, the help is an error value, which knows its output stream and its exit code.
@@ -98,10 +103,10 @@ fn pages(cli: Command, length: Length) -> Command {
             Length::Short => command.mut_args(|flag| flag.env(None::<&str>)),
             Length::Long => flags::with_headings(command),
         };
-        let command = actions::nest(flags::without_rare(command));
+        let command = actions::nest(command);
         let finish =
             |command: Command| flags::with_pointer(command, &name, length).help_template(TEMPLATE);
         finish(command).mut_subcommands(finish)
     };
-    overview::with_list(complete(cli).mut_subcommands(page), length)
+    overview::with_list(concise(cli).mut_subcommands(page), length)
 }

@@ -68,7 +68,7 @@ pub fn main() -> ExitCode {
     if let Some(answer) = typed::answer(&words, &cli) {
         return fail(answer.trim_end(), USAGE);
     }
-    let (matches, settings) = match parse(cli, &words) {
+    let (matches, settings) = match parse(help::concise(cli), &words) {
         Ok(parsed) => parsed,
         Err(mistake) => return fail(mistake, USAGE),
     };

@@ -8,7 +8,7 @@ const CHANGING: &str = "Changing the passphrase takes four steps: `lanradio key 
 pub(super) fn actions() -> Vec<Action> {
     let step = |name, place| Action::new(name).details(CHANGING).example("", place);
     vec![
-        Action::new("show").example("", "the six words, to enter on the other computers"),
+        Action::new("show").example("", "the words to enter on other computers"),
         Action::new("enter")
             .details(
                 "It asks for the six words, because other users of this computer could see an argument. Restart `send` and `listen` \
@@ -24,6 +24,6 @@ pub(super) fn actions() -> Vec<Action> {
         step("next", "on one computer"),
         step("enter-next", "on each of the other computers"),
         step("switch", "once on every computer"),
-        step("retire", "on every computer, after all have switched"),
+        step("retire", "everywhere, once all have switched"),
     ]
 }

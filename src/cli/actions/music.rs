@@ -12,10 +12,10 @@ pub(super) fn library() -> Vec<Action> {
         Action::bare().flags(&["json"]),
         list("genres"),
         list("years"),
-        Action::new("rescan").example("", "instead of waiting for up to a minute"),
+        Action::new("rescan").example("", "now, instead of within a minute"),
         Action::new("forget")
             .details("The songs of an unavailable folder otherwise stay in the library, ready for its return.")
-            .example("", "after a computer or disk has gone for good"),
+            .example("", "when a computer has gone for good"),
     ]
 }
 
@@ -58,7 +58,7 @@ pub(super) fn playlist() -> Vec<Action> {
             .example("Morning 5 1", "make the fifth song the first"),
         named("rename")
             .argument("<NEW_NAME>", "Its new name")
-            .example("Morning 'Early shift'", "a name with spaces needs quotes"),
+            .example("Morning 'Early shift'", ""),
         named("delete").example("Morning", "its songs stay in the library"),
     ]
 }

@@ -20,8 +20,8 @@ fn rules() -> Vec<Action> {
         Action::new("list")
             .argument("[DATE]", "today, tomorrow or a date; omit it to show the whole timetable")
             .flags(&["json"])
-            .example("", "the rules, today's events, and what comes next")
-            .example("2027-03-01", "that day's events, or why no bell rings"),
+            .example("", "the rules, and what comes next")
+            .example("2027-03-01", "that day's events, or why none rings"),
         Action::new("add")
             .details(
                 "A rule's days are written as fri, mon-fri, sat,sun, daily, 2027-12-24 or 2027-12-01..2027-12-24. Its times are written as \

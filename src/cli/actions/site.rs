@@ -9,10 +9,10 @@ pub(super) fn rooms() -> Vec<Action> {
     let mut actions = vec![
         Action::bare().flags(&["expect", "json"]),
         of_room("rename")
-            .details("Two loudspeakers to which you give the same name form one room, such as a stereo pair.")
-            .argument("<NAME>", "Its new name; '' restores the computer's name")
+            .details("Two computers to which you give the same name form one room, such as a stereo pair.")
+            .argument("<NAME>", "Its new name; \"\" restores the computer's name")
             .example("pi-2 Terrace", "")
-            .example("Terrace 'Roof terrace'", "a name with spaces needs quotes"),
+            .example("Terrace 'Roof terrace'", ""),
     ];
     actions.extend(ROOM_SETTINGS.iter().map(|setting| {
         of_room(setting.name())
@@ -46,7 +46,7 @@ pub(super) fn site() -> Vec<Action> {
             .example("80", "no room plays louder than 80 %")
             .example("200", "no limit"),
         Action::new("name")
-            .argument("<NAME>", "The new name; '' removes the name")
+            .argument("<NAME>", "The new name; \"\" removes the name")
             .example("'Café Luna'", ""),
         Action::new("remove-station")
             .argument("<STATION>", "The station's name (see `lanradio rooms`)")
@@ -66,6 +66,6 @@ pub(super) fn site() -> Vec<Action> {
                 "It deletes this computer's copy of the site, its queues and its cached songs, and keeps its uploads and its passphrase. \
                  Stop lanradio on this computer first. For the packaged services, run it with sudo.",
             )
-            .example("", "before this computer moves to another building"),
+            .example("", "before it moves to another building"),
     ]
 }

@@ -17,7 +17,9 @@ pub struct CommonArgs {
     /// `listen --buffer auto` keeps the buffer as short as the network allows.
     #[arg(short, long, env = "LANRADIO_BUFFER", value_name = "DURATION", value_parser = values::buffer)]
     pub buffer: Option<Buffer>,
-    /// The station, if there are several (see `lanradio stations`).
+    /// The station, if there are several.
+    ///
+    /// `lanradio stations` lists their names.
     #[arg(short, long, env = "LANRADIO_STATION", value_name = "NAME", value_parser = values::station)]
     pub station: Option<String>,
     /// Select the station by multicast group: an address that begins with 239, and an even port.

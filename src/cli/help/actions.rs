@@ -8,6 +8,9 @@ use clap::{Arg, Command};
 use super::flags::is_shared;
 use crate::cli::actions::{self, ARGUMENT, Action};
 
+/// Explanations start in the same column as in the commands' examples, so that they do not read as further arguments.
+const MIN_EXAMPLE_WIDTH: usize = 39;
+
 /// Replaces the arguments of a command that has actions with one subcommand for each. Other commands stay as they are.
 pub(super) fn nest(command: Command) -> Command {
     let all = actions::of(command.get_name());
@@ -140,7 +143,8 @@ fn examples(command: &str, action: &Action) -> String {
     let width = explained
         .map(|(words, _)| line(words).chars().count())
         .max()
-        .unwrap_or_default();
+        .unwrap_or_default()
+        .max(MIN_EXAMPLE_WIDTH);
     let mut text = String::from("Examples:\n");
     for (words, effect) in &action.examples {
         text += format!("  {:width$}  {effect}", line(words)).trim_end();

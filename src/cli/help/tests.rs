@@ -1,3 +1,5 @@
+//! Tests of the help pages, and of the tables that they are derived from.
+
 use super::flags::POINTER;
 use super::overview::RARE;
 use super::*;
@@ -247,6 +249,21 @@ fn examples_of_actions_are_valid_and_fit_their_usage() {
 }
 
 #[test]
+fn examples_fit_a_terminal_of_80_columns() {
+    let cli = reference();
+    let commands = cli
+        .get_subcommands()
+        .flat_map(|command| command.get_subcommands().chain([command]));
+    for examples in commands.filter_map(Command::get_before_help) {
+        let examples = examples.to_string();
+        assert!(
+            examples.lines().all(|line| line.chars().count() <= 80),
+            "{examples}"
+        );
+    }
+}
+
+#[test]
 fn action_has_its_own_help_however_it_is_asked_for() {
     let add = help("help schedule add");
     assert!(
@@ -288,7 +305,7 @@ fn missing_command_or_action_shows_the_help_but_is_a_usage_error() {
 
 #[test]
 fn every_command_accepts_every_shared_flag_and_its_variable() {
-    let cli = Cli::command().no_binary_name(true);
+    let cli = concise(Cli::command()).no_binary_name(true);
     for command in cli.get_subcommands() {
         let required = command
             .get_positionals()
