@@ -176,9 +176,9 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
             self._attr_media_image_hash = digest.hexdigest()[:16]
         if playing.duration_ms is not None:
             self._attr_media_duration = round(playing.duration_ms / 1000)
-        # Home Assistant would advance the position of a station that waits for its music.
-        is_stalled = self._attr_state is MediaPlayerState.PLAYING and not playing.is_advancing
-        if playing.position_ms is not None and not is_stalled:
+        # Home Assistant would advance the position while the station waits for music.
+        is_paused = self._attr_state is MediaPlayerState.PAUSED
+        if playing.position_ms is not None and (playing.is_advancing or is_paused):
             # Home Assistant wants whole seconds, so the fraction goes into the time.
             seconds, fraction_ms = divmod(playing.position_ms, 1000)
             fraction = timedelta(milliseconds=fraction_ms)
