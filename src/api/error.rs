@@ -19,7 +19,7 @@ pub enum RequestError {
     NoStation,
     #[error("nothing is on air; start some music with lanradio send")]
     NothingOnAir,
-    #[error("this node is not the leader; send the request to the leader (see lanradio status)")]
+    #[error("this node is not the leader; send the request to the leader (see lanradio status -v)")]
     NotLeader,
     #[error("this node keeps no copy of the queue; ask another node (see GET /status)")]
     NoQueueCopy,

@@ -101,6 +101,11 @@ pub(crate) fn rescan(client: &mut Client<'_>, forget: bool) -> Result<(), AppErr
     client
         .ask_site(RESCAN, &Rescan { forget })
         .map_err(with_library_advice)?;
+    client.note(if forget {
+        "asked all computers to forget the folders that are unavailable"
+    } else {
+        "asked all computers to look for new music; lanradio library shows the result"
+    });
     Ok(())
 }
 

@@ -136,7 +136,7 @@ fn with_first_group(config: &CommonConfig, target: &Target) -> CommonConfig {
 }
 
 impl Session {
-    /// Opens everything, and reports which interface is used.
+    /// Opens everything. With `-v`, it reports the group and the interface.
     ///
     /// # Errors
     /// If there is no usable interface, or the sockets or the event file cannot be opened.

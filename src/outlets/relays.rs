@@ -95,7 +95,7 @@ impl Relays {
             .filter(|own| own.origin == own.node)
         {
             if !session.system.signals.was_typed() {
-                return console.note("a standby takes over the relay; to end it, start lanradio relay again and press Ctrl-C");
+                return console.note("another computer takes over the relay; to end it, start lanradio relay again and press Ctrl-C");
             }
             let message = Message::Relaying(Relaying {
                 ends: true,

@@ -56,6 +56,12 @@ pub(crate) fn rooms(
         return Err(client.no_node().into());
     }
     warn_of_strangers(client);
+    if !has_answer && report.rooms.is_empty() {
+        let interface = client.session.interface().to_owned();
+        client.note(&format!(
+            "no lanradio answers on {interface} (see --interface)"
+        ));
+    }
     let text = if as_json {
         format!("{}\n", json!(report))
     } else {

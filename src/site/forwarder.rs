@@ -36,7 +36,7 @@ const MAX_TRIED: usize = 3;
 pub(crate) enum Output {
     /// Make this request, and pass the result to [`Forwarder::handle_fetched`].
     Fetch(Job),
-    /// The same for a picture, which may take long.
+    /// The same for a picture, which must not delay other requests.
     FetchArtwork(Job),
     /// Add these songs to this node's own station.
     Enqueue(Call<Enqueue>),

@@ -107,6 +107,7 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
         Task::Zone(name) => {
             let zone = Some(name);
             edit(client, "zone", &Arguments { zone, ..empty })?;
+            client.note("changed the timetable's time zone");
             return Ok(tables::time(&report(client)?));
         }
         Task::SetTime(time) => return set_time(client, time),

@@ -25,7 +25,7 @@ const CHANGES: [(&str, &str); 20] = [
     ("shuffle", "shuffled the upcoming songs"),
     ("move 3 2", "moved song 3 to position 2"),
     ("remove 3", "removed 1 song"),
-    ("clear", "cleared the queue; lanradio undo brings it back"),
+    ("clear", "cleared the upcoming songs"),
     (
         "radio add Jazz http://radio.invalid/jazz",
         "saved the radio Jazz",

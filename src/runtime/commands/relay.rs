@@ -38,7 +38,7 @@ pub fn run(
         return Ok(());
     };
     if target.passphrase.is_none() {
-        session.warn(console, "the Icecast password is shared with standbys, and without a passphrase any computer on this network can become a standby; set a passphrase with lanradio key");
+        session.warn(console, "the Icecast password is shared with the computers that can take over, and without a passphrase that is any computer on this network; set a passphrase with lanradio key");
     }
     let node = NodeConfig::for_forwarding(true);
     let role = Role::Listen {

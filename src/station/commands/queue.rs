@@ -116,7 +116,7 @@ impl Wish {
     /// Says what the command did. It is `None` if the effect can be heard at once.
     fn confirmation(&self) -> Option<String> {
         Some(match self {
-            Wish::Plain("clear") => "cleared the queue; lanradio undo brings it back".into(),
+            Wish::Plain("clear") => "cleared the upcoming songs".into(),
             Wish::Plain("shuffle") => "shuffled the upcoming songs".into(),
             Wish::Remove(_) => match self.numbers().len() {
                 1 => "removed 1 song".into(),

@@ -43,17 +43,34 @@ pub fn volume(
     let text = list_or_change(client, room, change)?;
     // After Ctrl-C, the change may not have been sent.
     if let Some(change) = change.filter(|_| !client.session.system.signals.stop_asked()) {
-        client.note(&confirmation(room, change));
-    }
-    if let Some(VolumeChange::To(percent @ 1..)) = change
-        && let Some(report) = site::commands::try_fetch(client)
-    {
-        let rooms = addressed(&report, room, client.station());
-        if let Some(warning) = limit_warning(&rooms, percent) {
-            console.warn(&warning);
+        match exceeded_limit(client, room, change) {
+            Some(warning) => client.console.warn(&warning),
+            None => client.note(&confirmation(room, change)),
         }
     }
     Ok(text)
+}
+
+/// A warning if the volume limit has cut a change short.
+fn exceeded_limit(
+    client: &mut Client<'_>,
+    room: Option<&str>,
+    change: VolumeChange,
+) -> Option<String> {
+    if !matches!(change, VolumeChange::To(1..) | VolumeChange::By(1..)) {
+        return None;
+    }
+    let report = site::commands::try_fetch(client)?;
+    let rooms = addressed(&report, room, client.station());
+    let wanted = match change {
+        VolumeChange::To(percent) => percent,
+        // A step has met the limit if not one more per cent is allowed.
+        _ => {
+            let loudest = rooms.iter().filter_map(|room| room.volume_percent).max()?;
+            loudest.saturating_add(1).min(MAX_VOLUME)
+        }
+    };
+    limit_warning(&rooms, wanted)
 }
 
 fn confirmation(room: Option<&str>, change: VolumeChange) -> String {

@@ -125,7 +125,7 @@ fn forged_listing_does_not_divert_a_listener_with_the_passphrase() {
     open.wait_stderr("joining bar");
     let _bar = sender(&lan, 0, "jazz", "--station bar");
     assert_eq!(first_song(&locked), "jazz");
-    assert!(!locked.stderr().contains("tuning"));
+    assert!(!locked.stderr().contains("joining"));
     let wrong = format!("--key-file {}", lan.path("wrong.key"));
     lan.run(2, &format!("key {wrong}")).exits(0);
     lan.run(2, &format!("listen -o null --timeout 4s {wrong}"))

@@ -95,7 +95,7 @@ function speakerGroup(room, speaker, index) {
     save: text => setDelay(speaker, Number(text)),
   });
   const delivery = state.peers.find(peer => peer.name === room.name)?.delivery;
-  const box = speaker.online ? dotted(`lanradio ${speaker.version}`, speaker.address, !isPair && DELIVERIES[delivery ?? '']) : 'Offline';
+  const computer = speaker.online ? dotted(`lanradio ${speaker.version}`, speaker.address, !isPair && DELIVERIES[delivery ?? '']) : 'Offline';
   return group(isPair ? `Loudspeaker ${index + 1}` : 'Loudspeaker', [
     speaker.outdated ? html`<p class="note">Update lanradio on this room’s computer to change its settings here.</p>` : [
       speaker.online && html`<${Device} key=${speaker.id} speaker=${speaker} />`,
@@ -103,7 +103,7 @@ function speakerGroup(room, speaker, index) {
         : select('Stereo or mono', channel ?? 'stereo', channel => setOutput(speaker, 'channel', channel), 'channel', CHANNELS),
       fixed.includes('delay') ? setting('Delay', fixedAt(`${delayMs} ms`)) : setting('Delay', `${delayMs} ms`, askDelay),
     ],
-    setting('Box', box),
+    setting('Computer', computer),
     isPair && !fixed.includes('name') && setting('Make it a room of its own', '', () => separate(speaker)),
     removal(room, speaker),
   ]);
