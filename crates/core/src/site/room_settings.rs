@@ -241,7 +241,10 @@ impl RoomSetting {
     ) -> Option<(Value, bool)> {
         match self.in_beacon {
             InBeacon::Numbered(number) => {
-                let entry = listed.iter().find(|entry| entry.number == number)?;
+                let Some(entry) = listed.iter().find(|entry| entry.number == number) else {
+                    let is_known = listed.iter().any(|entry| entry.number > number);
+                    return is_known.then(|| (self.default_value(), false));
+                };
                 Some((self.accept(&entry.value)?, entry.is_fixed))
             }
             InBeacon::Speaker(read) => Some(read(speaker)),
@@ -335,19 +338,26 @@ impl RoomValues {
         }
     }
 
-    /// The numbered settings in the beacon of a speaker that has these values, and these `flags` of its own.
+    /// The numbered settings in the beacon of a speaker that has these values, and these `flags` of its own. Those at their default are
+    /// left out, except the last, which shows how many this release has.
     pub(super) fn for_beacon(&self, flags: &RoomValues) -> Vec<NumberedSetting> {
-        ROOM_SETTINGS
-            .iter()
-            .filter_map(|setting| match setting.in_beacon {
-                InBeacon::Numbered(number) => Some(NumberedSetting {
+        let mut listed = Vec::new();
+        for setting in ROOM_SETTINGS.iter().rev() {
+            let InBeacon::Numbered(number) = setting.in_beacon else {
+                continue;
+            };
+            let value = self.or_default(setting);
+            let is_fixed = flags.get(setting).is_some();
+            if listed.is_empty() || is_fixed || value != setting.default_value() {
+                listed.push(NumberedSetting {
                     number,
-                    value: self.or_default(setting),
-                    is_fixed: flags.get(setting).is_some(),
-                }),
-                InBeacon::Speaker(_) | InBeacon::No => None,
-            })
-            .collect()
+                    value,
+                    is_fixed,
+                });
+            }
+        }
+        listed.reverse();
+        listed
     }
 }
 

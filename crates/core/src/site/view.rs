@@ -242,7 +242,7 @@ impl Member {
         self.is_on(station) || self.home.as_deref().is_some_and(is_home)
     }
 
-    /// Whether it is running a release that does not have this setting, so that its beacon leaves the setting out.
+    /// Whether it is running a release that does not have this setting.
     pub(super) fn lacks(&self, setting: &RoomSetting) -> bool {
         self.is_online()
             && matches!(setting.in_beacon, InBeacon::Numbered(_))

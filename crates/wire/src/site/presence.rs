@@ -48,8 +48,8 @@ pub struct Presence {
     /// What is wrong at the node; empty for release 16134ff4.
     #[serde(deserialize_with = "appended")]
     pub faults: Vec<Fault>,
-    /// The settings of its loudspeaker that [`Speaker`] has no field for. It lists those at their default too, so a missing one is
-    /// unknown to its release.
+    /// The settings of its loudspeaker that [`Speaker`] has no field for. A missing one is at its default if a higher number is
+    /// listed, and otherwise unknown to its release.
     #[serde(deserialize_with = "appended")]
     pub settings: Vec<NumberedSetting>,
 }
