@@ -219,6 +219,8 @@ fn backup_restores_a_site_that_was_reset() {
     let mut after = site_of(&studio, 1);
     // A node that has just started may not know the time yet.
     after["timetable"]["clock"] = before["timetable"]["clock"].clone();
+    // Another process may have taken the page's port meanwhile.
+    after["rooms"][0]["speakers"][0]["page"] = speaker["page"].clone();
     // A backup does not hold the site's id, so that two buildings can be set up from one.
     for field in ["id", "host_name"] {
         assert_ne!(after[field], before[field]);
