@@ -30,9 +30,10 @@ fn second_sender_reports_what_is_playing_and_does_not_disturb_the_first() {
     first.wait_for_code(0);
     second.wait_for_code(0);
     let complaint = second.stderr();
-    for word in ["239.255.77.77", "Blue Test", "studio-7"] {
+    for word in ["on lan0", "Blue Test", "studio-7"] {
         assert!(complaint.contains(word), "{word:?} is not in {complaint}");
     }
+    assert!(!complaint.contains("239.255.77.77"), "{complaint}");
     listener.wait_for_code(0);
     let on_the_wire = capture::media(&capture.stop());
     let frames = capture::first_copies(on_the_wire.clone());
