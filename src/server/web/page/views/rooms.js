@@ -106,7 +106,7 @@ export function Rooms() {
   const stations = usedStations(site);
   for (const { off, station: name } of site.rooms) {
     if (off || stations.some(station => isSameName(station.name, name))) continue;
-    stations.push({ name, on_air: false, paused: false, title: '', artist: '', page: null, is_here: false });
+    stations.push({ name, on_air: false, paused: false, now_playing: null, title: '', artist: '', page: null, is_here: false });
   }
   return html`<header class="title"><h1>Rooms</h1></header>
     ${!site.rooms.length && empty('room', 'No room is listening yet',
