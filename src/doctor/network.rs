@@ -317,8 +317,9 @@ impl Other<'_> {
         times.sort_by(f64::total_cmp);
         let [median, slow] =
             [50, 90].map(|percent| times.get(times.len() * percent / 100).copied());
+        let (pings, replies) = node.pings_and_replies();
         // Another `doctor` (which has no HTTP port) may exit during the test, so its missing replies are not loss.
-        let loss = (node.http_port != 0).then(|| loss_percent(node.pings, times.len()));
+        let loss = (node.http_port != 0).then(|| loss_percent(pings, replies));
         findings.nodes.push(json!({
             "name": node.name, "addr": self.at.to_string(), "in": node.inbound, "out": node.outbound, "delivery": self.delivery,
             "loss_percent": loss, "round_trip_ms": median, "jitter_ms": median.map(|_| jitter),

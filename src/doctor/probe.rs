@@ -70,6 +70,8 @@ pub(super) struct Node {
     pub(super) outbound: Paths,
     /// The number of unicast pings sent to it.
     pub(super) pings: usize,
+    /// The numbers of those that were sent after its first reply. With a passphrase, earlier ones may be dropped during the handshake.
+    counted: Vec<u64>,
     /// The round-trip times of the unicast pings that it answered by unicast, by ping number.
     pub(super) round_trips: BTreeMap<u64, Duration>,
 }
@@ -150,18 +152,28 @@ impl Probe {
         if self.sent.len() >= MAX_KEPT {
             return;
         }
-        self.sent.insert(ping.number, (session.now(), to));
+        self.record_ping(ping.number, to, session.now());
         match to {
-            Some(to) => {
-                match self.nodes.get_mut(&to) {
-                    Some(node) => node.pings += 1,
-                    None => *self.candidates.entry(to).or_default() += 1,
-                }
-                session.send_to(to, &Message::Ping(ping));
-            }
+            Some(to) => session.send_to(to, &Message::Ping(ping)),
             None => {
                 let _ = session.send_control(&Message::Ping(ping));
             }
+        }
+    }
+
+    fn record_ping(&mut self, number: u64, to: Option<SocketAddr>, now: Instant) {
+        self.sent.insert(number, (now, to));
+        let Some(to) = to else {
+            return;
+        };
+        match self.nodes.get_mut(&to) {
+            Some(node) => {
+                node.pings += 1;
+                if node.pong.is_some() {
+                    node.counted.push(number);
+                }
+            }
+            None => *self.candidates.entry(to).or_default() += 1,
         }
     }
 
@@ -244,11 +256,69 @@ impl Node {
     pub(super) fn has_left(&self, end: Instant) -> bool {
         self.pong.is_some() && self.http_port != 0 && end.since(self.heard_at) > GONE_AFTER
     }
+
+    /// The number of unicast pings from which loss is measured, and how many of them were answered.
+    pub(super) fn pings_and_replies(&self) -> (usize, usize) {
+        if self.counted.is_empty() {
+            return (self.pings, self.round_trips.len());
+        }
+        let is_answered = |number: &&u64| self.round_trips.contains_key(number);
+        let replies = self.counted.iter().filter(is_answered).count();
+        (self.counted.len(), replies)
+    }
 }
 
 impl Paths {
     fn note(&mut self, is_unicast: bool) {
         self.unicast |= is_unicast;
         self.multicast |= !is_unicast;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Pings a node 20 times, and returns how many pings count and how many of those were answered.
+    fn measure(is_answered: fn(u64) -> bool) -> (usize, usize) {
+        let at: SocketAddr = "10.0.0.2:5008".parse().unwrap();
+        let now = Instant::default();
+        let mut probe = Probe::default();
+        probe.nodes.insert(at, Node::default());
+        for number in 0..20 {
+            probe.record_ping(number, Some(at), now);
+            if is_answered(number) {
+                let pong = Message::Pong(Pong {
+                    number,
+                    name: "hall".into(),
+                    version: "0.1.3".into(),
+                    wall_s: 0,
+                    http_port: 5008,
+                    listens: true,
+                });
+                probe.handle_datagram(&Datagram {
+                    channel: Channel::Unicast,
+                    from: at,
+                    arrived: now,
+                    bytes: &pong.to_bytes(),
+                });
+            }
+        }
+        probe.nodes[&at].pings_and_replies()
+    }
+
+    #[test]
+    fn pings_before_the_first_reply_are_not_loss() {
+        assert_eq!(measure(|number| number >= 3), (16, 16));
+    }
+
+    #[test]
+    fn later_pings_without_a_reply_are_loss() {
+        assert_eq!(measure(|number| number % 2 == 0), (19, 9));
+    }
+
+    #[test]
+    fn a_node_that_never_replies_loses_every_ping() {
+        assert_eq!(measure(|_| false), (20, 0));
     }
 }

@@ -100,7 +100,9 @@ fn healthy_station_passes_only_with_its_passphrase() {
         .says("ok", "jitter");
     assert!(
         healthy.0["nodes"][1]["loss_percent"] == 0.0
-            && healthy.0["nodes"][0]["round_trip_ms"].as_f64() > Some(0.0)
+            && healthy.0["nodes"][0]["round_trip_ms"].as_f64() > Some(0.0),
+        "{:#}",
+        healthy.0["nodes"]
     );
     examine_under(&lan, &["LANRADIO_NO_KEY=1"]).fails(&["key"]);
     lan.hosts[HERE].stop_answers();
