@@ -9,6 +9,7 @@ mod wishes;
 
 use std::time::Duration;
 
+use super::disk::DEAD_RADIO;
 use super::{Flags, Id, World, flags, looped, no_standby};
 use crate::api::error::RequestError;
 use crate::library::request::{Choice, Enqueue, When};
@@ -161,6 +162,28 @@ fn the_interrupted_song_continues_if_the_chosen_one_cannot_be_opened() {
             song == "a" && first + count > 550,
             "{:?}",
             world[hall].runs()
+        );
+    }
+}
+
+#[test]
+fn the_interrupted_song_continues_if_the_asked_node_gets_the_queue_late() {
+    for delay_ms in [5, 50, 150] {
+        let (mut world, hall, bar, _) = on_air(60, &flags());
+        let save = SavedEdit::SaveRadio("Gone FM".into(), DEAD_RADIO.into());
+        world.edit_site(bar, Edit::Saved(save)).unwrap();
+        world.run(5.0);
+        world[bar].fetch_delay = Duration::from_millis(delay_ms);
+        let enqueue = Enqueue {
+            when: When::Now,
+            ..Enqueue::new(1, Choice::Radio("Gone FM".into()))
+        };
+        let _answer = world.submit(bar, enqueue);
+        world.run(6.0);
+        let runs = world[hall].runs();
+        assert!(
+            matches!(runs[..], [("a", 0, _), ("a", 450.., _)]),
+            "{delay_ms} ms: {runs:?}"
         );
     }
 }

@@ -229,6 +229,7 @@ impl Waiting {
             .node()
             .plan()
             .is_to_come(first, engine.node().play_position());
+        let is_shown = |command| queue.receipt(RequestId::Command(command)).is_some();
         Ok(match self.step {
             Step::Answer | Step::AwaitRemoval(_) => Progress::Done,
             _ if engine.node().is_placing() => Progress::Waiting,
@@ -257,11 +258,14 @@ impl Waiting {
                 }
                 Progress::Waiting
             }
-            Step::AwaitPlay(command)
-                if engine.node().is_asking()
-                    && queue.receipt(RequestId::Command(command)).is_none() =>
-            {
+            Step::AwaitPlay(command) if !is_shown(command) && engine.node().is_asking() => {
                 Progress::Waiting
+            }
+            // The leader's answer can arrive before its queue does. The queue of an earlier release has no receipts.
+            Step::AwaitPlay(command)
+                if !is_shown(command) && !engine.node().plan().is_released() =>
+            {
+                Progress::Opening
             }
             Step::AwaitPlay(_) => match queue.cued().and_then(|(cued, _)| queue.get(cued)) {
                 Some(cued) if cued.id == first && cued.packets.is_none() && !cued.is_missing => {

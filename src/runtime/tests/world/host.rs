@@ -43,6 +43,8 @@ pub(in super::super) struct Host {
     pub(in super::super) addr: SocketAddr,
     /// Computers reach each other if this number is the same.
     pub(in super::super) network: usize,
+    /// How long each of its HTTP requests takes to reach the server.
+    pub(in super::super) fetch_delay: Duration,
     pub(in super::super) exit: Option<Result<(), AppError>>,
     /// Its events, as they appear in the file.
     pub(in super::super) events: Vec<Value>,
@@ -156,6 +158,7 @@ impl Host {
         let mut host = Host {
             addr,
             network: flags.network,
+            fetch_delay: Duration::ZERO,
             exit: None,
             events: Vec::new(),
             lines: Vec::new(),

@@ -105,8 +105,12 @@ impl Exchange {
         now: Instant,
     ) -> Option<Result<Vec<u8>, FetchError>> {
         let job = &self.job;
-        if now >= *self.deadline.get_or_insert(now + job.timeout) {
+        let deadline = *self.deadline.get_or_insert(now + job.timeout);
+        if now >= deadline {
             return Some(Err(job.failed("timed out".into())));
+        }
+        if now + job.timeout < deadline + client.fetch_delay {
+            return None;
         }
         let server = hosts.iter().find(|host| host.addr == job.addr);
         let server = server.filter(|server| server.network == client.network)?;
