@@ -12,12 +12,17 @@ make_workspace() { # make_workspace MANIFEST: or cargo would take an early relea
     grep -qx '\[workspace\]' "$1" || printf '\n[workspace]\n' >>"$1"
 }
 
-with_release() { # with_release COMMIT FILTER: mixed stations of that build and this one
+build_release() { # build_release COMMIT: a release never changes, so its program is kept for the next run
+    [ ! -x "$work/lanradio-$1" ] || return 0
     rm -rf "$work/source" && mkdir -p "$work/source" &&
         git archive "$1" | tar -xm -C "$work/source" &&
         make_workspace "$work/source/Cargo.toml" &&
         cargo build --locked --manifest-path "$work/source/Cargo.toml" --target-dir "$work/target" &&
-        LANRADIO_RELEASED=$work/target/debug/lanradio lan_tests released -E "$2"
+        cp "$work/target/debug/lanradio" "$work/lanradio-$1"
+}
+
+with_release() { # with_release COMMIT FILTER: mixed stations of that build and this one
+    build_release "$1" && LANRADIO_RELEASED=$work/lanradio-$1 lan_tests released -E "$2"
 }
 
 with_passphrase() {
