@@ -268,15 +268,13 @@ impl Resumer {
         if let Some((end, _)) = self.stop.take_if(|(_, at)| now >= *at) {
             self.record_stop(end, site.stop);
         }
-        let is_awaited = self
-            .rival(now)
-            .is_some_and(|rival| now < rival.since + MAX_FOUNDING_DELAY);
         let has_own = match self.stored {
             Stored::Loading { since } => now < since + LOAD_TIMEOUT,
             Stored::Ready { .. } => true,
             Stored::Unread | Stored::Nothing => false,
         };
-        node.hold_founding((is_awaited || has_own) && self.airing.is_none(), now);
+        let is_held = (self.awaits_rival() || has_own) && self.airing.is_none();
+        node.hold_founding(is_held, now);
     }
 
     /// Handles the node's exit or its move to another station. The remaining outputs bring the disk and the site up to date.
@@ -359,10 +357,7 @@ impl Resumer {
         if site.history.has_ended(version.lineage) && !has_outlived {
             return self.forget();
         }
-        if self
-            .rival(now)
-            .is_some_and(|rival| rival.offer > (version, self.process))
-        {
+        if self.is_outbid(version) {
             return;
         }
         self.offer(version);
@@ -438,6 +433,18 @@ impl Resumer {
     fn submit(&mut self, purpose: Purpose, job: Job) {
         self.jobs.push_back(purpose);
         self.outputs.push_back(Output::Disk(job));
+    }
+
+    /// Whether another node offers something newer than `version`.
+    fn is_outbid(&self, version: Version) -> bool {
+        self.rival(self.latest)
+            .is_some_and(|rival| rival.offer > (version, self.process))
+    }
+
+    /// Whether another node offers to resume the station, and still has time to do so.
+    fn awaits_rival(&self) -> bool {
+        self.rival(self.latest)
+            .is_some_and(|rival| self.latest < rival.since + MAX_FOUNDING_DELAY)
     }
 
     fn rival(&self, now: Instant) -> Option<Rival> {

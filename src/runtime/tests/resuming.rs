@@ -1,6 +1,7 @@
 //! Power cuts and reboots of resident nodes.
 
 mod disks;
+mod live_sender;
 mod mishaps;
 
 use super::storage::{Card, Fault};

@@ -38,8 +38,26 @@ impl Resumer {
             if can_record && !self.defend_file(node, broadcast, site) {
                 self.record(node, broadcast);
             }
+        } else if node.is_vacant() {
+            self.prefer_stored_queue(node, site);
         }
         self.contend(node);
+    }
+
+    /// Keeps a station that has nothing to play from blocking a stored queue. Residents continue to offer theirs, and the leader makes way.
+    fn prefer_stored_queue(&mut self, node: &mut Node, site: SiteView) {
+        if let Stored::Ready { saved, .. } = &self.stored {
+            let version = saved.version();
+            if site.is_settled
+                && !site.history.has_ended(version.lineage)
+                && !self.is_outbid(version)
+            {
+                self.offer(version);
+            }
+        }
+        if self.awaits_rival() {
+            node.make_way_for_resume();
+        }
     }
 
     /// Returns whether the file holds a newer queue than `broadcast`, which was resumed by a node that missed the newer one. If so,

@@ -47,6 +47,24 @@ impl Node {
         is_free && self.config.standby && !self.departs && !self.session.is_resumed
     }
 
+    /// Whether this node's station has no songs and no other sound, like that of a live sender whose input is silent.
+    pub(crate) fn is_vacant(&self) -> bool {
+        let plan = &self.session.plan;
+        let mut coming = plan.timeline.spans_from(self.play_position());
+        plan.has_whole_queue() && plan.queue().is_empty() && coming.next().is_none()
+    }
+
+    /// Ends this leader's [vacant](Node::is_vacant) station and starts founding again, so that a resident can resume its queue first.
+    pub(crate) fn make_way_for_resume(&mut self) {
+        let has_sound = self.has_live() || self.supplier.is_adding();
+        let is_idle = matches!(&self.role, Role::Leading(leader) if leader.is_idle());
+        if is_idle && self.stays && !has_sound && !self.departs {
+            self.abandon_station();
+            self.become_waiting(None);
+            self.found_station(self.latest);
+        }
+    }
+
     /// Founds a station with a [stranded](Queue::strand) queue, if it [can](Node::can_resume). A sender uses its own buffer and quorum.
     pub(crate) fn resume(&mut self, queue: Queue, buffer: Duration, quorum: u16, now: Instant) {
         if !self.can_resume() {
