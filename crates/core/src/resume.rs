@@ -27,6 +27,7 @@ mod usage;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use crate::doubling_delay::DoublingDelay;
 use crate::station::Node;
 use airing::Airing;
 use contest::{Claim, Contest};
@@ -53,6 +54,10 @@ const SEARCH_TIMEOUT: Duration = Duration::from_millis(3_500);
 const LOAD_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a sender defers founding while another node offers to resume the station.
 const MAX_FOUNDING_DELAY: Duration = Duration::from_secs(5);
+/// How long a leader that has made way for a resume waits before it does so again. The delay doubles each time, because a resume can fail
+/// for good, as when its quorum is missing.
+const MAKE_WAY_AFTER: Duration = Duration::from_secs(10);
+const MAX_MAKE_WAY_DELAY: Duration = Duration::from_secs(600);
 
 /// What a node knows of its site.
 #[derive(Clone, Copy, Debug, Default)]
@@ -110,6 +115,9 @@ pub struct Resumer {
     rival: Option<Rival>,
     claim: Option<Claim>,
     offers_at: Instant,
+    /// The earliest time at which this node, as a leader, makes way for a resume.
+    makes_way_at: Instant,
+    make_way_delay: DoublingDelay,
     /// The jobs whose results are still to come, oldest first.
     jobs: VecDeque<Purpose>,
     outputs: VecDeque<Output>,
@@ -165,6 +173,8 @@ impl Resumer {
             rival: None,
             claim: None,
             offers_at: now,
+            makes_way_at: now,
+            make_way_delay: DoublingDelay::new(MAKE_WAY_AFTER, MAX_MAKE_WAY_DELAY),
             jobs: VecDeque::new(),
             outputs: VecDeque::new(),
             latest: now,
@@ -268,13 +278,15 @@ impl Resumer {
         if let Some((end, _)) = self.stop.take_if(|(_, at)| now >= *at) {
             self.record_stop(end, site.stop);
         }
+        let is_awaited = self
+            .rival(now)
+            .is_some_and(|rival| now < rival.since + MAX_FOUNDING_DELAY);
         let has_own = match self.stored {
             Stored::Loading { since } => now < since + LOAD_TIMEOUT,
             Stored::Ready { .. } => true,
             Stored::Unread | Stored::Nothing => false,
         };
-        let is_held = (self.awaits_rival() || has_own) && self.airing.is_none();
-        node.hold_founding(is_held, now);
+        node.hold_founding((is_awaited || has_own) && self.airing.is_none(), now);
     }
 
     /// Handles the node's exit or its move to another station. The remaining outputs bring the disk and the site up to date.
@@ -336,39 +348,54 @@ impl Resumer {
     }
 
     fn try_to_resume(&mut self, node: &mut Node, site: SiteView) {
-        let now = self.latest;
-        let (side, since) = match &self.stored {
-            Stored::Unread if !node.config().standby => {
-                self.stored = Stored::Nothing;
-                return;
-            }
-            Stored::Unread if node.can_resume() => {
-                self.stored = Stored::Loading { since: now };
-                return self.submit(Purpose::Load, Job::Load);
-            }
-            Stored::Ready { saved, since } if node.can_resume() => (saved.side(), *since),
-            _ => return,
-        };
-        let version = side.version;
-        let has_outlived = site
-            .history
-            .ended
-            .is_some_and(|ending| endings::outlives(&side, ending));
-        if site.history.has_ended(version.lineage) && !has_outlived {
-            return self.forget();
+        if matches!(self.stored, Stored::Unread) && !node.config().standby {
+            self.stored = Stored::Nothing;
         }
-        if self.is_outbid(version) {
+        if !node.can_resume() {
             return;
         }
-        self.offer(version);
+        let Some(since) = self.offer_stored(site.history) else {
+            return;
+        };
         let wait = if site.is_on_air {
             SEARCH_TIMEOUT
         } else {
             OFFER_LASTS
         };
-        if site.is_settled && now >= since + wait {
+        if site.is_settled && self.latest >= since + wait {
             self.resume(node, site.history);
         }
+    }
+
+    /// Reads the file, and offers its queue unless that has ended or another node offers a newer one. While it is offered, returns the time
+    /// since which the station has been off the air.
+    fn offer_stored(&mut self, history: History) -> Option<Instant> {
+        let now = self.latest;
+        let (side, since) = match &self.stored {
+            Stored::Unread => {
+                self.stored = Stored::Loading { since: now };
+                self.submit(Purpose::Load, Job::Load);
+                return None;
+            }
+            Stored::Ready { saved, since } => (saved.side(), *since),
+            Stored::Loading { .. } | Stored::Nothing => return None,
+        };
+        let version = side.version;
+        let has_outlived = history
+            .ended
+            .is_some_and(|ending| endings::outlives(&side, ending));
+        if history.has_ended(version.lineage) && !has_outlived {
+            self.forget();
+            return None;
+        }
+        if self
+            .rival(now)
+            .is_some_and(|rival| rival.offer > (version, self.process))
+        {
+            return None;
+        }
+        self.offer(version);
+        Some(since)
     }
 
     fn resume(&mut self, node: &mut Node, history: History) {
@@ -433,18 +460,6 @@ impl Resumer {
     fn submit(&mut self, purpose: Purpose, job: Job) {
         self.jobs.push_back(purpose);
         self.outputs.push_back(Output::Disk(job));
-    }
-
-    /// Whether another node offers something newer than `version`.
-    fn is_outbid(&self, version: Version) -> bool {
-        self.rival(self.latest)
-            .is_some_and(|rival| rival.offer > (version, self.process))
-    }
-
-    /// Whether another node offers to resume the station, and still has time to do so.
-    fn awaits_rival(&self) -> bool {
-        self.rival(self.latest)
-            .is_some_and(|rival| self.latest < rival.since + MAX_FOUNDING_DELAY)
     }
 
     fn rival(&self, now: Instant) -> Option<Rival> {

@@ -255,7 +255,10 @@ impl Participant {
         }
         let node = self.member.engine.node();
         if node.is_founding() {
-            self.member.note("your music now plays from this computer");
+            let is_silent = self.sources.live.is_some() && !node.has_live();
+            if !is_silent {
+                self.member.note("your music now plays from this computer");
+            }
         } else if node.followed_term().is_none() && !self.outlasts_its_music() {
             self.end(Ok(()));
         }

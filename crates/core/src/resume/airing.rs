@@ -137,6 +137,11 @@ impl Airing {
         self.broadcast
     }
 
+    /// Whether the station has never had a song, and has no other sound now.
+    pub(super) fn is_vacant(&self, node: &Node) -> bool {
+        self.broadcast.is_none() && !self.has_songs && node.is_vacant()
+    }
+
     /// Whether an end for this reason leaves nothing of the queue to play now. The end of an announcement, for example, does not.
     pub(super) fn ends_queue(&self, reason: EndReason) -> bool {
         match reason {

@@ -38,7 +38,7 @@ impl Resumer {
             if can_record && !self.defend_file(node, broadcast, site) {
                 self.record(node, broadcast);
             }
-        } else if node.is_vacant() {
+        } else if airing.is_vacant(node) {
             self.prefer_stored_queue(node, site);
         }
         self.contend(node);
@@ -46,17 +46,16 @@ impl Resumer {
 
     /// Keeps a station that has nothing to play from blocking a stored queue. Residents continue to offer theirs, and the leader makes way.
     fn prefer_stored_queue(&mut self, node: &mut Node, site: SiteView) {
-        if let Stored::Ready { saved, .. } = &self.stored {
-            let version = saved.version();
-            if site.is_settled
-                && !site.history.has_ended(version.lineage)
-                && !self.is_outbid(version)
-            {
-                self.offer(version);
+        let now = self.latest;
+        let may_offer = site.is_settled && node.config().standby;
+        let offers = may_offer && self.offer_stored(site.history).is_some();
+        let is_offered = offers || self.rival(now).is_some();
+        if is_offered && now >= self.makes_way_at && node.make_way_for_resume() {
+            self.makes_way_at = now + self.make_way_delay.advance();
+            // The resident's time to resume begins only now.
+            if let Some(rival) = &mut self.rival {
+                rival.since = now;
             }
-        }
-        if self.awaits_rival() {
-            node.make_way_for_resume();
         }
     }
 

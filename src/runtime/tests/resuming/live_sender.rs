@@ -12,16 +12,20 @@ const RATE: u32 = 48_000;
 /// Cuts the power, and boots only a live sender. Returns that sender and its pipe.
 fn boot_live_sender(cafe: &mut Cafe) -> (Id, Sender<Captured>) {
     cafe.cut_power();
+    let (sender, pipe) = start_live_sender(&mut cafe.world, &flags());
+    cafe.world.run(10.0);
+    assert!(station_of(&mut cafe.world, sender).is_some());
+    (sender, pipe)
+}
+
+fn start_live_sender(world: &mut World, flags: &Flags) -> (Id, Sender<Captured>) {
     let (capture, pipe) = Capture::fake();
     pipe.send(Captured::Opened(RATE)).unwrap();
     let input = Input::Pipe("-".into(), RATE);
     let live = LiveSource::new(capture, input, Default::default(), DEFAULT_IDLE);
-    let mut sources = cafe.world.music(&[""; 0], false, &flags());
+    let mut sources = world.music(&[""; 0], false, flags);
     sources.live = Some(live);
-    let sender = cafe.world.start("live", &flags(), Role::Send, sources);
-    cafe.world.run(10.0);
-    assert!(station_of(&mut cafe.world, sender).is_some());
-    (sender, pipe)
+    (world.start("live", flags, Role::Send, sources), pipe)
 }
 
 /// Writes a square wave to the pipe in real time.
@@ -84,4 +88,36 @@ fn a_queue_that_was_stopped_does_not_disturb_the_live_sender() {
     let absent = cafe.boot(1);
     cafe.assert_silent(absent);
     assert_eq!(station_of(&mut cafe.world, sender), station);
+}
+
+#[test]
+fn a_resident_that_leads_the_silent_station_resumes_its_own_queue() {
+    let mut cafe = Cafe::new();
+    let (first, pipe) = boot_live_sender(&mut cafe);
+    play(&mut cafe.world, &pipe, 2);
+    let own = resident(&cafe.cards[0]);
+    let (second, _pipe) = start_live_sender(&mut cafe.world, &own);
+    play(&mut cafe.world, &pipe, 5);
+    assert!(is_live(&mut cafe.world, second));
+    cafe.world.kill(first);
+    cafe.world.run(10.0);
+    assert_eq!(cafe.world.titles(second).len(), SONGS.len());
+}
+
+#[test]
+fn the_stored_queue_resumes_once_its_quorum_is_back() {
+    let with_quorum = Flags {
+        quorum: Some(3),
+        ..looped()
+    };
+    let mut cafe = Cafe::with(1, &with_quorum);
+    cafe.world.run(5.0);
+    let _live = boot_live_sender(&mut cafe);
+    let room = cafe.boot(0);
+    cafe.assert_silent(room);
+    cafe.world.listen("porch", &flags());
+    cafe.world.listen("attic", &flags());
+    cafe.world.run(30.0);
+    let room = &cafe.world[room];
+    assert_eq!(room.songs(), ["a"], "{:#?}", room.lines);
 }

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use super::covering::COVER_HOLD_OFF;
 use super::follower::CoverState;
 use super::leader::Lease;
+use super::resuming::Hold;
 use super::roles::Role;
 use super::{Frames, Node, PLANNED_FRAMES};
 use crate::station::election::{Action, Outcome, SETTLING, Stance, View};
@@ -78,8 +79,9 @@ impl Node {
     pub(super) fn handle_vote_request(&mut self, from: SocketAddr, request: &VoteRequest) {
         let stance = match &self.role {
             _ if self.is_listening() => return, // it does not know yet whether the leader is alive
-            Role::Founding { .. } => Stance::Founding,
-            Role::Waiting { .. } => Stance::Waiting,
+            Role::Founding { .. } if self.hold == Hold::Free => Stance::Founding,
+            // A held founder is no rival of the resident that resumes the station.
+            Role::Founding { .. } | Role::Waiting { .. } => Stance::Waiting,
             Role::Following(following) => Stance::Following {
                 followed: following.followed(),
                 is_asking: following.election.is_asking(),

@@ -230,6 +230,8 @@ impl Node {
     /// Follows the station that the listener's player has tuned in to, or none.
     pub fn follow(&mut self, station: Option<StationId>) {
         let follows = match &self.role {
+            // The player may still be tuned to a station that has ended. A founder joins one that is on air by itself.
+            Role::Following(_) if self.is_candidate_founder() => return,
             // With a quorum, silence does not end the station: this node's vote may be needed.
             Role::Following(following) if following.quorum > 1 && station.is_none() => return,
             Role::Waiting { station, .. } => *station,

@@ -55,14 +55,18 @@ impl Node {
     }
 
     /// Ends this leader's [vacant](Node::is_vacant) station and starts founding again, so that a resident can resume its queue first.
-    pub(crate) fn make_way_for_resume(&mut self) {
+    /// Returns false if this node does not lead, or is about to play something or to hand over.
+    pub(crate) fn make_way_for_resume(&mut self) -> bool {
         let has_sound = self.has_live() || self.supplier.is_adding();
-        let is_idle = matches!(&self.role, Role::Leading(leader) if leader.is_idle());
-        if is_idle && self.stays && !has_sound && !self.departs {
-            self.abandon_station();
-            self.become_waiting(None);
-            self.found_station(self.latest);
+        let is_idle = matches!(&self.role, Role::Leading(leader)
+            if leader.is_idle() && leader.leaving.is_none());
+        if !is_idle || has_sound || !self.stays || self.departs {
+            return false;
         }
+        self.abandon_station();
+        self.become_waiting(None);
+        self.found_station(self.latest);
+        true
     }
 
     /// Founds a station with a [stranded](Queue::strand) queue, if it [can](Node::can_resume). A sender uses its own buffer and quorum.
