@@ -190,5 +190,9 @@ inside apt-get -qq purge lanradio >/dev/null
 has_ended
 left=$(cd "$root" && find . -iname '*airplay*')
 [ "$left" = ./etc/default/lanradio-airplay ] || fail "left behind: $left"
+# Debian's service does not run as root, and crashes if it cannot read its settings.
+speaker=Debian
+echo "general = { name = \"$speaker\"; };" >"$root/etc/shairport-sync.conf"
+chmod 644 "$root/etc/shairport-sync.conf"
 inside systemctl start shairport-sync
-inside systemctl is-active --quiet shairport-sync || fail "Debian's service does not start"
+await "Debian's service" is_advertised
