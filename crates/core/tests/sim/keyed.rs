@@ -3,7 +3,7 @@
 use lanradio_wire::keys::Key;
 
 use crate::directed::{a_crash, crash_after_crash, runs};
-use crate::scale::{seeds, size};
+use crate::scale::{sample_size, seeds};
 use crate::seeds::{no_invariant_breaks, prepare, prepare_with_quorum};
 use crate::simulator::adversary::Adversary;
 use crate::simulator::faults::Fault;
@@ -73,7 +73,7 @@ fn no_invariant_breaks_in_any_random_run_with_an_adversary() {
         "replayed",
         "unproven",
     ];
-    no_invariant_breaks(size(40, 2_000), run, &coverage);
+    no_invariant_breaks(sample_size(40, 2_000), run, &coverage);
 }
 
 #[test]

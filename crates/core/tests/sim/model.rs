@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use lanradio_core::station::queue::{EntryId, Turn};
 use lanradio_core::station::supplier::NewSong;
 
-use crate::scale::size;
+use crate::scale::sample_size;
 use crate::seeds::no_invariant_breaks;
 use crate::simulator::world::{Feed, World};
 use reference::Reference;
@@ -109,5 +109,5 @@ fn the_queue_equals_its_reference_whatever_fails() {
         "missing files",
         "cleared lists",
     ];
-    no_invariant_breaks(size(100, 100_000), run, &coverage);
+    no_invariant_breaks(sample_size(100, 100_000), run, &coverage);
 }

@@ -11,7 +11,7 @@ use lanradio_wire::control::Message;
 use lanradio_wire::keys::Key;
 use lanradio_wire::subscription::{Cookie, Subscribe};
 
-use crate::scale::size;
+use crate::scale::sample_size;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::Host;
 use crate::simulator::multicast::Multicast::{self, Bursty, Good, Lossy, Missing, ReceiveOnly};
@@ -81,7 +81,7 @@ fn count(world: &World, what: &str) -> u64 {
 }
 
 fn seeds() -> Range<u64> {
-    0..size(2, 30)
+    0..sample_size(2, 30)
 }
 
 #[test]

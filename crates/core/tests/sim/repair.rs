@@ -13,7 +13,7 @@ mod table;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::scale::size;
+use crate::scale::sample_size;
 use channel::Loss;
 use pair::{Setup, Tally, run};
 use table::Row;
@@ -83,10 +83,10 @@ const PARTS: [Part; 3] = [
 /// Two setups for each cell of `part`: one without a replica and one with.
 fn setups(part: &Part) -> Vec<Setup> {
     let frames = |loss, replica: bool| match loss {
-        _ if replica => size(2_000, 500_000),
-        _ if part.both_ways => size(3_000, 500_000),
-        Loss::Random(_) => size(10_000, 1_000_000),
-        Loss::Bursts(_) => size(10_000, 2_000_000),
+        _ if replica => sample_size(2_000, 500_000),
+        _ if part.both_ways => sample_size(3_000, 500_000),
+        Loss::Random(_) => sample_size(10_000, 1_000_000),
+        Loss::Bursts(_) => sample_size(10_000, 2_000_000),
     };
     let mut setups = Vec::new();
     for (seed, &loss) in (1..).zip(part.losses) {

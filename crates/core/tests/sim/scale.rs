@@ -1,6 +1,7 @@
 //! Size of a simulator run: a sample for `make test`, or the full counts for `make soak`.
 //!
-//! `LANRADIO_SOAK=1` selects the full counts. `LANRADIO_SEED=n` repeats one seed of every test that loops over seeds.
+//! `LANRADIO_SOAK=1` selects the full counts, and `SOAK_PERCENT=n` a part of them. `LANRADIO_SEED=n` repeats one seed of every test that
+//! loops over seeds.
 
 use std::ops::Range;
 
@@ -10,11 +11,17 @@ pub(crate) fn size<T>(quick: T, soak: T) -> T {
     if is_soak { soak } else { quick }
 }
 
+/// The number of seeds or frames for this run, which is never less than `quick`.
+pub(crate) fn sample_size(quick: u64, soak: u64) -> u64 {
+    let percent = number_in("SOAK_PERCENT").unwrap_or(100);
+    size(quick, quick.max(soak * percent / 100))
+}
+
 /// The seeds for this run.
 pub(crate) fn seeds(quick: u64, soak: u64) -> Range<u64> {
     match chosen_seed() {
         Some(seed) => seed..seed + 1,
-        None => 0..size(quick, soak),
+        None => 0..sample_size(quick, soak),
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::scale::{chosen_seed, number_in, size};
+use crate::scale::{chosen_seed, number_in, sample_size};
 use crate::simulator::checks::wraps;
 use crate::simulator::excuses;
 use crate::simulator::faults::Fault;
@@ -218,13 +218,13 @@ fn run_all(
 
 #[test]
 fn no_invariant_breaks_in_any_random_run() {
-    no_invariant_breaks(size(200, SOAK_SEEDS), run, &COVERAGE);
+    no_invariant_breaks(sample_size(200, SOAK_SEEDS), run, &COVERAGE);
 }
 
 #[test]
 fn no_invariant_breaks_in_any_random_run_with_a_quorum() {
     let coverage = ["covers", "claims", "hand-overs", "heals", "leases lost"];
-    no_invariant_breaks(size(50, SOAK_SEEDS / 4), run_with_quorum, &coverage);
+    no_invariant_breaks(sample_size(50, SOAK_SEEDS / 4), run_with_quorum, &coverage);
 }
 
 #[test]
@@ -237,7 +237,11 @@ fn no_invariant_breaks_in_any_random_run_with_bad_multicast() {
         "merges",
         "hand-overs",
     ];
-    no_invariant_breaks(size(100, SOAK_SEEDS), run_with_bad_multicast, &coverage);
+    no_invariant_breaks(
+        sample_size(100, SOAK_SEEDS),
+        run_with_bad_multicast,
+        &coverage,
+    );
 }
 
 /// Seeds beyond the usual range that once found a bug.

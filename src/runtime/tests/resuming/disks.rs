@@ -97,7 +97,8 @@ fn damaged_queue_is_reported_and_replaced_and_a_newer_one_is_left_alone() {
 /// The cuts come during writes, elections and the resume itself. After each one, all rooms must play one station from near its position.
 #[test]
 fn power_cuts_at_random_instants_lose_neither_the_position_nor_an_edit() {
-    let usual = std::env::var_os("LANRADIO_SOAK").map_or(3, |_| 300);
+    let percent = std::env::var("SOAK_PERCENT").map_or(100, |percent| percent.parse().unwrap());
+    let usual = std::env::var_os("LANRADIO_SOAK").map_or(3, |_| 3 * percent);
     let seeds = std::env::var("LANRADIO_SEEDS").map_or(usual, |seeds| seeds.parse().unwrap());
     for seed in 0..seeds {
         println!("seed {seed}");

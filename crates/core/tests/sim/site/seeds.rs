@@ -12,7 +12,7 @@ use lanradio_wire::site::{Field, Key};
 use super::disk::Health;
 use super::network::Reach;
 use super::world::{MS, SECOND, World};
-use crate::scale::{chosen_seed, number_in, size};
+use crate::scale::{chosen_seed, number_in, sample_size};
 use crate::simulator::excuses;
 
 const STEPS: usize = 60;
@@ -319,7 +319,7 @@ fn run(seed: u64, flaw: Option<Flaw>) -> (Verdict, World) {
 fn nodes_converge_and_keep_confirmed_edits_whatever_fails() {
     let first = chosen_seed().or(number_in("LANRADIO_FIRST_SEED"));
     let count = chosen_seed().map(|_| 1).or(number_in("LANRADIO_SEEDS"));
-    let (first, count) = (first.unwrap_or(0), count.unwrap_or(size(60, 20_000)));
+    let (first, count) = (first.unwrap_or(0), count.unwrap_or(sample_size(60, 20_000)));
     let mut counts = BTreeMap::<_, u64>::new();
     let mut failures = Vec::new();
     for seed in first..first + count {
