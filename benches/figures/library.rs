@@ -114,7 +114,7 @@ fn compare(size: &str, [scan, search, restart, memory]: [[Vec<f64>; 2]; 4]) -> [
             ),
         };
     let scanning = "From the start of a resident listener until all songs are listed. They are short, tagged MP3 files in the page cache.";
-    let searching = "The mean of seven searches over HTTP, one of them with a wrong letter, for the best 100 songs of each. MPD returns its first 100, unranked.";
+    let searching = "The mean of eight searches over HTTP, one of them with a wrong letter, for the best 100 songs of each. MPD returns its first 100, unranked.";
     let restarting = "From the start of a resident with a stored index until all songs are listed.";
     let growing = "Anonymous resident memory after the first scan and the searches, less that with an empty folder.";
     [
