@@ -387,7 +387,7 @@ async fn rescan(LocalLibrary(library): LocalLibrary, client: Client, body: Body)
     };
     client
         .require_staff(
-            "only staff can rescan the library; do this on a computer that sends or listens",
+            "only staff can rescan the library; sign in with the password, or run lanradio on a computer that sends or listens",
         )
         .await?;
     Ok(start_rescan(&library, forget, true))

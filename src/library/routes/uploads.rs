@@ -33,7 +33,7 @@ const LIST: &str = "/api/v1/library/uploads";
 const ADD: &str = "/api/v1/library/uploads/add";
 const REMOVE: &str = "/api/v1/library/uploads/remove";
 
-const STAFF_ONLY: &str = "only staff can manage the uploads; sign in with the password, or do this on a computer that sends or listens";
+const STAFF_ONLY: &str = "only staff can manage the uploads; sign in with the password, or run lanradio on a computer that sends or listens";
 
 pub(super) fn routes() -> Router {
     Router::new()

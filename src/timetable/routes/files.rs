@@ -236,7 +236,7 @@ async fn receive(
     match file {
         Ok(Ok(file)) => {
             // The node checks the edit too, but refusing here avoids parsing a guest's file.
-            client.require_staff("only staff can change the timetable; do this on a computer that sends or listens").await?;
+            client.require_staff("only staff can change the timetable; sign in with the password, or run lanradio on a computer that sends or listens").await?;
             Ok(file)
         }
         Ok(Err(Unread::TooLong)) => {
