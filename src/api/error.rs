@@ -15,13 +15,15 @@ use lanradio_wire::{PlanDigest, TrackId};
 pub enum RequestError {
     #[error("{0}")]
     Forbidden(&'static str),
-    #[error("this node is not receiving a station")]
+    #[error("this computer is not receiving a station")]
     NoStation,
     #[error("nothing is on air; start some music with lanradio send")]
     NothingOnAir,
-    #[error("this node is not the leader; send the request to the leader (see lanradio status -v)")]
+    #[error(
+        "this computer is not the leader; send the request to the leader (see lanradio status -v)"
+    )]
     NotLeader,
-    #[error("this node keeps no copy of the queue; ask another node (see GET /status)")]
+    #[error("this computer keeps no copy of the queue; ask another one (see GET /status)")]
     NoQueueCopy,
     #[error("the queue is full ({0} songs); remove some songs first")]
     QueueFull(usize),
@@ -33,7 +35,7 @@ pub enum RequestError {
     NoSuchTrack(TrackId),
     #[error("this node has only the first {held} frames of track {track}; try again later")]
     Incomplete { track: TrackId, held: u64 },
-    #[error("this node has no artwork for song {0}")]
+    #[error("this computer has no artwork for song {0}")]
     NoArtwork(TrackId),
     #[error("the station has no computer with that name; GET /status lists the names")]
     NoSuchRoom,
@@ -55,7 +57,7 @@ pub enum RequestError {
     Site(#[from] site::Refusal),
     #[error(transparent)]
     Timetable(#[from] timetable::Refusal),
-    #[error("this node only carries a station; ask a computer that runs lanradio listen or send")]
+    #[error("this computer only carries a station; ask one that runs lanradio listen or send")]
     NoTimetable,
     #[error("this room is off; tune it to a station first, or use another computer")]
     RoomIsOff,

@@ -196,7 +196,8 @@ fn report_error(error: &SoundError, is_playing_here: bool, findings: &mut Findin
         let remedy = "plug it in, or choose another device on the web page or with --output (see `lanradio devices`); if this computer needs no sound, use --output null";
         findings.problem(CHECK, text, remedy);
     } else if is_playing_here {
-        let remedy = "that program may be `lanradio listen`; if the listener has no sound, close other players";
+        let remedy =
+            "that program may be `lanradio listen`; if this room has no sound, close other players";
         findings.note(CHECK, text, remedy);
     } else {
         findings.problem(

@@ -388,7 +388,7 @@ async fn queue_of(client: &Client, station: Option<String>) -> HttpResult<Queue>
         path: QUEUE.with_query(&set_fields(&selection)),
     };
     serde_json::from_slice(&client.call(request).await?)
-        .map_err(|_| RequestError::Internal("the other node's response cannot be read"))
+        .map_err(|_| RequestError::Internal("the other computer's response cannot be read"))
 }
 
 /// The current and waiting songs in the order in which they play, and how many of them are not in the library.

@@ -307,7 +307,7 @@ fn respond(call: ForwardCall, document: Vec<u8>) {
 
 fn parse<T: DeserializeOwned>(document: &[u8]) -> Result<T, RequestError> {
     serde_json::from_slice(document)
-        .map_err(|_| RequestError::Internal("the other node's response cannot be read"))
+        .map_err(|_| RequestError::Internal("the other computer's response cannot be read"))
 }
 
 /// Gives a command's JSON body an `id`, unless it has one. A malformed body is left for the other node to refuse.

@@ -21,7 +21,7 @@ impl<P: Platform> Services<P> {
     /// Responds with the sound devices of this node's speaker.
     pub(super) fn list_devices(&mut self, reply: Reply<Devices>) {
         let Some((speaker, settings)) = self.speaker.as_mut().zip(self.room.current()) else {
-            return reply.refuse(RequestError::Internal("this node has no speaker"));
+            return reply.refuse(RequestError::Internal("this computer has no speaker"));
         };
         let chosen = settings.room.device().map(Into::into);
         let fixed = self.config.site.room.get(&DEVICE).is_some();
