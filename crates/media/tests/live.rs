@@ -110,16 +110,22 @@ fn drifts(ppm: f64, seconds: u64) {
 }
 
 mod soak {
+    /// A day, or `SOAK_PERCENT` of it.
+    fn day_s() -> u64 {
+        let percent = std::env::var("SOAK_PERCENT").map_or(100, |percent| percent.parse().unwrap());
+        86_400 * percent / 100
+    }
+
     #[test]
     #[ignore = "run by make soak"]
     fn a_day_of_a_slow_card_leaves_no_gap() {
-        super::drifts(-300.0, 86_400);
+        super::drifts(-300.0, day_s());
     }
 
     #[test]
     #[ignore = "run by make soak"]
     fn a_day_of_a_fast_card_leaves_no_gap() {
-        super::drifts(300.0, 86_400);
+        super::drifts(300.0, day_s());
     }
 }
 

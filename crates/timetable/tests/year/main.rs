@@ -30,6 +30,13 @@ fn seed() -> u64 {
     std::env::var("LANRADIO_SEED").map_or(1, |seed| seed.parse().unwrap())
 }
 
+/// The year, or `SOAK_PERCENT` of it, but at least a week.
+fn soak_days() -> Range<i64> {
+    let percent = std::env::var("SOAK_PERCENT").map_or(100, |percent| percent.parse().unwrap());
+    let days = (YEAR.end - YEAR.start) * percent / 100;
+    YEAR.start..YEAR.start + days.max(7)
+}
+
 #[track_caller]
 fn assert_invariants_hold(days: Range<i64>, seed: u64) {
     let Judge {
@@ -63,7 +70,7 @@ fn assert_invariants_hold(days: Range<i64>, seed: u64) {
 #[test]
 fn no_room_hears_a_bell_twice_or_misses_one() {
     if std::env::var_os("LANRADIO_SOAK").is_some_and(|value| value == "1") {
-        return assert_invariants_hold(YEAR, seed());
+        return assert_invariants_hold(soak_days(), seed());
     }
     assert_invariants_hold(AUTUMN, seed());
     assert_invariants_hold(SPRING, seed());
