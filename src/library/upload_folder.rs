@@ -293,5 +293,10 @@ fn escaped(name: &str) -> String {
             break;
         }
     }
+    // Windows drops the dots and spaces at the end of a file's name.
+    if let Some(last @ (b'.' | b' ')) = escaped.bytes().next_back() {
+        escaped.pop();
+        escaped.push_str(percent_encode_byte(last));
+    }
     escaped
 }
