@@ -73,6 +73,12 @@ fn any_name_stays_in_the_folder_and_is_remembered() {
 }
 
 #[test]
+fn stored_name_never_ends_in_a_dot_or_a_space() {
+    let stored = ["a.mp3", "a.", "a ", ".."].map(escaped);
+    assert_eq!(stored, ["a.mp3", "a%2E", "a%20", ".%2E"]);
+}
+
+#[test]
 fn any_name_gives_a_path_in_the_library_folder() {
     let paths = ["a.mp3", "../b", "..", ""].map(library_path);
     let names = paths
