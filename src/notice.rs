@@ -397,7 +397,7 @@ fn off_air(reason: &str) -> &'static str {
     match reason {
         "ended" => "off air: the music is over",
         "stopped" => "off air: somebody has stopped the music",
-        "left" => "off air: the sender has left, and no other computer could take over",
+        "left" => "off air: the sender has left, and no other computer has taken over",
         "source_lost" => {
             "off air: the sender is gone, and no other computer has a copy of the rest"
         }
