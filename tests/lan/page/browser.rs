@@ -3,7 +3,8 @@
 //! WebDriver is JSON over HTTP: <https://www.w3.org/TR/webdriver/>.
 
 use std::fs;
-use std::io::{BufRead, BufReader};
+use std::io::{self, BufRead, BufReader};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::thread;
@@ -11,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use nix::unistd::Uid;
 use serde_json::{Value, json};
+use socket2::{Domain, Socket, Type};
 use testkit::{TIMEOUT, require};
 
 /// Chromium's flags. The browser must make no requests to the internet.
@@ -43,18 +45,9 @@ impl Browser {
     }
 
     /// Like `open`, but starts `driver`, so that the caller can set its environment.
-    pub(crate) fn open_with(mut driver: Command, dir: &Path, url: &str) -> Browser {
+    pub(crate) fn open_with(driver: Command, dir: &Path, url: &str) -> Browser {
         require("chromium");
-        require("chromedriver");
-        let mut driver = driver
-            .arg("--port=0")
-            .env("LC_ALL", "C.UTF-8") // or it finds no file with an umlaut
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        let port = port_of(&mut driver);
+        let (driver, port) = start_driver(driver);
         let profile = dir.join(format!("chromium-{port}"));
         fs::create_dir(&profile).unwrap();
         let mut args: Vec<String> = CHROMIUM_FLAGS.map(String::from).into();
@@ -269,12 +262,46 @@ impl Drop for Browser {
     }
 }
 
-/// Reads the driver's port from its output. The pipe stays open in case the driver prints more.
-fn port_of(driver: &mut Child) -> u16 {
-    let lines = BufReader::new(driver.stdout.as_mut().unwrap()).lines();
-    let port = |line: String| {
-        let (_, port) = line.split_once("successfully on port ")?;
-        port.trim_end_matches('.').parse().ok()
-    };
-    lines.map_while(Result::ok).find_map(port).unwrap()
+/// Starts ChromeDriver, and returns it with its port once it listens.
+///
+/// The driver cannot be left to choose the port: with `--port=0`, it takes one that is free on `::1`, and exits if another test is using
+/// that port on `127.0.0.1`.
+fn start_driver(mut command: Command) -> (Child, u16) {
+    require("chromedriver");
+    let reservation = reserve_port(Ipv6Addr::UNSPECIFIED.into())
+        .or_else(|_no_ipv6| reserve_port(Ipv4Addr::LOCALHOST.into()))
+        .unwrap();
+    let address = reservation.local_addr().unwrap();
+    let port = address.as_socket().unwrap().port();
+    let mut driver = command
+        .arg(format!("--port={port}"))
+        .env("LC_ALL", "C.UTF-8") // or it finds no file with an umlaut
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+
+    // The pipe stays open in case the driver prints more.
+    let mut stdout = BufReader::new(driver.stdout.as_mut().unwrap());
+    let mut output = String::new();
+    while !output.contains("started successfully") {
+        let bytes = stdout.read_line(&mut output).unwrap();
+        assert!(bytes > 0, "chromedriver did not start:\n{output}");
+    }
+    (driver, port)
+}
+
+/// Binds a free TCP port without listening on it. The address `::` covers IPv4 too.
+///
+/// While the socket is open, Linux assigns the port to no other socket, but a server that sets `SO_REUSEADDR` can bind it by number.
+fn reserve_port(ip: IpAddr) -> io::Result<Socket> {
+    let address = SocketAddr::new(ip, 0);
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+    if ip.is_ipv6() {
+        socket.set_only_v6(false)?;
+    }
+    socket.set_reuse_address(true)?;
+    socket.bind(&address.into())?;
+    Ok(socket)
 }
