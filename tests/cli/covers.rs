@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
@@ -10,7 +10,7 @@ use serde_json::Value;
 use testkit::sound::{tone, wav};
 use testkit::{Process, Studio, TIMEOUT, run, wait_until};
 
-use crate::scene::{api, get, request, studio_with};
+use crate::scene::{api, get, request, spare_address, studio_with};
 
 /// The size of the largest picture.
 const LARGEST: usize = 16 << 20;
@@ -99,8 +99,8 @@ fn read_picture(at: SocketAddr, uri: &str) -> Vec<u8> {
     }
 }
 
-/// Starts a computer that offers `beside/a.wav` and `embedded/a.wav` with these pictures, and a room with its API at [`api`] and MPD on the
-/// next port. Returns both, and the paths of the pictures.
+/// Starts a computer that offers `beside/a.wav` and `embedded/a.wav` with these pictures, and a room with its API at [`api`] and MPD at
+/// [`spare_address`]. Returns both, and the paths of the pictures.
 fn library_with(studio: &Studio, beside: &[u8], embedded: &[u8]) -> ([Process; 2], [String; 2]) {
     for folder in ["music/beside", "music/embedded"] {
         fs::create_dir_all(studio.path(folder)).unwrap();
@@ -112,11 +112,11 @@ fn library_with(studio: &Studio, beside: &[u8], embedded: &[u8]) -> ([Process; 2
     let line = format!(
         "listen --output null --events - --http {} --mpd {}",
         api(studio),
-        mpd(studio)
+        spare_address(studio)
     );
     let room = studio.listener(&line);
     wait_until("its servers", || {
-        TcpStream::connect(mpd(studio))
+        TcpStream::connect(spare_address(studio))
             .and(TcpStream::connect(api(studio)))
             .is_ok()
     });
@@ -128,10 +128,6 @@ fn library_with(studio: &Studio, beside: &[u8], embedded: &[u8]) -> ([Process; 2
         paths.iter().all(Option::is_some)
     });
     ([attic, room], paths.map(Option::unwrap))
-}
-
-fn mpd(studio: &Studio) -> SocketAddr {
-    SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 31))
 }
 
 #[test]
@@ -146,7 +142,10 @@ fn largest_covers_show_on_another_node_for_the_library_the_queue_and_mpd() {
         for path in [&paths[at], queued[at]["cover"].as_str().unwrap()] {
             assert!(fetch(api(&studio), path, "").2 == pictures[at], "{path}");
         }
-        assert!(read_picture(mpd(&studio), uri) == pictures[at], "{uri}");
+        assert!(
+            read_picture(spare_address(&studio), uri) == pictures[at],
+            "{uri}"
+        );
     }
 }
 
@@ -224,7 +223,7 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
     sender.signal(Signal::SIGKILL);
     heir.wait_event("solo");
     // A node that joins now fetches the artwork from the remaining node.
-    let late = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 31));
+    let late = spare_address(&studio);
     let newcomer = studio.start(&format!("listen --output null --events - --http {late}"));
     newcomer.wait_event("track");
     for addr in [api(&studio), late] {

@@ -7,7 +7,7 @@ use serde_json::Value;
 use socket2::{Domain, SockAddr, Socket, Type};
 use testkit::{Studio, TIMEOUT, named};
 
-use crate::scene::{api, sender, studio_with};
+use crate::scene::{api, sender, spare_address, studio_with};
 
 /// A client that reads server-sent events, as the web page does.
 struct Page {
@@ -65,7 +65,7 @@ fn playing(queue: &Value) -> Option<&str> {
 #[test]
 fn pages_on_two_nodes_get_events_for_changes_made_elsewhere() {
     let studio = studio_with(&[("one", 440), ("two", 660)]);
-    let own = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 1));
+    let own = spare_address(&studio);
     let listen = format!("listen --output null --name bar --events - --page {own}");
     let listener = studio.start(&listen);
     let _sender = sender(&studio, "one.wav two.wav");
@@ -118,7 +118,7 @@ fn page_address_is_shown_even_while_nothing_plays() {
 fn foreign_host_or_origin_is_refused_on_every_path() {
     let studio = studio_with(&[("one", 440)]);
     let at = api(&studio);
-    let page = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 1));
+    let page = spare_address(&studio);
     let _sender = studio.start(&format!(
         "send one.wav --events - --http {at} --page {page} --http-name radio.example.org,other.example.org"
     ));

@@ -28,6 +28,12 @@ pub(crate) fn api(studio: &Studio) -> SocketAddr {
     SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 3))
 }
 
+/// An address for a second server in this studio. RTCP uses this port only for UDP, whereas a node may take any port after [`api`]'s for
+/// an outgoing connection.
+pub(crate) fn spare_address(studio: &Studio) -> SocketAddr {
+    SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 1))
+}
+
 /// Starts `send ARGUMENTS` as "kitchen" with its API at [`api`], and waits until it plays.
 pub(crate) fn sender(studio: &Studio, arguments: &str) -> Process {
     let sender = studio.start(&format!(
