@@ -107,6 +107,9 @@ impl Cafe {
         self.begin_rule(&offer, &only_saturday);
         save_with("offer.wav");
 
+        // The new rule appears after its form has closed, and moves the later rows from under a tap.
+        let times = ["08:00", "08:00", "10:00", "17:00", "22:00", "22:45"];
+        phone.shows("#rules .time", &times);
         phone.tap("Last orders");
         phone.tap("Play it now");
         phone.wait("$('.toast').textContent.startsWith('Trying “Last orders”')");
