@@ -101,7 +101,7 @@ packages:
 
 bench:
 	@scripts/setup.sh build
-	cargo bench --locked
+	cargo bench --locked --features criterion
 
 instructions:
 	@scripts/setup.sh release-check

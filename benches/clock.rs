@@ -1,6 +1,6 @@
 //! Benchmarks of synchronisation: the clock filter, the device clock and the servo.
 //!
-//!     cargo bench --bench clock
+//!     cargo bench --features criterion --bench clock
 #![allow(
     missing_docs,
     clippy::unwrap_used,

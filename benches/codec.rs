@@ -1,6 +1,6 @@
 //! Benchmarks of one 20 ms frame: encoding, decoding and storing it at the default settings.
 //!
-//!     cargo bench --bench codec
+//!     cargo bench --features criterion --bench codec
 
 use std::hint::black_box;
 

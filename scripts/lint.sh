@@ -14,9 +14,9 @@ shellcheck --external-sources "${scripts[@]}"
 cppcheck --quiet --error-exitcode=1 --enable=warning,portability tests/lan/boxes/cards.c
 scripts/lint-page.sh
 scripts/lint-python.sh
-cargo clippy --workspace --locked --all-targets -- -D warnings
+cargo clippy --workspace --locked --all-features --all-targets -- -D warnings
 # --all-targets and --tests leave out a test program with `test = false`, and Cargo ignores --test beside either.
-cargo clippy --workspace --locked --test lan -- -D warnings
+cargo clippy --workspace --locked --all-features --test lan -- -D warnings
 RUSTDOCFLAGS="-D warnings" cargo doc --workspace --locked --no-deps
 # Clippy links nothing, so libopus and libFuzzer are not compiled.
 CMAKE=true CUSTOM_LIBFUZZER_PATH=unused/libfuzzer.a cargo clippy --locked --manifest-path fuzz/Cargo.toml \
