@@ -68,7 +68,7 @@ check-systems:
 
 test-lan:
 	@scripts/setup.sh test-lan
-	cargo nextest run --workspace --locked --test lan </dev/null
+	cargo nextest run --workspace --locked --cargo-profile $(or $(TEST_PROFILE),optimised) --test lan </dev/null
 	scripts/fuzz.sh 0
 
 test-box:

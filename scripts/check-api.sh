@@ -12,8 +12,8 @@ target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 url=http://127.0.0.1:7777
 
 if [ "${1:-}" != --in-namespace ]; then
-    [ $# -gt 0 ] || cargo build --locked --bin lanradio
-    exec unshare --net scripts/check-api.sh --in-namespace "$(realpath "${1:-$target/debug/lanradio}")"
+    [ $# -gt 0 ] || cargo build --profile optimised --locked --bin lanradio
+    exec unshare --net scripts/check-api.sh --in-namespace "$(realpath "${1:-$target/optimised/lanradio}")"
 fi
 lanradio=$2
 work=$(mktemp -d)

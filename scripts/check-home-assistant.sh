@@ -10,8 +10,8 @@ PATH=$PATH:/usr/sbin:/sbin
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 scripts/python-env.sh home-assistant
-[ -n "${LANRADIO_BINARY:-}" ] || cargo build --locked --bin lanradio
-LANRADIO_BINARY=$(realpath "${LANRADIO_BINARY:-$target/debug/lanradio}")
+[ -n "${LANRADIO_BINARY:-}" ] || cargo build --profile optimised --locked --bin lanradio
+LANRADIO_BINARY=$(realpath "${LANRADIO_BINARY:-$target/optimised/lanradio}")
 export LANRADIO_BINARY
 
 # The logs and recordings of the last run stay in the base folder.

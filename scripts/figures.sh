@@ -13,14 +13,14 @@ commit=$(git describe --always --dirty --exclude '*')
 # Compile first, so that no compiler runs beside a measurement.
 cargo build --locked --profile dist
 cargo bench --locked --bench figures --no-run
-cargo test --workspace --locked --test lan --test files --no-run
+cargo test --workspace --locked --profile optimised --test lan --test files --no-run
 : >"$FIGURES_OUT"
 # A program that has just been linked lies in the page cache in large blocks, which count as resident as a whole. Read it as after a boot.
 sync "$LANRADIO_BINARY"
 dd if="$LANRADIO_BINARY" iflag=nocache count=0 status=none
 
 step lan_tests figures
-step cargo test --workspace --locked --test files figures:: -- --ignored --test-threads=1
+step cargo test --workspace --locked --profile optimised --test files figures:: -- --ignored --test-threads=1
 step cargo bench --locked --bench figures -- snapcast resident idle unicast hour skip device edits library timetable
 
 cpu=$(sed -n '/^model name/{s/.*: //p;q}' /proc/cpuinfo)

@@ -7,6 +7,22 @@ cd "$(dirname "$0")/.."
 unchecked='^(scripts/(cross|demo|emulate|fuzz|music|no-cc|packages|samples|setup|systems)|tests/installed/(cargo|deb|support))\.sh$'
 mapfile -t scripts < <(find .ci/run packaging scripts tests fuzz/*.sh -name '*.sh' -o -name run | grep -Ev "$unchecked")
 
+# Prints each package of a build with its features.
+features() { cargo tree --locked --prefix none --no-dedupe --format '{p} {f}' "$@" | sort -u; }
+
+# Cargo compiles a package again, and everything above it, if a dev-dependency turns on one more of its features.
+check_shared_build() {
+    local differing
+    differing=$(comm -23 <(features --edges no-dev) <(features --workspace))
+    [ -n "$differing" ] || return 0
+    printf '%s\n' "make test cannot reuse the build of make demo. Give these packages the features that they have in the tests:" "$differing" >&2
+    return 1
+}
+
+# With the tests' profile, their build scripts and macros are reused.
+workspace=(--workspace --locked --profile "${TEST_PROFILE:-dev}")
+
+check_shared_build
 set -x
 cargo fmt --all --check
 cargo fmt --check --manifest-path fuzz/Cargo.toml
@@ -14,10 +30,10 @@ shellcheck --external-sources "${scripts[@]}"
 cppcheck --quiet --error-exitcode=1 --enable=warning,portability tests/lan/boxes/cards.c
 scripts/lint-page.sh
 scripts/lint-python.sh
-cargo clippy --workspace --locked --all-features --all-targets -- -D warnings
+cargo clippy "${workspace[@]}" --all-features --all-targets -- -D warnings
 # --all-targets and --tests leave out a test program with `test = false`, and Cargo ignores --test beside either.
-cargo clippy --workspace --locked --all-features --test lan -- -D warnings
-RUSTDOCFLAGS="-D warnings" cargo doc --workspace --locked --no-deps
+cargo clippy "${workspace[@]}" --all-features --test lan -- -D warnings
+RUSTDOCFLAGS="-D warnings" cargo doc "${workspace[@]}" --all-features --no-deps
 # Clippy links nothing, so libopus and libFuzzer are not compiled.
 CMAKE=true CUSTOM_LIBFUZZER_PATH=unused/libfuzzer.a cargo clippy --locked --manifest-path fuzz/Cargo.toml \
     --target-dir "${CARGO_TARGET_DIR:-target}/fuzz-lint" --all-targets -- -D warnings

@@ -31,11 +31,11 @@ with_passphrase() {
 
 sample_files() {
     { [ -n "${LANRADIO_SAMPLES:-}" ] || scripts/samples.sh "$work/samples"; } &&
-        LANRADIO_SAMPLES=${LANRADIO_SAMPLES:-$work/samples} cargo test --workspace --locked --test files samples -- --ignored
+        LANRADIO_SAMPLES=${LANRADIO_SAMPLES:-$work/samples} cargo test --workspace --locked --profile optimised --test files samples -- --ignored
 }
 
 under_wine() { # in a network namespace that has only a loopback interface
-    local test=(scripts/cross.sh windows test --workspace --exclude lanradio-testkit --lib --test sim)
+    local test=(scripts/cross.sh windows test --profile optimised --workspace --exclude lanradio-testkit --lib --test sim)
     "${test[@]}" --no-run && unshare --net sh -c 'ip link set lo up && exec "$@"' sh "${test[@]}"
 }
 

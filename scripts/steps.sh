@@ -11,7 +11,7 @@ step() { # step COMMAND...
 }
 
 lan_tests() { # lan_tests PROFILE [ARGUMENT...]: the tests that this profile of .config/nextest.toml selects
-    cargo nextest run --workspace --locked --test lan --run-ignored all --profile "$@"
+    cargo nextest run --workspace --locked --cargo-profile optimised --test lan --run-ignored all --profile "$@"
 }
 
 finish() {
