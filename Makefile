@@ -17,7 +17,7 @@ FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 TARGET := $(abspath $(or $(CARGO_TARGET_DIR),target))
 
-.PHONY: help demo install test lint check-systems test-lan test-box figures soak fuzz release-check proof packages bench instructions manual reference openapi music clean
+.PHONY: help demo install test lint check-systems check-windows check-macos test-lan test-box figures soak fuzz release-check proof packages bench instructions manual reference openapi music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
@@ -25,13 +25,13 @@ help:
 	@echo "make demo           play a song from one sender to three listeners on this computer"
 	@echo "make install        install lanradio into PREFIX/bin ($(PREFIX)/bin)"
 	@echo "make test           unit tests, simulator, file formats and the command line; needs no root"
-	@echo "make lint           formatting, clippy, shellcheck, the web page, Python, docs, and type checks for Windows and macOS"
+	@echo "make lint           formatting, clippy, shellcheck, the web page, Python, docs, and a type check for Windows"
 	@echo "make test-lan       tests with network namespaces, a sound server, a browser and other programs; needs root"
 	@echo "make test-box       the Debian package in virtual machines with mock sound cards; needs root"
 	@echo "make figures        measure on a quiet machine and rewrite docs/design/measurements.md; needs root"
 	@echo "make soak           the long versions of the tests; needs root"
 	@echo "make fuzz           run each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
-	@echo "make release-check  earlier releases, the HTTP API, Home Assistant, the manual, packages, test-box, Windows and ARM; needs root"
+	@echo "make release-check  earlier releases, the HTTP API, Home Assistant, the manual, packages, test-box, the fuzz build, Windows, macOS and ARM; needs root"
 	@echo "make proof          figures, soak, fuzz and release-check"
 	@echo "make packages       build the .deb, .tar.gz, and .zip for Windows and Home Assistant in dist/; SYSTEMS='arm64 windows' limits the systems"
 	@echo "make bench          run the criterion benchmarks"
@@ -59,17 +59,17 @@ test:
 lint:
 	@scripts/setup.sh lint
 	@scripts/lint.sh
-	@$(MAKE) --no-print-directory check-systems
+	@$(MAKE) --no-print-directory check-windows
 
-check-systems:
+check-systems: check-windows check-macos
+
+check-windows check-macos: check-%:
 	@scripts/setup.sh check-systems
-	scripts/cross.sh windows clippy --workspace --exclude lanradio-testkit --lib --bins --profile test -- -D warnings
-	scripts/cross.sh macos clippy --workspace --exclude lanradio-testkit --lib --bins --profile test -- -D warnings
+	scripts/cross.sh $* clippy --workspace --exclude lanradio-testkit --lib --bins --profile test -- -D warnings
 
 test-lan:
 	@scripts/setup.sh test-lan
 	cargo nextest run --workspace --locked --cargo-profile $(or $(TEST_PROFILE),optimised) --test lan </dev/null
-	scripts/fuzz.sh 0
 
 test-box:
 	@scripts/setup.sh test-box

@@ -39,6 +39,8 @@ under_wine() { # in a network namespace that has only a loopback interface
     "${test[@]}" --no-run && unshare --net sh -c 'ip link set lo up && exec "$@"' sh "${test[@]}"
 }
 
+step make --no-print-directory check-macos
+step scripts/fuzz.sh 0
 # Each release has tests of its own: 6c19b42 has no passphrases, and only 16134ff4 knows the site.
 step with_release 6c19b42 'not test(/mixed_site/)'
 step with_release b316df9 'test(/released::/) - test(/mixed_site/)'

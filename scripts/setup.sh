@@ -126,7 +126,7 @@ look() {
     esac
     case $level in fuzz | test-lan | figures | release-check) ;; *) return 0 ;; esac
     # The fuzz targets link libFuzzer, which is C++; the LAN tests make one network and time namespace for each host.
-    if ! has c++ || ! links c++ c++; then need "a C++ compiler" g++ gcc-c++ gcc -; fi
+    case $level in fuzz | release-check) links c++ c++ || need "a C++ compiler" g++ gcc-c++ gcc - ;; esac
     [ "$level" != fuzz ] || return 0
     { has ffmpeg && has ffplay; } || need ffmpeg ffmpeg ffmpeg-free ffmpeg ffmpeg
     if [ "$(uname -s)" = Linux ]; then
