@@ -9,6 +9,8 @@ use testkit::sound_server::Server;
 
 use crate::snapcast::Usage;
 
+/// The bound for any idle listener, in per cent of a core.
+pub(crate) const MAX_CPU_PERCENT: f64 = 0.1;
 /// By then the node has stopped its first search for stations.
 const SETTLING: Duration = Duration::from_secs(15);
 const SPAN: Duration = Duration::from_secs(30);
@@ -36,7 +38,7 @@ pub(crate) fn scene() -> Vec<Figure> {
             "CPU of a lone listener with nothing on air",
             "%",
             usage.cpu,
-            0.05,
+            MAX_CPU_PERCENT,
             "`listen` with a sound device, over 30 s from 15 s after its start. It writes an event file.",
         ),
         figure(

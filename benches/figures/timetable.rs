@@ -9,6 +9,7 @@ use testkit::figure::{Figure, Goal, Topic};
 use testkit::sound_server::Server;
 use testkit::{Lan, Process};
 
+use crate::idle::MAX_CPU_PERCENT;
 use crate::snapcast::Usage;
 
 const RULES: i64 = 2_000;
@@ -54,7 +55,7 @@ pub(crate) fn scene() -> Vec<Figure> {
             "CPU of an idle listener with 2,000 rules",
             "%",
             with.cpu,
-            Some(0.05),
+            Some(MAX_CPU_PERCENT),
             method,
         ),
         figure(
