@@ -41,10 +41,11 @@ under_wine() { # in a network namespace that has only a loopback interface
 
 step make --no-print-directory check-macos
 step scripts/fuzz.sh 0
-# Each release has tests of its own: 6c19b42 has no passphrases, and only 16134ff4 knows the site.
+# Each release has tests of its own: 6c19b42 has no passphrases, and the site came with 16134ff4.
 step with_release 6c19b42 'not test(/mixed_site/)'
 step with_release b316df9 'test(/released::/) - test(/mixed_site/)'
 step with_release 16134ff4 'test(/network::released::|mixed_site/)'
+step with_release 7690fc6e 'test(/network::released::|mixed_site/)'
 step with_passphrase
 step make --no-print-directory manual
 step sample_files

@@ -31,7 +31,7 @@ fn released_listener_is_a_room_that_cannot_be_moved() {
     assert!(reasons.all(|reason| reason == "control_unknown"), "{stats}");
 }
 
-/// A resident room of 16134ff4 on host 0, and a current one on host 1. Each offers a song that is named after it.
+/// A resident room of 0.1.2 or later on host 0, and a current one on host 1. Each offers a song that is named after it.
 struct MixedSite {
     building: Building,
     programs: [String; 2],
