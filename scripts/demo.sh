@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What does lanradio do? One sender and three listeners on this machine's loopback interface, and what came of it.
+# One sender and three listeners on this machine's loopback interface. The sender is killed in mid-song, and a listener takes over.
 # Two listeners record to WAV files in demo-out/; the third plays on the speakers, if there are any. Nothing leaves this machine. Works without a terminal, too.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -8,12 +8,14 @@ music=assets/demo.ogg
 out=demo-out
 group=239.255.$((RANDOM % 256)).$((1 + RANDOM % 254)):$((20000 + 2 * (RANDOM % 10000)))
 bound=120 # seconds for half a minute of music: longer means that something hangs
+kill_after=750 # frames, which is half of the song
+listeners=(listener-1 listener-2 speakers)
 pids=()
 
 main() {
     echo "Building lanradio (the first time this takes several minutes) ..."
-    cargo build --release --locked --bin lanradio </dev/null
-    lanradio=${CARGO_TARGET_DIR:-target}/release/lanradio
+    cargo build --locked --bin lanradio </dev/null
+    lanradio=${CARGO_TARGET_DIR:-target}/debug/lanradio
     trap stop EXIT
     trap 'echo; echo "Stopped."; exit 130' INT TERM HUP
     mkdir -p $out
@@ -23,6 +25,7 @@ main() {
     echo
     echo "Three listeners tune in to $group on the loopback interface; then a sender goes on air there."
     echo "Two of them record, the third one plays on the speakers, if there are any."
+    echo "Halfway through the song, the sender is killed. Listen for a gap."
     echo
     for i in 1 2; do
         "$lanradio" listen --once --timeout 30s --interface lo --group "$group" --name "listener-$i" \
@@ -33,10 +36,11 @@ main() {
     "$lanradio" listen --once --timeout 30s --interface lo --group "$group" --name speakers \
         --events $out/speakers.jsonl </dev/null 2>$out/speakers.log &
     pids+=($!)
-    for log in listener-1 listener-2 speakers; do await_line $out/$log.log; done
+    for log in "${listeners[@]}"; do await_line $out/$log.log; done
     "$lanradio" send --interface lo --group "$group" --name sender --events $out/sender.jsonl $music </dev/null &
     pids+=($!)
 
+    kill_sender
     await_all
     sleep 0.2 # the last lines of the listeners
     summary
@@ -63,6 +67,22 @@ label() {
     done
 }
 
+# Kills the sender as a power cut would, once half of the song has played and a listener has a copy of the rest.
+kill_sender() {
+    local sender=${pids[3]} deadline=$((SECONDS + bound)) received=0
+    until [ "${received:-0}" -ge $kill_after ] && grep -qs '"event":"safe"' $out/sender.jsonl; do
+        if ! kill -0 "$sender" 2>/dev/null || [ $SECONDS -ge $deadline ]; then
+            echo "The demo failed before the takeover. See the messages above, and $out/*.log." >&2
+            exit 1
+        fi
+        sleep 0.2
+        received=$(counter $out/listener-1.jsonl received)
+    done
+    printf '\n\n%s\n\n' ">>> The song has been copied. Killing the sender with kill -9 ..."
+    { kill -9 "$sender" && wait "$sender"; } 2>/dev/null || true
+    unset 'pids[3]'
+}
+
 await_all() {
     local deadline=$((SECONDS + bound)) pid
     for pid in "${pids[@]}"; do
@@ -83,9 +103,23 @@ counter() {
     sed -n "/\"event\":\"stats\"/s/.*\"$2\":\([0-9]*\).*/\1/p" "$1" 2>/dev/null | tail -n 1 || true
 }
 
+# Says which listener took over. Fails if none did.
+report_takeover() {
+    local name frame status=1
+    for name in "${listeners[@]}"; do
+        frame=$(sed -n '/"event":"took_over"/s/.*"frame":\([0-9]*\).*/\1/p' "$out/$name.jsonl" | tail -n 1)
+        [ -n "$frame" ] || continue
+        echo "The sender was killed, and \"$name\" took over $((frame / 50)) s into the song."
+        status=0
+    done
+    [ $status = 0 ] || echo "The sender was killed, and no listener took over."
+    return $status
+}
+
 summary() {
     local ok=true i code wav
-    wait "${pids[3]}" || { echo "The sender failed (exit code $?)."; ok=false; }
+    echo
+    report_takeover || ok=false
     echo
     echo "What the listeners got"
     echo "                 seconds   frames received       lost       gaps   file"
@@ -117,7 +151,7 @@ summary() {
         echo "No sound device plays here, so nothing was heard; the files hold it."
     fi
     if cmp -s $out/listener-1.wav $out/listener-2.wav; then
-        echo "Both files are identical, to the last sample. Play one of them: it is what the sender sent."
+        echo "Both files are identical, to the last sample. Play one of them: the takeover is in the middle."
     elif [ "$(counter $out/listener-1.jsonl concealed)$(counter $out/listener-2.jsonl concealed)" = 00 ]; then
         echo "The files differ although no frame was missing: that is a bug."
         exit 1
