@@ -28,9 +28,7 @@ fn play_hostile_title(
     let listener = spawn(command(&[
         "listen", "--output", "null", "--once", "--events", "-",
     ]));
-    if !extra.contains(&"-q") {
-        listener.wait_stderr("lo");
-    }
+    listener.wait_event("stats");
     let sender = spawn(command(&["send", "nasty.flac", "--events", "-"]));
     (sender.finish().exits(0), listener.finish().exits(0))
 }

@@ -109,10 +109,9 @@ fn delay_channel_and_station_change_at_once_on_a_device_that_stays_open() {
     let _bar = lan.start(3, "B", &["send", &right, "--station", "bar"]);
     let after = |line: &str| {
         lan.run(2, line).exits(0);
+        // This is the time within which a change must be heard.
         sleep(Duration::from_secs(2));
-        let recorder = bus.record();
-        sleep(Duration::from_secs(2));
-        recorder.stop()
+        bus.record_for(2)
     };
 
     // The servo alone would take a minute for the first of these steps.

@@ -75,6 +75,15 @@ impl Bus {
         self.record_in_blocks(20)
     }
 
+    /// Records all players until the server has played for `seconds`, however long a busy machine takes for that.
+    pub(crate) fn record_for(&self, seconds: usize) -> Recording {
+        let recorder = self.record();
+        wait_until("the end of the recording", || {
+            recorder.tape.lock().unwrap().bytes.len() >= seconds * RATE * FRAME
+        });
+        recorder.stop()
+    }
+
     /// Records all players, with the sink mixing at most `ms` milliseconds at a time.
     pub(crate) fn record_in_blocks(&self, ms: u32) -> Recorder {
         let mut command = self.server.client("parec");

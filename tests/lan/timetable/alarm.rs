@@ -2,8 +2,6 @@
 
 use std::fs;
 use std::process::Command;
-use std::thread::sleep;
-use std::time::Duration;
 
 use testkit::measure::percentile;
 use testkit::recording::follow::{Heard, follow};
@@ -12,7 +10,7 @@ use testkit::sound::{raw_samples, strength};
 use testkit::sound_server::RATE;
 use testkit::{Lan, Process, music, wait_until, wav};
 
-use crate::insync::bus::Bus;
+use crate::insync::bus::{Bus, Recording};
 
 /// Above the siren's fundamental, and below most of its harmonics.
 const MESSAGE_HZ: f64 = 1_350.0;
@@ -110,21 +108,29 @@ fn devices_play_the_alarm_in_step_after_a_move_and_a_late_start() {
     lan.run(3, "tune N1 off").exits(0);
     let late = room(2);
     late.wait_event("alarm");
-    sleep(Duration::from_secs(5));
+    wait_until("the alarm on all three devices", || {
+        let recording = bus.record_for(2);
+        (1..=2).all(|n| behind_first_room_ms(&recording, n).is_ok())
+    });
 
-    let recorder = bus.record();
-    sleep(Duration::from_secs(4));
-    let recording = recorder.stop();
+    let recording = bus.record_for(4);
     for n in [1, 2] {
-        let windows = follow(recording.side(0, 0), recording.side(n, 0), 0.0);
-        let delays = windows.iter().filter_map(|window| match window {
-            Heard::At(samples) => Some(samples * 1e3 / RATE as f64),
-            Heard::Silence | Heard::Unknown => None,
-        });
-        let delays: Vec<f64> = delays.collect();
-        assert!(2 * delays.len() > windows.len(), "room {n}: {windows:?}");
-        let late_ms = percentile(&delays, 50.0);
+        let late_ms = behind_first_room_ms(&recording, n).unwrap();
         println!("room {n} is {late_ms:.3} ms behind room 0");
         assert!(late_ms.abs() < 20.0, "room {n}: {late_ms} ms");
     }
+}
+
+/// The median delay of room `n` after room 0. Fails unless the two play the same sound in most of the recording.
+fn behind_first_room_ms(recording: &Recording, n: usize) -> Result<f64, String> {
+    let windows = follow(recording.side(0, 0), recording.side(n, 0), 0.0);
+    let delays = windows.iter().filter_map(|window| match window {
+        Heard::At(samples) => Some(samples * 1e3 / RATE as f64),
+        Heard::Silence | Heard::Unknown => None,
+    });
+    let delays: Vec<f64> = delays.collect();
+    if 2 * delays.len() <= windows.len() {
+        return Err(format!("room {n}: {windows:?}"));
+    }
+    Ok(percentile(&delays, 50.0))
 }

@@ -76,7 +76,10 @@ fn music_returns_after_a_power_cut_although_no_resident_has_its_queue() {
         &format!("{}-{} --play Jazz --station bar", time(-HOUR), time(HOUR)),
     );
     wait_track(&bar, "alto");
-    sleep(Duration::from_secs(2));
+    wait_until("the record on disk that the rule was applied", || {
+        let site = fs::read(lan.dir.join("disk0/resident/1/site")).unwrap_or_default();
+        String::from_utf8_lossy(&site).contains("applied")
+    });
     [office, bar].iter().for_each(Process::kill);
 
     let bar = start(&lan, 1, "bar2", listen);
@@ -138,6 +141,7 @@ fn both_sides_of_a_partition_get_the_music_and_it_is_queued_once() {
             .iter()
             .any(|room| !room.events_named("stepped_down").is_empty())
     });
+    // Time in which the side that has stepped down could add the music a second time.
     sleep(Duration::from_secs(5));
     let queue: serde_json::Value =
         serde_json::from_slice(&lan.run(1, "queue --json").exits(0).stdout).unwrap();
