@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use nix::unistd::Uid;
 use serde_json::{Value, json};
 use socket2::{Domain, Socket, Type};
-use testkit::{TIMEOUT, require};
+use testkit::{Studio, TIMEOUT, require};
 
 /// Chromium's flags. The browser must make no requests to the internet.
 const CHROMIUM_FLAGS: [&str; 9] = [
@@ -29,6 +29,9 @@ const CHROMIUM_FLAGS: [&str; 9] = [
 ];
 /// The key of an element reference in WebDriver's JSON.
 const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
+/// Defines `$` and `$$`, which find one and all elements by a CSS selector.
+const SELECTORS: &str =
+    "const $ = css => document.querySelector(css), $$ = css => [...document.querySelectorAll(css)]";
 
 /// A Chromium with its own profile, and the driver that controls it. Both exit on drop.
 pub(crate) struct Browser {
@@ -134,9 +137,7 @@ impl Browser {
     /// Waits until this expression is truthy, and returns its value. In it, `$` and `$$` find one and all elements by a CSS selector.
     #[track_caller]
     pub(crate) fn wait(&self, expression: &str) -> Value {
-        let script = format!(
-            "const $ = css => document.querySelector(css), $$ = css => [...document.querySelectorAll(css)]; return ({expression}) || null"
-        );
+        let script = format!("{SELECTORS}; return ({expression}) || null");
         self.retry(|| {
             match self.try_ask("/execute/sync", &json!({ "script": script, "args": [] }))? {
                 Value::Null => Err(format!("never {expression}")),
@@ -170,13 +171,35 @@ impl Browser {
         found[ELEMENT].as_str().unwrap().to_owned()
     }
 
+    /// Clicks the element that `expression` finds.
+    ///
+    /// The driver clicks at a position, and the page may move or reuse a row in the meantime. A guard therefore looks the element up
+    /// again when the click arrives, and keeps a click on anything else from the page.
     #[track_caller]
     fn click_on(&self, expression: &str) {
+        let guard = format!(
+            "{SELECTORS};
+            removeEventListener('click', window.clickGuard, true);
+            window.clickGuard = event => {{
+                let isHit = false;
+                try {{ isHit = ({expression}).contains(event.target) }} catch {{ /* The element is gone. */ }}
+                if (isHit) {{
+                    delete window.clickGuard;
+                }} else {{
+                    event.preventDefault();
+                    event.stopImmediatePropagation();
+                }}
+            }};
+            addEventListener('click', window.clickGuard, {{ capture: true, once: true }});"
+        );
         self.retry(|| {
-            self.try_ask(
-                &format!("/element/{}/click", self.element(expression)),
-                &json!({}),
-            )
+            let element = self.element(expression);
+            self.try_ask("/execute/sync", &json!({ "script": guard, "args": [] }))?;
+            self.try_ask(&format!("/element/{element}/click"), &json!({}))?;
+            if self.wait("['clickGuard' in window]")[0] == true {
+                return Err(format!("the click missed {expression}"));
+            }
+            Ok(())
         });
     }
 
@@ -304,4 +327,20 @@ fn reserve_port(ip: IpAddr) -> io::Result<Socket> {
     socket.set_reuse_address(true)?;
     socket.bind(&address.into())?;
     Ok(socket)
+}
+
+#[test]
+fn tap_hits_its_row_although_the_list_moves() {
+    let studio = Studio::new();
+    let browser = Browser::open(&studio.dir, "about:blank");
+    browser.run(
+        "const row = name => `<button style='display: block; width: 200px; height: 50px'>${name}</button>`;
+        document.body.innerHTML = row('first') + row('second');
+        window.tapped = [];
+        document.body.onclick = event => tapped.push(event.target.textContent);
+        addEventListener('mousemove', () => document.body.insertAdjacentHTML('afterbegin', row('new')), { once: true });",
+    );
+    browser.tap("second");
+    browser.shows("button", &["new", "first", "second"]);
+    assert_eq!(browser.run("return tapped"), json!(["second"]));
 }
