@@ -1,4 +1,4 @@
-//! Every documented path of the releases 6c19b42 and b316df9. This file stops compiling if one of them goes away.
+//! Every documented path of the releases 0.1.0 to 0.1.3. This file stops compiling if one of them goes away.
 //!
 //! Add to this list at each release, and never remove from it.
 
@@ -115,3 +115,23 @@ use lanradio::wire::signature::{
     ANSWER_TAG as _, Signed as _, Signer as _, Verifier as _, sign as _,
 };
 use lanradio::wire::{Channel as _, at_port as _, clip as _};
+
+// The further paths that the documentation of 0.1.3 shows.
+use lanradio::app::doctor::devices::run as _;
+use lanradio::media::library::WholeTrack as _;
+use lanradio::media::picture::MAX_PICTURE_BYTES as _;
+use lanradio::media::source::{Description as _, SourceError as _, Survey as _, Tags as _};
+use lanradio::wire::election::{Ask as _, Reply as _, Standing as _};
+use lanradio::wire::mdns::{
+    Message as _, PORT as _, Query as _, Request as _, Response as _, UniqueName as _,
+};
+use lanradio::wire::report::{BUFFER_MS as _, Cuts as _};
+use lanradio::wire::room::Weight as _;
+use lanradio::wire::subscription::{
+    Cookie as _, Forwarded as _, Status as _, Subscribe as _, Subscription as _,
+};
+use lanradio::wire::time::{ClockMap as _, Instant as _, is_plausible as _};
+use lanradio::wire::{
+    FRAME as _, FRAME_MICROS as _, FrameIndex as _, NodeId as _, PlanDigest as _,
+    RtpTimestamp as _, Seq as _, Slot as _, StationId as _, Term as _, TrackId as _,
+};

@@ -88,6 +88,15 @@ impl Building {
         });
     }
 
+    /// Sends a POST request from `host` to the HTTP API of `node`. It must succeed.
+    pub(super) fn post(&self, host: usize, node: &Process, path: &str, body: Vec<u8>) {
+        let url = format!("{}/api/v1/{path}", node.page());
+        self.lan.hosts[host].enter(move || {
+            let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
+            agent.post(url).send(&body).unwrap();
+        });
+    }
+
     /// Writes a tone to `path` in the test's folder, with the file's name as its title.
     pub(super) fn write_song(&self, path: &str, seconds: usize, hz: f64) {
         let path = self.lan.dir.join(path);

@@ -46,13 +46,8 @@ fn upload_plays_beside_a_neighbour_with_a_passphrase() {
     let _neighbour = locked_neighbour(&building, 1);
     let room = building.room(0, "bar", "");
     room.wait_event("tuned_in");
-    let page = room.page();
-    let url = format!("{}/api/v1/songs?name=alto.wav", page.trim_end_matches('/'));
     let song = fs::read(building.lan.path("alto.wav")).unwrap();
-    building.lan.hosts[0].enter(move || {
-        let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
-        agent.post(url).send(&song).unwrap();
-    });
+    building.post(0, &room, "songs?name=alto.wav", song);
     room.wait_event_that("track", |track| track["title"] == "alto");
 }
 

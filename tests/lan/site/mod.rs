@@ -3,7 +3,7 @@
 mod building;
 mod faults;
 mod figures;
-mod format_3;
+mod formats;
 mod mishaps;
 mod moving;
 mod released;

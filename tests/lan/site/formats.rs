@@ -1,0 +1,173 @@
+//! Stored data of earlier releases: a resident's state directory, a site backup and an exported timetable, in `tests/fixtures`.
+//!
+//! 0.1.2 wrote format 3, and 0.1.3 wrote format 4. Both hold the same café, to which format 4 adds what was new in it.
+
+mod writing;
+
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::Value;
+use testkit::sound::{read_wav, strength};
+use testkit::{Process, binary, run, wait_until};
+
+use super::building::Building;
+
+const FORMAT_3: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-3");
+const FORMAT_4: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-4");
+const UPLOAD_HZ: f64 = 700.0;
+const SONG_HZ: f64 = 500.0;
+const SOUND_HZ: f64 = 1_000.0;
+
+/// Commands, and what they must print of the site's document. The backup has all of it.
+const SITE: [(&str, &str); 8] = [
+    ("rooms", "Café Luna"),
+    ("rooms", "70 %"),
+    ("rooms", "mono"),
+    ("rooms", "20 ms"),
+    ("radio", "Local"),
+    ("playlist", "Favourites"),
+    ("schedule", "Europe/Paris"),
+    ("schedule --json", "2031-12-24"),
+];
+/// Commands, and what they must print of the rules. The exported timetable has these too.
+const RULES: [(&str, &str); 2] = [("schedule", "Last orders"), ("schedule", "08:00-17:00")];
+/// What format 4 adds to the site's document: bass, treble, and the choices for a calendar's titles.
+const SITE_SINCE_FORMAT_4: [(&str, &str); 4] = [
+    ("rooms", "-6 dB"),
+    ("rooms", "+3 dB"),
+    (
+        "schedule --json",
+        r#"{"title":"Stocktaking","type":"short"}"#,
+    ),
+    (
+        "schedule --json",
+        r#"{"title":"Staff party","type":"ignore"}"#,
+    ),
+];
+
+#[test]
+fn state_directory_of_format_3_opens_with_its_site_queue_library_songs_and_sounds() {
+    open_state_directory(&Building::new(1), FORMAT_3);
+}
+
+#[test]
+fn state_directory_of_format_4_also_keeps_its_id_uploads_and_remembered_songs() {
+    let building = Building::new(1);
+    let _room = open_state_directory(&building, FORMAT_4);
+    expect(&building, &SITE_SINCE_FORMAT_4);
+    let id = std::fs::read_to_string(format!("{FORMAT_4}/site-id")).unwrap();
+    assert_eq!(site_id(&building, binary()), id);
+    // The playlist's song has left the library, so its title can only be a remembered one.
+    expect(&building, &[("playlist show Retired", "third")]);
+    expect(&building, &[("search jingle", "jingle")]);
+    building.run(0, "add --now --find jingle");
+    wait_until("the upload", || has_played(&building, UPLOAD_HZ));
+}
+
+#[test]
+fn backup_of_format_3_is_imported() {
+    import_backup(&Building::new(1), FORMAT_3);
+}
+
+#[test]
+fn backup_of_format_4_is_imported() {
+    let building = Building::new(1);
+    let _room = import_backup(&building, FORMAT_4);
+    expect(&building, &SITE_SINCE_FORMAT_4);
+}
+
+#[test]
+fn exported_timetable_of_format_3_is_imported() {
+    import_timetable(FORMAT_3);
+}
+
+#[test]
+fn exported_timetable_of_format_4_is_imported() {
+    import_timetable(FORMAT_4);
+}
+
+fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) {
+    run(Command::new("cp")
+        .arg("-rT")
+        .args([from.as_ref(), to.as_ref()]));
+}
+
+#[track_caller]
+fn expect(building: &Building, outputs: &[(&str, &str)]) {
+    for (line, text) in outputs {
+        building.wait_output(binary(), 0, line, text);
+    }
+}
+
+fn site_id(building: &Building, program: &str) -> String {
+    let site: Value =
+        serde_json::from_str(&building.output_of(program, 0, "rooms --json")).unwrap();
+    site["id"].as_str().unwrap().into()
+}
+
+/// Whether the room of [`open_state_directory`] has played this pitch.
+fn has_played(building: &Building, hz: f64) -> bool {
+    let heard = building.lan.wav("heard");
+    heard.exists()
+        && read_wav(&heard)
+            .chunks(9_600)
+            .any(|part| strength(part, hz) > 500.0)
+}
+
+/// Starts a room on the fixture's state directory, and checks what every format stores.
+fn open_state_directory(building: &Building, fixture: &str) -> Process {
+    copy(format!("{fixture}/state"), building.disk(0));
+    let heard = building.lan.wav("heard");
+    let line = format!(
+        "listen --resident --clock trusted --output {}",
+        heard.display()
+    );
+    let room = building.start(0, "room", &line);
+    room.wait_event("restored");
+    expect(building, &SITE);
+    expect(building, &RULES);
+    // The computer that had the files is off, so the titles and the sound can come only from this disk.
+    expect(building, &[("queue", "second"), ("search first", "first")]);
+    building.run(0, "play");
+    wait_until("the stored song", || has_played(building, SONG_HZ));
+    let timetable = building.output_of(binary(), 0, "schedule --json");
+    let timetable: Value = serde_json::from_str(&timetable).unwrap();
+    let mut rules = timetable["rules"].as_array().unwrap().iter();
+    let rule = rules.find(|rule| rule["label"] == "Last orders").unwrap();
+    building.run(0, &format!("schedule try {}", rule["id"].as_str().unwrap()));
+    wait_until("the stored sound", || has_played(building, SOUND_HZ));
+    assert!(!room.stderr().contains("damaged"), "{}", room.stderr());
+    room
+}
+
+/// Restores the fixture's backup on a new room, and checks what every format stores.
+fn import_backup(building: &Building, fixture: &str) -> Process {
+    let room = building.room(0, "spare", "--resident --clock trusted");
+    room.wait_event("stats");
+    building.run(0, &format!("site import {fixture}/site.json"));
+    expect(building, &SITE);
+    expect(building, &RULES);
+    room
+}
+
+fn import_timetable(fixture: &str) {
+    let building = Building::new(1);
+    // An exported timetable holds only the names of its music and sounds.
+    building.write_song("music/Jazz/first.wav", 1, SONG_HZ);
+    let library = building.lan.path("music");
+    let _room = building.room(
+        0,
+        "spare",
+        &format!("--resident --clock trusted --library {library}"),
+    );
+    expect(&building, &[("search first", "first")]);
+    building.write_song("closing.wav", 1, SOUND_HZ);
+    building.output_of(
+        binary(),
+        0,
+        "schedule add 2031-01-01_12:00 --announce closing.wav",
+    );
+    building.run(0, &format!("schedule import {fixture}/timetable.csv"));
+    expect(&building, &RULES);
+}

@@ -1,0 +1,108 @@
+//! How the fixtures were made, with `LANRADIO_RELEASED` naming a build of their release. They must never change.
+
+use std::fs;
+
+use nix::sys::signal::Signal;
+use testkit::Process;
+
+use super::{FORMAT_3, FORMAT_4, SONG_HZ, SOUND_HZ, UPLOAD_HZ, copy, site_id};
+use crate::network::released::released_binary;
+use crate::site::building::Building;
+
+const CALENDAR: &str = "\
+BEGIN:VCALENDAR
+BEGIN:VEVENT
+DTSTART;VALUE=DATE:20280110
+SUMMARY:Stocktaking
+END:VEVENT
+BEGIN:VEVENT
+DTSTART;VALUE=DATE:20280114
+SUMMARY:Staff party
+END:VEVENT
+END:VCALENDAR
+";
+
+#[test]
+#[ignore = "writes the fixture"]
+fn format_3() {
+    write(FORMAT_3, |_, _| {});
+}
+
+#[test]
+#[ignore = "writes the fixture"]
+fn format_4() {
+    write(FORMAT_4, |building, [terrace, bar]| {
+        let old = released_binary();
+        let rescan = |songs: usize| {
+            building.post(1, bar, "library/rescan", "{}".into());
+            building.wait_output(&old, 0, "rooms --json", &format!(r#""songs":{songs}"#));
+        };
+        building.write_song("jingle.wav", 1, UPLOAD_HZ);
+        let jingle = fs::read(building.lan.path("jingle.wav")).unwrap();
+        building.post(0, terrace, "library/uploads/add?name=jingle.wav", jingle);
+        building.write_song("music/third.wav", 1, 300.0);
+        rescan(4);
+        fs::write(building.lan.path("year.ics"), CALENDAR).unwrap();
+        for line in [
+            "rooms bass Terrace -6",
+            "rooms treble Terrace 3",
+            "schedule holidays year.ics --map Stocktaking=short --ignore Staff_party",
+            "playlist add Retired third",
+        ] {
+            building.output_of(&old, 0, line);
+        }
+        fs::remove_file(building.lan.path("music/third.wav")).unwrap();
+        rescan(3);
+        fs::write(format!("{FORMAT_4}/site-id"), site_id(building, &old)).unwrap();
+    });
+}
+
+/// Furnishes a café with a terrace and a bar, lets `extend` add to it, and saves the terrace's data in the folder `fixture`.
+fn write(fixture: &str, extend: impl FnOnce(&Building, [&Process; 2])) {
+    let building = Building::new(2);
+    let old = released_binary();
+    building.write_song("music/Jazz/first.wav", 3, 400.0);
+    building.write_song("music/Jazz/second.wav", 5, SONG_HZ);
+    building.write_song("closing.wav", 1, SOUND_HZ);
+    let listen = |host, name, flags: &str| {
+        let line = format!("listen --resident --clock trusted --output null {flags}");
+        building.start_program(&old, host, name, &line)
+    };
+    let terrace = listen(0, "terrace", "");
+    let id = building.wait_online(0, 1)[0]["id"].take();
+    let library = building.lan.path("music");
+    let bar = listen(1, "bar", &format!("--name Bar --library {library}"));
+    building.wait_output(&old, 0, "search second", "second");
+    for line in [
+        &format!("rooms rename {} Terrace", id.as_str().unwrap()),
+        "site name Café_Luna",
+        "volume Terrace 70",
+        "rooms channel Terrace mono",
+        "rooms delay Terrace 20ms",
+        "radio add Local http://radio.invalid/stream",
+        "schedule zone Europe/Paris",
+        "schedule day holiday 2031-12-24..2031-12-26 --label Closed",
+        "schedule add 2031-03-03_22:45 --announce closing.wav --label Last_orders",
+        "schedule add 2031-03-03_08:00-17:00 --play Jazz --shuffle",
+        "add --find first",
+        "add --find second",
+        "repeat all",
+        "playlist save Favourites",
+    ] {
+        building.output_of(&old, 0, line);
+    }
+    terrace.wait_event_that("track", |track| track["title"] == "second");
+    building.output_of(&old, 0, "pause");
+    fs::create_dir_all(fixture).unwrap();
+    extend(&building, [&terrace, &bar]);
+    for line in [
+        &format!("site export {fixture}/site.json"),
+        &format!("schedule export {fixture}/timetable.csv"),
+    ] {
+        building.output_of(&old, 0, line);
+    }
+    terrace.wait_events("stats", terrace.events_named("stats").len() + 12);
+    terrace.signal(Signal::SIGTERM);
+    terrace.wait_for_code(0);
+    copy(building.disk(0), format!("{fixture}/state"));
+}
