@@ -17,14 +17,15 @@ FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 TARGET := $(abspath $(or $(CARGO_TARGET_DIR),target))
 
-.PHONY: help demo install test lint check-systems check-windows check-macos test-lan test-box figures soak fuzz release-check proof packages bench instructions manual reference openapi music clean
+.PHONY: help demo install test test-slow lint check-systems check-windows check-macos test-lan test-box figures soak fuzz release-check proof packages bench instructions manual reference openapi music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
 help:
-	@echo "make demo           play a song from one sender to three listeners on this computer"
+	@echo "make demo           play a song to three listeners on this computer, and kill its sender halfway"
 	@echo "make install        install lanradio into PREFIX/bin ($(PREFIX)/bin)"
-	@echo "make test           unit tests, simulator, file formats and the command line; needs no root"
+	@echo "make test           the quick tests, including a takeover between real processes; shares the demo's build"
+	@echo "make test-slow      the tests that take over a second each, in an optimised build"
 	@echo "make lint           formatting, clippy, shellcheck, the web page, Python, docs, and a type check for Windows"
 	@echo "make test-lan       tests with network namespaces, a sound server, a browser and other programs; needs root"
 	@echo "make test-box       the Debian package in virtual machines with mock sound cards; needs root"
@@ -54,7 +55,11 @@ install:
 
 test:
 	@scripts/setup.sh test
-	@scripts/test.sh
+	@scripts/test.sh quick
+
+test-slow:
+	@scripts/setup.sh test
+	@scripts/test.sh slow
 
 lint:
 	@scripts/setup.sh lint
@@ -114,8 +119,8 @@ manual:
 # The page of routes is made from the OpenAPI description, so that comes first.
 reference openapi:
 	@scripts/setup.sh build
-	LANRADIO_REWRITE=1 cargo test --workspace --locked --lib openapi::tests::committed_description
-	LANRADIO_REWRITE=1 cargo test --workspace --locked --test manual generated::
+	LANRADIO_REWRITE=1 cargo test --workspace --locked --lib openapi::tests::committed_description -- --include-ignored
+	LANRADIO_REWRITE=1 cargo test --workspace --locked --test manual generated:: -- --include-ignored
 
 music:
 	@scripts/setup.sh test

@@ -34,11 +34,13 @@ sample_files() {
         LANRADIO_SAMPLES=${LANRADIO_SAMPLES:-$work/samples} cargo test --workspace --locked --profile optimised --test files samples -- --ignored
 }
 
-under_wine() { # in a network namespace that has only a loopback interface
+under_wine() {
     local test=(scripts/cross.sh windows test --profile optimised --workspace --exclude lanradio-testkit --lib --test sim)
-    "${test[@]}" --no-run && unshare --net sh -c 'ip link set lo up && exec "$@"' sh "${test[@]}"
+    "${test[@]}" --no-run && scripts/own-network.sh "${test[@]}" -- --include-ignored "${skip_other_jobs[@]}"
 }
 
+# CI runs the quick tests only in the optimised build.
+step make --no-print-directory test TEST_PROFILE=dev
 step make --no-print-directory check-macos
 step scripts/fuzz.sh 0
 # Each release has tests of its own: 6c19b42 has no passphrases, and the site came with 16134ff4.

@@ -16,10 +16,10 @@ new_seeds() { # TARGET TEST: simulates until a seed fails or the time is up, sta
     [ "$status" = 124 ]
 }
 
-step env LANRADIO_SOAK=1 "${test[@]}" --no-fail-fast
+step env LANRADIO_SOAK=1 "${test[@]}" --no-fail-fast --tests -- --include-ignored "${skip_other_jobs[@]}"
 step "${test[@]}" --no-fail-fast --test files --test live soak:: -- --ignored
-step new_seeds --test=sim seeds::until_stopped
-LANRADIO_SOAK=1 step new_seeds --lib runtime::tests::simulation::until_stopped
+step new_seeds --test=sim seeds::soak::until_stopped
+LANRADIO_SOAK=1 step new_seeds --lib runtime::tests::simulation::soak::until_stopped
 step lan_tests soak
 step cargo bench --locked --bench figures -- queue
 finish

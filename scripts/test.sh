@@ -1,31 +1,39 @@
 #!/usr/bin/env bash
-# Runs what `cargo test --workspace` runs, in two lanes.
+# Runs one tier of the tests that need no root. A slow test is marked with #[ignore = "slow"].
 #
-# Cargo runs one test program after the other. The command-line tests mostly wait for music to play, so they run beside
-# the others, which keep the processor busy.
+#   [TEST_PROFILE=dev|optimised] scripts/test.sh quick|slow
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export RUST_TEST_THREADS=${RUST_TEST_THREADS:-6}
+# shellcheck source=scripts/steps.sh
+. scripts/steps.sh
 
-run() { cargo test --workspace --locked --no-fail-fast "$@" </dev/null; }
+case ${1:-} in
+quick)
+    profile=${TEST_PROFILE:-dev}
+    tier=(--)
+    ;;
+slow)
+    profile=${TEST_PROFILE:-optimised}
+    tier=(-- --ignored "${skip_other_jobs[@]}")
+    ;;
+*)
+    echo "usage: $0 quick|slow" >&2
+    exit 2
+    ;;
+esac
+test=(cargo test --workspace --locked --profile "$profile" --no-fail-fast)
 
-others=(--lib)
+cpu_bound=(--lib)
 for path in {.,crates/*}/tests/{*.rs,*/main.rs}; do
     [ -e "$path" ] || continue
     name=${path%/main.rs}
     name=$(basename "$name" .rs)
-    case $name in cli | lan) ;; *) others+=(--test "$name") ;; esac
+    case $name in cli | lan) ;; *) cpu_bound+=(--test "$name") ;; esac
 done
 
-run --no-run
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-run --test cli >"$log" 2>&1 &
-waiting=$!
-
-status=0
-run "${others[@]}" || status=$?
-run --doc || status=$?
-wait "$waiting" || status=$?
-cat "$log"
-exit "$status"
+"${test[@]}" --tests --no-run </dev/null
+# The command-line tests mostly wait for music to play, so six run at once. They need the CPU on time, so nothing runs beside them.
+RUST_TEST_THREADS=${RUST_TEST_THREADS:-6} step "${test[@]}" --test cli "${tier[@]}"
+step "${test[@]}" "${cpu_bound[@]}" "${tier[@]}"
+[ "$1" = slow ] || step "${test[@]}" --doc
+finish

@@ -127,6 +127,7 @@ fn a_library_fills_its_newest_track_and_makes_room_by_what_was_played() {
 
 #[expect(clippy::disallowed_methods, reason = "a program of its own")]
 #[test]
+#[ignore = "slow"]
 fn the_commands_run_with_their_configs() {
     let (song, heard) = (folder().join("song.wav"), folder().join("heard.wav"));
     write_tone(&song, 2);

@@ -12,6 +12,7 @@ use crate::{Source, sources};
 type Module = Vec<String>;
 
 #[test]
+#[ignore = "slow"]
 fn no_files_import_each_other_in_a_circle() {
     let found = circles(&sources());
     assert!(found.is_empty(), "{found:#?}");

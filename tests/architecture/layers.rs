@@ -47,6 +47,7 @@ const ORDER: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn top_level_modules_import_only_lower_ones() {
     let found = upward_imports(&sources(), ORDER);
     assert!(found.is_empty(), "{found:#?}");

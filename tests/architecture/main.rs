@@ -74,6 +74,7 @@ const PLATFORM_SPECIFIC: &[&str] = &[
 const MAX_LINES: usize = 500;
 
 #[test]
+#[ignore = "slow"]
 fn pure_modules_use_no_clock_socket_thread_file_or_lock() {
     report("I/O in pure modules", |file| {
         if PURE.iter().any(|folder| file.is_in(folder)) {
@@ -128,6 +129,7 @@ fn modules_open_with_a_statement() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_stay_under_500_lines_without_their_tests() {
     report("files that are too long", |file| {
         let lines = lines_without_tests(&file.text);
@@ -146,6 +148,7 @@ fn lines_are_counted_without_test_modules() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_system_module_is_platform_specific() {
     report("platform-specific code", |file| {
         if file.is_in("crates/sys/src/system") {

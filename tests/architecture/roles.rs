@@ -4,6 +4,7 @@ use crate::report;
 use crate::tokens::{tokens, without_tests};
 
 #[test]
+#[ignore = "slow"]
 fn only_become_functions_assign_a_role() {
     report("roles changed outside become_*", |file| {
         role_changes(&file.text)

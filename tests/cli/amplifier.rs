@@ -24,6 +24,7 @@ fn read(studio: &Studio, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn program_that_hangs_leaves_the_sound_whole_and_is_killed_with_its_children() {
     let studio = Studio::new();
     let hangs =
@@ -79,6 +80,7 @@ fn sound_and_stop(studio: &Studio, room: &Process, page: SocketAddr) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_route_backup_or_mpd_command_sets_the_program_or_its_arguments() {
     let studio = Studio::new();
     script(&studio, "relay", "");

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use crate::scene::{request, sender, status_when, studio_with};
 
 #[test]
+#[ignore = "slow"]
 fn cancel_stops_the_playing_announcement_and_the_waiting_one() {
     let studio = studio_with(&[("music", 440)]);
     studio.tone("voice.wav", 59_000, 1_500.0);

@@ -38,6 +38,7 @@ fn wait_clip(room: &Process, state: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn announcement_plays_only_in_the_named_rooms_whatever_their_stations_do() {
     let studio = Studio::new();
     studio.tone("music.wav", 59_000, MUSIC_HZ);
@@ -74,6 +75,7 @@ fn announcement_plays_only_in_the_named_rooms_whatever_their_stations_do() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn announcement_with_nothing_on_air_outlives_its_announcer_and_can_be_cancelled() {
     let studio = Studio::new();
     studio.tone("short.wav", 500, VOICE_HZ);

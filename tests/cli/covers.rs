@@ -131,6 +131,7 @@ fn library_with(studio: &Studio, beside: &[u8], embedded: &[u8]) -> ([Process; 2
 }
 
 #[test]
+#[ignore = "slow"]
 fn largest_covers_show_on_another_node_for_the_library_the_queue_and_mpd() {
     let studio = studio_with(&[]);
     let pictures = [picture(LARGEST), picture(LARGEST - 2)];
@@ -170,6 +171,7 @@ fn browser_keeps_a_cover_until_it_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn many_large_covers_at_once_take_bounded_memory() {
     let studio = studio_with(&[]);
     let (nodes, [path, _]) = library_with(&studio, &picture(LARGEST), &picture(1_000));
@@ -187,6 +189,7 @@ fn many_large_covers_at_once_take_bounded_memory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn large_cover_of_a_song_that_is_not_in_the_library_is_shrunk() {
     let studio = studio_with(&[("a", 440), ("b", 550)]);
     let noise = "-v error -f lavfi -i color=red:s=1400x1400,noise=alls=60:allf=u -frames:v 1 -q:v 2 cover.jpg";
@@ -200,6 +203,7 @@ fn large_cover_of_a_song_that_is_not_in_the_library_is_shrunk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
     let studio = studio_with(&[]);
     let cover = picture(700_000);
@@ -240,6 +244,7 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn site_event_has_the_album_and_the_cover_of_another_station() {
     let studio = studio_with(&[]);
     let cover = picture(50_000);

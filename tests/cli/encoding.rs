@@ -36,6 +36,7 @@ pub(crate) fn bare_packets(samples: &[i16], kbps: i32, complexity: i32) -> Vec<V
 }
 
 #[test]
+#[ignore = "slow"]
 fn packets_equal_libopus_output_at_the_requested_settings() {
     let piece = piece();
     for (flags, variables, kbps, complexity) in [

@@ -104,6 +104,7 @@ fn timeout_comes_from_the_variable_unless_the_flag_is_given() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn flag_beats_variable_beats_default_in_a_real_run() {
     let studio = Studio::new();
     studio.tone("a.wav", 2_400, 440.0);
@@ -165,6 +166,7 @@ fn flag_beats_variable_beats_default_in_a_real_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn buffer_of_the_station_is_the_listeners_default() {
     let studio = Studio::new();
     studio.tone("a.wav", 2_000, 440.0);
@@ -178,6 +180,7 @@ fn buffer_of_the_station_is_the_listeners_default() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn adaptive_buffer_takes_its_limits_from_variables_unless_flags_override_them() {
     let studio = Studio::new();
     studio.tone("a.wav", 2_000, 440.0);

@@ -70,6 +70,7 @@ fn check_common_fields(events: &[Value], from: i64, to: i64, began: Timestamp) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn playback_events_have_the_documented_keys() {
     let studio = Studio::new();
     studio.tone("a.wav", 2_000, 440.0);
@@ -166,6 +167,7 @@ fn packet_of_seven(n: u64) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lost_frames_are_reported_as_bursts() {
     let studio = Studio::new();
     // The buffer is long enough that a stall of this thread makes no frame late.
@@ -208,6 +210,7 @@ fn lost_frames_are_reported_as_bursts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn event_file_is_appended_to() {
     let studio = Studio::new();
     studio.tone("a.wav", 100, 440.0);
@@ -222,6 +225,7 @@ fn event_file_is_appended_to() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn several_processes_can_share_an_event_file() {
     let studio = Studio::new();
     studio.tone("a.wav", 1_200, 440.0);
@@ -239,6 +243,7 @@ fn several_processes_can_share_an_event_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn small_buffer_is_warned_about_in_text_and_event() {
     let studio = Studio::new();
     let listener = studio.start("listen --output null --buffer 60ms --timeout 200ms --events -");
@@ -260,6 +265,7 @@ fn small_buffer_is_warned_about_in_text_and_event() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn unreadable_network_text_never_breaks_a_line_of_events() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output null --events -");

@@ -38,7 +38,8 @@ fn sources_without_sound_are_named_and_exit_1() {
 }
 
 #[test]
-#[cfg_attr(not(debug_assertions), ignore = "needs a debug build")]
+#[ignore = "slow"]
+#[cfg(debug_assertions)] // for the test hook
 fn encoder_failure_exits_1_and_frames_encoded_before_it_are_played() {
     for frames in [0, 75] {
         let studio = Studio::new();
@@ -127,6 +128,7 @@ fn port_held_by_another_program_exits_1() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn second_sender_names_the_leader_and_its_song_and_follows_without_a_gap() {
     let studio = Studio::new();
     studio.tone("long.wav", 5_000, 440.0);
@@ -166,6 +168,7 @@ fn nobody_heard_within_the_timeout_exits_3() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn twelve_hour_file_can_be_sent_and_accepts_a_seek() {
     let studio = Studio::new();
     // Build the header of an 8 kHz, mono, 8-bit file. The samples are all zero bytes.

@@ -56,6 +56,7 @@ fn child(parent: &Process) -> i32 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_with_odd_names_and_standard_input_play_through_ffmpeg() {
     let studio = Studio::new();
     studio.tagged("a.wma", 400, "From a file", "Singer");
@@ -101,6 +102,7 @@ fn refusal_names_the_format_and_a_remedy_that_can_work() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn killed_ffmpeg_is_reported() {
     let studio = Studio::new();
     let (sender, mut pipe) = studio.start_piped("send - --events -");
@@ -131,6 +133,7 @@ fn ffmpeg_is_confined_and_dies_with_lanradio() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn upload_plays_through_ffmpeg_but_cannot_name_other_files_or_addresses() {
     let studio = Studio::new();
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -242,6 +245,7 @@ fn serve(studio: &Studio) -> (String, Arc<Mutex<String>>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hls_plays_from_its_server_only_and_errors_show_no_password() {
     let studio = Studio::new();
     ffmpeg(&studio, "-f lavfi -i sine=d=1 -f mpegts segment");

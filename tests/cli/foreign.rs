@@ -22,6 +22,7 @@ fn send_rtp(studio: &Studio, count: u16) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn foreign_stream_is_reported_and_once_exits_at_its_rtcp_bye() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output file:out.wav --buffer 2s --once --events -");
@@ -49,6 +50,7 @@ fn foreign_stream_is_reported_and_once_exits_at_its_rtcp_bye() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn once_exits_after_a_foreign_stream_is_silent_for_5_s() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output null --once --events -");
@@ -62,6 +64,7 @@ fn once_exits_after_a_foreign_stream_is_silent_for_5_s() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_programs_are_ignored_and_counted_while_a_station_is_on_air() {
     let studio = Studio::new();
     let samples = studio.tone("a.wav", 4_000, 440.0);

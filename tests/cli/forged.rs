@@ -74,6 +74,7 @@ fn hello(station: StationId, id: u64) -> Message {
 }
 
 #[test]
+#[ignore = "slow"]
 fn forged_messages_are_counted_and_the_song_continues() {
     let studio = Studio::new();
     studio.tone("a.wav", 6_000, 440.0);

@@ -33,6 +33,7 @@ fn joiner(studio: &Studio) -> Process {
 }
 
 #[test]
+#[ignore = "slow"]
 fn joined_sender_closes_its_pipe_at_the_first_signal_and_stays_until_the_stream_is_copied() {
     let studio = Studio::new();
     let (leader, listener) = station(&studio);

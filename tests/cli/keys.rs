@@ -42,6 +42,7 @@ fn at_terminal(mut command: Command) -> (Process, Person) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keys_do_what_the_commands_do() {
     let studio = studio_with(&[("a", 440), ("b", 440), ("c", 440)]);
     let _sender = studio.start("send a.wav b.wav c.wav --events -");
@@ -73,6 +74,7 @@ fn keys_do_what_the_commands_do() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keys_at_a_sender_pause_the_music_and_change_the_volume_of_all_rooms() {
     let studio = studio_with(&[("a", 440)]);
     let listener = studio.listener("listen --output null --events -");

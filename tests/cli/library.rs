@@ -163,6 +163,7 @@ fn any_node_browses_the_whole_site_and_rescans_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn genres_years_and_playlist_files_are_browsed_and_played_on_another_node() {
     let studio = Studio::new();
     fs::create_dir(studio.path("music")).unwrap();
@@ -235,6 +236,7 @@ fn genres_years_and_playlist_files_are_browsed_and_played_on_another_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_that_are_left_out_are_a_problem_on_every_node_until_they_are_gone() {
     let studio = studio_with_music();
     fs::write(studio.path("music/live/torn.flac"), "").unwrap();
@@ -315,6 +317,7 @@ fn resident_remembers_an_absent_folder_but_not_a_finished_send() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn song_plays_from_another_node_and_then_from_a_cached_copy() {
     let studio = studio_with_music();
     let attic = Node::room(&studio, "attic", "--library music --station attic");
@@ -341,6 +344,7 @@ fn song_plays_from_another_node_and_then_from_a_cached_copy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn upload_stays_in_the_library_after_it_has_played_until_its_node_exits() {
     let studio = studio_with_music();
     let bar = Node::room(&studio, "bar", "--station bar");
@@ -364,6 +368,7 @@ fn upload_stays_in_the_library_after_it_has_played_until_its_node_exits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn uploads_to_a_resident_survive_a_kill_and_are_played_and_deleted_from_another_node() {
     let studio = studio_with_music();
     let bar = Node::room(&studio, "bar", "--resident --station bar");
@@ -423,6 +428,7 @@ fn uploads_to_a_resident_survive_a_kill_and_are_played_and_deleted_from_another_
 }
 
 #[test]
+#[ignore = "slow"]
 fn upload_over_the_quota_is_refused_but_plays_from_the_queue() {
     let studio = Studio::new();
     let long = wav(48_000, &tone(1_000, 440.0).repeat(12), &[]);

@@ -21,6 +21,7 @@ fn live_lines(stderr: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sender_and_listener_show_the_song_and_what_comes_next_and_no_figures() {
     let studio = Studio::new();
     studio.tone("Take Five.wav", 3_500, 440.0);
@@ -51,6 +52,7 @@ fn sender_and_listener_show_the_song_and_what_comes_next_and_no_figures() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn terminal_without_utf_8_gets_ascii_and_a_container_without_a_locale_does_not() {
     for (locale, title) in [(Some("C"), "* Fur Elise  0:0"), (None, "♪ Für Elise  0:0")] {
         let studio = Studio::new();
@@ -70,6 +72,7 @@ fn terminal_without_utf_8_gets_ascii_and_a_container_without_a_locale_does_not()
 }
 
 #[test]
+#[ignore = "slow"]
 fn log_has_local_timestamps_and_a_status_line_only_on_changes() {
     let studio = Studio::new();
     studio.tone("one.wav", 3_000, 440.0);
@@ -108,6 +111,7 @@ fn log_has_local_timestamps_and_a_status_line_only_on_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn broken_alsa_config_is_reported_once_and_sound_returns_when_it_is_fixed() {
     let studio = studio_with(&[("one", 440)]);
     let settings = studio.path(".asoundrc");

@@ -4,6 +4,7 @@ use serde_json::Value;
 use testkit::{Studio, named};
 
 #[test]
+#[ignore = "slow"]
 fn node_with_an_unreachable_api_warns_with_a_remedy() {
     let studio = Studio::new();
     let port = studio.port + 3;

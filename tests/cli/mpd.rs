@@ -82,6 +82,7 @@ fn wait_for_library(studio: &Studio) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clear_add_play_replaces_a_loop_at_once_and_keeps_the_library() {
     let studio = &studio_with_library();
     let sender = studio.start(&format!(
@@ -111,6 +112,7 @@ fn clear_add_play_replaces_a_loop_at_once_and_keeps_the_library() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_playlist_is_saved_and_played_with_nothing_on_air() {
     let studio = &studio_with_library();
     let room = studio.start(&format!(

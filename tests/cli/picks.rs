@@ -66,9 +66,13 @@ fn a_loop_follows_its_folder_and_returns_after_a_clear() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sender_with_a_library_plays_from_it_after_its_own_music_was_stopped() {
     let studio = studio_with_folder(&[("alto", 300), ("bass", 400)]);
+    // Without a room, music from the library pauses, perhaps before its first frame. Without a standby, the sender always leads.
+    let room = studio.listener("listen --output null --no-standby --events -");
     let sender = sender(&studio, "music/alto.wav --library music");
+    room.wait_event("track");
     wait_library(&studio, 2);
     assert_eq!(request(api(&studio), "/stop", Some(b"")).0, 200);
     sender.wait_event("off_air");
@@ -77,5 +81,7 @@ fn a_sender_with_a_library_plays_from_it_after_its_own_music_was_stopped() {
         "enqueue",
         &json!({ "find": "bass", "when": "now" }),
     );
-    sender.wait_event_that("track", |track| track["title"] == "bass");
+    for node in [&sender, &room] {
+        node.wait_event_that("track", |track| track["title"] == "bass");
+    }
 }

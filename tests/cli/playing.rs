@@ -16,6 +16,7 @@ fn played(events: &[serde_json::Value]) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_listener_gets_the_same_samples_at_its_own_volume() {
     let studio = Studio::new();
     let samples = studio.tone("a.wav", 1_500, 440.0);
@@ -93,6 +94,7 @@ fn every_listener_gets_the_same_samples_at_its_own_volume() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_frame_is_one_packet_and_nothing_else_is_sent_beside_it() {
     let studio = Studio::new();
     studio.tone("a.wav", 300, 440.0);
@@ -102,6 +104,7 @@ fn each_frame_is_one_packet_and_nothing_else_is_sent_beside_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_milliseconds_become_one_block() {
     let studio = Studio::new();
     studio.tone("blip.wav", 10, 440.0);
@@ -112,6 +115,7 @@ fn ten_milliseconds_become_one_block() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn standard_input_is_played_like_a_file() {
     let studio = Studio::new();
     let samples = tone(700, 440.0);
@@ -140,6 +144,7 @@ fn standard_input_without_music_exits_1() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn pipe_with_the_index_of_an_m4a_at_its_end_plays_without_ffmpeg() {
     let studio = Studio::new();
     // ffmpeg writes the index at the end unless it is given `-movflags faststart`.
@@ -154,6 +159,7 @@ fn pipe_with_the_index_of_an_m4a_at_its_end_plays_without_ffmpeg() {
 
 /// symphonia 0.6.1 reads the INFO chunk of a WAV file and then discards it, so lanradio reads the chunk itself.
 #[test]
+#[ignore = "slow"]
 fn title_of_a_wav_file_comes_from_its_info_chunk() {
     let studio = Studio::new();
     let tags: [(&[u8; 4], &[u8]); 2] = [(b"INAM", b"Morning"), (b"IART", b"The Owls")];
@@ -168,6 +174,7 @@ fn title_of_a_wav_file_comes_from_its_info_chunk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bad_files_among_good_ones_lose_nothing_and_are_named() {
     let studio = Studio::new();
     studio.tone("one.wav", 500, 400.0);
@@ -214,6 +221,7 @@ fn bad_files_among_good_ones_lose_nothing_and_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn loop_plays_again_and_again_until_it_is_stopped() {
     let studio = Studio::new();
     studio.tone("one.wav", 200, 400.0);
@@ -236,6 +244,7 @@ fn loop_plays_again_and_again_until_it_is_stopped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn existing_file_is_overwritten() {
     let studio = Studio::new();
     let samples = studio.tone("a.wav", 300, 440.0);
@@ -253,6 +262,7 @@ fn existing_file_is_overwritten() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn file_is_valid_at_every_moment_and_after_sigkill() {
     let studio = Studio::new();
     studio.tone("a.wav", 20_000, 440.0);
@@ -282,6 +292,7 @@ fn file_is_valid_at_every_moment_and_after_sigkill() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stdout_that_closes_ends_the_listener_quietly() {
     use std::io::Read;
     let studio = Studio::new();
@@ -300,6 +311,7 @@ fn stdout_that_closes_ends_the_listener_quietly() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn standard_output_carries_nothing_but_sound() {
     let studio = Studio::new();
     studio.tone("a.wav", 200, 440.0);
@@ -312,6 +324,7 @@ fn standard_output_carries_nothing_but_sound() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn garbage_on_the_ports_is_counted_and_playback_continues() {
     let studio = Studio::new();
     let samples = studio.tone("a.wav", 3_000, 440.0);
@@ -349,6 +362,7 @@ fn garbage_on_the_ports_is_counted_and_playback_continues() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn late_joiner_plays_from_where_it_joined_to_the_end() {
     let studio = Studio::new();
     let samples = studio.tone("a.wav", 5_000, 440.0);
@@ -368,6 +382,7 @@ fn late_joiner_plays_from_where_it_joined_to_the_end() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn common_formats_are_played_with_their_titles() {
     let formats = ["mp3", "ogg", "flac", "m4a", "opus"];
     require("ffmpeg");
@@ -419,7 +434,8 @@ fn common_formats_are_played_with_their_titles() {
 }
 
 #[test]
-#[cfg_attr(not(debug_assertions), ignore = "needs a debug build")]
+#[ignore = "slow"]
+#[cfg(debug_assertions)] // for the test hook
 fn full_wav_file_continues_in_the_next_part_without_losing_a_sample() {
     let studio = Studio::new();
     studio.tone("a.wav", 3_000, 440.0);

@@ -15,6 +15,7 @@ fn played(studio: &Studio, words: &str, code: i32, says: &[&str]) -> Vec<String>
 }
 
 #[test]
+#[ignore = "slow"]
 fn windows_playlist_plays_under_its_names_and_reports_what_is_ambiguous() {
     let studio = Studio::new();
     for folder in ["Jazz", "Rock"] {
@@ -28,6 +29,7 @@ fn windows_playlist_plays_under_its_names_and_reports_what_is_ambiguous() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn image_and_cue_sheet_play_as_tracks() {
     let studio = Studio::new();
     studio.tone("all.wav", 400, 440.0);

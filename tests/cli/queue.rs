@@ -22,6 +22,7 @@ fn titles(queue: &Value) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_queue_is_changed_by_commands_and_all_hear_it() {
     let studio = studio_with(&[("a", 440), ("b", 660), ("c", 880), ("d", 990)]);
     let listener = studio.listener("listen --output file:out.wav --events -");
@@ -81,6 +82,7 @@ fn the_queue_is_changed_by_commands_and_all_hear_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_queue_commands_fail_with_a_remedy() {
     let studio = studio_with(&[("a", 440)]);
     studio.run("next").exits(3);
@@ -113,6 +115,7 @@ fn invalid_queue_commands_fail_with_a_remedy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn added_music_keeps_playing_after_add_has_exited() {
     let studio = studio_with(&[("a", 440), ("b", 660), ("c", 880), ("d", 990)]);
     // Nothing is on air, so the listener starts the station.
@@ -135,6 +138,7 @@ fn added_music_keeps_playing_after_add_has_exited() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rooms_are_turned_down_from_elsewhere_and_stay_so() {
     let studio = studio_with(&[("a", 440)]);
     let state = studio.path("state");

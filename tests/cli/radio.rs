@@ -73,6 +73,7 @@ fn wait_for_title(sender: &Process, title: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_a_fallback_a_radio_is_retried_whatever_the_server_answered() {
     let studio = studio_with(&[("spare", 400)]);
     let mp3 = sweep(&studio, 10.0, "-f mp3 -");
@@ -100,6 +101,7 @@ fn without_a_fallback_a_refusal_is_reported_without_the_password() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mirror_in_another_format_takes_over_with_its_titles_through_ffmpeg() {
     let studio = studio_with(&[]);
     let mp3 = sweep(&studio, 1.0, "-f mp3 -");
@@ -127,6 +129,7 @@ fn mirror_in_another_format_takes_over_with_its_titles_through_ffmpeg() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hls_recording_and_m4a_with_its_index_at_the_end_play_once() {
     let studio = studio_with(&[]);
     sweep(&studio, 0.6, "-f hls -hls_time 0.2 -hls_list_size 0 a.m3u8");

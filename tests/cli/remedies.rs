@@ -26,6 +26,7 @@ fn session_description_on_a_full_disk_is_a_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sound_on_a_full_disk_is_one_error() {
     let studio = Studio::new();
     studio.tone("a.wav", 3_000, 440.0);
@@ -64,6 +65,7 @@ fn wrong_interface_leaves_an_existing_recording_alone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn paths_need_not_be_utf_8() {
     let studio = Studio::new();
     let samples = studio.tone("a.wav", 500, 440.0);

@@ -63,6 +63,7 @@ fn playing(queue: &Value) -> Option<&str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn pages_on_two_nodes_get_events_for_changes_made_elsewhere() {
     let studio = studio_with(&[("one", 440), ("two", 660)]);
     let own = spare_address(&studio);
@@ -103,6 +104,7 @@ fn pages_on_two_nodes_get_events_for_changes_made_elsewhere() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn page_address_is_shown_even_while_nothing_plays() {
     let studio = Studio::new();
     studio.run("qr").exits(3);
@@ -115,6 +117,7 @@ fn page_address_is_shown_even_while_nothing_plays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn foreign_host_or_origin_is_refused_on_every_path() {
     let studio = studio_with(&[("one", 440)]);
     let at = api(&studio);
@@ -174,6 +177,7 @@ fn connect_from(last: u8, to: SocketAddr) -> Option<TcpStream> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_hundred_pages_that_do_not_read_cause_no_lost_frames() {
     let studio = studio_with(&[("one", 440), ("two", 660)]);
     let at = api(&studio);

@@ -6,6 +6,7 @@ use nix::sys::signal::Signal;
 use testkit::{Studio, wait_until};
 
 #[test]
+#[ignore = "slow"]
 fn only_a_resident_stores_the_queue_and_resumes_it() {
     let studio = Studio::new();
     studio.tone("song.wav", 1_000, 440.0);

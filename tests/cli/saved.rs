@@ -63,6 +63,7 @@ fn api(room: &Process, path: &str, body: Option<Value>) -> (u16, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn playlist_is_edited_played_and_saved_from_the_queue() {
     let studio = studio_with_library();
     let room = room(&studio, "--library music");
@@ -114,6 +115,7 @@ fn playlist_is_edited_played_and_saved_from_the_queue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_playlist_comes_in_pages_and_keeps_songs_that_have_left_the_library() {
     let studio = Studio::new();
     fs::create_dir(studio.path("music")).unwrap();
@@ -170,6 +172,7 @@ fn long_playlist_comes_in_pages_and_keeps_songs_that_have_left_the_library() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup() {
     let studio = studio_with_library();
     let disk = studio.path("disk");
@@ -225,6 +228,7 @@ fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup()
 }
 
 #[test]
+#[ignore = "slow"]
 fn site_guests_allows_wishes_with_or_without_uploads() {
     let studio = Studio::new();
     let _room = room(&studio, "");
@@ -239,6 +243,7 @@ fn site_guests_allows_wishes_with_or_without_uploads() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn private_radio_is_saved_but_not_fetched() {
     let studio = Studio::new();
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -261,6 +266,7 @@ fn private_radio_is_saved_but_not_fetched() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clear_of_another_station_is_undone_after_its_music_has_ended() {
     let studio = studio_with_library();
     // Without a listener, the station would pause at some moment, and then stay on air.

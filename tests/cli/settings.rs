@@ -11,6 +11,7 @@ fn studio_with(settings: &str) -> Studio {
 }
 
 #[test]
+#[ignore = "slow"]
 fn flag_beats_variable_beats_file() {
     let studio = studio_with("ttl = 7\n");
     for (variable, line, ttl) in [("", "sdp", 7), ("8", "sdp", 8), ("8", "sdp --ttl 9", 9)] {
@@ -23,6 +24,7 @@ fn flag_beats_variable_beats_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_file_serves_a_sender_and_a_listener() {
     let studio = studio_with(
         "bitrate = 64\n[listen]\noutput = heard.wav\nonce\n[send]\nbuffer = auto\nquiet = yes\n",

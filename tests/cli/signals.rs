@@ -9,6 +9,7 @@ use testkit::{Studio, named};
 use crate::scene::assert_left_the_lead;
 
 #[test]
+#[ignore = "slow"]
 fn song_continues_when_the_sender_gets_two_signals_at_once() {
     std::thread::scope(|scope| {
         for signals in [[SIGHUP, SIGTERM], [SIGTERM, SIGINT], [SIGINT, SIGHUP]] {
@@ -37,6 +38,7 @@ fn log_out(signals: [Signal; 2]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sender_waiting_for_a_copy_exits_at_a_second_ctrl_c_but_not_at_a_hang_up() {
     let studio = Studio::new();
     // Noise does not compress, so 30 s of it exceed the 1 MiB cache and the listener never has a complete copy.

@@ -54,6 +54,7 @@ fn post(at: SocketAddr, path: &str, body: &Value) -> (u16, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn idle_rooms_are_listed_and_adjusted_and_plain_nodes_store_nothing() {
     let studio = Studio::new();
     let bar = room(&studio, "--name bar --page 127.0.0.1:0");
@@ -100,6 +101,7 @@ fn idle_rooms_are_listed_and_adjusted_and_plain_nodes_store_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn speakers_with_one_name_are_a_stereo_pair_that_moves_together() {
     let studio = studio_with(&[("jazz", 450)]);
     let _jazz = studio.start("send jazz.wav --station jazz --buffer 2s");
@@ -141,6 +143,7 @@ fn speakers_with_one_name_are_a_stereo_pair_that_moves_together() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bass_and_treble_are_heard_in_their_own_room() {
     let studio = Studio::new();
     studio.tone("low.wav", 5_000, 50.0);
@@ -169,6 +172,7 @@ fn bass_and_treble_are_heard_in_their_own_room() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn backup_restores_a_site_that_was_reset() {
     let studio = Studio::new();
     let disk = studio.path("disk");
@@ -230,6 +234,7 @@ fn backup_restores_a_site_that_was_reset() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn any_node_controls_every_station_and_room() {
     let studio = studio_with(&[("jazz", 450)]);
     let jazz = studio.start("send jazz.wav --station jazz --buffer 2s --events -");

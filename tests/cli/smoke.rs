@@ -1,6 +1,8 @@
 //! Smoke tests of the main features, which check the sound that a listener records.
 //!
 //! Where a song plays from its start to its end, the recording must equal, sample for sample, the song encoded and decoded by libopus.
+//!
+//! The first three tests take several seconds, but are not marked as slow: the quick tier must prove sending, listening and takeover.
 
 use std::f64::consts::TAU;
 use std::fs;
@@ -67,6 +69,7 @@ fn ctrl_c_hands_the_song_over() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_song_uploaded_to_a_listener_is_heard_in_every_room() {
     let studio = studio_with_song();
     let rooms = [
@@ -85,6 +88,7 @@ fn a_song_uploaded_to_a_listener_is_heard_in_every_room() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_a_passphrase_a_stranger_cannot_stop_the_song() {
     let studio = studio_with_song();
     studio.run("key").exits(0);
@@ -104,6 +108,7 @@ fn with_a_passphrase_a_stranger_cannot_stop_the_song() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_mpd_client_skips_to_the_next_song() {
     let studio = studio_with(&[("first", 200)]);
     fs::write(studio.path("song.wav"), wav(48_000, &melody(), &[])).unwrap();
@@ -144,6 +149,7 @@ fn an_mpd_client_skips_to_the_next_song() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn internet_radio_is_heard_with_its_title() {
     let studio = studio_with_song();
     let mp3 = Command::new("ffmpeg")

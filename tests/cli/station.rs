@@ -16,6 +16,7 @@ use testkit::{Process, Studio, TIMEOUT, named};
 use crate::scene::{api, get, json, node, request, sender, status_when, studio_with};
 
 #[test]
+#[ignore = "slow"]
 fn without_a_station_status_and_stop_exit_3_after_a_second() {
     let studio = Studio::new();
     for line in ["status", "status --json", "stop"] {
@@ -46,6 +47,7 @@ fn ctrl_c_ends_status_and_stop_before_they_give_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn status_lists_the_nodes_the_current_song_and_the_queue() {
     let studio = studio_with(&[("one", 440)]);
     studio.tone("two.wav", 5_000, 880.0);
@@ -187,6 +189,7 @@ fn check_figures(node: &Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stop_takes_every_node_off_air() {
     let studio = studio_with(&[("a", 440)]);
     let listener = studio.listener("listen --output null --once --events -");
@@ -274,6 +277,7 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_requests_are_refused_and_the_song_continues() {
     let studio = Studio::new();
     studio.tone("a.wav", 4_000, 440.0);
@@ -295,6 +299,7 @@ fn invalid_requests_are_refused_and_the_song_continues() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn young_station_still_plays_its_song_after_yielding_to_one_that_falls_silent() {
     let studio = Studio::new();
     studio.tone("a.wav", 3_000, 440.0);
@@ -339,6 +344,7 @@ fn young_station_still_plays_its_song_after_yielding_to_one_that_falls_silent() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_station_with_a_quorum_plays_while_enough_nodes_agree_and_is_silent_otherwise() {
     let studio = Studio::new();
     studio.tone("one.wav", 8_000, 440.0);

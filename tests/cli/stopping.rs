@@ -27,6 +27,7 @@ fn listener_without_a_station_stops_at_each_signal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn listener_stops_mid_song_at_each_signal_with_a_valid_file() {
     let studio = studio_with(&[("a", 440)]);
     let sender = studio.start("send a.wav --events -");
@@ -56,6 +57,7 @@ fn listener_stops_mid_song_at_each_signal_with_a_valid_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sound_that_is_heard_is_faded_out_and_not_cut() {
     let studio = studio_with(&[("a", 440)]);
     let _sender = studio.start("send a.wav");
@@ -73,6 +75,7 @@ fn sound_that_is_heard_is_faded_out_and_not_cut() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sender_without_a_standby_stops_at_each_signal_and_listeners_play_to_its_last_frame() {
     for signal in SIGNALS {
         let studio = studio_with(&[("a", 440)]);
@@ -105,6 +108,7 @@ fn sender_without_a_standby_stops_at_each_signal_and_listeners_play_to_its_last_
 }
 
 #[test]
+#[ignore = "slow"]
 fn sender_that_is_killed_without_a_standby_is_lost_after_five_seconds() {
     let studio = studio_with(&[("a", 440)]);
     let witness = Witness::of(&studio);
@@ -143,6 +147,7 @@ fn sender_waiting_for_its_pipe_stops_at_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sender_with_an_open_pipe_hands_over_its_audio_at_the_first_signal() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output file:out.wav --once --events -");
@@ -167,6 +172,7 @@ fn sender_with_an_open_pipe_hands_over_its_audio_at_the_first_signal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn listener_with_blocked_stdout_exits_by_the_second_signal() {
     let studio = Studio::new();
     studio.tone("a.wav", 8_000, 440.0);

@@ -100,6 +100,7 @@ impl FakeListener<'_> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn leader_shows_degraded_listeners_in_status_and_on_its_live_line() {
     let studio = studio_with(&[("one", 440)]);
     let line = format!(
@@ -218,6 +219,7 @@ fn status_shows_a_listeners_cuts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn new_listener_is_shown_as_listening_from_its_first_report() {
     let studio = studio_with(&[("one", 440)]);
     let line = format!("send one.wav --events - --http {}", api(&studio));

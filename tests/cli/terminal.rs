@@ -48,6 +48,7 @@ fn unescaped(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn live_line_is_cut_to_the_terminal() {
     for columns in [40, 100] {
         let studio = Studio::new();
@@ -80,6 +81,7 @@ fn live_line_is_cut_to_the_terminal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn text_from_tags_is_stripped_before_it_is_shown() {
     let studio = Studio::new();
     let (sender, listener) = play_hostile_title(&studio, Some(200), &["--color", "never"]);
@@ -101,6 +103,7 @@ fn text_from_tags_is_stripped_before_it_is_shown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_terminal_lines_are_plain() {
     let studio = Studio::new();
     let (sender, listener) = play_hostile_title(&studio, None, &[]);
@@ -116,6 +119,7 @@ fn without_a_terminal_lines_are_plain() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn quiet_is_silent_on_a_terminal_and_elsewhere() {
     for columns in [None, Some(80)] {
         let studio = Studio::new();
@@ -170,6 +174,7 @@ fn colours_follow_the_flag_the_variables_and_the_terminal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn interface_is_printed_at_start_and_the_group_only_on_request_or_failure() {
     let studio = Studio::new();
     studio.tone("a.wav", 100, 440.0);

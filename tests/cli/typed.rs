@@ -36,6 +36,7 @@ fn short_flags_and_numbers_are_read_as_people_write_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn folder_plays_in_natural_order_at_the_intended_buffer_and_volume() {
     let studio = Studio::new();
     fs::create_dir(studio.path("Album")).unwrap();
@@ -58,6 +59,7 @@ fn folder_plays_in_natural_order_at_the_intended_buffer_and_volume() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn picture_beside_music_is_left_out_without_advice() {
     let studio = Studio::new();
     studio.tone("x.wav", 200, 440.0);
@@ -71,6 +73,7 @@ fn picture_beside_music_is_left_out_without_advice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn playlist_plays_what_it_names() {
     let studio = Studio::new();
     fs::create_dir(studio.path("songs")).unwrap();
@@ -121,6 +124,7 @@ fn serve(file: PathBuf) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn address_of_another_scheme_is_answered_with_a_command_that_plays_it() {
     let studio = Studio::new();
     studio.tone("song.wav", 1_000, 440.0);

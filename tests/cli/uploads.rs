@@ -67,6 +67,7 @@ fn titles(studio: &Studio) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn uploads_to_a_listener_play_at_the_requested_position() {
     let studio = Studio::new();
     let listener = listener(&studio);
@@ -98,6 +99,7 @@ fn uploads_to_a_listener_play_at_the_requested_position() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn song_that_is_sent_to_a_listener_gets_the_bitrate_of_the_station() {
     let studio = studio_with(&[("a", 440)]);
     let listener = listener(&studio);
@@ -112,6 +114,7 @@ fn song_that_is_sent_to_a_listener_gets_the_bitrate_of_the_station() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn non_music_and_oversized_uploads_are_refused_with_a_remedy() {
     let studio = Studio::new();
     let _listener = listener(&studio);
@@ -138,6 +141,7 @@ fn non_music_and_oversized_uploads_are_refused_with_a_remedy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn partial_upload_leaves_no_file_even_if_the_node_is_killed() {
     let studio = Studio::new();
     let listener = listener(&studio);
@@ -163,6 +167,7 @@ fn partial_upload_leaves_no_file_even_if_the_node_is_killed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_room_is_turned_down_before_its_first_song() {
     let studio = Studio::new();
     let listener = listener(&studio);

@@ -157,6 +157,7 @@ fn assert_all_refused(table: &[Refusal]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn values_out_of_range_are_usage_errors_that_name_the_flag() {
     assert_all_refused(VALUES);
 }

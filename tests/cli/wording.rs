@@ -38,6 +38,7 @@ const CHANGES: [(&str, &str); 20] = [
 const JARGON: [&str; 6] = ["node", "heir", "standby", "leader", "multicast", "group"];
 
 #[test]
+#[ignore = "slow"]
 fn changes_are_confirmed_and_nothing_speaks_of_the_network() {
     let studio = Studio::new();
     for (name, hz) in [("a.wav", 440.0), ("b.wav", 550.0), ("c.wav", 660.0)] {

@@ -118,6 +118,7 @@ pub(crate) fn compare(path: &Path, kind: &Kind, samples: usize) -> Result<String
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_file_in_the_table_decodes_as_in_ffmpeg_also_from_a_pipe() {
     let folder = Studio::new();
     ffmpeg::make_all(&folder.dir, TABLE, SECONDS);

@@ -131,6 +131,7 @@ fn worst_ms(samples: &[f32], at: usize) -> f64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_tone_that_was_cut_in_two_is_whole_for_every_pair_of_formats() {
     let folder = Studio::new();
     // Cut at a peak of the tone, where a click would be loudest.
@@ -154,6 +155,7 @@ fn a_tone_that_was_cut_in_two_is_whole_for_every_pair_of_formats() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_tone_in_nine_files_is_heard_without_a_silent_millisecond() {
     let folder = Studio::new();
     let second = 0.50123;
@@ -182,6 +184,7 @@ fn is_silent(samples: &[f32]) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_part_of_a_tone_can_be_heard_without_the_other() {
     let folder = Studio::new();
     let cut = 308.25 / PITCH_HZ;
@@ -225,6 +228,7 @@ fn each_part_of_a_tone_can_be_heard_without_the_other() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn playlist_is_encoded_with_the_packets_that_separate_and_loop_its_tracks() {
     let folder = Studio::new();
     let files = [(0.0, 5.0), (5.0, 9.99)];
@@ -284,6 +288,7 @@ fn decoded(packets: &[Vec<u8>]) -> Vec<f32> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_loop_of_any_length_goes_round_without_a_gap() {
     let folder = Studio::new();
     // Each length is about 200 frames, and a whole number of periods so that the tone loops seamlessly.

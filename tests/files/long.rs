@@ -23,6 +23,7 @@ const FORMATS: [(&str, &[&str]); 5] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn long_files_state_their_length_and_start() {
     start_each_format(8.0, 8);
 }

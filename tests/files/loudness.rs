@@ -48,6 +48,7 @@ fn level(path: &Path, as_album: bool) -> f32 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn gain_tags_set_the_level_of_a_song_alone_and_in_its_album() {
     let both = "REPLAYGAIN_TRACK_GAIN=-1 dB;REPLAYGAIN_ALBUM_GAIN=-6 dB";
     let reference = &format!("{both};REPLAYGAIN_REFERENCE_LOUDNESS=-23.00 LUFS");

@@ -145,6 +145,7 @@ fn peak_mib() -> f64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn damaged_files_are_played_or_named_and_never_panic_or_hang() {
     // The seed is fixed, so that a rare new find does not block an unrelated change. The soak test looks for those.
     let is_chosen = std::env::var_os("LANRADIO_SEED").is_some();

@@ -70,6 +70,7 @@ pub(crate) fn encoded(
 }
 
 #[test]
+#[ignore = "slow"]
 fn joined_mp3s_are_heard_to_the_end_of_the_last_one() {
     let folder = Studio::new();
     let plain = "-b:a 128k";
@@ -120,6 +121,7 @@ fn joined_mp3s_are_heard_to_the_end_of_the_last_one() {
 
 /// Radio recorders leave a tag with artwork between two songs, and the sample rate may change after it.
 #[test]
+#[ignore = "slow"]
 fn joined_aac_is_heard_to_the_end_of_the_last_one() {
     let folder = Studio::new();
     let first = encoded(&folder, "first.aac", 44_100, STEREO, "-c:a aac");
@@ -147,6 +149,7 @@ fn joined_aac_is_heard_to_the_end_of_the_last_one() {
 
 /// The first frame holds the frame count, which programs that join or cut files do not update.
 #[test]
+#[ignore = "slow"]
 fn wrong_frame_count_in_an_mp3_header_is_ignored() {
     let folder = Studio::new();
     let mut bytes = encoded(
@@ -167,6 +170,7 @@ fn wrong_frame_count_in_an_mp3_header_is_ignored() {
 
 /// Programs that write to a pipe do not know the sizes, and a killed recorder never writes them.
 #[test]
+#[ignore = "slow"]
 fn wav_and_aiff_with_wrong_sizes_are_heard_whole() {
     let folder = Studio::new();
     let wav = encoded(
@@ -260,6 +264,7 @@ fn caf_without_a_length_and_without_its_end_is_heard() {
 
 /// When a recorder or its computer dies, the file ends with an incomplete fragment.
 #[test]
+#[ignore = "slow"]
 fn film_in_fragments_is_heard_to_where_it_was_cut_off() {
     let folder = Studio::new();
     let options = "-c:a aac -movflags frag_keyframe+empty_moov -frag_duration 1000000";
@@ -275,6 +280,7 @@ fn film_in_fragments_is_heard_to_where_it_was_cut_off() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn trailing_data_is_not_reported_as_damage() {
     let folder = Studio::new();
     let song = encoded(&folder, "plain.webm", 48_000, STEREO, "-c:a libopus");
@@ -293,6 +299,7 @@ fn trailing_data_is_not_reported_as_damage() {
 
 /// When ffmpeg copies an excerpt, it keeps the header of the whole song.
 #[test]
+#[ignore = "slow"]
 fn excerpt_is_not_reported_as_truncated() {
     let folder = Studio::new();
     for (name, options) in [
@@ -397,6 +404,7 @@ fn damaged_mp3_frame_causes_no_noise() {
 
 /// The timestamps are those of a station that has been up for an hour, or for a week.
 #[test]
+#[ignore = "slow"]
 fn ogg_from_a_radio_is_as_long_as_what_was_recorded() {
     let folder = Studio::new();
     for (name, options) in [

@@ -21,6 +21,7 @@ fn samples(path: &Path, part: Option<(u64, Option<u64>)>) -> Vec<f32> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn parts_join_to_the_whole_file() {
     let folder = Studio::new();
     for (name, options) in [

@@ -73,6 +73,7 @@ fn play(name: &str) -> Result<String, String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_of_each_container_arrives_whole() {
     // The runs mostly wait, so start more at once than there are cores.
     let batches: Vec<&[&str]> = NAMES.chunks(NAMES.len().div_ceil(2)).collect();

@@ -90,6 +90,7 @@ const REFUSED: &[Refused] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn unsupported_formats_are_named_and_play_through_ffmpeg() {
     let folder = Studio::new();
     let wrong = each(REFUSED, |(name, layout, options, called)| {
@@ -137,6 +138,7 @@ fn plays_half_a_second(path: &Path) -> Result<(), String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ffmpeg_keeps_sound_tags_length_and_artwork() {
     let folder = Studio::new();
     let (path, cover) = (folder.path("-x: y.m4a"), folder.path("cover.png"));
@@ -167,6 +169,7 @@ fn ffmpeg_keeps_sound_tags_length_and_artwork() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn gain_tags_and_the_survey_work_through_ffmpeg() {
     let folder = Studio::new();
     let level_db = |name: &str, tag: &str| {
@@ -185,6 +188,7 @@ fn gain_tags_and_the_survey_work_through_ffmpeg() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn truncated_file_is_reported_although_ffmpeg_succeeds() {
     let folder = Studio::new();
     for name in ["song.wv", "song.wma"] {
@@ -206,6 +210,7 @@ fn truncated_file_is_reported_although_ffmpeg_succeeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn he_aac_has_its_treble_also_behind_padding_and_after_a_plain_intro() {
     let folder = Studio::new();
     let he_aac = include_bytes!("recorded/he-aac.aac").repeat(3);
@@ -356,6 +361,7 @@ fn open_errors(path: &Path) -> [Option<String>; 2] {
 
 /// Here only the frames reveal HE-AAC: the test appends a fill element of type SBR to each frame of a plain stream.
 #[test]
+#[ignore = "slow"]
 fn he_aac_is_named_where_nothing_announces_it_and_plain_aac_plays() {
     let folder = Studio::new();
     let kinds = [8_000, 22_050, 24_000, 44_100, 48_000]

@@ -74,25 +74,29 @@ fn difference(path: &Path) -> Option<String> {
     (heard.abs_diff(expected) > TOLERANCE).then(|| format!("{heard} samples, by ffmpeg {expected}"))
 }
 
-#[test]
-#[ignore = "needs a folder of files: LANRADIO_SAMPLES"]
-fn third_party_samples_match_ffmpeg_in_length_and_title() {
-    let folder = std::env::var_os("LANRADIO_SAMPLES").expect("LANRADIO_SAMPLES names a folder");
-    let mut paths = Vec::new();
-    files(folder.as_ref(), &mut paths);
-    paths.sort();
-    assert!(!paths.is_empty(), "no sound in {}", folder.display());
-    let found = each(&paths, |path| difference(path));
-    let different = paths.iter().zip(found);
-    let different = different.filter_map(|(path, found)| Some((path, found?)));
-    let different: Vec<_> = different.collect();
-    for (path, found) in &different {
-        println!("{}: {found}", path.display());
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs a folder of files: LANRADIO_SAMPLES"]
+    fn third_party_samples_match_ffmpeg_in_length_and_title() {
+        let folder = std::env::var_os("LANRADIO_SAMPLES").expect("LANRADIO_SAMPLES names a folder");
+        let mut paths = Vec::new();
+        files(folder.as_ref(), &mut paths);
+        paths.sort();
+        assert!(!paths.is_empty(), "no sound in {}", folder.display());
+        let found = each(&paths, |path| difference(path));
+        let different = paths.iter().zip(found);
+        let different = different.filter_map(|(path, found)| Some((path, found?)));
+        let different: Vec<_> = different.collect();
+        for (path, found) in &different {
+            println!("{}: {found}", path.display());
+        }
+        println!(
+            "{} files, {} heard or called otherwise than by ffmpeg",
+            paths.len(),
+            different.len()
+        );
+        assert!(different.is_empty());
     }
-    println!(
-        "{} files, {} heard or called otherwise than by ffmpeg",
-        paths.len(),
-        different.len()
-    );
-    assert!(different.is_empty());
 }

@@ -22,6 +22,7 @@ fn names(title: &str, artist: &str) -> (Option<String>, Option<String>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn title_artist_and_album_are_read_in_every_container() {
     let folder = Studio::new();
     for (name, options) in [
@@ -69,6 +70,7 @@ fn base64(bytes: &[u8]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cover_is_read_in_every_container_that_has_one() {
     let folder = Studio::new();
     for (kind, media_type) in [("png", "image/png"), ("jpg", "image/jpeg")] {
@@ -149,6 +151,7 @@ fn utf_16(text: &str) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn encodings_of_old_tags_are_detected_from_their_content() {
     let folder = Studio::new();
     let bare = "-b:a 64k -write_xing 0 -id3v2_version 0";

@@ -1,6 +1,6 @@
 //! Checks that the committed fuzz corpus reaches every rejection reason and every kind of accepted input.
 //!
-//! Regenerate the corpus with `cargo test --test fuzz_corpus -- --ignored`, and the seeds of `upload` with `fuzz/upload-seeds.sh`.
+//! Regenerate the corpus with `cargo test --test fuzz_corpus on_request -- --ignored`, and the seeds of `upload` with `fuzz/upload-seeds.sh`.
 
 #[path = "../../fuzz/fuzz_targets/site_node.rs"]
 mod site_node;
@@ -25,24 +25,28 @@ use std::fs;
 
 use corpus::corpus;
 
-#[test]
-#[ignore = "writes the corpus"]
-fn write_the_corpus() {
-    for (target, seeds) in [
-        ("media", packets::media_seeds()),
-        ("control", control::control_seeds()),
-        ("rtcp", packets::rtcp_seeds()),
-        ("node", nodes::node_seeds()),
-        ("http", nodes::http_seeds()),
-        ("plan", nodes::plan_seeds()),
-        ("mpd", mpd::mpd_seeds()),
-        ("site", site_node::seeds()),
-        ("timetable", timetable_input::seeds()),
-        ("volume", volume_bytes::seeds()),
-    ] {
-        fs::create_dir_all(corpus(target)).expect("a folder");
-        for (number, seed) in seeds.iter().enumerate() {
-            fs::write(corpus(target).join(format!("seed-{number:02}")), seed).expect("a file");
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "writes the corpus"]
+    fn write_the_corpus() {
+        for (target, seeds) in [
+            ("media", packets::media_seeds()),
+            ("control", control::control_seeds()),
+            ("rtcp", packets::rtcp_seeds()),
+            ("node", nodes::node_seeds()),
+            ("http", nodes::http_seeds()),
+            ("plan", nodes::plan_seeds()),
+            ("mpd", mpd::mpd_seeds()),
+            ("site", site_node::seeds()),
+            ("timetable", timetable_input::seeds()),
+            ("volume", volume_bytes::seeds()),
+        ] {
+            fs::create_dir_all(corpus(target)).expect("a folder");
+            for (number, seed) in seeds.iter().enumerate() {
+                fs::write(corpus(target).join(format!("seed-{number:02}")), seed).expect("a file");
+            }
         }
     }
 }

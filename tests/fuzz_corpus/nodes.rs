@@ -161,6 +161,7 @@ pub(crate) fn http_seeds() -> Vec<Vec<u8>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn node_corpus_reaches_every_role_and_rejection_reason() {
     let mut said: BTreeSet<&str> = BTreeSet::new();
     for input in read("node") {

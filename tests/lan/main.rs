@@ -1,12 +1,13 @@
 //! Real-time tests of the program that need root or third-party software (`make test-lan`).
 //!
-//! The suites are one executable, so that they are linked once. cargo-nextest runs each test in a process of its own.
+//! The suites are one executable, so that they are linked once. cargo-nextest runs each test in a process and a network namespace
+//! of its own.
 //!
 //! * `network`, `takeover`, `repair`: what is on the wire and what is heard, between network namespaces
 //! * `unicast`: rooms whose multicast is blocked, lossy or bursty
 //! * `resident`: power cuts, songs on disk, and disks that fail
 //! * `interop`, `apps`, `page`: other RTP software, other clients, and the web page in a browser
-//! * `loopback`: runs on the loopback interface that `make test` leaves out
+//! * `loopback`: runs on the loopback interface that `tests/cli` leaves out
 //! * `friends`: the passphrase, station names, discovery, the `doctor` command and missing listeners
 //! * `site`: rooms that move between stations, partitions and cloned cards
 //! * `library`: music that is shared between computers, and saved radios
@@ -19,7 +20,7 @@
 //!
 //! Modules named `figures` and `soak` hold ignored tests, which `make figures` and `make soak` run.
 //!
-//! To run one suite: `cargo nextest run --test lan takeover::`.
+//! To run one suite: `cargo nextest run --cargo-profile optimised --test lan takeover::`.
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,

@@ -177,6 +177,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn delay_of_either_side_is_known_to_a_few_microseconds() {
         for late in [0.0, 13.4, -481.25, 4_321.5] {
             let measured = Apart::of(&music(0.0, 0.0, 1), &music(late, 0.0, 1));
@@ -189,6 +190,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn quiet_noisy_side_is_measured_and_its_likeness_reported() {
         let quiet: Vec<f32> = music(100.0, 0.003, 5).iter().map(|x| 0.2 * x).collect();
         let [first, _] = Apart::of(&music(0.0, 0.003, 9), &quiet)[..] else {
@@ -200,6 +202,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn silence_steady_tone_and_unrelated_sound_give_no_measurement() {
         let tone: Vec<f32> = (0..2 * WINDOW + 2 * REACH + 1)
             .map(|k| (TAU * 440.0 * k as f64 / f64::from(SAMPLE_RATE)).sin() as f32)

@@ -252,6 +252,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn any_bytes_are_decoded_to_their_end() {
         let pairs = (0..=u16::MAX).map(u16::to_be_bytes);
         let inputs = Vec::from_iter(pairs.map(|[first, second]| [0xE9, b' ', first, second]));
@@ -282,6 +283,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn code_page_of_a_large_file_is_detected_wherever_it_shows() {
         for (page, line) in [
             (WINDOWS_1251, "Звезда по имени Солнце\n"),

@@ -130,16 +130,19 @@ mod soak {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_slow_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
     drifts(-300.0, 300);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fast_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
     drifts(300.0, 300);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stall_is_silence_and_the_delay_is_the_same_after_it() {
     let cases = [Pacing::Device, Pacing::LowDelayPipe].map(|one| [(one, false), (one, true)]);
     for (pacing, catches_up) in cases.into_iter().flatten() {
@@ -158,6 +161,7 @@ fn a_stall_is_silence_and_the_delay_is_the_same_after_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pipe_keeps_the_delay_of_its_beginning_despite_drift() {
     for ppm in [-300.0, 300.0] {
         let pacing = Pacing::Pipe;
@@ -197,6 +201,7 @@ fn a_steady_pipe_that_has_waited_for_long_resumes_at_the_present() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn large_pieces_get_a_delay_to_match() {
     let (least, most) = range(&ages(
         &Card {

@@ -149,6 +149,7 @@ fn search(
 }
 
 #[test]
+#[ignore = "slow"]
 fn alignment_detects_a_missing_block_a_repeated_block_and_a_wrong_pitch() {
     let music = crate::music::piece(48_000, 2, 8.0).channels;
     let part = |range: std::ops::Range<usize>| {

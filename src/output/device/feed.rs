@@ -666,6 +666,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn sound_is_on_time_after_a_clock_move_of_any_size() {
         for rate in RATES {
             for late_us in [-20_000, -7_500, -6_500, -1_600, 1_600, 20_000] {

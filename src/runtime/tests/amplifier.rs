@@ -129,6 +129,7 @@ fn assert_off_when_idle(world: &mut World, relay: &Relay) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn music_switches_on_when_its_first_frame_arrives_and_off_after_a_pause_or_its_end() {
     let (mut world, hall, relay) = hall();
     world.send("office", &["a"], &flags());
@@ -143,6 +144,7 @@ fn music_switches_on_when_its_first_frame_arrives_and_off_after_a_pause_or_its_e
 }
 
 #[test]
+#[ignore = "slow"]
 fn songs_short_pauses_a_takeover_and_another_station_do_not_switch() {
     let (mut world, hall, relay) = hall();
     let sender = world.send("office", &["a", "b"], &looped());
@@ -257,6 +259,7 @@ fn bell_that_will_not_be_heard_here_does_not_switch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn scheduled_music_and_a_scheduled_volume_have_half_a_minute() {
     let (mut world, hall, relay) = hall_with(&resident(&Card::default()));
     world.offer(hall, &["a", "b"]);

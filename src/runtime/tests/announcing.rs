@@ -139,6 +139,7 @@ fn cancelled_announcements_end_their_commands_and_are_not_repeated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn uploaded_announcements_speak_in_turn_and_add_no_listeners() {
     let mut world = World::with(&["a"]);
     let room = world.listen("room", &no_standby());

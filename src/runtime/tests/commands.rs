@@ -45,6 +45,7 @@ fn loop_plays_added_songs_where_the_queue_shows_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_edits_and_a_pause_survive_the_leader_whenever_it_dies() {
     for delay_ms in [0, 1, 2, 3, 5, 10, 30, 60] {
         let mut world = World::with(&["a", "b", "c", "d"]);

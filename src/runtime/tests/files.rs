@@ -15,6 +15,7 @@ fn folder(count: usize, seconds: u64) -> (World, Vec<String>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn songs_of_a_folder_that_is_away_are_unavailable_until_it_returns() {
     for flags in [flags(), looped()] {
         let (mut world, names) = folder(200, 60);
@@ -42,6 +43,7 @@ fn songs_of_a_folder_that_is_away_are_unavailable_until_it_returns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn thousand_songs_on_a_share_that_hangs_are_skipped_at_once_and_return_with_it() {
     let mut world = World::new();
     let mut names = Vec::from_iter((0..1_000).map(|n| format!("nas/{n}")));
@@ -61,6 +63,7 @@ fn thousand_songs_on_a_share_that_hangs_are_skipped_at_once_and_return_with_it()
 }
 
 #[test]
+#[ignore = "slow"]
 fn song_whose_share_hangs_in_its_middle_is_missing_until_the_share_is_back() {
     let mut world = World::new();
     world.disk.put("nas/long", 60 * 60);
@@ -127,6 +130,7 @@ fn files_that_open_but_give_no_packet_are_skipped_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clear_ends_a_large_folder_and_the_next_song_plays() {
     let (mut world, names) = folder(4_100, 8);
     world.disk.put("wish", 3);
@@ -146,6 +150,7 @@ fn clear_ends_a_large_folder_and_the_next_song_plays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn looped_song_that_exceeds_the_cache_is_encoded_again_for_the_next_lap() {
     let (mut world, names) = folder(1, 25 * 60);
     let sender = world.send(

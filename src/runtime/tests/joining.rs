@@ -57,6 +57,7 @@ fn leader_leaves_after_its_own_files_and_the_songs_of_others_continue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn leader_leaves_after_its_own_files_while_another_sender_is_still_encoding() {
     let mut world = World::new();
     world.disk.put("a", 10);
@@ -150,6 +151,7 @@ fn leader_and_a_sender_that_is_encoding_do_not_keep_each_other_from_leaving() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn leaving_sender_that_misses_a_successors_first_heartbeats_loses_no_song() {
     let mut world = World::new();
     world.disk.put("a", 60);

@@ -134,6 +134,7 @@ fn watched_queue_is_listed_again_only_when_it_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn full_queue_is_read_in_parts_and_whole() {
     let names: Vec<String> = (0..MAX_ENTRIES).map(|number| number.to_string()).collect();
     let songs: Vec<&str> = names.iter().map(String::as_str).collect();

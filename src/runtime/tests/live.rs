@@ -215,6 +215,7 @@ fn classify(packet: &[u8], decoder: &mut Decoder) -> Heard {
 }
 
 #[test]
+#[ignore = "slow"]
 fn music_returns_while_a_pipe_is_idle_and_each_session_is_heard_whole() {
     let mut scene = Scene::new(true, DEFAULT_IDLE);
     scene.play(DITHER, 2.0);
@@ -237,6 +238,7 @@ fn music_returns_while_a_pipe_is_idle_and_each_session_is_heard_whole() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn pause_shorter_than_the_idle_time_does_not_bring_the_music_back() {
     for (idle, pause) in [(DEFAULT_IDLE, 4.0), (Duration::ZERO, 12.0)] {
         let mut scene = Scene::new(true, idle);
@@ -249,6 +251,7 @@ fn pause_shorter_than_the_idle_time_does_not_bring_the_music_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fast_writer_loses_nothing_after_a_short_first_piece() {
     for (first, pause) in [(0.1, 2.0), (0.5, 3.0), (0.5, 9.0)] {
         let mut scene = Scene::new(true, Duration::ZERO);
@@ -261,6 +264,7 @@ fn fast_writer_loses_nothing_after_a_short_first_piece() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn next_writer_is_heard_whole_whenever_it_begins() {
     for (tenths, is_fast) in [0, 5, 7, 8, 9, 11, 12, 14, 20]
         .into_iter()
@@ -302,6 +306,7 @@ fn writers_that_follow_at_once_have_no_music_between_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn skip_lasts_until_the_writer_pauses_and_does_not_make_it_race() {
     for idle in [DEFAULT_IDLE, Duration::ZERO] {
         let mut scene = Scene::new(true, idle);
@@ -319,6 +324,7 @@ fn skip_lasts_until_the_writer_pauses_and_does_not_make_it_race() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn station_without_music_survives_an_idle_pipe() {
     let mut scene = Scene::new(false, DEFAULT_IDLE);
     scene.play(500, 1.0);
@@ -348,6 +354,7 @@ fn music_continues_when_an_idle_live_sender_dies() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn idle_pipe_goes_on_air_after_the_leader_has_died() {
     let mut scene = Scene::new(false, DEFAULT_IDLE);
     scene.play(500, 1.0);
@@ -361,6 +368,7 @@ fn idle_pipe_goes_on_air_after_the_leader_has_died() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_pipes_take_turns() {
     let mut scene = Scene::new(true, DEFAULT_IDLE);
     scene.add_writer(DEFAULT_IDLE);

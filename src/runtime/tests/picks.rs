@@ -75,6 +75,7 @@ fn is_playing(world: &World, room: Id, song: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_listener_founds_a_station_for_its_picks_and_plays_them_whole() {
     for listener in [flags(), no_standby()] {
         let (mut world, hall, _) = rooms(10);
@@ -107,6 +108,7 @@ fn picks_go_next_before_a_song_or_at_the_end_in_their_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn play_now_starts_at_once_and_keeps_the_waiting_songs() {
     for is_paused in [false, true] {
         for at_leader in [false, true] {
@@ -167,6 +169,7 @@ fn the_interrupted_song_continues_if_the_chosen_one_cannot_be_opened() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_interrupted_song_continues_if_the_asked_node_gets_the_queue_late() {
     for delay_ms in [5, 50, 150] {
         let (mut world, hall, bar, _) = on_air(60, &flags());
@@ -366,6 +369,7 @@ fn a_song_that_is_picked_while_the_last_one_plays_out_is_heard() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sender_with_a_library_and_a_host_outlast_their_stations() {
     let library = Flags {
         keeps_running: true,

@@ -52,6 +52,7 @@ fn codes(world: &mut World, id: Id) -> Vec<Code> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn scheduled_music_whose_songs_cannot_be_opened_is_listed_until_it_plays() {
     let (mut world, hall) = hall();
     // The library still lists the songs as available.

@@ -61,6 +61,7 @@ fn cafe() -> (World, [Id; 2], Card) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn site_that_plays_pauses_skips_and_loses_its_sender_has_no_problem() {
     let (mut world, [counter, terrace], _) = cafe();
     let sender = world.send("laptop", &["a", "b"], &looped());
@@ -109,6 +110,7 @@ fn missing_device_is_listed_with_nothing_on_air_until_it_is_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn resident_without_power_is_offline_once_even_while_its_leader_misses_it() {
     let (mut world, [_, terrace], card) = cafe();
     world.send("laptop", &["a", "b"], &looped());
@@ -122,6 +124,7 @@ fn resident_without_power_is_offline_once_even_while_its_leader_misses_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn plain_listener_that_dies_during_the_music_is_offline() {
     let (mut world, ..) = cafe();
     let attic = world.listen("attic", &flags());
@@ -144,6 +147,7 @@ fn room_that_the_music_does_not_reach_is_listed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn repeated_gaps_are_dropouts() {
     let (mut world, ..) = cafe();
     let attic = world.listen("attic", &no_standby());
@@ -204,6 +208,7 @@ fn station_whose_encoder_stalls_names_its_rooms() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn radio_that_does_not_answer_is_listed_for_a_while() {
     let (mut world, [counter, _], _) = cafe();
     world.send("laptop", &["a", "b"], &looped());

@@ -26,6 +26,7 @@ fn playing(files: &[&str], flags: &super::Flags) -> (World, Id) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn returning_to_a_radio_plays_it_live() {
     for flags in [flags(), looped()] {
         for other in [NEWS, "song"] {
@@ -41,6 +42,7 @@ fn returning_to_a_radio_plays_it_live() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn choosing_the_radio_that_plays_does_not_replay_it() {
     let (mut world, room) = playing(&[JAZZ], &looped());
     for change in [Change::Next(None), Change::Play(world.song(room, JAZZ))] {
@@ -51,6 +53,7 @@ fn choosing_the_radio_that_plays_does_not_replay_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_short_pause_resumes_where_it_stopped() {
     let (mut world, room) = playing(&[JAZZ], &flags());
     world.change(room, Change::Pause);
@@ -64,6 +67,7 @@ fn a_short_pause_resumes_where_it_stopped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_pause_disconnects_the_radio_and_resumes_live() {
     let (mut world, room) = playing(&[JAZZ], &flags());
     world.change(room, Change::Pause);
@@ -77,6 +81,7 @@ fn a_long_pause_disconnects_the_radio_and_resumes_live() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restarted_loop_takes_over_its_radios_and_plays_them_live() {
     let mut world = World::new();
     let room = world.listen("room", &flags());
@@ -97,6 +102,7 @@ fn a_restarted_loop_takes_over_its_radios_and_plays_them_live() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_radio_behind_the_songs_of_another_sender_is_not_recorded_meanwhile() {
     let (mut world, room) = playing(&["song", "song", "song"], &flags());
     world.send("office", &[JAZZ], &flags());

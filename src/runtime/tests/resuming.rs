@@ -105,6 +105,7 @@ impl Cafe {
 }
 
 #[test]
+#[ignore = "slow"]
 fn edited_loop_continues_after_a_power_cut_and_a_plain_node_follows_and_takes_over() {
     let mut cafe = Cafe::new();
     cafe.change(|id| Change::Remove(id("d")));
@@ -134,6 +135,7 @@ fn edited_loop_continues_after_a_power_cut_and_a_plain_node_follows_and_takes_ov
 }
 
 #[test]
+#[ignore = "slow"]
 fn paused_station_comes_back_paused_at_the_same_frame_with_its_repeat_mode() {
     let mut cafe = Cafe::new();
     cafe.world.run(10.0);
@@ -153,6 +155,7 @@ fn paused_station_comes_back_paused_at_the_same_frame_with_its_repeat_mode() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clean_shutdown_in_either_order_resumes_where_it_was() {
     for is_sender_first in [true, false] {
         let mut cafe = Cafe::new();
@@ -174,6 +177,7 @@ fn clean_shutdown_in_either_order_resumes_where_it_was() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn newest_state_among_those_present_wins() {
     for (seed, stale) in [(1, 0), (1, 1)] {
         let mut cafe = Cafe::with(seed, &looped());
@@ -189,6 +193,7 @@ fn newest_state_among_those_present_wins() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn residents_that_boot_before_the_network_unite_on_the_newest_state() {
     for stale in [0, 1] {
         let mut cafe = Cafe::new();
@@ -209,6 +214,7 @@ fn residents_that_boot_before_the_network_unite_on_the_newest_state() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn resident_that_has_resumed_alone_joins_a_station_that_has_played_on() {
     let mut cafe = Cafe::new();
     cafe.world.kill(cafe.rooms[0]);
@@ -223,6 +229,7 @@ fn resident_that_has_resumed_alone_joins_a_station_that_has_played_on() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn latecomer_with_an_older_state_joins() {
     let mut cafe = Cafe::new();
     cafe.world.kill(cafe.rooms[1]);
@@ -239,6 +246,7 @@ fn latecomer_with_an_older_state_joins() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn latecomer_with_a_newer_state_joins_and_brings_its_edits() {
     let mut cafe = Cafe::new();
     cafe.world.kill(cafe.rooms[1]);
@@ -259,6 +267,7 @@ fn latecomer_with_a_newer_state_joins_and_brings_its_edits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stop_and_the_end_of_the_queue_leave_nothing_even_on_a_resident_that_was_down() {
     for is_stopped in [true, false] {
         let mut cafe = Cafe::with(1, &flags());
@@ -288,6 +297,7 @@ fn stop_and_the_end_of_the_queue_leave_nothing_even_on_a_resident_that_was_down(
 }
 
 #[test]
+#[ignore = "slow"]
 fn resident_that_has_resumed_stops_when_it_learns_of_the_stop_unless_somebody_has_used_the_station()
 {
     for is_used in [false, true] {
@@ -316,6 +326,7 @@ fn resident_that_has_resumed_stops_when_it_learns_of_the_stop_unless_somebody_ha
 }
 
 #[test]
+#[ignore = "slow"]
 fn resident_that_was_cut_off_during_a_stop_ends_the_music_when_it_returns() {
     let mut cafe = Cafe::new();
     let cut_off = cafe.rooms[0];
@@ -337,6 +348,7 @@ fn resident_that_was_cut_off_during_a_stop_ends_the_music_when_it_returns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn restarted_sender_waits_for_the_residents_and_recognises_its_songs() {
     let mut cafe = Cafe::new();
     cafe.change(|id| Change::Remove(id("b")));
@@ -352,6 +364,7 @@ fn restarted_sender_waits_for_the_residents_and_recognises_its_songs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn new_song_that_is_sent_at_any_moment_of_the_resume_plays() {
     for delay in [0.0, 1.1, 2.0] {
         let mut cafe = Cafe::new();
@@ -370,6 +383,7 @@ fn new_song_that_is_sent_at_any_moment_of_the_resume_plays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn resident_sender_resumes_alone_and_plays_the_rest_once() {
     let mut world = World::with(&SONGS);
     let card = Card::default();
@@ -389,6 +403,7 @@ fn resident_sender_resumes_alone_and_plays_the_rest_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fallback_survives_and_an_announcement_does_not_erase_the_queue() {
     let mut world = World::with(&["a", "fallback"]);
     let card = Card::default();
@@ -419,6 +434,7 @@ fn fallback_survives_and_an_announcement_does_not_erase_the_queue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn station_with_a_quorum_resumes_when_enough_nodes_are_back() {
     let mut cafe = Cafe::with(
         1,
@@ -437,6 +453,7 @@ fn station_with_a_quorum_resumes_when_enough_nodes_are_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn queue_without_songs_is_kept_and_continues_with_a_sender_that_boots_later() {
     let mut world = World::with(&SONGS);
     let card = Card::default();
@@ -466,6 +483,7 @@ fn queue_without_songs_is_kept_and_continues_with_a_sender_that_boots_later() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn node_that_runs_out_of_copies_does_not_end_the_stored_queue() {
     let mut world = World::new();
     let card = Card::default();
@@ -499,6 +517,7 @@ fn node_that_runs_out_of_copies_does_not_end_the_stored_queue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn station_that_was_resumed_long_ago_does_not_yield_to_a_new_one() {
     let mut cafe = Cafe::new();
     cafe.world.disk.put("new", 60);
@@ -514,6 +533,7 @@ fn station_that_was_resumed_long_ago_does_not_yield_to_a_new_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clean_resume_reports_no_unavailable_songs() {
     let mut cafe = Cafe::new();
     cafe.cut_power();

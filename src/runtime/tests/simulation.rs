@@ -3,7 +3,7 @@
 //! Three to five resident rooms live through a random series of mishaps, and people use the site on every side of them. All commands and
 //! all checks go through public requests and the loudspeakers. A [`model`] of the manual's rules says what must hold afterwards.
 //!
-//! To repeat a run and print its history: `LANRADIO_SEED=7 cargo test --lib simulation::one_seed -- --ignored --nocapture`.
+//! To repeat a run and print its history: `LANRADIO_SEED=7 cargo test --lib on_request::one_seed -- --ignored --nocapture`.
 
 mod breakdowns;
 mod building;
@@ -64,34 +64,52 @@ fn seed_of_environment() -> u64 {
     std::env::var("LANRADIO_SEED").map_or(0, |text| text.parse().unwrap())
 }
 
+/// These histories have one short mishap each, so that they suit the quick tier.
 #[test]
+fn a_few_seeds_break_no_rule() {
+    for seed in 0..2 {
+        assert_holds(seed, false, Some(&[Mishap::PowerCut]));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn rules_hold_in_random_histories() {
     for seed in 0..4 {
         assert_holds(seed, false, None);
     }
 }
 
-#[test]
-#[ignore = "repeats the history of LANRADIO_SEED"]
-fn one_seed() {
-    let is_long = std::env::var_os("LANRADIO_SOAK").is_some();
-    println!(
-        "{}",
-        assert_holds(seed_of_environment(), is_long, None).history()
-    );
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "repeats the history of LANRADIO_SEED"]
+    fn one_seed() {
+        let is_long = std::env::var_os("LANRADIO_SOAK").is_some();
+        println!(
+            "{}",
+            assert_holds(seed_of_environment(), is_long, None).history()
+        );
+    }
 }
 
-#[test]
-#[ignore = "runs until it is stopped; make soak does that"]
-fn until_stopped() {
-    let is_long = std::env::var_os("LANRADIO_SOAK").is_some();
-    for seed in seed_of_environment().. {
-        assert_holds(seed, is_long, None);
-        println!("seed {seed} holds");
+mod soak {
+    use super::*;
+
+    #[test]
+    #[ignore = "runs until it is stopped; make soak does that"]
+    fn until_stopped() {
+        let is_long = std::env::var_os("LANRADIO_SOAK").is_some();
+        for seed in seed_of_environment().. {
+            assert_holds(seed, is_long, None);
+            println!("seed {seed} holds");
+        }
     }
 }
 
 #[test]
+#[ignore = "slow"]
 fn restored_alarm_that_counts_as_live_sounds_in_the_building() {
     catches(
         Flaw::RestoredAlarmIsLive,
@@ -102,21 +120,25 @@ fn restored_alarm_that_counts_as_live_sounds_in_the_building() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_times_an_earlier_edit_wins() {
     catches(Flaw::EditsHaveNoTime, Rule::Edits, Mishap::Separation, 3);
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_claims_the_smaller_side_displaces_the_building() {
     catches(Flaw::ClaimsAreIgnored, Rule::Music, Mishap::Separation, 2);
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_the_stored_queue_a_power_cut_ends_the_music() {
     catches(Flaw::QueueIsForgotten, Rule::PowerCuts, Mishap::PowerCut, 0);
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_their_vote_hardware_clocks_never_return() {
     catches(
         Flaw::HardwareClockIsUntrusted,
@@ -127,6 +149,7 @@ fn without_their_vote_hardware_clocks_never_return() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn room_that_yields_to_a_neighbour_exits() {
     catches(
         Flaw::RoomYieldsToNeighbour,
@@ -137,6 +160,7 @@ fn room_that_yields_to_a_neighbour_exits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_faults_in_the_beacons_silent_rooms_go_unnamed() {
     for breakdown in [Breakdown::Device, Breakdown::Firewall, Breakdown::Encoder] {
         let mishap = Mishap::Breakdown(breakdown);
@@ -145,6 +169,7 @@ fn without_faults_in_the_beacons_silent_rooms_go_unnamed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn site_in_which_nothing_breaks_never_lists_a_problem() {
     for seed in 0..2 {
         assert_holds(seed, false, Some(&[Mishap::OrdinaryDay]));

@@ -44,6 +44,7 @@ fn assert_two_laps(world: &mut World, room: Id, songs: &[String]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn loop_that_exceeds_the_memory_outlives_its_sender_under_a_plain_leader_and_after_a_power_cut() {
     let mut world = World::new();
     let card = Card::default();
@@ -113,6 +114,7 @@ fn resident_that_joins_late_stores_the_current_song_while_later_ones_are_being_e
 }
 
 #[test]
+#[ignore = "slow"]
 fn any_stored_song_can_be_chosen_and_one_that_nobody_has_is_skipped() {
     let mut world = World::new();
     let card = Card::default();
@@ -143,6 +145,7 @@ fn any_stored_song_can_be_chosen_and_one_that_nobody_has_is_skipped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn resident_sender_encodes_a_song_again_only_if_its_file_or_the_bitrate_has_changed() {
     let mut world = World::new();
     let card = Card::default();
@@ -187,6 +190,7 @@ fn resident_sender_encodes_a_song_again_only_if_its_file_or_the_bitrate_has_chan
 }
 
 #[test]
+#[ignore = "slow"]
 fn damaged_songs_are_never_played_and_are_replaced_from_another_resident() {
     let mut world = World::new();
     let cards = [Card::default(), Card::default()];
@@ -221,6 +225,7 @@ fn damaged_songs_are_never_played_and_are_replaced_from_another_resident() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sender_encodes_a_damaged_song_again_and_leaves_a_newer_file_alone() {
     let mut world = World::new();
     let card = Card::default();
@@ -249,6 +254,7 @@ fn sender_encodes_a_damaged_song_again_and_leaves_a_newer_file_alone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cache_that_is_too_small_keeps_its_limit_and_the_next_songs_without_rewriting_every_lap() {
     let mut world = World::new();
     let card = Card::default();
@@ -278,6 +284,7 @@ fn cache_that_is_too_small_keeps_its_limit_and_the_next_songs_without_rewriting_
 }
 
 #[test]
+#[ignore = "slow"]
 fn cache_that_holds_no_song_is_reported_once_unless_it_is_off() {
     let mut world = World::new();
     let songs = loop_of(&world, 3);

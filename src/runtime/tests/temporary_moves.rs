@@ -57,6 +57,7 @@ fn plays(world: &mut World, room: Id) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn room_is_silent_at_closing_time_and_opens_with_the_usual_music() {
     let (mut world, hall, terrace) = cafe(&Card::default());
     move_terrace(&mut world, hall, Some("News"));
@@ -76,6 +77,7 @@ fn room_is_silent_at_closing_time_and_opens_with_the_usual_music() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn move_lasts_if_it_leads_home_or_leaves_no_opening_hours() {
     let (mut world, hall, _) = cafe(&Card::default());
     move_terrace(&mut world, hall, Some("News"));
@@ -110,6 +112,7 @@ fn room_returns_by_itself_after_a_power_cut_across_the_boundary() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_nodes_move_back_a_room_that_cannot_do_so_itself() {
     let (mut world, hall, terrace) = cafe(&Card::default());
     move_terrace(&mut world, hall, Some("News"));

@@ -33,6 +33,7 @@ fn first_rule(world: &mut World, node: Id) -> Rule {
 }
 
 #[test]
+#[ignore = "slow"]
 fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
     let mut world = World::with(&["old", "alto", "bass"]);
     let hall = world.listen("hall", &flags());

@@ -39,6 +39,7 @@ fn named_stations(world: &mut World, viewer: Id) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn temporary_station_ends_with_its_host_after_its_last_room_has_left_and_is_not_resumed() {
     let (mut world, terrace, host) = with_host();
     tune(&mut world, terrace, "News", true);
@@ -58,6 +59,7 @@ fn temporary_station_ends_with_its_host_after_its_last_room_has_left_and_is_not_
 }
 
 #[test]
+#[ignore = "slow"]
 fn temporary_station_stays_for_a_room_that_is_offline_and_for_a_listener_with_its_flag() {
     let (mut world, terrace, host) = with_host();
     tune(&mut world, terrace, "News", true);

@@ -130,6 +130,7 @@ fn upload_that_arrives_after_guests_were_turned_off_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_upload_plays_to_its_end_on_a_lone_listener_without_standby() {
     let mut world = World::new();
     let room = world.listen("room", &no_standby());
@@ -197,6 +198,7 @@ fn uploads_play_in_their_places_with_the_settings_of_their_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn upload_that_is_reported_safe_survives_its_node() {
     for receiver in [flags(), no_standby()] {
         let mut world = World::new();
@@ -218,6 +220,7 @@ fn upload_that_is_reported_safe_survives_its_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn upload_of_two_days_is_encoded_as_needed_blocks_nothing_and_stops_when_removed() {
     let mut world = World::with(&["a"]);
     let room = world.listen("room", &flags());

@@ -105,6 +105,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn file_whose_computer_goes_away_is_lost_and_not_damaged() {
         for is_lost in [true, false] {
             let item = Item {

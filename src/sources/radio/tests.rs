@@ -346,6 +346,7 @@ fn radio_with_a_made_up_length_continues_live() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mirror_with_the_same_bytes_takes_over_seamlessly_from_a_server_that_only_repeats_itself() {
     let server = Server::new(|target, earlier, _| match (target, earlier) {
         ("/one", 0) => reply("ICY 200 OK\r\nicy-name: One", audio(0..20)),
@@ -369,6 +370,7 @@ fn mirror_with_the_same_bytes_takes_over_seamlessly_from_a_server_that_only_repe
 }
 
 #[test]
+#[ignore = "slow"]
 fn mirror_with_other_bytes_gets_a_new_decoder_on_the_same_connection() {
     let server = Server::new(|target, earlier, _| match (target, earlier) {
         ("/one", 0) => reply(RADIO, audio(0..20)),

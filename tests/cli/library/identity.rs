@@ -31,6 +31,7 @@ fn wait_playlist(node: &Node, paths: &Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn folder_on_two_computers_plays_once_and_survives_either() {
     for dead in 0..2 {
         let studio = Studio::new();
@@ -58,6 +59,7 @@ fn folder_on_two_computers_plays_once_and_survives_either() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn playlist_follows_its_files_and_keeps_the_name_of_a_lost_one() {
     let studio = Studio::new();
     put_album(&studio, "usb0/Jazz");

@@ -29,6 +29,7 @@ fn repeats(heard: &[[f64; 2]]) -> Vec<(usize, f64)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn alarm_overrides_mute_off_music_and_the_site_limit_but_not_a_room_limit() {
     let studio = Studio::new();
     studio.tone("music.wav", 20_000, MUSIC_HZ);

@@ -43,6 +43,7 @@ fn under_bell(studio: &Studio, room: &Process, name: &str) -> Vec<f64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bell_rings_once_with_or_without_music_and_is_logged() {
     let studio = Studio::new();
     studio.tone("music.wav", 59_000, MUSIC_HZ);
@@ -113,6 +114,7 @@ fn a_bell_rings_once_with_or_without_music_and_is_logged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bell_continues_while_its_room_moves_and_a_trial_is_not_logged() {
     let studio = Studio::new();
     studio.tone("music.wav", 59_000, MUSIC_HZ);

@@ -28,6 +28,7 @@ fn doctor(studio: &Studio) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn empty_timetable_shows_the_time_of_another_computer() {
     let studio = Studio::new();
     fs::write(studio.path("lanradio.conf"), "clock = untrusted\n").unwrap();
@@ -46,6 +47,7 @@ fn empty_timetable_shows_the_time_of_another_computer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn time_set_by_staff_outlives_every_room_that_was_running() {
     let studio = Studio::new();
     let hall = room(&studio, "Hall", "--clock untrusted");
@@ -79,6 +81,7 @@ fn unknown_value_of_the_flag_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn copying_an_untrusted_clock_draws_a_warning() {
     for (clock, warns) in [("untrusted", true), ("trusted", false)] {
         let studio = Studio::new();
@@ -93,6 +96,7 @@ fn copying_an_untrusted_clock_draws_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn abbreviation_of_a_zone_names_the_likely_one() {
     let studio = Studio::new();
     let _hall = room(&studio, "Hall", "");
@@ -105,6 +109,7 @@ fn abbreviation_of_a_zone_names_the_likely_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn any_date_can_be_shown_even_without_a_trusted_time() {
     let studio = Studio::new();
     let _hall = room(&studio, "Hall", "--clock untrusted");

@@ -18,6 +18,7 @@ const TUESDAY: &str = "2097-03-05";
 const FRIDAY: &str = "2097-03-08";
 
 #[test]
+#[ignore = "slow"]
 fn two_rooms_guide_leads_to_music_that_outlasts_its_sender() {
     let studio = Studio::new();
     fs::create_dir(studio.path("Music")).unwrap();
@@ -62,6 +63,7 @@ fn two_rooms_guide_leads_to_music_that_outlasts_its_sender() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn school_guide_leads_to_bells_in_every_room() {
     let mut building = Building::new(&["Office", "Upstairs", "Gym"]);
     let calendar = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nSUMMARY:Founders' day\nDTSTART;VALUE=DATE:20970305\nEND:VEVENT\nEND:VCALENDAR\n";
@@ -94,6 +96,7 @@ fn school_guide_leads_to_bells_in_every_room() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cafe_guide_leads_to_music_and_a_closing_announcement() {
     let mut building = Building::new(&["Counter", "Terrace"]);
     for (folder, song, hz) in [("Morning", "sunrise", 440.0), ("Jazz", "nightfall", 660.0)] {

@@ -48,6 +48,7 @@ fn stored(studio: &Studio, name: &str) -> Vec<(PathBuf, Vec<u8>)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_file_keeps_its_name_on_any_node_and_bad_uploads_are_refused() {
     let studio = Studio::new();
     let (_hall, hall) = node(&studio, "hall", "");
@@ -84,6 +85,7 @@ fn the_same_file_keeps_its_name_on_any_node_and_bad_uploads_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_resident_stores_a_sound_repairs_it_from_another_node_and_deletes_it() {
     let studio = Studio::new();
     let (first, page) = node(&studio, "hall", "--resident");

@@ -82,6 +82,7 @@ fn wait_track(node: &Process, title: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn music_replaces_a_paused_queue_and_pauses_at_the_end_of_its_span() {
     let studio = studio();
     let hall = main_room(&studio, "--resident");
@@ -111,6 +112,7 @@ fn music_replaces_a_paused_queue_and_pauses_at_the_end_of_its_span() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_named_station_starts_once_its_library_is_there_and_stays_stopped() {
     let studio = studio();
     let hall = main_room(&studio, "--station bar");
@@ -144,6 +146,7 @@ fn a_named_station_starts_once_its_library_is_there_and_stays_stopped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn manual_volume_survives_a_restart_and_the_span_end_restores_the_earlier_volume() {
     let studio = studio();
     let volume = || {
@@ -180,6 +183,7 @@ fn manual_volume_survives_a_restart_and_the_span_end_restores_the_earlier_volume
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_skip_a_host_and_warn_that_a_disabled_rule_keeps_playing() {
     let studio = studio();
     let _hall = main_room(&studio, "--library music");
@@ -198,6 +202,7 @@ fn commands_skip_a_host_and_warn_that_a_disabled_rule_keeps_playing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tune_with_temporary_returns_at_the_end_of_the_span_and_lasts_without_one() {
     let studio = studio();
     let hall = main_room(&studio, "--resident --library music");
@@ -225,6 +230,7 @@ fn tune_with_temporary_returns_at_the_end_of_the_span_and_lasts_without_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn kind_of_music_is_shown_and_exported_and_can_be_chosen() {
     let studio = studio();
     let _hall = main_room(&studio, "--library music");

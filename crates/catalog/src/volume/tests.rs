@@ -106,6 +106,7 @@ fn texts_are_printable_and_bounded() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn builder_refuses_bad_paths_and_too_much_text() {
     let mut builder = VolumeBuilder::new(VolumeId(7));
     let mut push = |path: &str| {

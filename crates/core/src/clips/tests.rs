@@ -446,6 +446,7 @@ fn any_node_cancels_one_clip_or_all_and_later_clips_are_spared() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hundred_rooms_play_a_clip_that_is_still_being_sent() {
     let mut world = World::new(101, 0, 6);
     let rooms = Vec::from_iter(1..=100);

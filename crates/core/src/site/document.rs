@@ -330,6 +330,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn merge_keeps_its_laws_and_its_limit_when_it_overflows() {
         let [a, b, c] = [0, 1, 2].map(|third| {
             let rows = (0..FULL_AT * 3 / 2).filter(|row| row % 3 != third);

@@ -69,11 +69,13 @@ fn slow<const LOSS: u64, const MIN_MS: u128, const MAX_MS: u128>(world: &mut Wor
 }
 
 #[test]
+#[ignore = "slow"]
 fn buffer_stays_short_without_loss() {
     runs(fast::<0, 60, 60>, seeds(1, 2));
 }
 
 #[test]
+#[ignore = "slow"]
 fn buffer_grows_as_repairs_need_and_leaves_a_twentieth_of_the_gaps() {
     runs(fast::<50, 60, 90>, seeds(1, 3));
     runs(fast::<100, 70, 130>, seeds(1, 3));

@@ -107,6 +107,7 @@ fn trace_13_one_side_of_a_partition_speaks() {
 
 /// Heartbeats are frequent enough for the lease to survive 20 % packet loss.
 #[test]
+#[ignore = "slow"]
 fn trace_14_loss_does_not_cost_the_lease() {
     let mut world = World::new(36);
     world.quorum = 3;
@@ -158,6 +159,7 @@ fn voters_that_are_started_again_vote_again() {
 
 /// The quorum needs all three survivors, and the first heir is so late that the second stands for election at the same time.
 #[test]
+#[ignore = "slow"]
 fn simultaneous_candidates_do_not_split_the_vote() {
     for late_ms in (0..120).step_by(size(6, 3)) {
         let mut world = station(late_ms, 3, 3);

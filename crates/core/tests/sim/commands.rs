@@ -117,6 +117,7 @@ fn next_takes_effect_soon_from_any_host() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn volume_command_from_another_room_is_applied_once() {
     for seed in seeds(4, 20) {
         let mut world = station(&[3_000], seed);
@@ -326,6 +327,7 @@ fn toggles(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_command_is_lost_or_done_twice() {
     runs(toggles, seeds(6, 30));
 }
@@ -419,6 +421,7 @@ fn edits(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invariants_hold_under_random_commands() {
     runs(edits, seeds(30, 60));
 }

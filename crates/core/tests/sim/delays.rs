@@ -59,11 +59,13 @@ fn long_delays(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn takeover_sends_each_frame_once_if_delays_stay_under_2_ms() {
     runs(short_delays, seeds(300, 20_000));
 }
 
 #[test]
+#[ignore = "slow"]
 fn takeover_loses_no_frame_with_longer_delays() {
     runs(long_delays, seeds(100, 5_000));
 }

@@ -181,21 +181,25 @@ fn a_listener_that_was_alone_for_a_moment_leaves_the_lead_to_its_sender() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_crash_is_not_heard() {
     runs(a_crash, seeds(24, 150));
 }
 
 #[test]
+#[ignore = "slow"]
 fn copied_part_of_a_song_is_played() {
     runs(copied_in_part, seeds(16, 100));
 }
 
 #[test]
+#[ignore = "slow"]
 fn crash_after_crash_is_not_heard() {
     runs(crash_after_crash, seeds(16, 100));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hundred_takeovers_keep_the_grid() {
     runs(takeovers, 0..1);
 }
@@ -216,6 +220,7 @@ fn ten_minutes_of_loss(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_minutes_of_ten_per_cent_loss_cause_no_election() {
     runs(ten_minutes_of_loss, seeds(1, 20));
 }

@@ -59,6 +59,7 @@ fn catches(flaw: Flaw, invariant: &str, make: Make, pinned: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_terms_a_nodes_term_falls() {
     catches(Flaw::NoTerms, "S2", seeds::prepare, 26);
 }
@@ -74,16 +75,19 @@ fn without_a_horizon_a_changed_run_is_covered_as_it_was() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_pre_vote_two_deaf_nodes_depose_a_leader() {
     catches(Flaw::NoPreVote, "L4", two_deaf_nodes, 0);
 }
 
 #[test]
+#[ignore = "slow"]
 fn voting_twice_is_caught() {
     catches(Flaw::VoteTwice, "S1", a_crowded_election, 13);
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_veto_two_deaf_nodes_depose_a_leader() {
     catches(Flaw::NoVeto, "L4", two_deaf_nodes, 0);
 }
@@ -124,11 +128,13 @@ fn letting_the_higher_term_win_lets_a_lone_node_depose_the_leader() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn takeovers_that_keep_no_grid_move_the_timeline() {
     catches(Flaw::OwnGrid, "L7", directed::takeovers, 0);
 }
 
 #[test]
+#[ignore = "slow"]
 fn covers_beside_the_winner_repeat_frames() {
     catches(Flaw::CoversBesideWinner, "L8", delays::short_delays, 0);
 }
@@ -164,6 +170,7 @@ fn repairs_on_the_media_port_are_seen() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_merge_that_drops_the_losing_sides_edits_is_seen() {
     catches(Flaw::DropsLosingEdits, "Q3", model::run_in, 0);
 }
@@ -184,11 +191,13 @@ fn a_list_that_outlasts_clear_is_seen() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_encoding_id_that_is_used_twice_is_seen() {
     catches(Flaw::ReusesEncodingId, "Q5", model::run_in, 16);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_retried_command_that_is_carried_out_twice_is_seen() {
     catches(Flaw::RepeatsRetries, "Q1", model::run_in, 437);
 }

@@ -128,6 +128,7 @@ fn forgery(world: &mut World, leader: usize) -> Vec<(Channel, Vec<u8>)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn implausible_forgeries_are_inaudible() {
     crate::directed::runs(a_forger, crate::scale::seeds(12, 64));
 }

@@ -84,6 +84,7 @@ impl World {
 }
 
 #[test]
+#[ignore = "slow"]
 fn song_resumes_without_a_gap_after_live_sound() {
     for seed in seeds(15, 60) {
         let mut world = World::new(seed);
@@ -124,6 +125,7 @@ fn voices_are_heard_whole_and_in_turn_though_speaker_and_leader_die() {
 
 /// No state gets stuck: in the end, the queue or the fallback plays.
 #[test]
+#[ignore = "slow"]
 fn music_resumes_after_any_sequence_of_interruptions() {
     for seed in seeds(12, 1_000) {
         let mut world = station(&[400, 300], seed);

@@ -51,6 +51,7 @@ fn replay_yesterday(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_invariant_breaks_in_any_random_run_with_an_adversary() {
     let run = |seed: u64| {
         let mut world = world_with_adversary(seed);
@@ -77,6 +78,7 @@ fn no_invariant_breaks_in_any_random_run_with_an_adversary() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn crashes_are_not_heard_with_an_adversary_either() {
     runs(
         |world| {

@@ -52,6 +52,7 @@ fn after_a_lost_founder(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sender_that_joined_a_lost_founder_leaves_when_its_own_songs_are_safe() {
     runs(after_a_lost_founder, seeds(3, 10));
 }
@@ -167,6 +168,7 @@ fn a_loop_that_is_started_again_and_again(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sender_that_returns_finds_its_loop() {
     runs(a_loop_that_is_started_again_and_again, seeds(3, 12));
 }
@@ -195,6 +197,7 @@ fn a_list_that_is_started_again(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sender_that_returns_to_its_songs_does_not_play_them_twice() {
     runs(a_list_that_is_started_again, seeds(3, 12));
 }
@@ -257,6 +260,7 @@ fn another_list_in_its_place(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_list_takes_the_place_of_one_without_a_sender() {
     runs(another_list_in_its_place, seeds(5, 25));
 }
@@ -295,6 +299,7 @@ fn a_loop_that_was_left_before_it_was_copied(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sender_that_returns_brings_what_was_lost_of_its_loop() {
     runs(a_loop_that_was_left_before_it_was_copied, seeds(4, 20));
 }
@@ -320,6 +325,7 @@ fn a_loop_whose_files_were_changed(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn changed_file_replaces_its_old_entry() {
     runs(a_loop_whose_files_were_changed, seeds(3, 12));
 }
@@ -391,6 +397,7 @@ fn a_long_list_without_its_sender(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_list_that_is_longer_than_what_is_held_outlives_its_sender() {
     runs(a_long_list_without_its_sender, seeds(8, 40));
 }
@@ -474,6 +481,7 @@ fn a_restart_beside_a_lone_survivor(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sender_that_is_restarted_at_once_joins_a_lone_survivor() {
     runs(a_restart_beside_a_lone_survivor, seeds(10, 40));
 }
@@ -524,6 +532,7 @@ fn a_restart_under_heavy_load(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restarted_sender_adds_nothing_under_heavy_load() {
     runs(a_restart_under_heavy_load, seeds(40, 2_000));
 }

@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 use lanradio_core::station::queue::{EntryId, Turn};
 use lanradio_core::station::supplier::NewSong;
 
+use crate::directed::runs;
 use crate::scale::sample_size;
 use crate::seeds::no_invariant_breaks;
 use crate::simulator::world::{Feed, World};
@@ -87,8 +88,14 @@ fn run(seed: u64) -> World {
     world
 }
 
+#[test]
+fn a_few_seeds_break_no_invariant() {
+    runs(run_in, 0..3);
+}
+
 /// Seeds beyond the usual sample that once found a bug.
 #[test]
+#[ignore = "slow"]
 fn regression_seeds_break_no_invariant() {
     for seed in [
         234, 571, 1_281, 1_670, 3_664, 5_836, 7_290, 7_358, 10_950, 13_436, 17_120, 23_588, 39_956,
@@ -100,6 +107,7 @@ fn regression_seeds_break_no_invariant() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_queue_equals_its_reference_whatever_fails() {
     let coverage = [
         "edits",

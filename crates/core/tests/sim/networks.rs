@@ -85,6 +85,7 @@ fn seeds() -> Range<u64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_room_has_a_gap_when_the_leader_dies_stalls_or_hands_over() {
     let networks = [
         [Good, Missing, Good, Good, Good, Good],
@@ -211,6 +212,7 @@ fn switch_to_unicast_and_back_is_inaudible() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn standbys_do_not_cover_for_a_leader_that_they_hear_in_bursts() {
     for (seed, bursts) in seeds().flat_map(|seed| [(seed, DTIM_1), (seed, DTIM_3)]) {
         let mut world = station(World::new(seed), &[Good, bursts, bursts, bursts], true);
@@ -222,6 +224,7 @@ fn standbys_do_not_cover_for_a_leader_that_they_hear_in_bursts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn crowd_without_a_copy_has_hardly_a_gap_at_ten_per_cent_loss() {
     let mut world = station(World::new(1), &[Good; 51], false);
     world.strike(&Fault::Loss(100));
@@ -311,6 +314,7 @@ fn forged_subscription_aims_no_stream_and_a_real_one_expires() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn room_beyond_the_subscriber_limit_is_refused_and_polls_until_a_place_is_free() {
     let mut world = station(World::new(1), &[Missing; MAX_SUBSCRIBERS + 1], false);
     world.multicast.insert(MAX_SUBSCRIBERS + 1, Lossy(1_000));
@@ -381,6 +385,7 @@ fn station_without_multicast_resumes_when_it_has_its_quorum_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fifty_standbys_without_multicast_keep_one_leader_through_a_stall_and_a_crash() {
     let mut world = station(World::new(1), &[Missing; 51], true);
     for fault in [Fault::Pause(0, 600_000), Fault::Crash(0)] {

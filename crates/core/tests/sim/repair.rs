@@ -1,6 +1,7 @@
 //! Tests that lost packets are repaired in time, for a table of loss patterns and buffer lengths.
 //!
-//! `cargo test -p lanradio-core --test sim repaired_in_time -- --nocapture` prints the table. `LANRADIO_SOAK=1` plays a million frames for
+//! `cargo test -p lanradio-core --test sim repaired_in_time -- --ignored --nocapture` prints the table.
+//! `LANRADIO_SOAK=1` plays a million frames for
 //! each row.
 //!
 //! * `channel`: what the network drops
@@ -142,6 +143,7 @@ fn to_beat(setup: &Setup) -> Option<f64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_lost_is_repaired_in_time_and_a_replica_misses_nothing() {
     let mut text = table::head();
     let mut faults = Vec::new();

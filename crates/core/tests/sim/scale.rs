@@ -1,4 +1,4 @@
-//! Size of a simulator run: a sample for `make test`, or the full counts for `make soak`.
+//! Size of a simulator run: a sample for CI, or the full counts for `make soak`.
 //!
 //! `LANRADIO_SOAK=1` selects the full counts, and `SOAK_PERCENT=n` a part of them. `LANRADIO_SEED=n` repeats one seed of every test that
 //! loops over seeds.

@@ -217,17 +217,28 @@ fn run_all(
 }
 
 #[test]
+fn a_few_seeds_break_no_invariant() {
+    for run in [run, run_with_quorum, run_with_bad_multicast] {
+        let (_, failures) = run_all(0, 3, false, run);
+        assert!(failures.is_empty(), "{failures:#?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn no_invariant_breaks_in_any_random_run() {
     no_invariant_breaks(sample_size(200, SOAK_SEEDS), run, &COVERAGE);
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_invariant_breaks_in_any_random_run_with_a_quorum() {
     let coverage = ["covers", "claims", "hand-overs", "heals", "leases lost"];
     no_invariant_breaks(sample_size(50, SOAK_SEEDS / 4), run_with_quorum, &coverage);
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_invariant_breaks_in_any_random_run_with_bad_multicast() {
     let coverage = [
         "multicast outages",
@@ -288,6 +299,7 @@ pub(crate) fn no_invariant_breaks(seeds: u64, run: fn(u64) -> World, coverage: &
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_seed_gives_the_same_run_byte_for_byte() {
     for seed in [3, 14, 159] {
         let (once, again) = (run(seed), run(seed));
@@ -304,17 +316,21 @@ fn the_same_seed_gives_the_same_run_byte_for_byte() {
     }
 }
 
-#[test]
-#[ignore = "never ends: runs until it is stopped or a seed fails"]
-fn until_stopped() {
-    let mut from = chosen_seed().unwrap_or(SOAK_SEEDS);
-    loop {
-        let (counts, failures) = run_all(from, from + 2_000, true, run);
-        from += 2_000;
-        println!("seeds to {from}: {counts:?}");
-        assert!(
-            failures.is_empty(),
-            "run LANRADIO_SEED=n for what happened: {failures:#?}"
-        );
+mod soak {
+    use super::*;
+
+    #[test]
+    #[ignore = "never ends: runs until it is stopped or a seed fails"]
+    fn until_stopped() {
+        let mut from = chosen_seed().unwrap_or(SOAK_SEEDS);
+        loop {
+            let (counts, failures) = run_all(from, from + 2_000, true, run);
+            from += 2_000;
+            println!("seeds to {from}: {counts:?}");
+            assert!(
+                failures.is_empty(),
+                "run LANRADIO_SEED=n for what happened: {failures:#?}"
+            );
+        }
     }
 }

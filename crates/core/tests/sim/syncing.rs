@@ -74,6 +74,7 @@ fn a_frame_is_played_at_the_same_instant_everywhere() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_takeovers_in_a_row_cause_no_clock_step_and_no_bias() {
     let mut all_off_us = Vec::new();
     for seed in 0..size(4, 12) {
@@ -131,6 +132,7 @@ fn ten_takeovers_in_a_row_cause_no_clock_step_and_no_bias() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn leader_whose_clock_is_stepped_is_replaced_without_moving_the_station_clock() {
     for (seed, ms) in [(1, 45), (2, 200), (3, 2_000), (4, -45), (5, -200)] {
         let mut world = station(seed, 6_000);

@@ -47,6 +47,7 @@ fn per_second(sent: &Sent, kind: &str) -> f64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hellos_and_reports_are_capped_at_20_a_second_and_only_eight_heirs_confirm() {
     for &nodes in size(&[50][..], &[50, 200]) {
         let sent = minute_of(nodes);
@@ -68,6 +69,7 @@ fn hellos_and_reports_are_capped_at_20_a_second_and_only_eight_heirs_confirm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn control_traffic_of_a_settled_station_is_less_than_half_of_the_music() {
     for nodes in [2, 5, 50] {
         let sent = minute_of(nodes);
@@ -143,6 +145,7 @@ fn a_minute_of_loss(listeners: usize, standbys: usize) -> (f64, f64) {
 /// With many listeners and independent 5 % loss, nearly every frame is missed by some listener. The repair budget of half the stream cannot
 /// serve them all, so it goes to the frames that several listeners miss.
 #[test]
+#[ignore = "slow"]
 fn repairs_for_a_crowd_are_at_most_half_of_the_stream_and_go_where_they_help_most() {
     // With fifty listeners, 46 % of the frames are lost by three or more. If only those are repaired, 1.5 % are still missing, plus the
     // repairs that are lost themselves.

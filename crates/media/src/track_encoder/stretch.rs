@@ -70,6 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "slow"]
     fn a_tone_is_shifted_without_a_jump_and_hardly_changes_its_pitch() {
         const PITCH_HZ: f64 = 1_000.0;
         const LENGTH: usize = 190 * 960;

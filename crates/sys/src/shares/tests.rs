@@ -120,6 +120,7 @@ fn stall_ends_when_its_operation_continues_or_its_share_is_mounted_again() {
 
 /// This is the only test that stalls, because the stalls belong to the process.
 #[test]
+#[ignore = "slow"]
 #[cfg(unix)]
 fn blocked_operation_times_out_is_refused_through_a_link_and_recovers() {
     let scratch = Scratch::new("stall");

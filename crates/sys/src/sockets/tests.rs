@@ -140,6 +140,7 @@ fn arrival_lies_between_send_and_the_moment_after_it() {
 
 /// Otherwise old heartbeats would look new to a node that has stalled, and its player would rewind.
 #[test]
+#[ignore = "slow"]
 #[cfg(unix)]
 fn datagram_that_waits_through_a_long_stall_keeps_its_arrival_time() {
     let config = config();

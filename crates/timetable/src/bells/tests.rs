@@ -420,6 +420,7 @@ fn a_sound_follows_refinements_of_the_clock_but_not_steps() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn frequent_bells_cost_one_write_each_and_the_record_stays_bounded() {
     let mut rig = Rig::new(&["00:00-23:59:50 every 10s"]);
     rig.run_to("15:00:05");
@@ -441,6 +442,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn no_sequence_of_faults_doubles_a_bell(
         steps in prop::collection::vec((0..8, 0..15_000_000_i64), 1..40),
     ) {

@@ -346,6 +346,7 @@ fn empty_timetable_knows_the_time_without_probes_or_timers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn traffic_of_a_hundred_nodes_is_bounded() {
     let mut world = World::of(&[(Battery, 0); 100]);
     world.run(10 * MINUTE);

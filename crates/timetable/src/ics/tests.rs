@@ -359,6 +359,7 @@ fn zero_bytes_are_skipped_with_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_without_a_readable_event_are_refused_with_the_line() {
     let never = "DTSTART:19700101|RRULE:FREQ=YEARLY;COUNT=2;BYMONTH=13";
     for (file, expected) in [
@@ -406,6 +407,7 @@ fn files_without_a_readable_event_are_refused_with_the_line() {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn dates_and_rules_at_the_ends_of_their_ranges_never_panic(
         start in "(00000101|20270131|99991231)(T000000Z?|T120000Z|T235960Z)?",
         end in "(DTEND:(00000101|20270201|99991231T235959Z)|DURATION:-?P(1D|366D|7304484D|19998Y)|X-MICROSOFT-CDO-ALLDAYEVENT:TRUE)",

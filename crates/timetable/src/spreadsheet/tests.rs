@@ -484,6 +484,7 @@ fn default_days_do_not_fill_a_merged_cell() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_beyond_the_limits_or_of_another_kind_are_refused() {
     let rows = |count: usize| -> String {
         (0..count)
@@ -575,6 +576,7 @@ fn export_of_every_kind_of_rule_is_read_back() {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn any_text_is_exported_harmlessly_and_read_back(
         texts in prop::array::uniform4("[=+@'\",;|#a8é-]([=+@'\",;|#a8:0 é-]{0,6}[=+@'\",;a0-])?"),
     ) {
@@ -586,6 +588,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn any_file_is_refused_or_gives_rules_that_can_be_exported(
         text in "(time|end|days|mon|short|rooms|8|12|:05|\\.|-| PM|x|é|\"|,|,|;|\n|\n| ){0,30}",
     ) {

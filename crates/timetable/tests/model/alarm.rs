@@ -320,6 +320,7 @@ fn room_with_16134ff4_raises_and_ends_the_alarm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn weekly_drills_do_not_fill_the_document() {
     let mut school = School::new();
     for _ in 0..300 {

@@ -520,6 +520,7 @@ fn march(day: u8) -> Date {
 proptest! {
     /// Each step imports a calendar of its own, or assigns a holiday by hand.
     #[test]
+    #[ignore = "slow"]
     fn no_imported_day_rings_in_a_holiday(
         steps in prop::collection::vec((0..4_usize, 0..20_u8, 1..10_u8), 1..8),
     ) {

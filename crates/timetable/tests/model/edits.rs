@@ -186,6 +186,7 @@ fn since_changes_only_when_the_effect_of_a_rule_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn repeated_full_imports_do_not_exhaust_the_table() {
     let mut site = Site::new("UTC", []);
     for round in 0..6 {
@@ -306,6 +307,7 @@ fn silent_dates_never_fill_the_table() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sounds_have_limits_and_stay_while_they_are_used() {
     let mut site = Site::new(
         "UTC",

@@ -131,6 +131,7 @@ fn silent_date_lasts_from_midnight_to_midnight() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn search_for_occurrences_is_lazy() {
     let dense = (0..MAX_RULES).map(|n| Rule {
         label: n.to_string(),
@@ -150,6 +151,7 @@ fn search_for_occurrences_is_lazy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn search_ends_when_nothing_can_be_due_any_more() {
     let mut site = Site::new(BERLIN, [bell("exam 08:00"), bell("2027-01-01 08:00")]);
     let count = |site: &Site, after| {

@@ -151,6 +151,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
+    #[ignore = "slow"]
     fn parsed_days_and_times_round_trip_through_text(
         text in "(any |short |normal |[a-zİß]{1,5} )?((mon|wed|fri|sun)([-, ](tue|thu|sat|sun)){0,3} |2027-0[1-9]-[012][1-8](\\.\\.2028-02-29)? )?\
                  [01]?[0-9]:[0-5]0(:30)?( pm)?(-2[0-4]:00( every [0-9]{1,3}[hms](5s)?)?)?"
@@ -161,6 +162,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn no_text_causes_a_panic(text in "(\\PC|[0-9]{1,12}|[-:., ]|every|am|p.m.|mon|[hms]){0,12}") {
         let _ = (text.parse::<When>(), text.parse::<Days>(), parse_time(&text));
         let _ = format!("08:00-09:00 every {text}").parse::<When>();

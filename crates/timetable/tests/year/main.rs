@@ -68,6 +68,21 @@ fn assert_invariants_hold(days: Range<i64>, seed: u64) {
 }
 
 #[test]
+fn a_few_seeds_break_no_invariant() {
+    let monday = YEAR.start..YEAR.start + 1;
+    for seed in 0..2 {
+        let judge = school::run(monday.clone(), seed, None);
+        assert!(judge.counts["bells owed"] > 50, "{:#?}", judge.counts);
+        assert!(
+            judge.breaches.is_empty(),
+            "seed {seed}: {:#?}",
+            judge.breaches
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn no_room_hears_a_bell_twice_or_misses_one() {
     if std::env::var_os("LANRADIO_SOAK").is_some_and(|value| value == "1") {
         return assert_invariants_hold(soak_days(), seed());
@@ -77,6 +92,7 @@ fn no_room_hears_a_bell_twice_or_misses_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn judge_catches_each_flaw() {
     for (flaw, breach) in [
         (Flaw::DiskDropsAppends, Breach::Twice),

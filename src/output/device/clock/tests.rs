@@ -32,6 +32,7 @@ const NOISES: [Noise; 4] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn position_error_stays_bounded_despite_excursions_that_last_seconds() {
     for noise in NOISES {
         for seed in 0..20 {
@@ -230,6 +231,7 @@ fn latency_change_is_noticed_within_half_a_minute() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rate_that_changes_is_followed() {
     // NTP slews the local clock by up to 500 ppm, and a device's rate changes as it warms up.
     for (change_ppm, most_us) in [

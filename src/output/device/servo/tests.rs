@@ -137,6 +137,7 @@ fn errors_of_5_ms_and_50_ppm_are_corrected_inaudibly_within_half_a_minute() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn late_sound_server_answers_disturb_the_position_for_at_most_20_s() {
     // One answer in fifty is up to 20 ms late, or one in ten is up to 10 ms late.
     for noise in [
@@ -183,6 +184,7 @@ fn late_first_answer_is_corrected_by_an_early_cut_or_inaudibly_if_small() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn playback_errors_match_the_pinned_table() {
     let mut table = String::from(
         "How far what is heard is off, from 30 s to 10 min after the device was opened, in microseconds: root mean square and worst of\n\
@@ -224,6 +226,7 @@ fn playback_errors_match_the_pinned_table() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn days_pass_without_a_sample_missing_or_too_many() {
     let days = std::env::var_os("LANRADIO_SOAK").map_or(2, |_| 30);
     for (slow_ppm, station_ppm) in [(420.0, -150.0)] {
@@ -258,6 +261,7 @@ fn play_without_a_cut(noise: Noise, seed: u64, seconds: u64) -> (f64, f64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn card_with_steps_of_up_to_20_ms_plays_a_day_without_a_cut() {
     for noise in [
         Noise::Steps(288),
@@ -270,6 +274,7 @@ fn card_with_steps_of_up_to_20_ms_plays_a_day_without_a_cut() {
 
 /// Steps that nearly divide the period are the hardest: the callbacks then seem to drift, and jump back.
 #[test]
+#[ignore = "slow"]
 fn cards_with_any_steps_have_no_cut_and_up_to_10_ms_are_within_a_millisecond_of_each_other() {
     let (mut earliest_us, mut latest_us) = (0.0, 0.0);
     for step in 1..=960 {

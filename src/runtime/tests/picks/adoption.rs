@@ -22,6 +22,7 @@ fn assert_unbroken(world: &World, room: Id, files: &[String], count: usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn picks_play_on_without_a_gap_when_their_owner_dies_or_leaves() {
     for (has_third_room, is_killed) in [(false, true), (true, true), (false, false)] {
         let (mut world, hall, bar) = rooms(60);
@@ -46,6 +47,7 @@ fn picks_play_on_without_a_gap_when_their_owner_dies_or_leaves() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn leader_hands_over_while_another_node_is_encoding_a_long_list() {
     for when in [When::End, When::Next] {
         let (mut world, hall, bar, sender) = on_air(60, &flags());
@@ -94,6 +96,7 @@ fn a_follower_adopts_what_the_leader_cannot_play() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_song_that_was_not_copied_continues_where_the_copy_ends() {
     let (mut world, hall, bar) = rooms(60);
     world.disk.put("x", 3_600);
@@ -121,6 +124,7 @@ fn picks_wait_for_an_adopter_until_their_files_are_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_saved_radio_continues_when_the_node_that_fetched_it_is_gone() {
     for (leads, is_killed) in [(true, true), (true, false), (false, true), (false, false)] {
         let (mut world, hall, bar) = rooms(60);
@@ -152,6 +156,7 @@ fn a_saved_radio_continues_when_the_node_that_fetched_it_is_gone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_resident_adopts_the_picks_after_a_power_cut() {
     let mut world = World::new();
     let card = Card::default();
@@ -180,6 +185,7 @@ fn a_resident_adopts_the_picks_after_a_power_cut() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_owner_that_returns_from_a_partition_does_not_fight_the_adopter() {
     let (mut world, hall, bar) = rooms(60);
     world.listen("porch", &flags());

@@ -35,6 +35,7 @@ fn sending(is_fallback: bool) -> (World, Id, Id) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn new_files_join_and_deleted_ones_leave_once_they_are_over() {
     let (mut world, hall, sender) = sending(false);
     world.offer(sender, &["b", "c", "y"]);

@@ -16,6 +16,7 @@ fn loop_of(world: &mut World, songs: &[&str]) -> Enqueue {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replacement_loops_in_place_of_whatever_played() {
     let changes = [Change::Resume, Change::Pause, Change::Repeat(Repeat::One)];
     for (sender_flags, change) in [flags, looped]
@@ -44,6 +45,7 @@ fn replacement_loops_in_place_of_whatever_played() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replacement_starts_a_station_and_replaces_a_loop_or_a_radio() {
     let (mut world, hall, bar) = rooms(10);
     let enqueue = loop_of(&mut world, &["a", "b"]);
@@ -66,6 +68,7 @@ fn replacement_starts_a_station_and_replaces_a_loop_or_a_radio() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_nodes_with_one_request_replace_the_queue_once() {
     for after_s in [0.0, 0.05, 0.2, 2.0, 12.0] {
         let (mut world, hall, bar, _) = on_air(10, &looped());
@@ -79,6 +82,7 @@ fn two_nodes_with_one_request_replace_the_queue_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn another_node_completes_the_request_whenever_the_first_one_dies() {
     for step in 0..12 {
         let (mut world, hall, bar) = rooms(10);
@@ -152,6 +156,7 @@ fn explicit_pause_outlasts_an_automatic_pause_without_listeners() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn waiting_wishes_play_after_the_first_new_song_only_if_they_are_kept() {
     for keep_wishes in [true, false] {
         for (sender_flags, porch_flags) in [(flags(), no_standby()), (looped(), flags())] {
@@ -179,6 +184,7 @@ fn waiting_wishes_play_after_the_first_new_song_only_if_they_are_kept() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_nodes_with_one_request_keep_a_wish_once() {
     for after_s in [0.0, 0.05, 2.0] {
         let (mut world, hall, bar, _) = on_air(60, &looped());
@@ -196,6 +202,7 @@ fn two_nodes_with_one_request_keep_a_wish_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_replacements_at_once_keep_the_wishes() {
     for at_leader in [true, false] {
         let (mut world, hall, bar, sender) = on_air(60, &flags());

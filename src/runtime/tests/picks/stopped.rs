@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 
 use super::super::storage::Card;
-use super::super::{Id, World, flags, no_standby, resident};
+use super::super::{Flags, Id, World, flags, no_standby, resident};
 use super::wishes::ask;
 use super::{is_playing, rooms};
 use crate::api::error::RequestError;
@@ -32,6 +32,7 @@ fn wish_starts_a_site_that_has_never_played_or_whose_queue_has_run_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stop_or_clear_holds_on_every_node_until_staff_play_again() {
     for is_cleared in [false, true] {
         let (mut world, hall, bar) = rooms(10);
@@ -66,6 +67,7 @@ fn stop_or_clear_holds_on_every_node_until_staff_play_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clear_holds_during_the_last_song_on_nodes_that_have_not_seen_it() {
     for change in [Change::Resume, Change::Pause] {
         let (mut world, hall, _) = rooms(60);
@@ -142,4 +144,38 @@ fn closing_time_stops_a_station_that_is_already_silent() {
     world.run(65.0);
     assert_eq!(world[hall].songs().last(), Some(&"y"));
     assert_stopped(&mut world, &[hall, bar]);
+}
+
+/// With no room listening, the new station pauses before a slow encoder has its first frame. No `track` event shows the pick then.
+#[test]
+fn pick_right_after_a_stop_waits_for_the_first_room() {
+    let library = Flags {
+        keeps_running: true,
+        ..flags()
+    };
+    for after_s in [0.0, 0.2, 0.5] {
+        let mut world = World::new();
+        world.disk.put("a", 5);
+        world.disk.put("x", 5);
+        let sender = world.send("kitchen", &["a"], &library);
+        world.offer(sender, &["x"]);
+        world.wait_event(sender, "track");
+        world.ask(sender, Stop).unwrap();
+        world.run(after_s);
+        world.disk.set_stalled(true);
+        world.pick(sender, &["x"], When::Now);
+        world.run(1.0);
+        world.disk.set_stalled(false);
+        world.run(1.0);
+        assert_eq!(world.queue(sender)["paused"], true);
+        assert_eq!(world[sender].events("track").len(), 1);
+
+        let hall = world.listen("hall", &flags());
+        world.run(2.0);
+        assert!(
+            matches!(world[hall].runs()[..], [("x", 0, _)]),
+            "{:?}",
+            world[hall].runs()
+        );
+    }
 }

@@ -17,6 +17,7 @@ fn remove(world: &mut World, node: Id, titles: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cleared_loop_loops_again_from_its_senders_files() {
     let (mut world, hall, bar, _) = on_air(10, &looped());
     world.offer(hall, &["x"]);
@@ -34,6 +35,7 @@ fn a_cleared_loop_loops_again_from_its_senders_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn removals_in_quick_succession_return_together_and_earlier_ones_after_them() {
     let (mut world, hall, bar, sender) = on_air(60, &flags());
     world.pick(bar, &["x", "y", "z"], When::End);
@@ -66,6 +68,7 @@ fn two_people_who_undo_at_once_restore_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_song_whose_owner_has_left_returns_from_its_packets() {
     let (mut world, hall, bar, _) = on_air(60, &flags());
     world.disk.put("added", 10);
@@ -120,6 +123,7 @@ fn withdrawal_by_a_songs_owner_cannot_be_undone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replaced_loop_returns_where_it_was_even_after_a_takeover() {
     for is_killed in [false, true] {
         let (mut world, hall, bar) = rooms(20);
@@ -153,6 +157,7 @@ fn replaced_loop_returns_where_it_was_even_after_a_takeover() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn undo_of_a_replacement_keeps_each_wish_once_and_the_songs_that_were_added_since() {
     for keep_wishes in [true, false] {
         let (mut world, hall, bar, _) = on_air(60, &flags());
@@ -220,6 +225,7 @@ fn replacement_at_a_node_that_is_only_joining_is_not_undone_into_silence() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replaced_radio_returns_live() {
     let (mut world, hall, bar) = rooms(60);
     let radio = save_radio(&mut world);

@@ -30,6 +30,7 @@ pub(super) fn ask(
 }
 
 #[test]
+#[ignore = "slow"]
 fn wishes_play_in_their_order_and_then_the_loop_continues() {
     let (mut world, hall, bar, sender) = on_air(10, &looped());
     ask(&mut world, bar, 1, "z").unwrap();
@@ -133,6 +134,7 @@ fn song_cannot_be_wished_for_again_until_it_has_played() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn wish_is_refused_while_it_would_wait_behind_a_radio() {
     let (mut world, hall, bar, _) = on_air(600, &flags());
     world.edit_site(hall, Edit::WishLimit(1)).unwrap();

@@ -3,6 +3,7 @@
 use super::*;
 
 #[test]
+#[ignore = "slow"]
 fn failing_disk_never_stops_the_music_and_is_used_again_when_it_recovers() {
     for fault in [Fault::Full, Fault::ReadOnly, Fault::Hangs] {
         let mut cafe = Cafe::new();
@@ -54,6 +55,7 @@ fn sender_waits_for_a_slow_disk_and_keeps_the_pause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn resumed_station_waits_for_songs_from_a_slow_disk() {
     let mut cafe = Cafe::new();
     cafe.world.run(100.0);
@@ -70,6 +72,7 @@ fn resumed_station_waits_for_songs_from_a_slow_disk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn damaged_queue_is_reported_and_replaced_and_a_newer_one_is_left_alone() {
     let mut cafe = Cafe::new();
     cafe.cut_power();
@@ -96,6 +99,7 @@ fn damaged_queue_is_reported_and_replaced_and_a_newer_one_is_left_alone() {
 
 /// The cuts come during writes, elections and the resume itself. After each one, all rooms must play one station from near its position.
 #[test]
+#[ignore = "slow"]
 fn power_cuts_at_random_instants_lose_neither_the_position_nor_an_edit() {
     let percent = std::env::var("SOAK_PERCENT").map_or(100, |percent| percent.parse().unwrap());
     let usual = std::env::var_os("LANRADIO_SOAK").map_or(3, |_| 3 * percent);
@@ -146,6 +150,7 @@ fn power_cuts_at_random_instants_lose_neither_the_position_nor_an_edit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_queue_is_not_rewritten_and_a_day_takes_less_than_11_mb() {
     let mut world = World::new();
     let card = Card::default();

@@ -49,6 +49,7 @@ fn is_live(world: &mut World, id: Id) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_silent_live_sender_makes_way_for_the_stored_queue_and_can_still_interrupt_it() {
     let mut cafe = Cafe::new();
     cafe.world.run(100.0);
@@ -63,6 +64,7 @@ fn a_silent_live_sender_makes_way_for_the_stored_queue_and_can_still_interrupt_i
 }
 
 #[test]
+#[ignore = "slow"]
 fn live_sound_is_not_interrupted_and_the_stored_queue_follows_it() {
     let mut cafe = Cafe::new();
     let (sender, pipe) = boot_live_sender(&mut cafe);
@@ -77,6 +79,7 @@ fn live_sound_is_not_interrupted_and_the_stored_queue_follows_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_queue_that_was_stopped_does_not_disturb_the_live_sender() {
     let mut cafe = Cafe::new();
     cafe.world.kill(cafe.rooms[1]);
@@ -91,6 +94,7 @@ fn a_queue_that_was_stopped_does_not_disturb_the_live_sender() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_resident_that_leads_the_silent_station_resumes_its_own_queue() {
     let mut cafe = Cafe::new();
     let (first, pipe) = boot_live_sender(&mut cafe);
@@ -105,6 +109,7 @@ fn a_resident_that_leads_the_silent_station_resumes_its_own_queue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_stored_queue_resumes_once_its_quorum_is_back() {
     let with_quorum = Flags {
         quorum: Some(3),

@@ -129,6 +129,7 @@ impl Building {
 }
 
 #[test]
+#[ignore = "slow"]
 fn building_keeps_its_song_however_long_a_room_was_away_and_whoever_has_rebooted() {
     for (building_boots, stray_boots, apart_s) in [
         (0, 0, 400.0),
@@ -152,6 +153,7 @@ fn building_keeps_its_song_however_long_a_room_was_away_and_whoever_has_rebooted
 }
 
 #[test]
+#[ignore = "slow"]
 fn paused_building_stays_paused() {
     let mut building = Building::new();
     building.cut_off();
@@ -166,6 +168,7 @@ fn paused_building_stays_paused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn later_command_decides_between_sides_with_as_many_rooms() {
     for (is_rebooted, [earlier, later]) in [
         (false, [0, STRAY]),
@@ -192,6 +195,7 @@ fn later_command_decides_between_sides_with_as_many_rooms() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stored_version_decides_a_tie_without_a_trusted_time() {
     let mut building = Building::new();
     building.world.kill(building.rooms[1]);
@@ -208,6 +212,7 @@ fn stored_version_decides_a_tie_without_a_trusted_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn single_removal_of_a_stray_room_is_merged_and_its_clear_is_not() {
     for is_rebooted in [false, true] {
         let mut building = Building::new();
@@ -222,6 +227,7 @@ fn single_removal_of_a_stray_room_is_merged_and_its_clear_is_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stop_of_a_stray_room_does_not_silence_the_building_even_after_a_power_cut() {
     for is_rebooted in [false, true] {
         let mut building = Building::new();
@@ -241,6 +247,7 @@ fn stop_of_a_stray_room_does_not_silence_the_building_even_after_a_power_cut() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn old_stop_of_a_stray_room_does_not_silence_the_building() {
     for is_rebooted in [false, true] {
         let mut building = Building::new();
@@ -255,6 +262,7 @@ fn old_stop_of_a_stray_room_does_not_silence_the_building() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stop_of_a_stray_room_does_not_silence_a_building_that_has_just_resumed() {
     let mut building = Building::new();
     building.cut_off();
@@ -266,6 +274,7 @@ fn stop_of_a_stray_room_does_not_silence_a_building_that_has_just_resumed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stop_of_the_building_ends_the_music_of_a_stray_room() {
     for is_rebooted in [false, true] {
         let mut building = Building::new();
@@ -282,6 +291,7 @@ fn stop_of_the_building_ends_the_music_of_a_stray_room() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn music_continues_when_a_box_with_an_old_queue_boots_first() {
     for (is_stopped, head_start_s) in [(false, 3.0), (false, 30.0), (true, 3.0), (true, 30.0)] {
         let mut building = Building::new();

@@ -55,6 +55,7 @@ fn assert_no_news(world: &mut World, viewer: Id) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_are_news_and_the_passing_of_time_is_not() {
     let (mut world, [sender, _, hall]) = cafe(&["alto", "bass"]);
     let song = assert_follows(&mut world, hall, sender, "alto");

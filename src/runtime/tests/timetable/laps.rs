@@ -63,6 +63,7 @@ fn assert_same_laps(songs: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_lap_has_a_new_order_and_no_gap() {
     for seconds in LENGTHS {
         let (mut world, [hall, _]) = cafe(seconds, OPEN, true);
@@ -87,6 +88,7 @@ fn each_lap_has_a_new_order_and_no_gap() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rule_without_shuffle_keeps_its_order() {
     let (mut world, [hall, _]) = cafe(3, OPEN, false);
     hear(&mut world, hall, 18);
@@ -94,6 +96,7 @@ fn rule_without_shuffle_keeps_its_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tried_rule_is_shuffled_in_each_lap() {
     let (mut world, [hall, bar]) = cafe(3, "10:00-11:00", true);
     let rule = first_rule(&mut world, hall).id;
@@ -103,6 +106,7 @@ fn tried_rule_is_shuffled_in_each_lap() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn next_leader_keeps_shuffling() {
     let (mut world, [hall, bar]) = cafe(15, OPEN, true);
     hear(&mut world, hall, 3);
@@ -114,6 +118,7 @@ fn next_leader_keeps_shuffling() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn resident_keeps_shuffling_after_a_power_cut() {
     let mut world = World::new();
     for song in SONGS {
@@ -137,6 +142,7 @@ fn resident_keeps_shuffling_after_a_power_cut() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn wishes_play_next_and_in_their_order_wherever_the_lap_stands() {
     for before in [5, 6, 7] {
         let (mut world, [hall, bar]) = cafe(15, OPEN, true);
@@ -156,6 +162,7 @@ fn wishes_play_next_and_in_their_order_wherever_the_lap_stands() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn song_that_waits_in_the_next_lap_keeps_its_place() {
     let (mut world, [hall, _]) = cafe(15, OPEN, true);
     hear(&mut world, hall, 6);
@@ -170,6 +177,7 @@ fn song_that_waits_in_the_next_lap_keeps_its_place() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn music_that_people_put_on_is_shuffled_only_once() {
     let (mut world, [hall, bar]) = cafe(3, OPEN, true);
     hear(&mut world, hall, 8);

@@ -18,6 +18,7 @@ fn endless_body_is_cut_off_and_counted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn slow_clients_are_dropped_and_make_room_for_others() {
     let server = serve(SHORT, accept);
     let clock = Clock::new();

@@ -22,12 +22,14 @@ fn bad_path_method_or_body_size_gets_the_matching_status() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_does_not_answer_is_a_503_and_not_a_hang() {
     let server = serve(SHORT, never_respond());
     assert_eq!(status_of(ask(&server, "/status", None)), 503);
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
     let limits = Limits {
         connections: 64,

@@ -3,6 +3,7 @@
 use super::*;
 
 #[test]
+#[ignore = "slow"]
 fn a_full_queue_arrives_whole_with_and_without_a_signature() {
     let queue = Queue {
         songs: Songs::new(states(100_000, 3), song),

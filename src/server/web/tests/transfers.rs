@@ -116,6 +116,7 @@ fn upload_reaches_the_node_whole_and_progress_is_reported_line_by_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn oversized_or_stalled_upload_is_refused_and_frees_its_slot() {
     let (given, taken) = crossbeam_channel::unbounded();
     let limits = Limits {
@@ -162,6 +163,7 @@ fn oversized_or_stalled_upload_is_refused_and_frees_its_slot() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn download_of_a_track_that_stops_growing_is_aborted() {
     let server = serve(
         SHORT,

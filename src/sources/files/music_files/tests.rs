@@ -528,6 +528,7 @@ fn sheet_for_separate_files_does_not_repeat_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lists_past_a_limit_are_refused() {
     let shelf = Shelf::with(&["a.mp3"]);
     let refusal = |name| find(&[shelf.0.join(name)]).unwrap_err();

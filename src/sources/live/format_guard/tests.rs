@@ -165,6 +165,7 @@ fn assert_untouched(name: &str, sound: &Sound, format: SampleFormat) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sound_in_the_stated_format_is_never_muted() {
     for (name, sound) in good_sounds() {
         for format in SampleFormat::ALL {
@@ -174,6 +175,7 @@ fn sound_in_the_stated_format_is_never_muted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sound_on_one_channel_is_never_muted() {
     for (name, sound) in good_sounds() {
         for gains in [[1.0, 0.0], [0.0, 1.0]] {
@@ -212,6 +214,7 @@ fn unrelated_channels_are_never_muted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sound_with_few_bits_is_never_muted() {
     for (name, sound) in good_sounds() {
         let coarse = map(&sound, |x| (x * 127.0).round() / 128.0);
@@ -222,6 +225,7 @@ fn sound_with_few_bits_is_never_muted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn wrong_format_is_muted_from_the_start_and_named() {
     let sounds = [
         ("music", music()),
@@ -308,6 +312,7 @@ fn big_endian_and_shifted_samples_are_muted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_noise_escapes_wherever_it_begins_and_however_it_is_cut() {
     let wrong = encode(&music(), S32);
     for lead in [mono(|_| 0.0), tone(440.0, 0.09)] {
@@ -381,6 +386,7 @@ fn sixteen_bit_sound_padded_to_32_bits_is_muted_and_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rare_glitches_do_not_make_the_silences_longer() {
     let glitch = encode(&music(), S32);
     let good = encode(&tone(1_000.0, 0.5), S16).repeat(60);
@@ -398,6 +404,7 @@ fn ends_with(heard: &[f32], bytes: &[u8], format: SampleFormat) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn writer_that_ends_inside_a_sample_does_not_garble_the_next_one() {
     for format in SampleFormat::ALL {
         let (first, second) = (encode(&tone(440.0, 0.3), format), encode(&music(), format));

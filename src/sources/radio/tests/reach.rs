@@ -77,6 +77,7 @@ fn redirects_playlists_mirrors_and_variants_do_not_lead_to_a_local_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn reconnection_is_checked_like_the_first_connection() {
     let local = Server::new(|_, _, _| reply(RADIO, audio(100..140)));
     let inside = local.address.clone();

@@ -8,6 +8,7 @@ use testkit::{Studio, wait_until};
 use super::scene::{column, hall, text, timetable};
 
 #[test]
+#[ignore = "slow"]
 fn adding_a_disabled_rule_again_enables_it_with_a_warning() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -25,6 +26,7 @@ fn adding_a_disabled_rule_again_enables_it_with_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rule_whose_weekdays_all_have_another_type_gets_a_remedy() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -37,6 +39,7 @@ fn a_rule_whose_weekdays_all_have_another_type_gets_a_remedy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn next_event_is_the_rule_that_starts_as_another_ends() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -48,6 +51,7 @@ fn next_event_is_the_rule_that_starts_as_another_ends() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rules_are_added_listed_disabled_and_removed() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -111,6 +115,7 @@ fn rules_are_added_listed_disabled_and_removed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mistakes_in_the_command_line_need_no_node() {
     let studio = Studio::new();
     for (line, code, remedy) in [
@@ -153,6 +158,7 @@ fn mistakes_in_the_command_line_need_no_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn refused_rule_leaves_no_sound_behind() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -175,6 +181,7 @@ fn refused_rule_leaves_no_sound_behind() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn settings_for_other_commands_stay_out_of_rules() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -201,6 +208,7 @@ fn settings_for_other_commands_stay_out_of_rules() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn music_with_a_volume_is_two_rules() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -223,6 +231,7 @@ fn music_with_a_volume_is_two_rules() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn special_days_are_assigned_imported_and_silenced() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -270,6 +279,7 @@ days                    type      label
 }
 
 #[test]
+#[ignore = "slow"]
 fn day_type_can_be_assigned_to_tomorrow() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -292,6 +302,7 @@ fn day_type_can_be_assigned_to_tomorrow() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rule_that_may_surprise_gets_a_warning() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -304,6 +315,7 @@ fn rule_that_may_surprise_gets_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn import_brings_its_sounds_and_is_all_or_nothing() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
@@ -350,6 +362,7 @@ fn import_brings_its_sounds_and_is_all_or_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_sound_file_reaches_a_site_with_a_passphrase() {
     let studio = Studio::new();
     studio.run("key").exits(0);
@@ -367,6 +380,7 @@ fn long_sound_file_reaches_a_site_with_a_passphrase() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rules_follow_a_renamed_room() {
     let studio = Studio::new();
     let _room = studio.listener("listen --output null --events - --clock trusted");
@@ -383,6 +397,7 @@ fn rules_follow_a_renamed_room() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn status_shows_the_alarm_and_an_untrusted_clock() {
     let studio = Studio::new();
     let _hall = hall(&studio, "--clock untrusted");
@@ -430,6 +445,7 @@ fn status_shows_the_alarm_and_an_untrusted_clock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn alarm_names_the_rooms_in_which_it_cannot_sound() {
     let studio = Studio::new();
     let _hall = hall(&studio, "--max-volume 0");

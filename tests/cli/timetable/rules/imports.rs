@@ -49,6 +49,7 @@ fn at_terminal(studio: &Studio, line: &str) -> (Process, File) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn calendar_is_previewed_mapped_and_replaced() {
     let studio = Studio::new();
     let _hall = school(&studio);
@@ -97,6 +98,7 @@ If school is open on any of them, import the file with --map 'TITLE=TYPE' or --i
 }
 
 #[test]
+#[ignore = "slow"]
 fn choices_survive_a_backup() {
     let studio = Studio::new();
     let first = hall(&studio, "");
@@ -117,6 +119,7 @@ fn choices_survive_a_backup() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn dry_run_of_a_sheet_stores_neither_rules_nor_sounds() {
     let studio = Studio::new();
     let _hall = school(&studio);
@@ -155,6 +158,7 @@ fn dry_run_of_a_sheet_stores_neither_rules_nor_sounds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sheet_can_replace_only_its_own_day_types() {
     let studio = Studio::new();
     let _hall = school(&studio);
@@ -167,6 +171,7 @@ fn sheet_can_replace_only_its_own_day_types() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replace_asks_on_a_terminal_before_it_removes_rules() {
     let studio = Studio::new();
     let _hall = school(&studio);
@@ -201,6 +206,7 @@ fn replace_asks_on_a_terminal_before_it_removes_rules() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn previews_in_the_api_change_nothing_and_agree_with_the_import() {
     let studio = Studio::new();
     let room = school(&studio);

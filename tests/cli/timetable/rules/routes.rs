@@ -50,6 +50,7 @@ fn connect(at: SocketAddr, head: &str, body: &str) -> TcpStream {
 }
 
 #[test]
+#[ignore = "slow"]
 fn repeated_command_is_carried_out_once() {
     let studio = Studio::new();
     let room = hall(&studio, "");
@@ -83,6 +84,7 @@ fn repeated_command_is_carried_out_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn first_rule_from_an_unknown_zone_comes_with_a_warning() {
     let studio = Studio::new();
     let room = hall(&studio, "");
@@ -93,6 +95,7 @@ fn first_rule_from_an_unknown_zone_comes_with_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_requests_are_refused_with_a_reason() {
     let studio = Studio::new();
     let room = hall(&studio, "");
@@ -186,6 +189,7 @@ fn forms_and_other_sites_change_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn guests_can_only_read() {
     let studio = Studio::new();
     studio.run("key").exits(0);
@@ -206,6 +210,7 @@ fn guests_can_only_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn site_event_follows_the_rules_the_alarm_and_the_clock() {
     let studio = Studio::new();
     let room = hall(&studio, "--clock untrusted");
@@ -242,6 +247,7 @@ fn site_event_follows_the_rules_the_alarm_and_the_clock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn full_timetable_is_listed_and_refuses_more() {
     let studio = Studio::new();
     let room = hall(&studio, "");

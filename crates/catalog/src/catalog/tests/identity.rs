@@ -173,6 +173,7 @@ fn old_id_does_not_find_a_file_of_another_size() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn oldest_former_songs_make_room_unless_they_are_wanted() {
     let numbered = |ids: Range<u64>| {
         let record = |id| Record {

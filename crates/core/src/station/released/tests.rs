@@ -310,6 +310,7 @@ fn a_song_that_was_encoded_again_keeps_its_entry_id_through_a_released_plan() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn any_queue_is_exported_within_the_limits_of_the_released_readers() {
     let text = "x".repeat(128);
     let nth = |n: usize| EntryId((n as u128).to_le_bytes());

@@ -594,6 +594,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn strangers_cannot_starve_listeners_from_any_number_of_ports() {
         // The number of listeners, the n for which each loses one frame in n, and the lowest percentage served.
         for (listeners, loses, least) in [(1, 5, 100), (3, 10, 100), (8, 20, 90), (20, 50, 90)] {
@@ -758,6 +759,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn flood_of_nacks_takes_bounded_memory() {
         let mut retransmitter = Retransmitter::default();
         let mut answers = 0;

@@ -16,7 +16,7 @@ pub(crate) struct Row<'a> {
 pub(crate) fn head() -> String {
     assert_eq!(TO_BEAT.len(), super::LOSSES.len());
     "\
-What the network drops, and what of it is heard. Made by `cargo test --test sim repair`, in virtual time: a sender, and a listener
+What the network drops, and what of it is heard. Made by `make test-slow`, in virtual time: a sender, and a listener
 that asks it for what is lost (--no-standby); another one that stands by and has a replica. 128 kbit/s are 50 packets a second; wires
 take 0.05 to 0.4 ms, machines wake up to 0.3 ms late, and clocks drift apart by 110 ppm.
 

@@ -42,6 +42,7 @@ fn idle_traffic(nodes: usize, reach: Reach) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn idle_site_sends_under_2_kb_a_second_and_needs_no_timer_of_its_own() {
     for (nodes, reach) in [
         (1, Reach::Multicast),
@@ -110,6 +111,7 @@ fn power_cuts_and_idle_time_write_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn day_of_edits_writes_under_20_mb() {
     for (every_s, limit_bytes) in [(432, 1_000_000), (size(20, 1), 8_200_000)] {
         let mut world = World::of(&["bar"]);

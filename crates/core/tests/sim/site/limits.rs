@@ -37,6 +37,7 @@ fn forge(world: &mut World, column: &str, counter: u64, value: Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fresh_box_gets_a_full_document_within_seconds() {
     let mut world = World::of(&["bar"]);
     fill(&mut world, 0, "playlists");
@@ -55,6 +56,7 @@ fn fresh_box_gets_a_full_document_within_seconds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_full_sides_converge_at_the_limit_and_keep_their_rooms() {
     let mut world = World::of(&["bar", "hall"]);
     world.edit(0, Edit::Set("hall".into(), &DELAY, Value::Number(5)));
@@ -77,6 +79,7 @@ fn two_full_sides_converge_at_the_limit_and_keep_their_rooms() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn years_of_guests_do_not_fill_the_document() {
     let mut world = World::of(&["bar"]);
     let guest = world.add("guest", false);

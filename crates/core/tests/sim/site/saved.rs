@@ -194,6 +194,7 @@ fn years_of_deleted_playlists_do_not_fill_the_document() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn full_site_refuses_more_songs_keeps_room_for_its_rooms_and_can_be_restored() {
     let mut world = World::of(&["bar", "hall"]);
     for number in 0..8 {

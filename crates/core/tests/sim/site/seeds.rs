@@ -316,6 +316,15 @@ fn run(seed: u64, flaw: Option<Flaw>) -> (Verdict, World) {
 }
 
 #[test]
+fn a_few_seeds_break_no_invariant() {
+    for seed in 0..3 {
+        let (verdict, _) = run(seed, None);
+        assert!(verdict.is_ok(), "seed {seed}: {verdict:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn nodes_converge_and_keep_confirmed_edits_whatever_fails() {
     let first = chosen_seed().or(number_in("LANRADIO_FIRST_SEED"));
     let count = chosen_seed().map(|_| 1).or(number_in("LANRADIO_SEEDS"));

@@ -154,6 +154,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn second_signal_counts_a_second_after_the_first_and_ends_what_hangs() {
         const TEST: &str = "second_signal_counts_a_second_after_the_first_and_ends_what_hangs";
         if !is_child() {
@@ -168,6 +169,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn hang_up_is_neither_a_first_nor_a_second_signal() {
         const TEST: &str = "hang_up_is_neither_a_first_nor_a_second_signal";
         if !is_child() {

@@ -72,6 +72,7 @@ fn delay_of_the_programme_is_measured_to_two_microseconds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn jumps_in_both_directions_are_followed_and_other_sound_is_unknown() {
     let reference = noise_at(|k| k as f64, 9 * WINDOW, 1);
     let mut recording = reference.clone();

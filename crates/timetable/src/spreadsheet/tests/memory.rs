@@ -42,6 +42,7 @@ fn filled(start: &[u8], unit: &[u8]) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn large_csv_is_refused_within_the_budget() {
     let wide = |cell: &str| format!("{}\n", cell.repeat(52));
     for (unit, reason) in [
@@ -66,6 +67,7 @@ fn large_csv_is_refused_within_the_budget() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn large_csv_in_another_encoding_is_refused_within_the_budget() {
     let wide = format!("{}\r\n", "abcdefghijklmnopqrs,".repeat(52));
     for (start, unit, reason) in [
@@ -85,6 +87,7 @@ fn large_csv_in_another_encoding_is_refused_within_the_budget() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn export_of_a_full_timetable_is_read_within_the_budget() {
     let rules = (0..MAX_RULES).map(|at| {
         let when = format!(
@@ -101,6 +104,7 @@ fn export_of_a_full_timetable_is_read_within_the_budget() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workbook_beyond_a_limit_is_refused_within_the_budget() {
     let with = |part: &str, old: &str, new: String| {
         Xlsx::new(BELLS).edit(part, old, &format!("{new}{old}"))
@@ -153,6 +157,7 @@ fn workbook_beyond_a_limit_is_refused_within_the_budget() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn declared_size_of_a_part_is_not_trusted() {
     let size = 30 << 20;
     let mut file = Xlsx::new(BELLS)

@@ -294,6 +294,7 @@ fn truncated_workbook_is_refused() {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn damage_to_the_archive_never_changes_a_time(at: prop::sample::Index, byte: u8) {
         let mut file = Xlsx::new(BELLS).file();
         *at.get_mut(&mut file) = byte;
@@ -303,6 +304,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn damage_to_a_part_gives_rules_or_a_printable_refusal(
         part: prop::sample::Index,
         at: prop::sample::Index,

@@ -181,6 +181,7 @@ fn fate() -> impl Strategy<Value = Vec<u64>> {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn each_index_is_decided_once_and_in_order_whatever_the_network_does(
         fates in prop::collection::vec(fate(), 20..300),
         has_heartbeat in any::<bool>(),
@@ -213,6 +214,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn counters_match_the_network_exactly_when_the_start_is_known(fates in prop::collection::vec(fate(), 20..300)) {
         let mut listener = Listener::new();
         listener.hears(&beat(0));

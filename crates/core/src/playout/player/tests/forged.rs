@@ -143,6 +143,7 @@ fn replayed_packets_do_not_keep_a_dead_station_on_air() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
     #[test]
+    #[ignore = "slow"]
     fn a_few_forged_packets_cost_little_and_the_tail_plays(
         forged in prop::collection::vec((100u64..800, 0u64..20_000, 0u64..3_000, any::<bool>()), 0..4),
     ) {

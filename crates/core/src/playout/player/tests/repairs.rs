@@ -429,6 +429,7 @@ fn fates() -> impl Strategy<Value = Vec<Fate>> {
 proptest! {
     /// The harness checks that each frame is decided once, in order, and that all counters agree.
     #[test]
+    #[ignore = "slow"]
     fn each_frame_is_decided_once_whatever_is_repaired_and_when(fates in fates(), from in 0u64..200) {
         let mut arrivals: Vec<(Instant, u64, Option<Via>, bool)> = Vec::new();
         for (index, fate) in (from..).zip(&fates) {

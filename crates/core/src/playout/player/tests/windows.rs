@@ -263,6 +263,7 @@ proptest! {
     // A leader that lies about its clock makes an hour's frames overdue at once: such cases take long.
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
+    #[ignore = "slow"]
     fn memory_is_bounded_and_invariants_hold_for_any_input(
         packets in prop::collection::vec((any_packet(), 0u64..300_000, prop::bool::weighted(0.1)), 0..150),
     ) {

@@ -182,6 +182,7 @@ fn percentile(sorted: &[f64], percent: usize) -> f64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clock_error_matches_the_pinned_table() {
     let mut table = String::from(
         "What a node's station clock is off by, 30 s to 300 s after it was asked for first, in microseconds:\n\

@@ -206,6 +206,7 @@ fn two_founders(ids: [NodeId; 2], later_ms: u64, lost: Option<usize>) -> [Bench;
 }
 
 #[test]
+#[ignore = "slow"]
 fn of_two_founders_exactly_one_stays() {
     let (low, high) = (NodeId(1 << 40), NodeId(2 << 40));
     let late = [0, 1, 50, 100, 149, 240, 249, 250, 251, 300, 1_000];

@@ -419,6 +419,7 @@ fn answering_many_polls_does_not_make_the_heartbeat_number_leap() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn polling_non_standby_copies_upcoming_frames_and_forgets_the_plan_afterwards() {
     let mut pair = Pair::new(false);
     pair.node.set_report(Report {

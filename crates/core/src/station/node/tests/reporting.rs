@@ -180,6 +180,7 @@ fn the_same_seed_reports_at_the_same_times() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn five_hundred_nodes_send_20_reports_a_second_at_most() {
     let nodes = 500u64;
     let mut per_second = [0u32; 120];

@@ -148,6 +148,7 @@ fn leader_with_heirs_sends_no_burst_after_sleeping_up_to_a_missing_track() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_loop_has_no_seam_and_bounded_memory() {
     for tracks in [&[1][..], &[7, 0, 3], &[600]] {
         let lap: u64 = tracks.iter().sum();
@@ -187,6 +188,7 @@ fn a_loop_has_no_seam_and_bounded_memory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn loop_keeps_its_timeline_after_ten_hours_of_sleep() {
     let mut bench = Bench::with_loop(config(), &[3]);
     bench.run_until(at_ms(980));

@@ -218,6 +218,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_replica_stays_equal_through_any_operations(seed: u64) {
         let mut random = Random::new(seed);
         let mut queue = Queue::of(Turn::Once, pick(&mut random, [0, 5, 150]));
