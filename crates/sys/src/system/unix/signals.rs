@@ -114,6 +114,7 @@ mod tests {
             .args([
                 "--exact",
                 &format!("system::unix::signals::tests::{test}"),
+                "--include-ignored",
                 "--nocapture",
             ])
             .env(CHILD, test);
