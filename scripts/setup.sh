@@ -100,6 +100,7 @@ look_for_box_tools() {
     { has mke2fs && has depmod && has cpio; } || need "tools for disk images" "e2fsprogs kmod cpio" - - -
     [ -d "/usr/src/$(apt-cache depends linux-headers-amd64 2>/dev/null | sed -n 's/.*Depends: //p')/include" ] ||
         need "the kernel's headers" linux-headers-amd64 - - -
+    has ip || need ip iproute2 - - -
     has lintian || need lintian lintian - - -
     [ "$level" != test-box ] || has zip || need zip zip - - -
 }
@@ -236,7 +237,7 @@ look
 [ "$level" != lint ] || "$(dirname "$0")/python-env.sh" lint
 [ "$level" != release-check ] || "$(dirname "$0")/python-env.sh" home-assistant
 case $level in test-lan | test-box | figures | release-check)
-    cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest >&2 ||
-        stop "cargo-nextest is missing: install it as https://nexte.st describes" ;;
+    cargo nextest show-config version >/dev/null 2>&1 || cargo install --locked cargo-nextest >&2 ||
+        stop "cargo-nextest is missing or too old: install it as https://nexte.st describes" ;;
 esac
 [ "$level" != release-check ] || install_schemathesis || stop "could not install schemathesis: see the messages above"

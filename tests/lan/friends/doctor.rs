@@ -312,11 +312,10 @@ fn querier_is_detected_and_missing_privileges_are_reported() {
     examine(&lan)
         .says("note", "no querier")
         .says("ok", "buffers are 4096 KiB");
-    let most: usize = fs::read_to_string("/proc/sys/net/core/rmem_max")
-        .unwrap()
-        .trim()
-        .parse()
-        .unwrap();
+    // Older kernels hide `rmem_max` in a network namespace, so a socket finds the limit. Linux reports twice the size that it grants.
+    let socket = socket2::Socket::from(lan.hosts[0].socket());
+    socket.set_recv_buffer_size(4 << 20).unwrap();
+    let most = socket.recv_buffer_size().unwrap() / 2;
     let limited = examine_under(&lan, &AS_USER)
         .fails(&["others"])
         .says("note", "needs root");
