@@ -69,7 +69,7 @@ lint:
 check-systems: check-windows check-macos
 
 check-windows check-macos: check-%:
-	@scripts/setup.sh check-systems
+	@scripts/setup.sh $@
 	scripts/cross.sh $* clippy --workspace --exclude lanradio-testkit --lib --bins --profile test -- -D warnings
 
 test-lan:

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Is everything here that `make LEVEL` needs? Looks first; installs what is missing where it may; else says what to do.
 #
-#   scripts/setup.sh build|test|lint|check-systems|fuzz|test-lan|test-box|figures|manual|packages|release-check
+#   scripts/setup.sh build|test|lint|check-windows|check-macos|fuzz|test-lan|test-box|figures|manual|packages|release-check
 #
 # Without this, a machine with no cmake answers with a build script's panic of fifty lines. It installs only with
 # apt-get, and only as root or with a sudo that asks nothing; otherwise it stops with one line that can be pasted.
@@ -13,9 +13,9 @@ oldest_minor=88 # rust-version of Cargo.toml is 1.88
 level=${1:-build}
 PATH=$PATH:/usr/sbin:/sbin # where Debian keeps nft and ip, and a user's PATH does not look
 case $level in
-build | test | lint | check-systems | fuzz | manual | packages) ;;
+build | test | lint | check-windows | check-macos | fuzz | manual | packages) ;;
 test-lan | test-box | figures | release-check) [ "$(id -u)" = 0 ] || { echo "lanradio set-up: network namespaces need root; run make with  sudo -E" >&2; exit 1; } ;;
-*) echo "usage: $0 build|test|lint|check-systems|fuzz|test-lan|test-box|figures|manual|packages|release-check" >&2; exit 2 ;;
+*) echo "usage: $0 build|test|lint|check-windows|check-macos|fuzz|test-lan|test-box|figures|manual|packages|release-check" >&2; exit 2 ;;
 esac
 
 say() { echo "lanradio set-up: $*" >&2; }
@@ -33,7 +33,7 @@ check_rust() {
     if [ "$major" -eq 1 ] && [ "$minor" -lt $oldest_minor ]; then
         stop "cargo $version is too old, 1.$oldest_minor or newer is needed: run  rustup update stable  or install from https://rustup.rs (packages of distributions are often older)"
     fi
-    case $level in lint | check-systems) ;; *) return 0 ;; esac
+    case $level in lint | check-*) ;; *) return 0 ;; esac
     cargo fmt --version >/dev/null 2>&1 && cargo clippy --version >/dev/null 2>&1 && return
     has rustup || stop "cargo fmt and cargo clippy are missing: install your distribution's rustfmt and clippy packages"
     say "adding rustfmt and clippy to the Rust toolchain"
@@ -116,7 +116,7 @@ look() {
     fi
     case $level in test-box | release-check) look_for_box_tools ;; esac
     case $level in
-    check-systems) look_for_std windows macos ;;
+    check-*) look_for_std "${level#check-}" ;;
     packages | release-check) look_for_cross_tools ;;
     lint)
         has shellcheck || need shellcheck shellcheck ShellCheck shellcheck shellcheck
