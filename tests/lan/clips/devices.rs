@@ -3,8 +3,6 @@
 //! A device underruns on a busy machine, so these tests judge medians. The tests in `figures` measure the precise offsets.
 
 use std::process::Command;
-use std::thread::sleep;
-use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use testkit::measure::percentile;
@@ -109,8 +107,8 @@ fn delay_channel_and_station_change_at_once_on_a_device_that_stays_open() {
     let _bar = lan.start(3, "B", &["send", &right, "--station", "bar"]);
     let after = |line: &str| {
         lan.run(2, line).exits(0);
-        // This is the time within which a change must be heard.
-        sleep(Duration::from_secs(2));
+        // A change must be heard within the first two seconds that the server plays.
+        bus.record_for(2);
         bus.record_for(2)
     };
 

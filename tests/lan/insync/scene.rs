@@ -141,7 +141,10 @@ impl Scene {
     /// Stops recording and returns the collected data.
     pub(crate) fn end(mut self) -> Evidence {
         // The decoded stream has to reach beyond the last window that is judged.
-        play_for(1);
+        const SECOND_BYTES: u64 = 48_000 * 4;
+        let written = || self.lan.wav("W").metadata().unwrap().len();
+        let enough = written() + SECOND_BYTES;
+        wait_until("another second of decoded sound", || written() >= enough);
         let recording = self.recorder.take().expect("it records").stop();
         // The file is complete once its writer has closed it.
         self.writer.signal(Signal::SIGINT);

@@ -108,10 +108,12 @@ fn devices_play_the_alarm_in_step_after_a_move_and_a_late_start() {
     lan.run(3, "tune N1 off").exits(0);
     let late = room(2);
     late.wait_event("alarm");
-    wait_until("the alarm on all three devices", || {
+    // The limit is in seconds of recorded sound, so a stall of the sound server does not count.
+    let is_sounding = (0..3).any(|_| {
         let recording = bus.record_for(2);
         (1..=2).all(|n| behind_first_room_ms(&recording, n).is_ok())
     });
+    assert!(is_sounding, "a device lacks the alarm after 6 s");
 
     let recording = bus.record_for(4);
     for n in [1, 2] {
