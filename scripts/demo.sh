@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # One sender and three listeners on this machine's loopback interface. The sender is killed in mid-song, and a listener takes over.
-# Two listeners record to WAV files in demo-out/; the third plays on the speakers, if there are any. Nothing leaves this machine. Works without a terminal, too.
+# Two listeners record to WAV files in demo-out/; the third plays on the speakers, if there are any.
+# Nothing leaves this machine. Works without a terminal, too.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 music=assets/demo.ogg
+music_frames=1536
 out=demo-out
 group=239.255.$((RANDOM % 256)).$((1 + RANDOM % 254)):$((20000 + 2 * (RANDOM % 10000)))
 bound=120 # seconds for half a minute of music: longer means that something hangs
-kill_after=750 # frames, which is half of the song
 listeners=(listener-1 listener-2 speakers)
 pids=()
 
@@ -25,7 +26,7 @@ main() {
     echo
     echo "Three listeners tune in to $group on the loopback interface; then a sender goes on air there."
     echo "Two of them record, the third one plays on the speakers, if there are any."
-    echo "Halfway through the song, the sender is killed. Listen for a gap."
+    echo "Halfway through the song, the sender is killed. The music should play on without a gap."
     echo
     for i in 1 2; do
         "$lanradio" listen --once --timeout 30s --interface lo --group "$group" --name "listener-$i" \
@@ -70,7 +71,7 @@ label() {
 # Kills the sender as a power cut would, once half of the song has played and a listener has a copy of the rest.
 kill_sender() {
     local sender=${pids[3]} deadline=$((SECONDS + bound)) received=0
-    until [ "${received:-0}" -ge $kill_after ] && grep -qs '"event":"safe"' $out/sender.jsonl; do
+    until [ "${received:-0}" -ge $((music_frames / 2)) ] && grep -qs '"event":"safe"' $out/sender.jsonl; do
         if ! kill -0 "$sender" 2>/dev/null || [ $SECONDS -ge $deadline ]; then
             echo "The demo failed before the takeover. See the messages above, and $out/*.log." >&2
             exit 1
@@ -139,6 +140,10 @@ summary() {
         centis=$((($(wc -c <$wav) - 44) / 1920)) # 192,000 bytes are a second
         printf '  listener %s   %5d.%02d %17d %10d %10d   %s\n' $i $((centis / 100)) $((centis % 100)) \
             "$received" "${lost:-0}" "${concealed:-0}" $wav
+        if [ "${lost:-0}" -ne 0 ] || [ $((centis / 2)) -ne $music_frames ]; then
+            echo "  listener $i missed a part of the song, which has $music_frames frames"
+            ok=false
+        fi
     done
     echo
     if ! $ok; then
