@@ -3,7 +3,7 @@
 
 failed=()
 
-# A test that is ignored for any reason but being slow is in a module with one of these names.
+# Outside tests/lan, a test that is ignored for any reason but being slow is in a module with one of these names.
 # shellcheck disable=SC2034 # used by the scripts that source this one
 skip_other_jobs=(--skip figures:: --skip soak:: --skip on_request::)
 

@@ -3,7 +3,7 @@
 //! Three to five resident rooms live through a random series of mishaps, and people use the site on every side of them. All commands and
 //! all checks go through public requests and the loudspeakers. A [`model`] of the manual's rules says what must hold afterwards.
 //!
-//! To repeat a run and print its history: `LANRADIO_SEED=7 cargo test --lib on_request::one_seed -- --ignored --nocapture`.
+//! To repeat a run and print its history: `LANRADIO_SEED=7 cargo test --profile optimised --lib one_seed -- --ignored --nocapture`.
 
 mod breakdowns;
 mod building;

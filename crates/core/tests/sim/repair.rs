@@ -1,8 +1,7 @@
 //! Tests that lost packets are repaired in time, for a table of loss patterns and buffer lengths.
 //!
 //! `cargo test -p lanradio-core --test sim repaired_in_time -- --ignored --nocapture` prints the table.
-//! `LANRADIO_SOAK=1` plays a million frames for
-//! each row.
+//! `LANRADIO_SOAK=1` plays a million frames for each row.
 //!
 //! * `channel`: what the network drops
 //! * `pair`: a sender and a listener on such a network

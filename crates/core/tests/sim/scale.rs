@@ -1,7 +1,7 @@
 //! Size of a simulator run: a sample for CI, or the full counts for `make soak`.
 //!
 //! `LANRADIO_SOAK=1` selects the full counts, and `SOAK_PERCENT=n` a part of them. `LANRADIO_SEED=n` repeats one seed of every test that
-//! loops over seeds.
+//! loops over seeds. Most of those are slow, so pass `--include-ignored` with the test's name.
 
 use std::ops::Range;
 

@@ -4,7 +4,7 @@
 //! * `school`: the timetable, and the random edits and faults
 //! * `oracle`: what is due, without the crate's own calendar or a database of zones; `judge`: the invariants
 //!
-//! By default it runs the days around both changes of daylight saving. `LANRADIO_SOAK=1` runs the whole year, `LANRADIO_SEED=n` selects
+//! With `--ignored`, it runs the days around both changes of daylight saving. `LANRADIO_SOAK=1` runs the whole year, `LANRADIO_SEED=n` selects
 //! a seed, and `--nocapture` shows the counts.
 
 #![allow(clippy::unwrap_used, reason = "these are tests")]
