@@ -96,6 +96,10 @@ impl Engine {
                 to: None,
                 message: Message::Hush(hush),
             } => self.hush(hush),
+            node::Output::Control {
+                message: Message::Hello(hello),
+                ..
+            } => self.must_prepare |= hello.founding,
             node::Output::Repair(frame) => {
                 // A node that is not a standby has copies only because it fetches the stream that it cannot receive.
                 let via = if self.node.config().standby {

@@ -185,6 +185,7 @@ impl Engine {
         match message {
             Message::Hello(hello) if !is_unicast && hello.station.is_none() => {
                 self.askers.note(from.ip(), self.now);
+                self.must_prepare |= self.plays && hello.founding;
             }
             // This heartbeat was overtaken by the station's final one, and would revive the station.
             Message::Heartbeat(beat)
