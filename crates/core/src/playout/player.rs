@@ -36,6 +36,7 @@ use super::store::ReceivedFrames;
 use super::timeline::Timeline;
 use super::tracks::Tracks;
 use buffering::Buffering;
+pub use buffering::Lag;
 use lanradio_wire::control::{EndReason, State, TrackInfo};
 use lanradio_wire::fade::Concealment;
 use lanradio_wire::ids::{Numbering, ShortTerm};
@@ -223,6 +224,8 @@ pub struct Player {
     announce: bool,
     announced_track: Option<TrackInfo>,
     heard_at: Instant,
+    /// When the computer woke from sleep, until the stream reaches it again.
+    woke_at: Option<Instant>,
     station_buffer: Option<Duration>,
     buffering: Buffering,
     state: Option<State>,
@@ -260,6 +263,7 @@ impl Player {
             announce: false,
             announced_track: None,
             heard_at: Instant::default(),
+            woke_at: None,
             station_buffer: None,
             state: None,
             leader_name: String::new(),

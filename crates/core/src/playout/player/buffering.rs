@@ -34,6 +34,15 @@ pub(super) struct Buffering {
 /// A wait that keeps a change of leader inaudible. A listener that has to play late anyway waits this long, if its buffer allows.
 const SAFE_WAIT: Duration = Duration::from_millis(100);
 
+/// The reason why a listener plays after the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lag {
+    /// Its device's latency and its negative delay do not fit into the buffer.
+    Device,
+    /// It has a longer buffer than the station.
+    OwnBuffer,
+}
+
 impl Buffering {
     pub(super) fn new(config: &Config) -> Buffering {
         Buffering {
@@ -104,6 +113,27 @@ impl Player {
     /// How late this listener plays because the device's latency exceeds what the buffer allows.
     pub fn behind(&self) -> Duration {
         (self.wait() + self.config.output_latency).saturating_sub(self.target_delay())
+    }
+
+    /// How much later this listener plays than the station's buffer and its own delay demand, in µs. It is negative for a listener with a
+    /// shorter buffer.
+    pub fn offset_us(&self) -> i64 {
+        let station_buffer = self.station_buffer.unwrap_or(self.buffer());
+        let heard_us = (self.wait() + self.config.output_latency).as_micros() as i64;
+        (heard_us - station_buffer.as_micros() as i64).saturating_sub(self.config.delay_us)
+    }
+
+    /// If this listener plays late: why, and the buffer with which all listeners would be in step.
+    pub fn lag(&self) -> Option<(Lag, Duration)> {
+        let least_us = (self.config.output_latency + LEAST_WAIT).as_micros() as i64;
+        let least =
+            Duration::from_micros(least_us.saturating_sub(self.config.delay_us).max(0) as u64);
+        match self.buffering.adaptive {
+            None if least > self.buffer() => Some((Lag::Device, least)),
+            _ if self.offset_us() <= 0 => None,
+            None => Some((Lag::OwnBuffer, self.buffer())),
+            Some(_) => Some((Lag::OwnBuffer, self.buffer() + self.config.output_latency)),
+        }
     }
 
     /// Sets the sound device's latency.

@@ -6,6 +6,8 @@ use super::*;
 const BATCH: Duration = Duration::from_millis(100);
 /// The part of the buffer that is reserved for repairs. A loss may go unnoticed until the next batch.
 const REPAIR_TIME: Duration = Duration::from_millis(150);
+/// How long a computer may take to rejoin its network after sleep.
+const RECONNECT: Duration = Duration::from_secs(15);
 
 impl Player {
     /// Decides every frame whose play time has come. Call it after all sockets have been read.
@@ -13,6 +15,11 @@ impl Player {
         self.tick(now);
         self.rest();
         self.advance();
+    }
+
+    /// Notes that the computer has woken from sleep. The frames that it has missed do not count as loss.
+    pub fn handle_wake(&mut self, now: Instant) {
+        self.woke_at = Some(now);
     }
 
     /// Stops the player. One more frame is decided early, so that the sound can fade out in it. All missing frames count as lost.
@@ -216,12 +223,18 @@ impl Player {
             self.queue.push(Output::Reset);
         }
         let came = info.is_some_and(|info| info.streamed);
-        self.statistics.loss_bursts.handle_frame(came);
+        let is_slept_through = self.is_slept_through(index, came);
+        if !is_slept_through {
+            self.statistics.loss_bursts.handle_frame(came);
+        }
         if let Some(info) = info {
             self.queue.push(Output::Play { index });
             self.statistics.count_received(info.via);
             self.buffering.handle_played();
             self.hole = 0;
+        } else if is_slept_through {
+            self.queue.push_concealed(index, self.hole);
+            self.hole += 1;
         } else {
             self.queue.push_concealed(index, self.hole);
             if self.hole == 0 {
@@ -239,6 +252,18 @@ impl Player {
         self.phase = Phase::Playing {
             next: index.plus(1),
         };
+    }
+
+    /// Whether frame `index` was missed during sleep or while reconnecting. That time ends with the first new frame that `came`.
+    fn is_slept_through(&mut self, index: FrameIndex, came: bool) -> bool {
+        let Some(woke_at) = self.woke_at else {
+            return false;
+        };
+        let sent_at = self.play_time(index).unwrap_or(self.now) - self.wait();
+        if came && sent_at >= woke_at || sent_at >= woke_at + RECONNECT {
+            self.woke_at = None;
+        }
+        self.woke_at.is_some() && !came
     }
 
     fn announce_track(&mut self, index: FrameIndex) {

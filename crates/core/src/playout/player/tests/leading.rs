@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::harness::*;
-use crate::playout::player::{BufferChoice, Config, LEAST_WAIT};
+use crate::playout::player::{BufferChoice, Config, LEAST_WAIT, Lag};
 use lanradio_wire::FrameIndex;
 use lanradio_wire::time::{ClockMap, Instant};
 
@@ -81,4 +81,65 @@ fn buffer_is_measured_on_the_station_clock() {
     let off_us = heard.since(due(40)).as_micros() as i64 - expected_us as i64;
     assert!(off_us.abs() <= 1, "{off_us}");
     assert_eq!(listener.player.station_ppm(), 1_000.0);
+}
+
+#[test]
+fn offset_is_all_lateness_but_the_chosen_delay_and_the_suggested_buffer_removes_it() {
+    let ms = Duration::from_millis;
+    let measure = |buffer, latency_ms, delay_ms: i64, station_ms: u64| {
+        let mut listener = Listener::with(Config {
+            buffer,
+            output_latency: ms(latency_ms),
+            delay_us: delay_ms * 1_000,
+            ..config()
+        });
+        let mut beat = beat(0);
+        beat.buffer_ms = station_ms.try_into().unwrap();
+        listener.hears(&beat);
+        (listener.player.offset_us() / 1_000, listener.player.lag())
+    };
+    let station = BufferChoice::Station;
+    let auto = BufferChoice::Auto {
+        min: ms(60),
+        max: ms(2_000),
+    };
+    for (buffer, latency_ms, delay_ms, offset_ms, lag) in [
+        (station, 160, 30, 0, None),
+        (station, 160, -300, 0, None),
+        (station, 160, -320, 80, Some((Lag::Device, 520))),
+        (station, 0, -600, 140, Some((Lag::Device, 640))),
+        (station, 520, 0, 120, Some((Lag::Device, 560))),
+        (BufferChoice::Fixed(ms(300)), 160, 0, -200, None),
+        (
+            BufferChoice::Fixed(ms(800)),
+            160,
+            30,
+            300,
+            Some((Lag::OwnBuffer, 800)),
+        ),
+        (auto, 160, 0, 160, Some((Lag::OwnBuffer, 660))),
+    ] {
+        let expected = (offset_ms, lag.map(|(lag, needed_ms)| (lag, ms(needed_ms))));
+        assert_eq!(measure(buffer, latency_ms, delay_ms, 500), expected);
+        if let Some((_, needed_ms)) = lag {
+            assert_eq!(measure(station, latency_ms, delay_ms, needed_ms), (0, None));
+        }
+    }
+}
+
+#[test]
+fn frames_wait_for_a_device_that_is_opening_and_keep_their_times() {
+    let mut listener = Listener::new();
+    listener.hears(&beat(0));
+    listener.on_time(packet(0).marker());
+    for n in 1..4 {
+        listener.on_time(packet(n));
+    }
+    listener.run_until(due(4));
+    assert_eq!(listener.stretches(), []);
+    listener.player.handle_output_latency(BUFFER - LEAST_WAIT);
+    listener.player.handle_timeout(due(4));
+    listener.drain();
+    assert_eq!(listener.stretches(), [(0, 3, true)]);
+    assert_eq!(listener.player.sounds_at(FrameIndex(0)), Some(play(0)));
 }
