@@ -108,7 +108,7 @@ pub fn isolate(command: &mut Command, folder: &Path, interface: &str) {
     let home = folder.join(format!(".homes/{}", HOMES.fetch_add(1, Ordering::Relaxed)));
     fs::create_dir_all(&home).unwrap();
 
-    const PREFIXES: [&str; 7] = [
+    const PREFIXES: [&str; 10] = [
         "LANRADIO_",
         "NO_COLOR",
         "CLICOLOR",
@@ -116,6 +116,10 @@ pub fn isolate(command: &mut Command, folder: &Path, interface: &str) {
         "XDG_CACHE_HOME",
         "XDG_DATA_HOME",
         "XDG_STATE_HOME",
+        // These lead to the sound server of whoever runs the tests.
+        "XDG_RUNTIME_DIR",
+        "PULSE_",
+        "PIPEWIRE_",
     ];
     for (variable, _) in std::env::vars_os() {
         let name = variable.to_string_lossy();
