@@ -88,6 +88,11 @@ impl Tone {
         self.active.is_some()
     }
 
+    /// The larger of the two gains as a factor, or 1 if neither is a boost.
+    pub fn boost(&self) -> f32 {
+        self.active.as_ref().map_or(1.0, Filters::boost)
+    }
+
     /// Shapes a block of about 20 ms, which has already been multiplied by `volume`.
     pub fn apply(&mut self, samples: &mut [f32], volume: f32) {
         if let Some(flat) = self.active.take_if(|filters| filters.is_flat()) {
@@ -97,6 +102,12 @@ impl Tone {
             filters.apply(samples, volume);
         }
     }
+}
+
+/// The gain that makes room for a `boost` at this `volume`. Lowering the sound only once the headroom is used up would make all higher
+/// volumes equally loud.
+pub fn trim(boost: f32, volume: f32) -> f32 {
+    1.0 / (1.0 + (boost - 1.0) * volume.min(1.0))
 }
 
 impl Filters {
@@ -113,12 +124,14 @@ impl Filters {
         self.bass.is_flat() && self.treble.is_flat()
     }
 
+    fn boost(&self) -> f32 {
+        self.bass.gain().max(self.treble.gain()).max(1.0)
+    }
+
     fn apply(&mut self, samples: &mut [f32], volume: f32) {
         self.bass.apply(samples);
         self.treble.apply(samples);
-        // Lowering the sound only once the headroom is used up would make all higher volumes equally loud.
-        let boost = self.bass.gain().max(self.treble.gain()).max(1.0);
-        let trim = 1.0 / (1.0 + (boost - 1.0) * volume.min(1.0));
+        let trim = trim(self.boost(), volume);
         linear_ramp(samples, [self.trim, trim]);
         self.trim = trim;
         self.limiter.apply(samples, 1.0);
