@@ -9,6 +9,7 @@ use criterion::{Criterion, criterion_group, criterion_main};
 use lanradio::media::device_rate::DeviceRate;
 use lanradio::media::opus::FRAME_VALUES;
 use lanradio::output::device::callback::{DeviceHealth, fill};
+use lanradio::output::device::fader::Fader;
 use ringbuf::HeapRb;
 use ringbuf::traits::{Producer, Split};
 
@@ -17,6 +18,7 @@ const VALUES: usize = 2 * 512;
 
 fn callback(criterion: &mut Criterion) {
     let health = DeviceHealth::default();
+    let (mut fader, _) = Fader::new(48_000);
     let (mut producer, mut consumer) = HeapRb::<f32>::new(4_096).split();
     let sound = [0.25f32; VALUES];
     let mut floats = [0.0f32; VALUES];
@@ -24,13 +26,13 @@ fn callback(criterion: &mut Criterion) {
     criterion.bench_function("callback of 512 frames, f32", |bencher| {
         bencher.iter(|| {
             producer.push_slice(&sound);
-            fill(&mut consumer, &mut floats, 2, &health);
+            fill(&mut consumer, &mut fader, &mut floats, 2, &health);
         });
     });
     criterion.bench_function("callback of 512 frames, i16", |bencher| {
         bencher.iter(|| {
             producer.push_slice(&sound);
-            fill(&mut consumer, &mut integers, 2, &health);
+            fill(&mut consumer, &mut fader, &mut integers, 2, &health);
         });
     });
 }

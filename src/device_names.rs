@@ -71,6 +71,8 @@ const PSEUDO_DEVICES: [&str; 10] = [
     "usbstream",
 ];
 
+/// The start of the id of a sound server's sink.
+const SINK_PREFIX: &str = "sink:";
 /// The kinds of entry that play stereo on an output and convert formats, the best one first.
 const CONVERTING: [&str; 6] = ["plughw", "sysdefault", "default", "front", "dmix", "hdmi"];
 /// The ids of cards that no loudspeaker can be connected to.
@@ -89,6 +91,11 @@ impl OutputDevice {
             is_default: false,
             card: card.cloned(),
         }
+    }
+
+    /// A sink of the desktop's sound server.
+    pub(crate) fn of_sink(name: &str, description: &str) -> OutputDevice {
+        OutputDevice::new(&format!("{SINK_PREFIX}{name}"), description, &[])
     }
 
     fn address(&self) -> Address<'_> {
@@ -125,6 +132,11 @@ impl OutputDevice {
         let description = self.description.to_lowercase();
         BUILT_IN.iter().any(|word| description.contains(word))
     }
+}
+
+/// The sound server's name for the device with this id, if it is a sink.
+pub(crate) fn sink_name(id: &str) -> Option<&str> {
+    id.strip_prefix(SINK_PREFIX)
 }
 
 /// Whether the entry is a real output, rather than a converter or a bridge.
@@ -187,7 +199,11 @@ pub fn substitutes(all: &[OutputDevice]) -> Vec<&OutputDevice> {
 }
 
 /// The ways in which a name can match a device. The first rule that matches any device decides.
-const RULES: [fn(&OutputDevice, &str) -> bool; 5] = [
+const RULES: [fn(&OutputDevice, &str) -> bool; 6] = [
+    |device, name| {
+        sink_name(&device.id)
+            .is_some_and(|sink| sink == name || device.description.eq_ignore_ascii_case(name))
+    },
     |device, name| starts_with(&device.id, name) || starts_with(&device.description, name),
     // Windows writes `Speakers (USB Audio)`.
     |device, name| {

@@ -5,6 +5,7 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    lanradio_sys::sound::name_streams();
     lanradio_sys::system::return_freed_memory();
     lanradio::cli::main()
 }

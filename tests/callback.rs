@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 
 use assert_no_alloc::{AllocDisabler, assert_no_alloc};
 use lanradio::output::device::callback::{DeviceHealth, TickSender, fill};
+use lanradio::output::device::fader::Fader;
 use lanradio::time::Instant;
 use ringbuf::HeapRb;
 use ringbuf::traits::{Producer, Split};
@@ -19,17 +20,19 @@ static ALLOCATOR: AllocDisabler = AllocDisabler;
 #[test]
 fn callback_allocates_nothing_whether_samples_are_there_or_not() {
     let health = DeviceHealth::default();
+    let (mut fader, control) = Fader::new(48_000);
     let (mut producer, mut consumer) = HeapRb::<f32>::new(8_192).split();
     let mut floats = vec![0.0f32; 2 * 1_365];
     let mut integers = vec![0i16; 6 * 512];
     let mut ticks = TickSender::new(HeapRb::new(2).split().0);
     for frames in [0, 100, 1_365, 4_096] {
         producer.push_slice(&vec![0.25; 2 * frames]);
+        control.set_volume(frames as f32 / 4_096.0);
         assert_no_alloc(|| {
             ticks.send(Instant::from_micros(1), 64_000_000, frames);
-            fill(&mut consumer, &mut floats, 2, &health);
-            fill(&mut consumer, &mut integers, 6, &health);
-            fill(&mut consumer, &mut floats, 1, &health);
+            fill(&mut consumer, &mut fader, &mut floats, 2, &health);
+            fill(&mut consumer, &mut fader, &mut integers, 6, &health);
+            fill(&mut consumer, &mut fader, &mut floats, 1, &health);
         });
     }
     assert_eq!(health.callbacks.load(Ordering::Relaxed), 12);

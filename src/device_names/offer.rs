@@ -3,7 +3,7 @@
 //! A choice from the network is only ever compared with this list, and is never passed to the sound system. ALSA would take
 //! `file:FILE=PATH` as a name, and write to that path.
 
-use super::{OutputDevice, is_device, outputs};
+use super::{OutputDevice, is_device, outputs, sink_name};
 use lanradio_core::site::room_settings::DEFAULT_DEVICE;
 
 /// The most devices that are offered.
@@ -22,13 +22,19 @@ pub(crate) struct Offered<'a> {
     pub(crate) entry: &'a OutputDevice,
 }
 
-/// One entry for each output. Cards that somebody has added come first, then those that are built in, and then sound servers and aliases.
-/// ALSA's default is left out, because it is what plays without a choice.
+/// One entry for each output. The desktop's outputs come first, then cards that somebody has added, then those that are built in, and then
+/// sound servers and aliases. ALSA's default is left out, because it is what plays without a choice.
 pub(crate) fn offer(all: &[OutputDevice]) -> Vec<Offered<'_>> {
     let mut entries = outputs(all.iter().filter(|entry| {
         is_device(entry) && entry.id != DEFAULT_DEVICE && !WRITING.contains(&entry.address().kind)
     }));
-    entries.sort_by_key(|entry| (!entry.is_on_real_card(), entry.is_built_in()));
+    entries.sort_by_key(|entry| {
+        (
+            sink_name(&entry.id).is_none(),
+            !entry.is_on_real_card(),
+            entry.is_built_in(),
+        )
+    });
     let mut offered: Vec<Offered<'_>> = Vec::new();
     for entry in entries.into_iter().take(MAX_OFFERED) {
         let plain = plain_name(entry);

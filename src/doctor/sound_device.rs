@@ -8,7 +8,9 @@ use std::time::Duration;
 use super::finding::Findings;
 use super::probe::Probe;
 use crate::error::AppError;
-use crate::output::device::selection::Substitution;
+use crate::output::device::clock::DeviceKind;
+use crate::output::device::desktop::{self, Silence};
+use crate::output::device::selection::{Selected, Substitution};
 use crate::output::device::sound::{self, DeviceChoice, Reason, SoundError};
 use crate::output::device::stream::{self, OpenDevice, Options};
 use crate::output::room_memory::RoomMemory;
@@ -16,7 +18,7 @@ use crate::output::writer::OutputConfig;
 use crate::site::report::Report;
 use lanradio_core::site::room_settings::DEVICE;
 use lanradio_media::device_rate::DEVICE_RATES;
-use lanradio_sys::sound::MixerLevel;
+use lanradio_sys::sound::{MixerLevel, Playback, Plugin, with_messages};
 use lanradio_sys::thread;
 
 const CHECK: &str = "sound";
@@ -39,12 +41,17 @@ pub(super) struct Listeners {
 struct Trial {
     playing: Result<Playing, SoundError>,
     mixer: Option<MixerLevel>,
+    /// The sound server's best plugin, if the device would use it but it is not installed.
+    missing_plugin: Option<Plugin>,
 }
 
 /// A device that has consumed audio.
 struct Playing {
     name: String,
     rate_hz: u32,
+    silence: Option<Silence>,
+    /// It reaches PipeWire through the PulseAudio plugin.
+    is_emulated: bool,
     /// What is wrong with the default device, if this one stands in for it.
     default_error: Option<SoundError>,
 }
@@ -114,7 +121,11 @@ fn check_device(
         }
     })?;
     match trials.recv_timeout(TIMEOUT) {
-        Ok(Trial { playing, mixer }) => {
+        Ok(Trial {
+            playing,
+            mixer,
+            missing_plugin,
+        }) => {
             let name = playing.as_ref().map_or(name, |playing| &playing.name);
             match &playing {
                 Ok(playing) => report_playing(playing, findings),
@@ -127,7 +138,16 @@ fn check_device(
                 }
                 Err(error) => report_error(error, is_playing_here, findings),
             }
-            report_mixer(name, mixer, findings);
+            let playing = playing.as_ref().ok();
+            match playing.and_then(|playing| playing.silence) {
+                Some(silence) => report_silence(name, silence, findings),
+                None => report_mixer(name, mixer, findings),
+            }
+            report_plugin(
+                missing_plugin,
+                playing.is_some_and(|playing| playing.is_emulated),
+                findings,
+            );
         }
         Err(_) => findings.problem(
             CHECK,
@@ -140,23 +160,37 @@ fn check_device(
 
 /// Opens the device. Returns `None` if it opens but consumes no audio. Blocks for as long as a sound server hangs.
 fn try_device(choice: &DeviceChoice) -> Option<Trial> {
-    let selected = match stream::open(choice, Substitution::Allowed, Options::default()) {
-        Ok(selected) => selected,
-        Err(error) => {
-            return Some(Trial {
-                playing: Err(error),
-                mixer: sound::mixer_level(choice),
-            });
-        }
-    };
-    let (device, _feed) = selected.device;
-    takes_sound(&device).then(|| Trial {
-        mixer: sound::mixer_level(&DeviceChoice::Named(device.name.clone())),
-        playing: Ok(Playing {
-            name: device.name.clone(),
-            rate_hz: device.rate,
-            default_error: selected.default_error,
-        }),
+    let opened = stream::open(choice, Substitution::Allowed, Options::default());
+    let device = opened.as_ref().ok().map(|selected| &selected.device.0);
+    if device.is_some_and(|device| !takes_sound(device)) {
+        return None;
+    }
+    let is_on_server = device.is_some_and(|device| device.kind.is_desktop());
+    let wants_server = is_on_server || device.is_none() || *choice == DeviceChoice::Default;
+    let server = wants_server.then(desktop::query).flatten();
+    let is_native = device.is_some_and(|device| device.kind == DeviceKind::PipeWire);
+    let best_plugin = server.as_ref().map(|server| server.plugins()[0]);
+    let is_missing =
+        |plugin: &Plugin| !is_native && with_messages(|| Playback::check(*plugin)).0.is_err();
+    let used = device.map(|device| DeviceChoice::Named(device.name.clone()));
+    Some(Trial {
+        missing_plugin: best_plugin.filter(is_missing),
+        mixer: sound::mixer_level(used.as_ref().unwrap_or(choice)),
+        playing: opened.map(
+            |Selected {
+                 device: (device, _),
+                 default_error,
+             }| Playing {
+                silence: server
+                    .filter(|_| is_on_server)
+                    .and_then(|server| server.silence(&device.name)),
+                is_emulated: device.kind == DeviceKind::Pulse
+                    && best_plugin == Some(Plugin::PipeWire),
+                rate_hz: device.rate,
+                name: device.name,
+                default_error,
+            },
+        ),
     })
 }
 
@@ -205,6 +239,41 @@ fn report_error(error: &SoundError, is_playing_here: bool, findings: &mut Findin
             text,
             "close that program, or choose another device with --output",
         );
+    }
+}
+
+fn report_plugin(missing: Option<Plugin>, is_emulated: bool, findings: &mut Findings) {
+    let (text, remedy) = match missing {
+        Some(Plugin::PipeWire) => (
+            "PipeWire is running, but ALSA lacks the plugin that lanradio needs to play on it in step",
+            "install the package pipewire-alsa",
+        ),
+        Some(Plugin::Pulse) => (
+            "PulseAudio is running, but ALSA lacks the plugin that lanradio needs to play on it",
+            "install the package libasound2-plugins (alsa-plugins-pulseaudio on Fedora)",
+        ),
+        None if is_emulated => (
+            "this device reaches PipeWire through the PulseAudio plugin, which plays out of step",
+            "use --output pipewire, or one of the sinks that `lanradio devices` lists",
+        ),
+        None => return,
+    };
+    findings.problem(CHECK, text, remedy);
+}
+
+fn report_silence(name: &str, silence: Silence, findings: &mut Findings) {
+    match silence {
+        Silence::Dummy | Silence::SinkGone => findings.problem(
+            CHECK,
+            "the sound server has no loudspeaker, and plays into its dummy output",
+            "plug a loudspeaker in, or connect it in the sound settings",
+        ),
+        Silence::StreamMuted => findings.problem(
+            CHECK,
+            "lanradio is muted in the system's mixer",
+            "while it plays, turn it up among the applications in the sound settings",
+        ),
+        Silence::SinkMuted => report_mixer(name, Some(MixerLevel::Muted), findings),
     }
 }
 

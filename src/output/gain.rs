@@ -29,11 +29,7 @@ impl Gain {
 
     /// Starts a ramp to a new volume.
     pub(crate) fn set(&mut self, volume: Volume) {
-        self.target = if volume.is_muted {
-            0.0
-        } else {
-            f32::from(volume.percent) / 100.0
-        };
+        self.target = factor(volume);
         self.step = (self.target - self.current).abs() / RAMP;
     }
 
@@ -81,6 +77,15 @@ impl Gain {
                 *sample *= self.current;
             }
         }
+    }
+}
+
+/// The gain of a volume.
+pub(crate) fn factor(volume: Volume) -> f32 {
+    if volume.is_muted {
+        0.0
+    } else {
+        f32::from(volume.percent) / 100.0
     }
 }
 

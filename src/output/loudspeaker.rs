@@ -16,7 +16,7 @@ use crate::error::AppError;
 use crate::notice::Notice;
 use crate::output::room_memory::RoomMemory;
 use lanradio_core::playout::external_rtp::Output as ForeignDecision;
-use lanradio_core::playout::player::{Output as Decision, Player};
+use lanradio_core::playout::player::Output as Decision;
 use lanradio_core::playout::station_selector::StationSelector;
 use lanradio_core::site::Settings;
 use lanradio_core::site::room_settings::{BASS, TREBLE};
@@ -75,6 +75,12 @@ impl Loudspeaker {
             hushed_from: None,
         })
     }
+
+    fn update_budget(&mut self, selector: &StationSelector) {
+        if let Some(player) = selector.player() {
+            self.output.set_budget(player.device_budget());
+        }
+    }
 }
 
 impl Speaker for Loudspeaker {
@@ -91,8 +97,7 @@ impl Speaker for Loudspeaker {
         }
         match decision {
             Decision::Leader { .. } => {
-                self.output
-                    .set_budget(selector.player().and_then(|player| player.device_budget()));
+                self.update_budget(selector);
                 self.output.prepare();
             }
             Decision::OffAir { .. } => {
@@ -145,7 +150,8 @@ impl Speaker for Loudspeaker {
         } else if selector.foreign().has_gap() {
             self.output.interrupt();
         }
-        selector.handle_output_latency(self.output.output_latency());
+        self.update_budget(selector);
+        selector.handle_output_latency(self.output.write_ahead());
     }
 
     fn realign(&mut self) {
@@ -172,7 +178,11 @@ impl Speaker for Loudspeaker {
     }
 
     fn poll_timeout(&self) -> Option<Instant> {
-        self.output.fill_timeout()
+        self.output.poll_timeout()
+    }
+
+    fn has_clip(&self) -> bool {
+        self.output.fill_timeout().is_some()
     }
 
     fn set_room(&mut self, settings: &Settings) {
@@ -198,6 +208,7 @@ impl Speaker for Loudspeaker {
             cuts: self.output.cuts(),
             in_step: self.output.in_step(),
             is_silent: self.output.is_silent() || self.output.is_unsteady(),
+            silence: self.output.silence(),
         }
     }
 
@@ -205,8 +216,8 @@ impl Speaker for Loudspeaker {
         self.output.is_closed()
     }
 
-    fn poll_warnings(&mut self, player: Option<&Player>) -> Vec<String> {
-        self.output.poll_warnings(player)
+    fn poll_failure(&mut self) -> Option<String> {
+        self.output.poll_failure()
     }
 
     fn finish(self: Box<Self>) -> (bool, Option<String>) {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::device::desktop::Silence;
 use super::device::feed::InStep;
 use super::device::listing::Device;
 use crate::api::request::Reply;
@@ -26,6 +27,8 @@ pub(crate) struct SpeakerState {
     pub(crate) in_step: Option<InStep>,
     /// The device is missing, hangs or keeps failing, or the file cannot be written.
     pub(crate) is_silent: bool,
+    /// Why the desktop's sound server plays nothing, if it does not.
+    pub(crate) silence: Option<Silence>,
 }
 
 /// Plays clips, bells and the alarm, over the music or without it.
@@ -66,12 +69,10 @@ pub(crate) trait Speaker: ClipPlayer {
     fn follow(&mut self, selector: &mut StationSelector);
     /// Writes the blocks that clips need while there is no music. Call it after the turn's music and clips.
     fn fill(&mut self, now: Instant);
-    /// When [`Speaker::fill`] is next due.
+    /// When [`Speaker::fill`] or [`Speaker::poll_notice`] is next due.
     fn poll_timeout(&self) -> Option<Instant>;
     /// Whether a clip, a bell or the alarm is playing, or is scheduled to.
-    fn has_clip(&self) -> bool {
-        self.poll_timeout().is_some()
-    }
+    fn has_clip(&self) -> bool;
     /// Changes the volume, and stores it for the next run.
     fn set_volume(&mut self, volume: Volume);
     /// Applies the room's settings that shape the sound, such as its channel and its device.
@@ -86,8 +87,8 @@ pub(crate) trait Speaker: ClipPlayer {
     fn is_closed(&self) -> bool;
     /// The next change of the sound device.
     fn poll_notice(&mut self) -> Option<Notice>;
-    /// The new warnings about the output. Call it once a second.
-    fn poll_warnings(&mut self, player: Option<&player::Player>) -> Vec<String>;
+    /// The next failure of the output, such as a full disk. Call it once a second.
+    fn poll_failure(&mut self) -> Option<String>;
     /// Makes the next block the last one, which fades out.
     fn leave(&mut self);
     /// Gets ready for another station, after [`Speaker::leave`]. It fails if the decoder cannot be created.

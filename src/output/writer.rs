@@ -18,20 +18,22 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
 
+use super::device::desktop::Silence;
+use super::device::fader::Scaling;
 use super::device::feed::{Due, InStep};
 use super::device::speaker::Speaker;
-use super::gain::Gain;
+use super::gain::{self, Gain};
 use crate::error::AppError;
 use crate::notice::Notice;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::pcm_stdout::PcmStdout;
 use crate::output::wav::{self, WavFile};
-use lanradio_core::playout::player::{LEAST_WAIT, Player};
 use lanradio_media::opus::{FRAME_VALUES, sample_to_i16};
 use lanradio_media::tone::Tone;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{Written, thread};
 use lanradio_wire::room::Volume;
+use lanradio_wire::time::Instant;
 
 /// The capacity of the queue from the listener to its writer: 30 s, or 5.8 MB when full.
 const QUEUE_BLOCKS: usize = 1_500;
@@ -83,6 +85,22 @@ enum Sink {
     Pipe(Sender<Block>),
 }
 
+impl Sink {
+    /// Passes the volume to a sound device, and returns the volume that is left to apply to the blocks.
+    ///
+    /// A device applies its volume as the sound leaves. Its blocks are still made for a volume above 100 %, which the limiter has to see.
+    fn set_volume(&mut self, volume: Volume) -> Volume {
+        let Sink::Device(speaker) = self else {
+            return volume;
+        };
+        speaker.set_volume(gain::factor(volume));
+        Volume {
+            percent: volume.percent.max(100),
+            is_muted: false,
+        }
+    }
+}
+
 /// An open output.
 pub struct Output {
     sink: Sink,
@@ -96,8 +114,6 @@ pub struct Output {
     in_step: Option<InStep>,
     /// Whether the last notice reported the device as missing.
     reported_missing: bool,
-    /// Whether the user has been warned that this room plays later than the others.
-    reported_behind: bool,
     /// The number of blocks dropped because a pipe's reader or a disk was too slow.
     dropped_blocks: u64,
     /// Whether the last block timed out. A disk then gets no grace period until it accepts a block.
@@ -138,7 +154,7 @@ impl Output {
     pub fn open(config: &OutputConfig, volume: u16, waker: Waker) -> Result<Output, AppError> {
         let (reporter, reports) = bounded(4);
         let (sender, blocks) = bounded::<Block>(QUEUE_BLOCKS);
-        let sink = match config {
+        let mut sink = match config {
             OutputConfig::Null => Sink::Null,
             OutputConfig::Device(choice) => {
                 Sink::Device(Box::new(Speaker::new(choice.clone(), waker)?))
@@ -180,17 +196,20 @@ impl Output {
                 }
             }
         };
+        let volume = sink.set_volume(Volume {
+            percent: volume,
+            is_muted: false,
+        });
         Ok(Output {
             sink,
             reports,
             clips: clips::Clips::new(),
-            gain: Gain::new(volume),
+            gain: Gain::new(volume.percent),
             tone: Tone::default(),
             closed: false,
             failed: false,
             in_step: None,
             reported_missing: false,
-            reported_behind: false,
             dropped_blocks: 0,
             is_stalled: false,
             reported_hole: false,
@@ -230,7 +249,7 @@ impl Output {
 
     /// Changes the volume.
     pub fn set_volume(&mut self, volume: Volume) {
-        self.gain.set(volume);
+        self.gain.set(self.sink.set_volume(volume));
     }
 
     /// Notes that no music follows for a while.
@@ -258,7 +277,7 @@ impl Output {
     }
 
     /// Mutes the sound that is queued in a device for `at` and later, unless a clip is mixed into it.
-    pub(crate) fn hush(&self, at: lanradio_wire::time::Instant) {
+    pub(crate) fn hush(&self, at: Instant) {
         if !self.clips.is_sounding()
             && let Sink::Device(speaker) = &self.sink
         {
@@ -281,28 +300,22 @@ impl Output {
         })
     }
 
-    /// The warnings that have arisen since the last call, such as a device that is late or a disk that is full.
-    pub(crate) fn poll_warnings(&mut self, player: Option<&Player>) -> Vec<String> {
-        let warnings = [self.check_latency(player), self.poll_failure()];
-        warnings.into_iter().flatten().collect()
+    /// When [`Output::poll_notice`] or [`Output::fill`] is next due.
+    pub(crate) fn poll_timeout(&self) -> Option<Instant> {
+        let opening = self.speaker().and_then(Speaker::poll_timeout);
+        opening.into_iter().chain(self.fill_timeout()).min()
     }
 
-    /// Warns once of a device whose latency exceeds the buffer, so that it is heard after the others.
-    fn check_latency(&mut self, player: Option<&Player>) -> Option<String> {
-        let behind = player.map_or(Duration::ZERO, Player::behind);
-        if behind.is_zero() || std::mem::replace(&mut self.reported_behind, true) {
-            return None;
+    /// Why the desktop's sound server plays nothing, if it does not.
+    pub(crate) fn silence(&self) -> Option<Silence> {
+        self.speaker()?.silence
+    }
+
+    fn speaker(&self) -> Option<&Speaker> {
+        match &self.sink {
+            Sink::Device(speaker) => Some(speaker),
+            _ => None,
         }
-        let output_latency = self.output_latency();
-        let text = format!(
-            "this sound device has a latency of {} ms, more than the buffer allows, so it plays {} ms after the others (to prevent that, use send --buffer {}ms)",
-            output_latency.as_millis(),
-            behind.as_millis(),
-            (output_latency + LEAST_WAIT)
-                .as_millis()
-                .next_multiple_of(50)
-        );
-        Some(text)
     }
 
     /// How often a device ran out of samples or, for a pipe or a file, how many blocks were dropped because it was too slow.
@@ -323,17 +336,17 @@ impl Output {
 
     /// Whether the output has failed or is missing, so that nothing is heard.
     pub(crate) fn is_silent(&self) -> bool {
-        self.failed || matches!(&self.sink, Sink::Device(speaker) if speaker.is_silent())
+        self.failed || self.speaker().is_some_and(Speaker::is_silent)
     }
 
     /// Whether a sound device keeps failing, although it may be open at the moment.
     pub(crate) fn is_unsteady(&self) -> bool {
-        matches!(&self.sink, Sink::Device(speaker) if speaker.is_unsteady())
+        self.speaker().is_some_and(Speaker::is_unsteady)
     }
 
     /// Whether a sound device cannot play yet, although nothing is known to be wrong with it.
     pub(crate) fn is_opening(&self) -> bool {
-        matches!(&self.sink, Sink::Device(speaker) if speaker.is_opening())
+        self.speaker().is_some_and(Speaker::is_opening)
     }
 
     /// Whether blocks may be written ahead of their time. A pipe or a growing file does not allow that, because its reader plays each block
@@ -344,9 +357,17 @@ impl Output {
 
     /// How long before its playout time a block has to be written.
     pub fn output_latency(&self) -> Duration {
-        match &self.sink {
-            Sink::Device(speaker) => speaker.output_latency(),
-            _ => Duration::ZERO,
+        self.speaker()
+            .map_or(Duration::ZERO, Speaker::output_latency)
+    }
+
+    /// How long before its playout time a block is wanted now. A device that is still opening would drop it, so the block then stays with
+    /// its source until the device is ready or it is too late.
+    pub(crate) fn write_ahead(&self) -> Duration {
+        if self.is_opening() {
+            Duration::ZERO
+        } else {
+            self.output_latency()
         }
     }
 
@@ -384,10 +405,18 @@ impl Output {
         });
         self.gain.apply(samples);
         self.tone.apply(samples, self.gain.current());
+        let scaling = if self.clips.is_amid_alarm() {
+            Scaling::Fixed
+        } else {
+            Scaling::Room {
+                made_for: self.gain.current(),
+                boost: self.tone.boost(),
+            }
+        };
         self.clips.put_alarm(samples, self.gain.channel, due.at);
         let (queue, timeout) = match &mut self.sink {
             Sink::Null => return,
-            Sink::Device(speaker) => return speaker.write(samples, due),
+            Sink::Device(speaker) => return speaker.write(samples, scaling, due),
             Sink::File(queue) if !self.is_stalled => (queue, DISK_TIMEOUT),
             Sink::File(queue) | Sink::Pipe(queue) => (queue, Duration::ZERO),
         };
@@ -511,7 +540,6 @@ mod tests {
             failed: false,
             in_step: None,
             reported_missing: false,
-            reported_behind: false,
             dropped_blocks: 0,
             is_stalled: false,
             reported_hole: false,

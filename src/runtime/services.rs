@@ -185,14 +185,13 @@ impl<P: Platform> Services<P> {
     pub(crate) fn handle_tick(&mut self) {
         let now = self.now();
         self.session.expire();
-        let member = &mut self.participant.member;
-        if let Some(speaker) = &mut self.speaker {
-            let warnings = speaker.poll_warnings(member.engine.selector().player());
-            self.outputs.extend(
-                warnings
-                    .into_iter()
-                    .map(|text| Output::Notice(Notice::Warning(text))),
-            );
+        if let Some(failure) = self
+            .speaker
+            .as_mut()
+            .and_then(|speaker| speaker.poll_failure())
+        {
+            self.outputs
+                .push_back(Output::Notice(Notice::Warning(failure)));
         }
         self.with_tuner(|tuner, cx| {
             tuner.handle_listings(cx);

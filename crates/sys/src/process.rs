@@ -91,6 +91,11 @@ impl Child {
         self.process.as_mut()?.stdin.take()
     }
 
+    /// Takes the pipe from its standard output, if the command asked for one.
+    pub fn take_stdout(&mut self) -> Option<ChildStdout> {
+        self.process.as_mut()?.stdout.take()
+    }
+
     /// Takes the pipes from its standard output and standard error, if the command asked for both.
     pub fn take_outputs(&mut self) -> Option<(ChildStdout, ChildStderr)> {
         let process = self.process.as_mut()?;

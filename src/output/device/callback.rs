@@ -1,7 +1,7 @@
 //! The audio callback, which runs on the sound device's thread.
 //!
-//! It pops samples, copies them (scaled by a [`Hush`]), zeroes the rest of the buffer, and adds to an atomic counter. Its own
-//! timing goes unfiltered into a ring buffer ([`TickSender`]), and is evaluated elsewhere.
+//! It pops samples, copies them (scaled by a [`Hush`] and the [`Fader`]), zeroes the rest of the buffer, and adds to an atomic counter. Its
+//! own timing goes unfiltered into a ring buffer ([`TickSender`]), and is evaluated elsewhere.
 //!
 //! The callback never locks, allocates, logs or waits, because any delay here is audible. [`fill`] is a free function, so
 //! that it can be tested and measured without a device. Errors arrive on the same thread, up to a million times a second after a sound
@@ -16,6 +16,7 @@ use ringbuf::HeapProd;
 use ringbuf::traits::{Consumer, Producer};
 
 use super::clock::Tick;
+use super::fader::Fader;
 use lanradio_sys::system;
 use lanradio_wire::time::Instant;
 
@@ -27,6 +28,9 @@ const THROTTLE_AFTER: u32 = 20;
 const BROKEN_AFTER: u32 = 100;
 /// How long a throttled error sleeps, so that a dead device does not occupy a core.
 const THROTTLE_DELAY: Duration = Duration::from_millis(2);
+/// A device is starved after this many underruns in a row, each within `REFILL_CALLBACKS` of the previous one.
+const STARVED_AFTER: u32 = 4;
+const REFILL_CALLBACKS: u64 = 3;
 
 /// The state that a device's thread shares with other threads.
 #[derive(Debug, Default)]
@@ -39,6 +43,12 @@ pub struct DeviceHealth {
     pub broken: AtomicBool,
     /// The device's own buffer has run empty, because a callback came too late. The reader resets this.
     pub has_underrun: AtomicBool,
+    /// The device has run empty again and again, as soon as its buffer was refilled.
+    pub is_starved: AtomicBool,
+    /// The device's latency has exceeded its budget.
+    pub is_slow: AtomicBool,
+    /// The stream's timestamps can no longer be trusted, so it has to be reopened.
+    pub is_adrift: AtomicBool,
     /// The frames in the ring that are to be muted.
     pub hush: Hush,
 }
@@ -141,6 +151,7 @@ impl TickSender {
 /// A mono device gets the mean of both sides, and channels beyond the second get silence. Values beyond ±1 are clamped.
 pub fn fill<T: Sample + FromSample<f32>>(
     ring: &mut impl Consumer<Item = f32>,
+    fader: &mut Fader,
     out: &mut [T],
     channels: usize,
     health: &DeviceHealth,
@@ -153,6 +164,7 @@ pub fn fill<T: Sample + FromSample<f32>>(
         let got = ring.pop_slice(&mut chunk[..wanted]);
         let pairs = &mut chunk[..got];
         health.hush.apply(pairs);
+        fader.apply(pairs);
         for value in pairs.iter_mut() {
             *value = value.clamp(-1.0, 1.0);
         }
@@ -164,6 +176,9 @@ pub fn fill<T: Sample + FromSample<f32>>(
         }
     }
     let missing = (rest.len() / channels) as u64;
+    if missing > 0 {
+        fader.handle_silence();
+    }
     rest.fill(T::EQUILIBRIUM);
     health.missing.fetch_add(missing, Ordering::Relaxed);
     health.callbacks.fetch_add(1, Ordering::Relaxed);
@@ -194,9 +209,25 @@ fn write_frames<T: Sample + FromSample<f32>>(out: &mut [T], channels: usize, pai
 pub struct Trouble {
     callbacks: u64,
     errors: u32,
+    underruns_in_a_row: u32,
 }
 
 impl Trouble {
+    /// Counts an underrun of the device's own buffer.
+    pub fn handle_underrun(&mut self, health: &DeviceHealth) {
+        match health.callbacks.load(Ordering::Relaxed) - self.callbacks {
+            1..=REFILL_CALLBACKS => {
+                self.underruns_in_a_row = self.underruns_in_a_row.saturating_add(1)
+            }
+            _ => self.underruns_in_a_row = 1,
+        }
+        if self.underruns_in_a_row >= STARVED_AFTER {
+            health.is_starved.store(true, Ordering::Relaxed);
+        }
+        health.has_underrun.store(true, Ordering::Relaxed);
+        self.handle_error(health);
+    }
+
     /// Counts an error. It sleeps if errors keep coming, which is harmless because their thread has nothing else to do.
     pub fn handle_error(&mut self, health: &DeviceHealth) {
         let callbacks = health.callbacks.load(Ordering::Relaxed);
@@ -237,9 +268,30 @@ mod tests {
         producer.push_slice(ring);
         let health = DeviceHealth::default();
         let mut out = vec![T::from_sample(0.7f32); frames * channels];
-        fill(&mut consumer, &mut out, channels, &health);
+        fill(
+            &mut consumer,
+            &mut Fader::new(48_000).0,
+            &mut out,
+            channels,
+            &health,
+        );
         assert_eq!(health.callbacks.load(Ordering::Relaxed), 1);
         (out, health.missing.load(Ordering::Relaxed))
+    }
+
+    #[test]
+    fn device_is_starved_only_if_every_refill_runs_empty() {
+        for (callbacks_between, is_starved) in [(0, false), (2, true), (10, false)] {
+            let health = DeviceHealth::default();
+            let mut trouble = Trouble::default();
+            for _ in 0..10 {
+                health
+                    .callbacks
+                    .fetch_add(callbacks_between, Ordering::Relaxed);
+                trouble.handle_underrun(&health);
+            }
+            assert_eq!(health.is_starved.load(Ordering::Relaxed), is_starved);
+        }
     }
 
     #[test]

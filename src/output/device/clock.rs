@@ -22,22 +22,34 @@
 //! A sound card is the other way round. Its timestamps are right, but if its position moves in steps, each callback waits for the next
 //! step. The callback times can then seem to drift for seconds and jump back, so a card's earliest timestamps take their place.
 //!
+//! PipeWire's timestamps are exact, but they step whenever its quantum or its sink changes. Such a step is believed at once (`steps`).
+//!
 //! After an underrun the stream restarts, and its first callback reports an empty queue. The old line holds until there is a new anchor. An
 //! unreported jump, as to another sink, is recognised in `moving`. After a pause in the callbacks, only the slope is kept.
 
+mod kind;
 mod line;
 mod moving;
+mod skew;
+mod steps;
+mod trust;
 
 use std::collections::VecDeque;
 
+pub use kind::DeviceKind;
 use line::{Line, Window};
 use moving::{Excursion, MOVED_US};
+use skew::{FIRST_SKEW_PPM, clamped};
+pub use skew::{Learned, MAX_SKEW_PPM};
+use steps::StepDetector;
+use trust::Trust;
 
 /// The number of callbacks to ignore when a stream starts, and the number of following ones that form the anchor.
 const IGNORED_TICKS: u32 = 3;
 const ANCHOR_TICKS: usize = 5;
-/// A card's timestamps need less averaging, and each callback fewer lets 64 ms more of the first song be heard.
+/// A card's timestamps need less averaging, and PipeWire's need none. The sooner the anchor is set, the sooner a room can sound.
 const CARD_ANCHOR_TICKS: usize = 3;
+const PIPEWIRE_ANCHOR_TICKS: usize = 1;
 /// The length of a window, and the number of windows that are kept.
 const WINDOW_S: f64 = 1.0;
 const WINDOWS: usize = 100;
@@ -64,12 +76,6 @@ const EARLY_US: f64 = 5_000.0;
 /// A stream has restarted if it reports less latency than `EMPTY_US`, although it usually has more than `QUEUED_US`.
 const EMPTY_US: f64 = 500.0;
 const QUEUED_US: f64 = 10.0 * EMPTY_US;
-/// The standard deviation of an unknown device's skew, and the least that is assumed for a known one. In a minute, a crystal changes by 5
-/// ppm and a sound server's timer by 50.
-const FIRST_SKEW_PPM: f64 = 60.0;
-const KNOWN_SKEW_PPM: f64 = 10.0;
-/// The largest plausible deviation from the nominal rate.
-pub const MAX_SKEW_PPM: f64 = 1_000.0;
 /// After this many windows, the skew is known well enough to be stored.
 const KNOWN_AFTER: u32 = 15;
 /// The first fits are checked after this many windows. A window lasts up to a period more than a second, so that is usually just under 15
@@ -87,42 +93,6 @@ const BEND_WINDOWS: usize = 8;
 const BENT_US: f64 = 250.0;
 /// The device has stalled if no callback runs for this long plus two periods and the queued sound. Some devices take a second at a time.
 const PAUSE_US: f64 = 400_000.0;
-
-/// An estimate of a device's skew, which carries over to the next run.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Learned {
-    /// How much slower than nominal it is, in ppm.
-    pub slow_ppm: f64,
-    /// The standard deviation of `slow_ppm`.
-    pub sigma_ppm: f64,
-}
-
-impl Learned {
-    /// The estimate as a prior for a new stream, with more uncertainty.
-    fn as_prior(self) -> Learned {
-        Learned {
-            slow_ppm: clamped(self.slow_ppm),
-            sigma_ppm: (2.0 * self.sigma_ppm).clamp(KNOWN_SKEW_PPM, FIRST_SKEW_PPM),
-        }
-    }
-
-    /// The estimate with a standard deviation of at least `sigma_ppm`.
-    pub fn at_least(self, sigma_ppm: f64) -> Learned {
-        Learned {
-            sigma_ppm: self.sigma_ppm.max(sigma_ppm),
-            ..self
-        }
-    }
-}
-
-/// The source of a device's timestamps.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DeviceKind {
-    /// The kernel's driver for a sound card.
-    Card,
-    /// A sound server, or anything else that is not known to be a card.
-    Server,
-}
 
 /// The timing of one callback. Instants are in µs of the local clock.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -163,6 +133,8 @@ pub struct DeviceClock {
     /// The distances of the latest timestamps and callback times from their lines.
     recent: VecDeque<(f64, f64)>,
     excursion: Option<Excursion>,
+    steps: StepDetector,
+    trust: Trust,
     latency_us: Option<f64>,
     moves: u32,
 }
@@ -193,6 +165,8 @@ impl DeviceClock {
             open: Vec::new(),
             recent: VecDeque::with_capacity(RECENT),
             excursion: None,
+            steps: StepDetector::at(0.0),
+            trust: Trust::default(),
             latency_us: None,
             moves: 0,
         }
@@ -218,6 +192,17 @@ impl DeviceClock {
             let longest_us = PAUSE_US + 2.0 * period_us + queued_us;
             !(0.0..=longest_us).contains(&passed_us) || tick.frames < last.frames
         });
+        if let Some(expected_us) = self
+            .leaves_us(tick.frames)
+            .filter(|_| self.kind == DeviceKind::Pulse)
+        {
+            self.trust = if has_stalled {
+                Trust::Adrift
+            } else {
+                self.trust
+                    .after(tick.leaves_us - expected_us, tick.called_us)
+            };
+        }
         if has_stalled {
             self.forget();
         }
@@ -241,10 +226,26 @@ impl DeviceClock {
         let nominal_us = origin.called_us + at_s * 1e6;
         let stamp_us = tick.leaves_us - nominal_us;
         let called_us = match self.kind {
-            DeviceKind::Card => stamp_us,
-            DeviceKind::Server => tick.called_us - nominal_us,
+            DeviceKind::Card | DeviceKind::PipeWire => stamp_us,
+            DeviceKind::Pulse | DeviceKind::Server => tick.called_us - nominal_us,
         };
-        self.add_measurement(at_s, called_us, stamp_us, period_us);
+        if let Some(line) = self.line.filter(|_| self.kind == DeviceKind::PipeWire)
+            && let Some(leaves_us) = self.steps.handle_stamp(stamp_us)
+        {
+            self.latency_us = Some(latency_us);
+            let called_us = leaves_us;
+            self.set_anchor(
+                Line {
+                    at_s,
+                    leaves_us,
+                    called_us,
+                    ..line
+                },
+                ANCHOR_SIGMA_US,
+            );
+        } else {
+            self.add_measurement(at_s, called_us, stamp_us, period_us);
+        }
     }
 
     /// When frame number `frames` leaves, in µs of the local clock; `None` until there is an anchor.
@@ -277,6 +278,11 @@ impl DeviceClock {
         self.moves
     }
 
+    /// Whether the timestamps will stay wrong for so long that the stream had better be reopened.
+    pub fn is_adrift(&self) -> bool {
+        self.trust == Trust::Adrift
+    }
+
     /// Discards everything but the skew, after the device has stalled.
     fn forget(&mut self) {
         if let Some(learned) = self.learned() {
@@ -299,13 +305,14 @@ impl DeviceClock {
     /// Adds a usable callback to the anchor or to the open window, and refits the line when that window is complete.
     fn add_measurement(&mut self, at_s: f64, called_us: f64, stamp_us: f64, period_us: f64) {
         let Some(line) = self.line.filter(|_| !self.has_restarted) else {
-            if self.open.is_empty() {
+            if self.open.is_empty() && self.kind != DeviceKind::PipeWire {
                 self.check_s = Some(at_s + CAUGHT_UP_S);
             }
             self.open.push((called_us, stamp_us));
             let anchor_ticks = match self.kind {
                 DeviceKind::Card => CARD_ANCHOR_TICKS,
-                DeviceKind::Server => ANCHOR_TICKS,
+                DeviceKind::PipeWire => PIPEWIRE_ANCHOR_TICKS,
+                DeviceKind::Pulse | DeviceKind::Server => ANCHOR_TICKS,
             };
             if self.open.len() == anchor_ticks || (self.line.is_none() && at_s >= WINDOW_S) {
                 self.set_first_anchor(at_s);
@@ -405,6 +412,7 @@ impl DeviceClock {
         self.seen = 0;
         self.from_s = line.at_s;
         self.was_early = false;
+        self.steps = StepDetector::at(line.leaves_us);
         self.excursion = None;
         self.has_restarted = false;
         self.windows.clear();
@@ -473,10 +481,6 @@ fn in_period(called_us: f64, expected_us: f64, period_us: f64) -> f64 {
     }
     let periods = ((called_us - expected_us + EARLY_US) / period_us).floor();
     called_us - periods * period_us
-}
-
-fn clamped(ppm: f64) -> f64 {
-    ppm.clamp(-MAX_SKEW_PPM, MAX_SKEW_PPM)
 }
 
 fn earliest(values: impl Iterator<Item = f64>) -> f64 {

@@ -5,7 +5,7 @@
 //! over 5 ms, and sound that starts fades in.
 //!
 //! Each block must leave the device at its scheduled instant. The model of the device's clock, which learns from every callback, says when
-//! that is. Blocks that arrive before the model is ready, in the first quarter of a second after the device opens, are dropped.
+//! that is. Blocks that arrive before the model is ready are dropped, so the caller holds them back for as long as it can.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -13,6 +13,8 @@ use std::time::Duration;
 use ringbuf::traits::{Consumer, Observer, Producer};
 
 use crate::output::device::clock::{DeviceClock, Learned};
+use crate::output::device::fader::Scaling;
+use crate::output::device::latency;
 use crate::output::device::servo::{Placement, Servo, TAIL};
 use crate::output::device::stream::Feed;
 use lanradio_media::device_rate::{DELAY, DeviceRate};
@@ -26,12 +28,6 @@ use lanradio_wire::time::Instant;
 const FADE_VALUES: usize = FRAME_VALUES / 4;
 /// The chunk in which silence is pushed into the ring.
 const SILENCE: [f32; 960] = [0.0; 960];
-
-/// How much later than planned a block may be written and still reach the device in time. It covers late wake-ups, and the wait for a
-/// missing frame.
-const SLACK: Duration = Duration::from_millis(60);
-/// Hysteresis for the output latency, which is lowered only if it has more than a frame plus this to spare.
-const LATENCY_STEP: Duration = Duration::from_millis(10);
 
 /// When a block is to be heard.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -84,8 +80,10 @@ pub(crate) struct DeviceFeed {
     /// The number of frames pushed into the ring so far.
     written: u64,
     output_latency: Option<Duration>,
-    /// The output latency that the playout buffer allows, if that is shorter than usual.
+    /// The output latency that the playout buffer allows; `None` if there is no limit.
     pub(crate) budget: Option<Duration>,
+    /// How the next block follows the volume.
+    pub(crate) scaling: Scaling,
     station_ppm: f64,
     missing_seen: u64,
     moves_seen: u32,
@@ -106,6 +104,7 @@ impl DeviceFeed {
             written: 0,
             output_latency: None,
             budget: None,
+            scaling: Scaling::PLAIN,
             station_ppm: 0.0,
             missing_seen: 0,
             moves_seen: 0,
@@ -145,19 +144,21 @@ impl DeviceFeed {
         while let Some(tick) = self.feed.ticks.try_pop() {
             self.clock.handle_tick(&tick);
         }
-        if let Some(latency_us) = self.clock.latency_us() {
-            let needed = Duration::from_micros(latency_us as u64) + self.feed.period + SLACK;
-            let fits = |output_latency: Duration| {
-                needed <= output_latency && output_latency - needed <= FRAME + LATENCY_STEP
-            };
-            if let Some(budget) = self.budget.filter(|budget| needed - SLACK <= *budget) {
-                self.output_latency = Some(budget);
-            } else if !self.output_latency.is_some_and(fits) {
-                // Round up to whole frames, so that a block falls due when a packet arrives and needs no wake-up of its own.
-                let frames = needed.as_micros().div_ceil(FRAME.as_micros());
-                self.output_latency = Some(FRAME * u32::try_from(frames).unwrap_or(u32::MAX));
-            }
+        let health = &self.feed.health;
+        health
+            .is_adrift
+            .store(self.clock.is_adrift(), Ordering::Relaxed);
+        if self.clock.latency_us().is_some() {
+            let latency = latency::output_latency(self.latency(), self.budget, self.output_latency);
+            self.output_latency = Some(latency);
+            let is_slow = self.budget.is_some_and(|budget| latency > budget);
+            health.is_slow.store(is_slow, Ordering::Relaxed);
         }
+    }
+
+    /// Sets the room's volume as a factor, also for the sound that is in the ring.
+    pub(crate) fn set_volume(&self, volume: f32) {
+        self.feed.fader.set_volume(volume);
     }
 
     /// How long after `at` the first sample of a block written now would leave, in µs; `None` until that is known. `missing` is the number
@@ -220,6 +221,10 @@ impl DeviceFeed {
                 } else {
                     Duration::ZERO
                 };
+                // In continuous sound, the end of the last block is still in the resampler.
+                let pending = if fade_in { Duration::ZERO } else { DELAY };
+                let from = self.written + (pending * self.feed.rate).as_secs();
+                self.feed.fader.mark(from, self.scaling);
                 self.push_silence(pad.saturating_sub(tail));
                 if fade_in {
                     self.rate.reset();
@@ -335,6 +340,7 @@ mod tests {
     use super::*;
     use crate::output::device::callback::{DeviceHealth, TickSender, fill};
     use crate::output::device::clock::DeviceKind;
+    use crate::output::device::fader::Fader;
 
     const RATES: [u32; 3] = [44_100, 48_000, 96_000];
     /// At this volume and 48 kHz, a 5 ms fade changes by 0.003 per sample, whereas a cut jumps by the whole volume.
@@ -350,6 +356,7 @@ mod tests {
         feed: DeviceFeed,
         ring: HeapCons<f32>,
         ticks: TickSender,
+        fader: Fader,
         health: Arc<DeviceHealth>,
         rate: u32,
         /// The number of frames that the device consumed before the first block was due.
@@ -365,7 +372,9 @@ mod tests {
             let (producer, ring) = HeapRb::new(2 * rate as usize).split();
             let (tick_ring, ticks) = HeapRb::new(256).split();
             let health = Arc::new(DeviceHealth::default());
+            let (fader, control) = Fader::new(rate);
             let feed = Feed {
+                fader: control,
                 ring: producer,
                 ticks,
                 kind: DeviceKind::Server,
@@ -377,6 +386,7 @@ mod tests {
                 feed: DeviceFeed::new(feed, None).unwrap(),
                 ring,
                 ticks: TickSender::new(tick_ring).exact(),
+                fader,
                 health,
                 rate,
                 before: 0,
@@ -428,7 +438,7 @@ mod tests {
                 let frames = PERIOD_MS * self.rate as usize / 1_000;
                 self.ticks.send(self.now(), LATENCY_MS * 1_000_000, frames);
                 let mut out = vec![0.0f32; 2 * frames];
-                fill(&mut self.ring, &mut out, 2, &self.health);
+                fill(&mut self.ring, &mut self.fader, &mut out, 2, &self.health);
                 self.played.extend(out.iter().step_by(2));
                 self.taken += frames as u64;
             }
@@ -499,6 +509,21 @@ mod tests {
             assert_eq!(device.feed.cuts(), 0, "the user has asked for this one");
             let sounds_at = device.play_a_click();
             device.assert_clicks_at(sounds_at, 1.0);
+        }
+    }
+
+    #[test]
+    fn change_of_volume_does_not_wait_for_the_sound_in_the_ring() {
+        for rate in RATES {
+            let mut device = Device::new(rate);
+            device.write(20, 0);
+            device.take(100);
+            for volume in [0.0, 0.5] {
+                device.feed.set_volume(volume);
+                device.take(PERIOD_MS);
+                assert!((device.played.last().unwrap() - volume * VOLUME).abs() < 1e-3);
+            }
+            device.assert_smooth(0);
         }
     }
 

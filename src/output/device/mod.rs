@@ -5,7 +5,10 @@
 
 pub mod callback;
 pub mod clock;
+pub(crate) mod desktop;
+pub mod fader;
 pub(crate) mod feed;
+pub mod latency;
 pub(crate) mod listing;
 pub mod memory;
 pub mod selection;

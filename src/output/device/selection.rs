@@ -5,17 +5,31 @@
 //!
 //! ALSA's default is card 0, which on a Pi 5 is HDMI and cannot be opened without a screen. If the user has named no device, another
 //! card stands in for the default one. A device that the user has named is never replaced.
+//!
+//! On a desktop, a running sound server comes before a bare card, which would lock the server out. PipeWire's own plugin comes before the
+//! PulseAudio one. A default device that the user has configured is obeyed.
 
-use super::sound::{DeviceChoice, Reason, SoundError, find_offered};
-use crate::device_names::{self as names, OutputDevice};
+use super::desktop::Desktop;
+use super::sound::{DEFAULT, DeviceChoice, Reason, SoundError, find_offered, refused};
+use crate::device_names::{self as names, NameError, OutputDevice};
+use lanradio_sys::sound::{DefaultDevice, Plugin};
+
+/// The name of a sound server that stands in for the default device.
+const SERVER: &str = "the sound server";
 
 /// The devices to choose from, and the attempt to use one of them.
 pub(super) trait Devices {
     /// The result of a successful attempt.
     type Output;
 
-    /// All entries of all outputs.
+    /// All of ALSA's entries of all outputs.
     fn list(&mut self) -> Result<Vec<OutputDevice>, SoundError>;
+    /// How the default device is configured.
+    fn default_device(&mut self) -> DefaultDevice;
+    /// The sound server, if one is running.
+    fn desktop(&mut self) -> Option<Desktop>;
+    /// Tries a plugin. It plays on the sink with this `id`, or on the default sink if that is not a sink's id.
+    fn try_plugin(&mut self, plugin: Plugin, id: &str) -> Result<Self::Output, SoundError>;
     /// Tries the default device, without the cost of a list.
     fn try_default(&mut self) -> Result<Self::Output, SoundError>;
     /// Tries an entry of the list.
@@ -29,6 +43,8 @@ pub enum Substitution<'a> {
     Allowed,
     /// Only if the default device is missing. A sound server that has worked is probably restarting, and needs its card back.
     IfMissing,
+    /// Never, and a default device that is a bare card is not tried either. A sound server has only just gone.
+    Never,
     /// Only if the card ranks above the entry with this id, which is playing already.
     BetterThan(&'a str),
 }
@@ -49,15 +65,9 @@ pub(super) fn select<D: Devices>(
     substitution: Substitution<'_>,
 ) -> Result<Selected<D::Output>, SoundError> {
     let result = match choice {
-        DeviceChoice::Default => devices.try_default(),
-        DeviceChoice::Named(wanted) => {
-            let all = devices.list()?;
-            try_output(devices, &all, names::find(&all, wanted)?)
-        }
-        DeviceChoice::Offered(id) => {
-            let all = devices.list()?;
-            try_output(devices, &all, find_offered(&all, id)?)
-        }
+        DeviceChoice::Default => try_default(devices, substitution),
+        DeviceChoice::Named(wanted) => try_chosen(devices, |all| Ok(names::find(all, wanted)?)),
+        DeviceChoice::Offered(id) => try_chosen(devices, |all| find_offered(all, id)),
     };
     match result {
         Ok(device) => Ok(Selected {
@@ -80,6 +90,7 @@ pub(super) fn select<D: Devices>(
 impl Substitution<'_> {
     fn applies_to(self, error: &SoundError) -> bool {
         match error.reason() {
+            _ if self == Substitution::Never || self == Substitution::BetterThan(SERVER) => false,
             Some(Reason::Missing) => true,
             Some(Reason::Other(_)) => self != Substitution::IfMissing,
             Some(Reason::Busy) | None => false,
@@ -95,11 +106,77 @@ impl Substitution<'_> {
     }
 }
 
-/// The result for the first substitute that works or is busy; `None` if there is no such card.
+/// Tries the default device, or the sound server where that is the better way to the same loudspeaker.
+fn try_default<D: Devices>(
+    devices: &mut D,
+    substitution: Substitution<'_>,
+) -> Result<D::Output, SoundError> {
+    const NATIVE: &[Plugin] = &[Plugin::PipeWire];
+    let default = devices.default_device();
+    let plugins = match default {
+        DefaultDevice::BareCard => devices
+            .desktop()
+            .filter(has_outputs)
+            .map(|server| server.plugins()),
+        DefaultDevice::Server(Plugin::PipeWire) => Some(NATIVE),
+        DefaultDevice::Server(Plugin::Pulse) => devices
+            .desktop()
+            .filter(|server| server.is_pipewire)
+            .map(|_| NATIVE),
+        DefaultDevice::Other => None,
+    };
+    if let Ok(device) = try_plugins(devices, plugins.unwrap_or_default(), DEFAULT) {
+        Ok(device)
+    } else if default == DefaultDevice::BareCard && substitution == Substitution::Never {
+        Err(refused(DEFAULT, Reason::Missing))
+    } else {
+        devices.try_default()
+    }
+}
+
+/// Tries the device that `find` picks. The desktop's outputs count only if none of ALSA's devices matches, so that a sink never makes the
+/// name of its own card ambiguous.
+fn try_chosen<D: Devices>(
+    devices: &mut D,
+    find: impl Fn(&[OutputDevice]) -> Result<&OutputDevice, SoundError>,
+) -> Result<D::Output, SoundError> {
+    let mut all = devices.list()?;
+    let server = match find(&all) {
+        Ok(entry) => return try_output(devices, &all, entry),
+        Err(error @ SoundError::Name(NameError::Several { .. })) => return Err(error),
+        Err(error) => devices.desktop().ok_or(error)?,
+    };
+    all.extend(server.outputs());
+    try_plugins(devices, server.plugins(), &find(&all)?.id)
+}
+
+/// Tries the plugins in turn, until one works.
+fn try_plugins<D: Devices>(
+    devices: &mut D,
+    plugins: &[Plugin],
+    id: &str,
+) -> Result<D::Output, SoundError> {
+    let mut result = Err(refused(id, Reason::Missing));
+    for plugin in plugins {
+        result = result.or_else(|_| devices.try_plugin(*plugin, id));
+    }
+    result
+}
+
+fn has_outputs(server: &Desktop) -> bool {
+    !server.outputs().is_empty()
+}
+
+/// The result for the first substitute that works or is busy; `None` if there is none.
 fn try_substitutes<D: Devices>(
     devices: &mut D,
     substitution: Substitution<'_>,
 ) -> Option<Result<D::Output, SoundError>> {
+    if let Some(server) = devices.desktop().filter(has_outputs)
+        && let Ok(device) = try_plugins(devices, server.plugins(), SERVER)
+    {
+        return Some(Ok(device));
+    }
     let all = devices.list().ok()?;
     names::substitutes(&all)
         .into_iter()
@@ -129,7 +206,7 @@ fn try_output<D: Devices>(
 mod tests {
     use super::*;
     use crate::device_names::tests::raspberry_pi;
-    use crate::output::device::sound::refused;
+    use crate::output::device::desktop::tests::desktop;
 
     /// A Pi whose entries fail for the reasons that the function gives.
     struct Pi(fn(&str) -> Option<Reason>);
@@ -166,9 +243,142 @@ mod tests {
             self.attempt("default")
         }
 
+        fn default_device(&mut self) -> DefaultDevice {
+            DefaultDevice::BareCard
+        }
+
+        fn desktop(&mut self) -> Option<Desktop> {
+            None
+        }
+
+        fn try_plugin(&mut self, _: Plugin, _: &str) -> Result<String, SoundError> {
+            unreachable!("there is no server")
+        }
+
         fn try_entry(&mut self, entry: &OutputDevice) -> Result<String, SoundError> {
             self.attempt(&entry.id)
         }
+    }
+
+    /// The same cards on a desktop.
+    struct Laptop {
+        cards: Pi,
+        default: DefaultDevice,
+        server: Option<Desktop>,
+        plugins: &'static [Plugin],
+    }
+
+    impl Laptop {
+        fn new(default: DefaultDevice, is_pipewire: bool) -> Laptop {
+            let sinks = [
+                ("usb", "USB Audio Stereo"),
+                ("bluez.1", "Patio"),
+                ("bluez.2", "Patio left"),
+            ];
+            Laptop {
+                cards: Pi(|_| None),
+                default,
+                server: Some(desktop(is_pipewire, &sinks)),
+                plugins: &[Plugin::PipeWire, Plugin::Pulse],
+            }
+        }
+
+        fn opens(&mut self, choice: DeviceChoice) -> String {
+            let selected = select(self, &choice, Substitution::Allowed);
+            selected.map_or_else(|error| error.to_string(), |selected| selected.device)
+        }
+    }
+
+    impl Devices for Laptop {
+        type Output = String;
+
+        fn list(&mut self) -> Result<Vec<OutputDevice>, SoundError> {
+            self.cards.list()
+        }
+
+        fn default_device(&mut self) -> DefaultDevice {
+            self.default
+        }
+
+        fn desktop(&mut self) -> Option<Desktop> {
+            self.server.clone()
+        }
+
+        fn try_plugin(&mut self, plugin: Plugin, id: &str) -> Result<String, SoundError> {
+            let route = self
+                .plugins
+                .contains(&plugin)
+                .then(|| format!("{} {id}", plugin.name()));
+            route.ok_or_else(|| refused(id, Reason::Missing))
+        }
+
+        fn try_default(&mut self) -> Result<String, SoundError> {
+            self.cards.try_default()
+        }
+
+        fn try_entry(&mut self, entry: &OutputDevice) -> Result<String, SoundError> {
+            self.cards.try_entry(entry)
+        }
+    }
+
+    #[test]
+    fn native_plugin_comes_before_the_pulse_one_and_a_server_before_a_bare_card() {
+        for (default, is_pipewire, expected) in [
+            (DefaultDevice::BareCard, true, "pipewire default"),
+            (DefaultDevice::BareCard, false, "pulse default"),
+            (
+                DefaultDevice::Server(Plugin::Pulse),
+                true,
+                "pipewire default",
+            ),
+            (DefaultDevice::Server(Plugin::Pulse), false, "default"),
+            (DefaultDevice::Other, true, "default"),
+        ] {
+            assert_eq!(
+                Laptop::new(default, is_pipewire).opens(DeviceChoice::Default),
+                expected
+            );
+        }
+        let mut laptop = Laptop::new(DefaultDevice::BareCard, true);
+        laptop.plugins = &[Plugin::Pulse];
+        assert_eq!(laptop.opens(DeviceChoice::Default), "pulse default");
+        laptop.server = Some(desktop(true, &[("auto_null", "Dummy Output")]));
+        assert_eq!(laptop.opens(DeviceChoice::Default), "default");
+    }
+
+    #[test]
+    fn card_is_left_to_a_server_that_has_just_gone() {
+        assert_eq!(Pi(|_| None).by_default(Substitution::Never), None);
+    }
+
+    #[test]
+    fn server_stands_in_before_any_card_and_gives_way_only_to_the_default() {
+        let mut laptop = Laptop::new(DefaultDevice::Other, true);
+        laptop.cards = Pi(without_screen);
+        assert_eq!(
+            laptop.opens(DeviceChoice::Default),
+            format!("pipewire {SERVER}")
+        );
+        let better = Substitution::BetterThan(SERVER);
+        assert!(select(&mut laptop, &DeviceChoice::Default, better).is_err());
+        laptop.cards = Pi(|_| None);
+        assert!(select(&mut laptop, &DeviceChoice::Default, better).is_ok());
+    }
+
+    #[test]
+    fn sink_is_chosen_by_name_unless_that_names_a_card() {
+        let mut laptop = Laptop::new(DefaultDevice::Other, true);
+        let mut named = |name: &str| laptop.opens(DeviceChoice::Named(name.into()));
+        for name in ["patio", "bluez.1", "sink:bluez.1"] {
+            assert_eq!(named(name), "pipewire sink:bluez.1");
+        }
+        assert_eq!(named("left"), "pipewire sink:bluez.2");
+        assert_eq!(named("USB"), "plughw:CARD=DAC,DEV=0");
+        assert!(named("Pat").starts_with("several"));
+        assert!(named("attic").contains("sink:bluez.1 (Patio)"));
+        let mut offered = |id: &str| laptop.opens(DeviceChoice::Offered(id.into()));
+        assert_eq!(offered("sink:usb"), "pipewire sink:usb");
+        assert!(offered("sink:attic").ends_with("is not available"));
     }
 
     fn broken() -> Reason {

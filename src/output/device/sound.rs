@@ -6,6 +6,7 @@
 use cpal::ErrorKind;
 use cpal::traits::{DeviceTrait, HostTrait};
 
+use super::desktop;
 use crate::device_names::{self as names, OutputDevice};
 pub use crate::error::output::{Reason, SoundError};
 use lanradio_sys::sound::MixerLevel;
@@ -40,23 +41,17 @@ impl Way {
     }
 }
 
-/// All real output devices, the default one first.
+/// All real output devices: the default one first, and the desktop's outputs last.
 ///
 /// # Errors
 /// If the system cannot list its devices.
 pub fn list() -> Result<Vec<OutputDevice>, SoundError> {
     let listed = quietly(|| list_devices(&host()?, Way::Out))?;
     let devices = listed.into_iter().map(|(device, _)| device);
-    Ok(devices.filter(names::is_device).collect())
-}
-
-/// The device that `wanted` names.
-///
-/// # Errors
-/// If several devices match or none does, or if the system cannot list its devices.
-pub fn resolve(wanted: &str) -> Result<OutputDevice, SoundError> {
-    let (device, _) = quietly(|| find(&host()?, wanted, Way::Out))?;
-    Ok(device)
+    let sinks = desktop::query()
+        .into_iter()
+        .flat_map(|desktop| desktop.outputs());
+    Ok(devices.filter(names::is_device).chain(sinks).collect())
 }
 
 /// The system's audio host. `cpal::default_host` assumes that there is one, but a typo in the sound settings is enough to break it.

@@ -6,6 +6,7 @@
 
 mod cards;
 mod link;
+mod mixer;
 mod remembered;
 mod watcher;
 
@@ -15,11 +16,14 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
+use super::desktop::Silence;
+use super::fader::Scaling;
 use super::feed::{DeviceFeed, Due, InStep};
-use crate::device_names::NameError;
+use super::latency::{MIN_LATENCY, USUAL_LATENCY};
+use super::stream;
 use crate::error::AppError;
 pub use crate::notice::DeviceNews;
-use crate::output::device::sound::{self, DeviceChoice, SoundError};
+use crate::output::device::sound::DeviceChoice;
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread::{self, Priority};
@@ -36,10 +40,8 @@ const STOP_TIMEOUT: Duration = Duration::from_millis(500);
 const DRAIN_MARGIN: Duration = Duration::from_millis(50);
 /// After this long with nothing to play, the supervisor may have released the device, so it has to be woken.
 const WAKE_AFTER_US: u64 = 1_000_000;
-/// The output latency that is assumed until a device has reported its own.
-const USUAL_LATENCY: Duration = Duration::from_millis(200);
-/// The smallest usable output latency. With less, a device would underrun constantly.
-const MIN_LATENCY: Duration = Duration::from_millis(40);
+/// How often the ticks of a device are read until its clock is known. The audio callback cannot wake another thread.
+const OPENING_POLL: Duration = Duration::from_millis(5);
 /// A sound system that blocks the watcher for this long hangs. Some servers take 2 s to start a stream.
 const HANGS_AFTER: Duration = Duration::from_secs(5);
 
@@ -57,6 +59,12 @@ pub struct Speaker {
     open: Option<DeviceFeed>,
     /// The device's output latency when it was last open.
     last_latency: Duration,
+    /// The room's volume, as a factor.
+    volume: f32,
+    /// When the ticks are next read, while the device's clock is not known.
+    poll_at: Instant,
+    /// Why the desktop's sound server plays nothing, if it does not.
+    pub(crate) silence: Option<Silence>,
     /// Whether the device is missing or broken, so that nothing is heard.
     pub is_missing: bool,
     /// The device keeps failing, and has been reopened but has yet to play steadily.
@@ -73,10 +81,8 @@ impl Speaker {
     /// # Errors
     /// If several devices match the name, or a thread cannot be started.
     pub fn new(choice: DeviceChoice, waker: Waker) -> Result<Speaker, AppError> {
-        if let DeviceChoice::Named(wanted) = &choice
-            && let Err(error @ SoundError::Name(NameError::Several { .. })) = sound::resolve(wanted)
-        {
-            return Err(error.into());
+        if let DeviceChoice::Named(_) = choice {
+            stream::check_name(&choice)?;
         }
         let clock = Clock::new();
         let waiter = Waiter::new().map_err(|source| AppError::Os {
@@ -90,7 +96,7 @@ impl Speaker {
         let (choices, chosen) = bounded(1);
         let first = choice.clone();
         thread::spawn("sound", move || {
-            Watcher::new(first, watched, reporter, waker).run(&chosen, &waiter);
+            Watcher::new(first, watched, reporter, waker, &waiter).run(&chosen, &waiter);
         })?;
         // This thread fills the device's ring, so a delay here is as audible as one in the callback.
         thread::raise_priority(Priority::High);
@@ -104,6 +110,9 @@ impl Speaker {
             is_switching: false,
             open: None,
             last_latency: USUAL_LATENCY,
+            volume: 1.0,
+            poll_at: Instant::default(),
+            silence: None,
             is_missing: false,
             is_unsteady: false,
             underruns: 0,
@@ -118,6 +127,7 @@ impl Speaker {
         }
         self.choice = choice;
         self.open = None;
+        self.silence = None;
         self.is_missing = false;
         self.is_unsteady = false;
         if !self.is_switching {
@@ -134,16 +144,24 @@ impl Speaker {
         }
     }
 
-    /// Sets the output latency that the playout buffer allows; `None` means no limit. For a budget that is shorter than usual, the device
-    /// is reopened with a smaller buffer. One that no device could meet is ignored.
+    /// Sets the output latency that the playout buffer allows; `None` means no limit. The device is reopened if it then needs another
+    /// period. A budget that no device could meet is ignored.
     pub fn set_budget(&mut self, budget: Option<Duration>) {
-        let budget = budget.filter(|budget| (MIN_LATENCY..USUAL_LATENCY).contains(budget));
+        let budget = budget.filter(|budget| *budget >= MIN_LATENCY);
         if budget != self.shared.budget() {
             self.shared.budget_ms.store(
                 budget.unwrap_or_default().as_millis() as u64,
                 Ordering::Relaxed,
             );
-            self.last_latency = budget.unwrap_or(USUAL_LATENCY);
+            self.supervisor.wake();
+        }
+    }
+
+    /// Sets the room's volume, as a factor.
+    pub(crate) fn set_volume(&mut self, volume: f32) {
+        self.volume = volume;
+        if let Some(open) = &self.open {
+            open.set_volume(volume);
         }
     }
 
@@ -178,6 +196,7 @@ impl Speaker {
     /// Whether nothing can be heard, because the device is missing or the sound system hangs.
     pub(crate) fn is_silent(&self) -> bool {
         self.is_missing
+            || matches!(self.silence, Some(Silence::Dummy | Silence::SinkGone))
             || self.open.is_none() && self.shared.busy_for(self.clock.now()) >= HANGS_AFTER
     }
 
@@ -202,17 +221,23 @@ impl Speaker {
         output_latency.unwrap_or(self.last_latency)
     }
 
+    /// When [`Speaker::poll_news`] is next due, apart from the calls after each block.
+    pub(crate) fn poll_timeout(&self) -> Option<Instant> {
+        (self.open.is_some() && self.is_opening()).then_some(self.poll_at)
+    }
+
     /// The synchronisation error and drift; `None` while nothing plays.
     pub fn in_step(&self) -> Option<InStep> {
         self.open.as_ref().and_then(DeviceFeed::in_step)
     }
 
     /// Plays one block, or drops it if there is no device.
-    pub(crate) fn write(&mut self, block: &mut [f32; FRAME_VALUES], due: Due) {
+    pub(crate) fn write(&mut self, block: &mut [f32; FRAME_VALUES], scaling: Scaling, due: Due) {
         self.want();
         if let Some(open) = &mut self.open {
             self.underruns += u64::from(open.take_underrun());
             let cuts_before = open.cuts();
+            open.scaling = scaling;
             open.write(block, due);
             self.cuts += open.cuts() - cuts_before;
             self.last_latency = open.output_latency().unwrap_or(self.last_latency);
@@ -226,7 +251,9 @@ impl Speaker {
     pub fn poll_news(&mut self) -> Option<DeviceNews> {
         // Read the ticks even while nothing plays, or the device clock would have to start over.
         if let Some(open) = &mut self.open {
+            open.budget = self.shared.budget();
             open.process_ticks();
+            self.poll_at = self.clock.now() + OPENING_POLL;
         }
         loop {
             let news = match self.reports.try_recv().ok()? {
@@ -242,6 +269,7 @@ impl Speaker {
                 Report::Opened { feed, news } => {
                     // The previous device's skew does not apply to this one.
                     self.shared.slow_ppb.store(i64::MIN, Ordering::Relaxed);
+                    feed.set_volume(self.volume);
                     self.open = Some(*feed);
                     self.is_missing = false;
                     // The return of a device that keeps failing is news only once it plays steadily.
@@ -264,6 +292,10 @@ impl Speaker {
                 }
                 Report::Found => {
                     self.is_missing = false;
+                    None
+                }
+                Report::Silence(silence) => {
+                    self.silence = silence;
                     None
                 }
                 Report::Stopped => None,
@@ -302,9 +334,6 @@ impl Speaker {
 
 #[cfg(test)]
 mod tests {
-    use ringbuf::HeapRb;
-    use ringbuf::traits::Split;
-
     use super::*;
     use crate::output::device::clock::DeviceKind;
     use crate::output::device::stream::Feed;
@@ -323,6 +352,9 @@ mod tests {
             is_switching: false,
             open: None,
             last_latency: USUAL_LATENCY,
+            volume: 1.0,
+            poll_at: Instant::default(),
+            silence: None,
             is_missing: false,
             is_unsteady: false,
             underruns: 0,
@@ -340,14 +372,7 @@ mod tests {
     }
 
     fn opened(news: Option<DeviceNews>) -> Report {
-        let feed = Feed {
-            ring: HeapRb::new(2).split().0,
-            ticks: HeapRb::new(2).split().1,
-            kind: DeviceKind::Card,
-            rate: 48_000,
-            period: Duration::from_millis(20),
-            health: Arc::default(),
-        };
+        let (feed, _) = Feed::new(DeviceKind::Card, 48_000, Some(960));
         let feed = Box::new(DeviceFeed::new(feed, None).ok().unwrap());
         Report::Opened { feed, news }
     }

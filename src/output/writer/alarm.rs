@@ -28,7 +28,7 @@ pub(super) struct Alarm {
     gain: Gain,
     percent: u16,
     /// The gain of the room's normal sound at the end of the last block.
-    room_level: f32,
+    pub(super) room_level: f32,
 }
 
 impl Alarm {
@@ -63,8 +63,7 @@ impl Alarm {
         }
     }
 
-    /// Replaces the contents of `block` with the alarm. The block already has the room's volume applied, and its first sample is heard at
-    /// `at`.
+    /// Replaces the contents of `block`, whose first sample is heard at `at`, with the alarm.
     pub(super) fn replace(
         &mut self,
         block: &mut [f32; FRAME_VALUES],

@@ -73,6 +73,13 @@ impl Clips {
         !is_sounding
     }
 
+    /// Whether the next block is the alarm's, but neither its first nor its last. Those two border on the room's own sound.
+    pub(super) fn is_amid_alarm(&self) -> bool {
+        self.alarm
+            .as_ref()
+            .is_some_and(|alarm| alarm.room_level == 0.0 && !alarm.is_ending)
+    }
+
     /// Replaces a block that is heard at `at` with the alarm, if the alarm is on.
     pub(super) fn put_alarm(
         &mut self,
@@ -149,7 +156,7 @@ impl Output {
 
     /// When [`Output::fill`] is due; `None` without a clip.
     pub(crate) fn fill_timeout(&self) -> Option<Instant> {
-        let at = self.clips.next_sound(self.clips.written_until)? - self.output_latency();
+        let at = self.clips.next_sound(self.clips.written_until)? - self.write_ahead();
         Some(match self.clips.flow {
             Flow::Music => at + MUSIC_TIMEOUT,
             Flow::Nowhere | Flow::Filler => at,

@@ -111,10 +111,10 @@ impl<P: Platform> Services<P> {
             self.tuner.is_off(),
         );
         if let Some(speaker) = &mut self.speaker {
-            speaker.follow(engine.selector_mut());
             while let Some(notice) = speaker.poll_notice() {
                 self.outputs.push_back(Output::Notice(notice));
             }
+            speaker.follow(engine.selector_mut());
         }
     }
 

@@ -156,7 +156,48 @@ pub(crate) fn raise_priority(_: thread::Priority) {}
 
 /// The sound hardware, which these systems hide behind their sound servers.
 pub mod sound {
-    use crate::sound::{Card, MixerLevel};
+    use std::io;
+    use std::time::Duration;
+
+    use crate::sound::{Backend, Card, DefaultDevice, MixerLevel, Plugin};
+
+    /// A stream through one of ALSA's plugins, which these systems lack.
+    pub enum Playback {}
+
+    #[allow(
+        missing_docs,
+        clippy::missing_errors_doc,
+        reason = "documented for Linux"
+    )]
+    impl Playback {
+        pub fn open(_: Plugin, _: Option<&str>, _: u32, _: u32, _: u8) -> io::Result<Playback> {
+            Err(io::ErrorKind::NotFound.into())
+        }
+
+        pub fn check(_: Plugin) -> io::Result<()> {
+            Err(io::ErrorKind::NotFound.into())
+        }
+
+        pub fn period_frames(&self) -> u32 {
+            match *self {}
+        }
+
+        pub fn wait(&self) -> io::Result<Option<Duration>> {
+            match *self {}
+        }
+
+        pub fn write(&self, _: &[f32]) -> io::Result<()> {
+            match *self {}
+        }
+    }
+
+    /// Does nothing: these systems name a stream after its program.
+    pub fn name_streams() {}
+
+    /// Always [`DefaultDevice::Other`].
+    pub fn default_device() -> DefaultDevice {
+        DefaultDevice::Other
+    }
 
     /// Runs `body`. These systems write no diagnostics, so the returned text is empty.
     pub fn with_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
@@ -168,9 +209,9 @@ pub mod sound {
         Vec::new()
     }
 
-    /// Always `None`: every device belongs to the sound server.
-    pub fn card_rate(_device: &str, _wanted_hz: u32) -> Option<u32> {
-        None
+    /// Always [`Backend::Unknown`]: every device belongs to the system's own sound server.
+    pub fn backend(_device: &str, _wanted_hz: u32) -> Backend {
+        Backend::Unknown
     }
 
     /// Always `None`: the system's mixer is not read.

@@ -1,6 +1,6 @@
 //! Detection of an unreported jump in a device's position, as opposed to noisy timestamps.
 
-use super::{DeviceClock, OVERSHOOT_WINDOWS, RECENT, earliest, median};
+use super::{DeviceClock, DeviceKind, OVERSHOOT_WINDOWS, RECENT, earliest, median};
 
 /// The device has jumped if its timestamps are off by more than `MOVED_US`, and its callback times by the same amount to within
 /// `AGREEMENT_US`. That test starts after `JUMP_TEST_AFTER` windows, because the first callbacks may all have been late.
@@ -35,7 +35,9 @@ impl DeviceClock {
         } else {
             JUMP_TEST_AFTER
         };
-        if self.seen >= test_after && self.recent.len() == RECENT && off_us.abs() > MOVED_US {
+        // PipeWire's steps have a test of their own.
+        let is_tested = self.seen >= test_after && self.kind != DeviceKind::PipeWire;
+        if is_tested && self.recent.len() == RECENT && off_us.abs() > MOVED_US {
             let stamp_us = self.stamp_offset_us();
             // Callback times do not show whole periods.
             let rest_us = stamp_us - (stamp_us / period_us.max(1.0)).round() * period_us;

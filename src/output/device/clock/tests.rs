@@ -375,3 +375,68 @@ fn a_wrong_first_position_is_detected_within_15_seconds() {
         assert!(matches!(moved_s[..], [_anchor, ..15.0]), "{moved_s:?}");
     }
 }
+
+#[test]
+fn step_of_pipewire_is_followed_within_a_second_at_any_age() {
+    for age_s in [0.3, 1.0, 5.0, 30.0] {
+        for us in [-21_333.0, -2_667.0, 5_333.0, 42_667.0, 250_000.0] {
+            let mut device = Device::new(40.0, Noise::White(20.0), 3);
+            let mut clock = DeviceClock::new(RATE, None).of_kind(DeviceKind::PipeWire);
+            run(&mut device, &mut clock, age_s, |_, _| {});
+            // A change of the quantum passes through another position.
+            device.lengthen(5_000.0);
+            run(&mut device, &mut clock, 0.1, |_, _| {});
+            device.lengthen(us - 5_000.0);
+            run(&mut device, &mut clock, 1.0, |_, _| {});
+            let latency_us = clock.latency_us().unwrap();
+            assert!(
+                (latency_us - LATENCY_US - us).abs() < 2_000.0,
+                "{latency_us}"
+            );
+            let (worst_us, _) = worst(&mut device, &mut clock, 20.0);
+            assert!(worst_us < 300.0, "{age_s} s, {us}: {worst_us} us");
+        }
+    }
+}
+
+#[test]
+fn skew_and_noise_of_pipewire_are_no_steps() {
+    for (slow_ppm, sigma_us) in [(-400.0, 20.0), (400.0, 20.0), (0.0, 400.0)] {
+        let mut device = Device::new(slow_ppm, Noise::White(sigma_us), 3);
+        let mut clock = DeviceClock::new(RATE, None).of_kind(DeviceKind::PipeWire);
+        run(&mut device, &mut clock, 60.0, |_, _| {});
+        assert_eq!(clock.moves(), 1, "{slow_ppm} ppm, {sigma_us} us");
+    }
+}
+
+#[test]
+fn pulseaudio_is_adrift_after_a_stall_or_a_lasting_jump() {
+    let is_adrift_after = |event: fn(&mut Device, &mut DeviceClock)| {
+        let mut device = Device::new(40.0, Noise::White(30.0), 3);
+        let mut clock = DeviceClock::new(RATE, None).of_kind(DeviceKind::Pulse);
+        run(&mut device, &mut clock, 4.0, |_, _| {});
+        event(&mut device, &mut clock);
+        run(&mut device, &mut clock, 1.2, |_, _| {});
+        clock.is_adrift()
+    };
+    assert!(is_adrift_after(|device, _| device.stand_still(4e6)));
+    assert!(is_adrift_after(|device, _| device.lengthen(20_000.0)));
+    assert!(is_adrift_after(|device, _| device.lengthen(-LATENCY_US)));
+    assert!(!is_adrift_after(|device, clock| {
+        device
+            .run_empty(40_000.0)
+            .iter()
+            .for_each(|tick| clock.handle_tick(tick));
+    }));
+}
+
+#[test]
+fn usual_errors_of_pulseaudio_do_not_set_it_adrift() {
+    let swings = [1_000.0, 3_000.0, 5_000.0, 12_600.0, 30_000.0].map(Noise::LateAtFirst);
+    for noise in NOISES.into_iter().chain(swings) {
+        let mut device = Device::new(40.0, noise, 3);
+        let mut clock = DeviceClock::new(RATE, None).of_kind(DeviceKind::Pulse);
+        run(&mut device, &mut clock, 60.0, |_, _| {});
+        assert!(!clock.is_adrift(), "{noise:?}");
+    }
+}

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::notice::DeviceNews;
 use crate::output::device::clock::Learned;
+use crate::output::device::desktop::Silence;
 use crate::output::device::feed::DeviceFeed;
 use crate::output::device::sound::DeviceChoice;
 use lanradio_wire::time::Instant;
@@ -28,6 +29,8 @@ pub(super) enum Report {
     Released,
     /// The device has been closed, and all further reports are about this one.
     Switched(DeviceChoice),
+    /// The desktop's sound server has fallen silent, or plays again.
+    Silence(Option<Silence>),
     /// The thread has ended.
     Stopped,
 }
@@ -40,7 +43,7 @@ pub(super) struct Shared {
     pub(super) end_at_us: AtomicU64,
     /// When the watcher began its current turn, in µs of the local clock; `u64::MAX` while it sleeps.
     pub(super) busy_since_us: AtomicU64,
-    /// The output latency that the device may have, in ms; 0 for the usual latency.
+    /// The output latency that the device may have, in ms; 0 if there is no limit.
     pub(super) budget_ms: AtomicU64,
     /// How much slower than nominal the device runs, in parts per billion; `i64::MIN` if that is unknown.
     pub(super) slow_ppb: AtomicI64,

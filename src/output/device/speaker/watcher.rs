@@ -8,10 +8,13 @@ use crossbeam_channel::{Receiver, Sender};
 
 use super::cards::CardWatch;
 use super::link::{Report, Shared, WAITING};
+use super::mixer::MixerWatch;
 use super::remembered::RateSaver;
 use crate::debug;
 use crate::notice::DeviceNews;
+use crate::output::device::desktop::Silence;
 use crate::output::device::feed::DeviceFeed;
+use crate::output::device::latency::PeriodNeeds;
 use crate::output::device::selection::{Selected, Substitution};
 use crate::output::device::sound::{self, DeviceChoice};
 use crate::output::device::stream::{self, Feed, OpenDevice, Options};
@@ -22,6 +25,8 @@ use lanradio_wire::time::Instant;
 
 /// The minimum standard deviation of a stored rate that may belong to another device, in ppm.
 const UNSURE_PPM: f64 = 15.0;
+/// How long a sound server that has gone may take to restart. Its cards are left alone meanwhile.
+const SERVER_RESTART: Duration = Duration::from_secs(10);
 
 /// The state of the watcher thread.
 pub(super) struct Watcher {
@@ -34,9 +39,13 @@ pub(super) struct Watcher {
     device: Option<OpenDevice>,
     cards: CardWatch,
     rate_saver: RateSaver,
-    /// The budget with which the device is opened.
-    budget: Option<Duration>,
+    mixer: MixerWatch,
+    /// The state of the mixer that was reported last.
+    silence: Option<Silence>,
+    period: PeriodNeeds,
     substitution: Substitution<'static>,
+    /// Until then, no card is opened in place of the sound server.
+    awaits_server_until: Instant,
 }
 
 impl Watcher {
@@ -45,6 +54,7 @@ impl Watcher {
         shared: Arc<Shared>,
         reports: Sender<Report>,
         listener: Waker,
+        waiter: &Waiter,
     ) -> Watcher {
         Watcher {
             choice,
@@ -56,8 +66,11 @@ impl Watcher {
             device: None,
             cards: CardWatch::default(),
             rate_saver: RateSaver::new(),
-            budget: None,
+            mixer: MixerWatch::new(waiter.waker()),
+            silence: None,
+            period: PeriodNeeds::default(),
             substitution: Substitution::Allowed,
+            awaits_server_until: Instant::default(),
         }
     }
 
@@ -102,6 +115,10 @@ impl Watcher {
     fn switch_to(&mut self, choice: DeviceChoice) -> bool {
         self.choice = choice.clone();
         self.substitution = Substitution::Allowed;
+        self.awaits_server_until = Instant::default();
+        self.period = PeriodNeeds::default();
+        self.mixer.stop();
+        self.silence = None;
         self.supervisor = DeviceSupervisor::new();
         let first_action = self.supervisor.poll_action();
         self.close(Report::Switched(choice))
@@ -115,18 +132,53 @@ impl Watcher {
             self.supervisor
                 .handle_wanted(Instant::from_micros(wanted_at_us));
         }
+        let silence = self.mixer.silence();
+        if std::mem::replace(&mut self.silence, silence) != silence {
+            self.report(Report::Silence(silence));
+        }
+        if self.must_reopen() {
+            self.close(Report::Released);
+            self.supervisor.handle_found();
+        }
         if let Some(device) = &self.device {
             let health = Health {
                 callbacks: device.health.callbacks.load(Ordering::Relaxed),
-                broken: device.health.broken.load(Ordering::Relaxed),
+                // The server would move the stream to a sink that the user has not chosen.
+                broken: device.health.broken.load(Ordering::Relaxed)
+                    || silence == Some(Silence::SinkGone),
             };
             self.supervisor.handle_health(now, health);
             self.rate_saver.save_if_due(device, &self.shared, now);
+            if device.kind.is_desktop() {
+                self.awaits_server_until = now + SERVER_RESTART;
+            }
         }
-        let budget = self.shared.budget();
-        if std::mem::replace(&mut self.budget, budget) != budget && self.device.is_some() {
-            self.close(Report::Released);
-            self.supervisor.handle_found();
+    }
+
+    /// Updates what the period depends on. Returns whether the open device needs another period, or new timestamps.
+    fn must_reopen(&mut self) -> bool {
+        let before = self.period;
+        self.period.budget = self.shared.budget();
+        let Some(device) = &self.device else {
+            return false;
+        };
+        // Both are kept, so that the next song does not lose its first notes to finding them out again.
+        self.period.is_slow |= device.health.is_slow.load(Ordering::Relaxed);
+        self.period.is_starved |= device.health.is_starved.load(Ordering::Relaxed);
+        let buffer = |needs: PeriodNeeds| {
+            (
+                needs.frames(device.kind, device.rate),
+                needs.periods(device.kind),
+            )
+        };
+        buffer(before) != buffer(self.period) || device.health.is_adrift.load(Ordering::Relaxed)
+    }
+
+    fn substitution(&self) -> Substitution<'static> {
+        if self.clock.now() < self.awaits_server_until {
+            Substitution::Never
+        } else {
+            self.substitution
         }
     }
 
@@ -137,7 +189,7 @@ impl Watcher {
         if !is_due || !self.cards.read(now) {
             return true;
         }
-        match stream::check(&self.choice, self.substitution) {
+        match stream::check(&self.choice, self.substitution()) {
             // The device was released so that other programs can use it.
             Err(error) if !error.is_busy() => self.report_failure(error.to_string()),
             _ => true,
@@ -152,14 +204,15 @@ impl Watcher {
             reason: None,
         };
         match action {
-            Action::Check => match stream::check(&self.choice, self.substitution) {
-                Ok(()) => {
+            Action::Check => match stream::check(&self.choice, self.substitution()) {
+                Ok((name, kind)) => {
+                    self.mixer.follow(&name, kind);
                     self.cards.read(self.clock.now());
                     !self.supervisor.handle_found() || self.report(Report::Found)
                 }
                 Err(error) => self.report_failure(error.to_string()),
             },
-            Action::Open => match self.open(self.substitution) {
+            Action::Open => match self.open(self.substitution()) {
                 Ok(opened) => self.play_on(opened),
                 Err(reason) => self.report_failure(reason),
             },
@@ -182,13 +235,13 @@ impl Watcher {
     ) -> Result<Selected<(OpenDevice, DeviceFeed)>, String> {
         let options = Options {
             rate_hz: debug::device_hz(),
-            budget: self.budget,
+            period: self.period,
         };
         let selected = stream::open(&self.choice, substitution, options);
         let selected = selected.map_err(|error| error.to_string())?;
         let (device, feed) = selected.device;
         let mut feed = device_feed(&device.name, feed, &self.rate_saver)?;
-        feed.budget = self.budget;
+        feed.budget = self.period.budget;
         Ok(Selected {
             device: (device, feed),
             default_error: selected.default_error,
@@ -213,9 +266,11 @@ impl Watcher {
         });
         self.cards.read(now);
         self.rate_saver.begin(now);
-        self.device = Some(device);
         let feed = Box::new(feed);
-        self.report(Report::Opened { feed, news })
+        let is_sent = self.report(Report::Opened { feed, news });
+        self.mixer.follow(&device.name, device.kind);
+        self.device = Some(device);
+        is_sent
     }
 
     /// Sends `report` and closes the device. The report goes first, because dropping a stream blocks for as long as its sound server hangs.
@@ -269,23 +324,13 @@ fn device_feed(name: &str, feed: Feed, rate_saver: &RateSaver) -> Result<DeviceF
 
 #[cfg(test)]
 mod tests {
-    use ringbuf::HeapRb;
-    use ringbuf::traits::Split;
-
     use super::*;
     use crate::output::device::clock::DeviceKind;
 
     #[test]
     fn device_with_an_unsupported_rate_counts_as_missing() {
         let error_at = |rate| {
-            let feed = Feed {
-                ring: HeapRb::new(2).split().0,
-                ticks: HeapRb::new(2).split().1,
-                kind: DeviceKind::Card,
-                rate,
-                period: Duration::from_millis(20),
-                health: Arc::default(),
-            };
+            let (feed, _) = Feed::new(DeviceKind::Card, rate, Some(960));
             device_feed("of a test", feed, &RateSaver::new()).err()
         };
         assert_eq!(error_at(44_100), None);

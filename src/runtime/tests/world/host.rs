@@ -1,6 +1,6 @@
 //! One process on a virtual computer, and the record of what it has put out.
 
-use std::cell::RefCell;
+use std::cell::{RefCell, RefMut};
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -9,7 +9,7 @@ use std::time::Duration;
 use crossbeam_channel::Receiver;
 use serde_json::Value;
 
-use super::speaker::{Played, RecordingSpeaker, SilentSounds};
+use super::speaker::{MockOutput, Played, RecordingSpeaker, SilentSounds};
 use super::system::{GROUP, Sent, System};
 use crate::api::calls::Envelope;
 use crate::api::error::RequestError;
@@ -59,6 +59,8 @@ pub(in super::super) struct Host {
     /// When each bell or clip began to play.
     pub(in super::super) clips: Vec<Instant>,
     pub(in super::super) is_stopping: bool,
+    /// It gets no turn.
+    pub(in super::super) is_asleep: bool,
     /// Datagrams on these channels do not reach it.
     pub(in super::super) blocked: &'static [Channel],
     /// Its new requests to other nodes.
@@ -167,6 +169,7 @@ impl Host {
             heard: Vec::new(),
             clips: Vec::new(),
             is_stopping: false,
+            is_asleep: false,
             blocked: &[],
             fetches: Vec::new(),
             process: None,
@@ -190,6 +193,10 @@ impl Host {
 
     pub(in super::super) fn sounds_alarm(&self) -> bool {
         self.is_running() && self.played.borrow().sounds_alarm
+    }
+
+    pub(in super::super) fn output(&self) -> RefMut<'_, MockOutput> {
+        RefMut::map(self.played.borrow_mut(), |played| &mut played.output)
     }
 
     /// Unplugs its sound device, or plugs it in again.
@@ -251,7 +258,7 @@ impl Host {
 
     /// When its next turn is due; `None` if it is not running.
     pub(super) fn wakes_at(&self) -> Option<Instant> {
-        let process = self.process.as_ref()?;
+        let process = self.process.as_ref().filter(|_| !self.is_asleep)?;
         if process.has_input() {
             return Some(Instant::default());
         }

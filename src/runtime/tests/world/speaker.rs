@@ -44,9 +44,19 @@ pub(super) struct Played {
     /// Its sound device is unplugged.
     pub(super) is_unplugged: bool,
     pub(super) room: RoomValues,
+    pub(super) output: MockOutput,
     is_silenced: bool,
     /// The clips that have packets, but no start yet.
     loaded: Vec<TrackId>,
+}
+
+/// The sound device behind a speaker.
+#[derive(Default)]
+pub(in super::super) struct MockOutput {
+    pub(in super::super) state: SpeakerState,
+    pub(in super::super) latency: Duration,
+    /// It has been asked to open, or to stay open.
+    pub(in super::super) is_wanted: bool,
 }
 
 pub(super) struct RecordingSpeaker(pub(super) Rc<RefCell<Played>>);
@@ -77,7 +87,9 @@ impl Speaker for RecordingSpeaker {
         Ok(())
     }
 
-    fn follow(&mut self, _: &mut StationSelector) {}
+    fn follow(&mut self, selector: &mut StationSelector) {
+        selector.handle_output_latency(self.0.borrow().output.latency);
+    }
 
     fn fill(&mut self, _: Instant) {}
 
@@ -104,7 +116,7 @@ impl Speaker for RecordingSpeaker {
     fn state(&self) -> SpeakerState {
         SpeakerState {
             is_silent: self.0.borrow().is_unplugged,
-            ..SpeakerState::default()
+            ..self.0.borrow().output.state
         }
     }
 
@@ -116,8 +128,12 @@ impl Speaker for RecordingSpeaker {
         None
     }
 
-    fn poll_warnings(&mut self, _: Option<&player::Player>) -> Vec<String> {
-        Vec::new()
+    fn has_clip(&self) -> bool {
+        false
+    }
+
+    fn poll_failure(&mut self) -> Option<String> {
+        None
     }
 
     fn leave(&mut self) {}
@@ -143,7 +159,9 @@ impl ClipPlayer for RecordingSpeaker {
         }
     }
 
-    fn prepare(&mut self) {}
+    fn prepare(&mut self) {
+        self.0.borrow_mut().output.is_wanted = true;
+    }
 
     fn extend_clip(&mut self, id: TrackId, _: Vec<Vec<u8>>) {
         let loaded = &mut self.0.borrow_mut().loaded;

@@ -8,13 +8,13 @@ use std::io::{BufRead, BufReader, ErrorKind, Read};
 use std::process::{Child, Command, Stdio};
 
 use super::{CaptureSender, Captured};
-use crate::output::device::sound;
+use crate::output::device::{desktop, sound};
 use crate::sources::live::sample_format::SampleFormat;
 use lanradio_media::SAMPLE_RATE;
 use lanradio_sys::thread;
 
 /// The name of the null sink, which is also the name of the input that records it.
-pub const SINK: &str = "lanradio";
+pub const SINK: &str = desktop::CAPTURE_SINK;
 const NO_SERVER: &str =
     "this input needs PipeWire or PulseAudio, with pactl and parec (package pulseaudio-utils)";
 
@@ -192,8 +192,10 @@ fn move_own_streams(usual: Option<&str>) {
     for stream in streams.split("Sink Input #") {
         let mut lines = stream.lines().map(str::trim);
         let number = lines.next().unwrap_or_default();
-        // Through ALSA, both servers name the program in brackets.
-        if stream.contains("[lanradio]") && lines.any(|line| line == on_ours) {
+        // Older releases do not name their streams. Both servers then name the program in brackets.
+        let is_own =
+            stream.contains("application.name = \"lanradio\"") || stream.contains("[lanradio]");
+        if is_own && lines.any(|line| line == on_ours) {
             let is_moved = others
                 .iter()
                 .any(|(other, _)| pactl(&["move-sink-input", number, other]).is_some());

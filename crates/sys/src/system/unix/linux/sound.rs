@@ -1,10 +1,13 @@
-//! Queries of ALSA's cards and mixers, and capture of libasound's messages.
+//! Queries of ALSA's configuration, cards and mixers, and capture of libasound's messages.
+
+mod playback;
 
 use alsa::mixer::{MilliBel, Mixer, Selem, SelemChannelId, SelemId};
 use alsa::pcm::{HwParams, PCM};
 use alsa::{Ctl, Direction, ValueOr};
 
-use crate::sound::{Card, MixerLevel};
+use crate::sound::{Backend, Card, DefaultDevice, MixerLevel, Plugin};
+pub use playback::{Playback, name_streams};
 
 /// The mixer controls that all sound passes through. `Digital` is that of most I2S HATs.
 const MAIN_CONTROLS: [&str; 3] = ["Master", "PCM", "Digital"];
@@ -13,6 +16,16 @@ const OUTPUT_CONTROLS: [&str; 2] = ["Speaker", "Headphone"];
 /// A control is very low at -40 dB or, if it has no scale, in the lowest tenth of its range.
 const VERY_LOW: MilliBel = MilliBel(-4_000);
 const VERY_LOW_PERCENT: i64 = 10;
+/// The beginnings of the lines, apart from the type, with which distributions define a sound server as the default device.
+const STOCK_FIELDS: [&str; 7] = [
+    "hint",
+    "show ",
+    "description ",
+    "}",
+    "fallback ",
+    "capture_node ",
+    "playback_node '-1'",
+];
 
 /// Runs `body`, and returns with its result what libasound would have written to standard error meanwhile.
 pub fn with_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
@@ -36,17 +49,56 @@ pub fn cards() -> Vec<Card> {
     cards.filter_map(describe).collect()
 }
 
-/// The rate nearest to `wanted_hz` at which the card behind `device` plays without ALSA's resampler.
-///
-/// Returns `None` if the device cannot be opened, or is not backed by a card, as with a sound server.
-pub fn card_rate(device: &str, wanted_hz: u32) -> Option<u32> {
-    let pcm = PCM::new(device, Direction::Playback, true).ok()?;
-    if pcm.info().ok()?.get_card() < 0 {
-        return None;
+/// What plays the sound of `device`, if that is opened at about `wanted_hz`.
+pub fn backend(device: &str, wanted_hz: u32) -> Backend {
+    let probe = || -> alsa::Result<Backend> {
+        let pcm = PCM::new(device, Direction::Playback, true)?;
+        if pcm.info()?.get_card() >= 0 {
+            let parameters = HwParams::any(&pcm)?;
+            parameters.set_rate_resample(false)?;
+            let rate_hz = parameters.set_rate_near(wanted_hz, ValueOr::Nearest)?;
+            return Ok(Backend::Card { rate_hz });
+        }
+        // Only the dump names the plugin behind an alias.
+        let mut dump = alsa::Output::buffer_open()?;
+        pcm.dump(&mut dump)?;
+        Ok(match dump.to_string() {
+            dump if dump.contains("PipeWire") => Backend::Server(Plugin::PipeWire),
+            dump if dump.contains("PulseAudio") => Backend::Server(Plugin::Pulse),
+            _ => Backend::Unknown,
+        })
+    };
+    probe().unwrap_or(Backend::Unknown)
+}
+
+/// How the default device is configured. It is not opened, because that could take a card away from a sound server.
+pub fn default_device() -> DefaultDevice {
+    let read = || -> alsa::Result<DefaultDevice> {
+        let mut config = alsa::Output::buffer_open()?;
+        alsa::config::update_ref()?.save(&mut config)?;
+        Ok(default_device_in(&config.to_string()))
+    };
+    read().unwrap_or(DefaultDevice::Other)
+}
+
+/// Reads the default device from a configuration as libasound writes it.
+fn default_device_in(config: &str) -> DefaultDevice {
+    let mut lines = config.lines();
+    let definition = match lines.find_map(|line| line.strip_prefix("pcm.default ")) {
+        Some("{") => {
+            let fields = lines.take_while(|line| *line != "}").map(str::trim);
+            fields
+                .filter(|field| !STOCK_FIELDS.iter().any(|start| field.starts_with(start)))
+                .collect()
+        }
+        alias => Vec::from_iter(alias),
+    };
+    match definition[..] {
+        ["'cards.pcm.default'" | "cards.pcm.default"] => DefaultDevice::BareCard,
+        ["pipewire" | "type pipewire"] => DefaultDevice::Server(Plugin::PipeWire),
+        ["pulse" | "type pulse"] => DefaultDevice::Server(Plugin::Pulse),
+        _ => DefaultDevice::Other,
     }
-    let parameters = HwParams::any(&pcm).ok()?;
-    parameters.set_rate_resample(false).ok()?;
-    parameters.set_rate_near(wanted_hz, ValueOr::Nearest).ok()
 }
 
 /// The setting of the mixer that belongs to `device`; `None` if there is none.
@@ -81,5 +133,37 @@ fn level_of(control: &Selem<'_>) -> MixerLevel {
         MixerLevel::VeryLow
     } else {
         MixerLevel::Audible
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn default_that_names_a_card_a_server_or_a_sink_is_the_users_own() {
+        for (definition, expected) in [
+            ("'cards.pcm.default'", DefaultDevice::BareCard),
+            (
+                "{\n\ttype pipewire\n\tplayback_node '-1'\n\thint {\n\t\tshow on\n\t}\n}",
+                DefaultDevice::Server(Plugin::PipeWire),
+            ),
+            (
+                "{\n\ttype pipewire\n\tplayback_node patio\n}",
+                DefaultDevice::Other,
+            ),
+            ("pulse", DefaultDevice::Server(Plugin::Pulse)),
+            (
+                "{\n\ttype pulse\n\tfallback sysdefault\n}",
+                DefaultDevice::Server(Plugin::Pulse),
+            ),
+            ("{\n\ttype pulse\n\tdevice patio\n}", DefaultDevice::Other),
+            ("{\n\ttype pulse\n\tserver attic\n}", DefaultDevice::Other),
+            ("{\n\ttype hw\n\tcard 1\n}", DefaultDevice::Other),
+        ] {
+            let config =
+                format!("pcm.default {definition}\npcm.pulse {{\n\ttype pulse\n\tdevice x\n}}\n");
+            assert_eq!(default_device_in(&config), expected, "{definition}");
+        }
     }
 }
