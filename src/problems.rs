@@ -99,6 +99,11 @@ impl ProblemService {
             let problem = Problem::new(&condition, old.filter(is_close).unwrap_or(since));
             if known.is_none() {
                 self.report(problem.clone(), true);
+                // The other problems have a warning where they arise.
+                let needs_warning = matches!(condition.code, Code::OutOfStep | Code::OutputMuted);
+                if needs_warning && condition.room.as_ref() == Some(&site.presence().name) {
+                    self.notices.push_back(Notice::Warning(condition.warning()));
+                }
             }
             self.entries.insert(key, Entry { problem, listed });
         }

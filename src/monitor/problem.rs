@@ -42,12 +42,16 @@ pub enum Code {
     RoomOffline,
     /// A room's sound device is missing or broken.
     NoDevice,
+    /// A room is muted in its computer's sound settings.
+    OutputMuted,
     /// The program that switches a room's amplifier fails.
     AmplifierFailing,
     /// A room does not get the sound of its station.
     NoSignal,
     /// A room's sound keeps having gaps.
     Dropouts,
+    /// A room plays later than the others.
+    OutOfStep,
     /// A radio does not answer.
     RadioUnreachable,
     /// A station keeps waiting for its music.
@@ -133,12 +137,14 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 23] = [
+    pub(crate) const ALL: [Code; 25] = [
         Code::RoomOffline,
         Code::NoDevice,
+        Code::OutputMuted,
         Code::AmplifierFailing,
         Code::NoSignal,
         Code::Dropouts,
+        Code::OutOfStep,
         Code::RadioUnreachable,
         Code::StationWaiting,
         Code::MusicCannotStart,

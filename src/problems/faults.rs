@@ -2,7 +2,7 @@
 
 use crate::monitor::problem::{Code, Condition, list};
 use lanradio_core::site::{Reported, Room, View};
-use lanradio_wire::site::{Cause, Presence};
+use lanradio_wire::site::{AT_THE_DEVICE, Cause, Presence};
 
 /// Adds the conditions of these faults. What a leader reports about a listener is left out if the list already has that room.
 pub(super) fn add_conditions<'a>(
@@ -13,7 +13,8 @@ pub(super) fn add_conditions<'a>(
     let is_hearsay =
         |one: &Reported<'_>| matches!(one.fault.cause, Cause::ListenerLost | Cause::ListenerSilent);
     let (hearsay, own): (Vec<_>, Vec<_>) = faults.partition(is_hearsay);
-    conditions.extend(own.into_iter().filter_map(|one| condition(one, view)));
+    let harmful = own.iter().filter(|one| !is_common_buffer(one, &own, view));
+    conditions.extend(harmful.filter_map(|one| condition(*one, view)));
     for reported in hearsay {
         let name = &reported.fault.subject;
         let mut members = view.rooms.iter().flat_map(|room| &room.members);
@@ -27,12 +28,25 @@ pub(super) fn add_conditions<'a>(
     }
 }
 
+/// Whether this is a buffer of its own that all speakers of the station have, so that none is behind another.
+fn is_common_buffer(one: &Reported<'_>, all: &[Reported<'_>], view: &View) -> bool {
+    let station = one.node.station.as_deref().unwrap_or_default();
+    let speakers = view.rooms_on(station).flat_map(|room| &room.members);
+    let alike = all.iter().filter(|other| {
+        other.fault.cause == Cause::OwnBuffer
+            && other.fault.subject == one.fault.subject
+            && other.node.station == one.node.station
+    });
+    one.fault.cause == Cause::OwnBuffer
+        && alike.count() >= speakers.filter(|speaker| speaker.is_online()).count()
+}
+
 /// `None` for a fault that the timetable words, because that needs its rules.
 fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
     let Reported { node, fault, .. } = reported;
     let name = &node.name;
     let subject = &fault.subject;
-    let of_room = |code, text: String, remedy| {
+    let of_room = |code, text: String, remedy: &str| {
         let speaker = node.speaker.map(|speaker| speaker.id.to_string());
         Condition::new(code, text, remedy)
             .in_room(name)
@@ -60,6 +74,31 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             Code::NoSignal,
             format!("{name} is silent, because the music does not reach it"),
             "check its network and its firewall, or run lanradio doctor there",
+        ),
+        Cause::SinkMuted => of_room(
+            Code::OutputMuted,
+            format!("{name} is silent, because its computer's sound is muted"),
+            "turn it up in the sound settings of that computer",
+        ),
+        Cause::StreamMuted => of_room(
+            Code::OutputMuted,
+            format!("{name} is silent, because lanradio is muted in its computer's mixer"),
+            "turn lanradio up among the applications in the sound settings of that computer",
+        ),
+        Cause::SlowDevice => of_room(
+            Code::OutOfStep,
+            format!("{name} plays late, because its loudspeaker's latency does not fit into the buffer"),
+            &format!("use --buffer {subject} where the music is sent, or a loudspeaker with less latency"),
+        ),
+        Cause::OwnBuffer => of_room(
+            Code::OutOfStep,
+            format!("{name} plays after the other rooms, because it has a --buffer of its own"),
+            &format!("remove that setting; if the room needs it, use --buffer {subject} where the music is sent instead"),
+        ),
+        Cause::Dropouts if subject == AT_THE_DEVICE => of_room(
+            Code::Dropouts,
+            format!("{name} has gaps in its sound, although all of the music reaches it"),
+            "check its sound device, and that its computer is not overloaded",
         ),
         Cause::Dropouts => of_room(
             Code::Dropouts,

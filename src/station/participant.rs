@@ -13,6 +13,7 @@ mod adding;
 mod bridging;
 mod events;
 mod idle_pause;
+mod interruptions;
 mod keys;
 mod picks;
 mod sources;
@@ -107,6 +108,8 @@ pub(crate) struct Participant {
     /// By this time, any station that is on air has been heard.
     knows_stations_at: Instant,
     next_tick: Instant,
+    /// When this node first saw the current pause.
+    paused_at: Option<Instant>,
     /// When the last of this node's own music was sent.
     own_end: Option<Instant>,
     /// A pick that keeps this node from leaving, because it needs one of its files.
@@ -150,6 +153,7 @@ impl Participant {
             started,
             knows_stations_at: now + HEARTBEAT,
             next_tick: started + SECOND,
+            paused_at: None,
             own_end: None,
             needed_by: None,
             has_heard: false,
@@ -165,6 +169,7 @@ impl Participant {
 
     /// Handles a datagram that has passed the passphrase check.
     pub(crate) fn handle_datagram(&mut self, datagram: &Datagram<'_>, now: Instant) {
+        self.detect_sleep(now);
         let member = &mut self.member;
         match &mut self.role {
             Role::Bridge(side) => side.handle_datagram(datagram, member, now),
@@ -186,6 +191,7 @@ impl Participant {
     /// Handles the deadlines that have passed.
     pub(crate) fn handle_timeout(&mut self, now: Instant) {
         self.now = now;
+        self.detect_sleep(now);
         self.yield_to_locked_station();
         if self.is_done() {
             return;
@@ -401,6 +407,7 @@ impl Participant {
             Role::Bridge(side) => side.tick(&mut self.member, self.now),
             _ => self.report_every_second(),
         }
+        self.keep_device_open();
         self.member.emit(Output::Tick);
     }
 

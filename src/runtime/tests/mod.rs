@@ -9,6 +9,7 @@ mod disk;
 mod events;
 mod files;
 mod joining;
+mod laptops;
 mod listing;
 mod live;
 mod picks;

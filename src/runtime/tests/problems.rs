@@ -31,7 +31,7 @@ impl World {
 
     /// Asserts that every running node lists exactly these sentences.
     #[track_caller]
-    fn assert_listed(&mut self, expected: &[(Code, &str)]) {
+    pub(super) fn assert_listed(&mut self, expected: &[(Code, &str)]) {
         for id in self.running() {
             let problems = self.problems(id);
             let listed = Vec::from_iter(problems.iter().map(|one| (one.code, one.text.as_str())));

@@ -11,6 +11,7 @@ use crate::monitor::status::Unavailable;
 use crate::notice::{Notice, Stats};
 use crate::output::device::feed::InStep;
 use lanradio_core::playout::Statistics;
+use lanradio_core::playout::player::Player;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::FRAME;
 use lanradio_wire::report::Report;
@@ -189,8 +190,14 @@ impl Participant {
         statistics
     }
 
+    /// How late this room plays: the error of its output, and what its buffer adds to that.
     fn in_step(&self) -> Option<InStep> {
-        self.speaker?.in_step
+        let mut in_step = self.speaker?.in_step?;
+        let player = self.member.engine.selector().player();
+        in_step.error_us += player
+            .filter(|player| !player.is_off_air())
+            .map_or(0, Player::offset_us) as f64;
+        Some(in_step)
     }
 
     fn report_pause(&mut self) {

@@ -3,14 +3,18 @@
 use std::time::Duration;
 
 use super::Participant;
+use crate::output::device::desktop::Silence;
+use lanradio_core::playout::player::Lag;
 use lanradio_core::site::Symptom;
 use lanradio_core::station::Node;
-use lanradio_wire::site::Cause;
+use lanradio_wire::site::{AT_THE_DEVICE, Cause};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
 
 /// A leader that has sent this much less than the time that has passed has been waiting for its music.
 const MAX_SHORTFALL: Duration = Duration::from_millis(200);
+/// A suggested buffer is rounded up to a multiple of this, so that it rarely changes.
+const BUFFER_STEP_MS: u128 = 50;
 
 /// The counters at the previous check.
 #[derive(Debug, Default)]
@@ -23,7 +27,9 @@ pub(super) struct Progress {
 impl Participant {
     /// The current symptoms. Call it once a second. `is_playing` is true if the site says that this room's station is playing.
     pub(crate) fn symptoms(&mut self, is_playing: bool) -> Vec<Symptom> {
-        let mut symptoms = Vec::from_iter(self.check_sound(is_playing).map(Symptom::from));
+        let mut symptoms = Vec::from_iter(self.check_sound(is_playing));
+        symptoms.extend(self.check_mixer().map(Symptom::from));
+        symptoms.extend(self.check_lag());
         let is_waiting = self.check_sending();
         match self.sources.music.unreachable_radio(self.now) {
             Some(name) => symptoms.push(Symptom::about(Cause::RadioUnreachable, name)),
@@ -47,7 +53,7 @@ impl Participant {
         symptoms
     }
 
-    fn check_sound(&mut self, is_playing: bool) -> Option<Cause> {
+    fn check_sound(&mut self, is_playing: bool) -> Option<Symptom> {
         let engine = &self.member.engine;
         let report = engine.node().report();
         let before = std::mem::replace(&mut self.progress.received, report.totals.received);
@@ -55,12 +61,38 @@ impl Participant {
         let player = engine.selector().player();
         let expects_sound = is_playing && !player.is_some_and(|player| player.is_station_idle());
         if self.speaker?.is_silent {
-            Some(Cause::NoDevice)
+            Some(Cause::NoDevice.into())
         } else if report.totals.received == before {
-            expects_sound.then_some(Cause::NoSignal)
+            expects_sound.then(|| Cause::NoSignal.into())
+        } else if report.lately.concealed > 0 {
+            Some(Cause::Dropouts.into())
         } else {
-            report.suffers().then_some(Cause::Dropouts)
+            report
+                .suffers()
+                .then(|| Symptom::about(Cause::Dropouts, AT_THE_DEVICE))
         }
+    }
+
+    fn check_mixer(&self) -> Option<Cause> {
+        match self.speaker?.silence? {
+            Silence::SinkMuted => Some(Cause::SinkMuted),
+            Silence::StreamMuted => Some(Cause::StreamMuted),
+            // These count as a missing device.
+            Silence::Dummy | Silence::SinkGone => None,
+        }
+    }
+
+    fn check_lag(&self) -> Option<Symptom> {
+        let player = self.member.engine.selector().player();
+        let (lag, buffer) = player.filter(|player| !player.is_off_air())?.lag()?;
+        let cause = match lag {
+            Lag::Device => Cause::SlowDevice,
+            Lag::OwnBuffer => Cause::OwnBuffer,
+        };
+        let buffer = format!("{}ms", buffer.as_millis().next_multiple_of(BUFFER_STEP_MS));
+        self.speaker?
+            .in_step
+            .map(|_| Symptom::about(cause, &buffer))
     }
 
     /// Whether this node leads, and has had a song to send since the previous check, but not enough of its frames.

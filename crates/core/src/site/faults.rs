@@ -132,6 +132,8 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::MusicCannotStart => (12, 2),
         // A call that has failed is repeated after 2 s.
         Cause::AmplifierFails => (5, 0),
+        // Reopening a device interrupts these for a moment, and may cure a slow one.
+        Cause::SinkMuted | Cause::StreamMuted | Cause::SlowDevice | Cause::OwnBuffer => (3, 2),
         // These are reported only once they are certain.
         Cause::RadioUnreachable
         | Cause::DiskFull

@@ -4,6 +4,8 @@ use serde::{Deserialize, Serialize};
 
 /// The most faults in a beacon. With that many of the longest, it still fits one datagram.
 pub const MAX_FAULTS: usize = 8;
+/// The subject of [`Cause::Dropouts`] that are not the network's fault. With a cause of their own, 0.1.3 could not name them.
+pub const AT_THE_DEVICE: &str = "device";
 
 /// Something that is wrong at a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,7 +25,7 @@ pub enum Cause {
     NoDevice,
     /// Its station is playing, but it gets no sound.
     NoSignal,
-    /// Its sound keeps having gaps.
+    /// Its sound keeps having gaps. The subject is [`AT_THE_DEVICE`] if no frame was missing.
     Dropouts,
     /// The radio with this name does not answer it.
     RadioUnreachable,
@@ -53,6 +55,14 @@ pub enum Cause {
     BellRangEarly,
     /// It cannot switch its amplifier. The subject is `on` or `off`.
     AmplifierFails,
+    /// Its desktop's output is muted.
+    SinkMuted,
+    /// Its stream is muted in its desktop's mixer.
+    StreamMuted,
+    /// It plays late, because its sound device needs a longer buffer. The subject is that buffer, as in `700ms`.
+    SlowDevice,
+    /// It plays late, because it has a longer buffer than its station. The subject is that buffer.
+    OwnBuffer,
     /// A cause that only a later release knows. It is never sent.
     #[serde(other)]
     Unknown,

@@ -1,0 +1,38 @@
+//! A room's handling of two interruptions: a pause of the station, and sleep of its own computer.
+
+use std::time::Duration;
+
+use super::Participant;
+use crate::station::member::Output;
+use lanradio_wire::time::Instant;
+
+/// A pause keeps the sound device open for this long, because a Bluetooth loudspeaker can take longer to wake than the buffer lasts.
+const KEEP_DEVICE: Duration = Duration::from_secs(300);
+/// A tick that is this late means that the computer has slept.
+const SLEPT_AFTER: Duration = Duration::from_secs(2);
+
+impl Participant {
+    /// Keeps the sound device from being released at the beginning of a pause. Call it once a second.
+    pub(super) fn keep_device_open(&mut self) {
+        let engine = &self.member.engine;
+        let node = engine.node();
+        let is_paused =
+            engine.plays() && node.followed_term().is_some() && node.plan().queue().is_paused();
+        self.paused_at = is_paused.then(|| self.paused_at.unwrap_or(self.now));
+        if self
+            .paused_at
+            .is_some_and(|at| self.now.since(at) < KEEP_DEVICE)
+        {
+            self.member.emit(Output::PrepareSpeaker);
+        }
+    }
+
+    /// Notifies the player if the computer has slept. Call it before the player learns the new time.
+    pub(super) fn detect_sleep(&mut self, now: Instant) {
+        if now >= self.next_tick + SLEPT_AFTER
+            && let Some(player) = self.member.engine.selector_mut().player_mut()
+        {
+            player.handle_wake(now);
+        }
+    }
+}
