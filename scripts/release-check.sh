@@ -49,6 +49,7 @@ step with_release b316df9 'test(/released::/) - test(/mixed_site/)'
 step with_release 16134ff4 'test(/network::released::|mixed_site/)'
 step with_release 7690fc6e 'test(/network::released::|mixed_site/)'
 step with_passphrase
+step scripts/with-pipewire.sh bash -c '. scripts/steps.sh; lan_tests pipewire'
 step make --no-print-directory manual
 step sample_files
 step scripts/check-api.sh

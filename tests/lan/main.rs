@@ -15,6 +15,7 @@
 //! * `timetable`: bells, scheduled music and the alarm, with wrong clocks and failing nodes
 //! * `sources`, `outlets`: live input, radio, announcements and loudness; the HTTP stream, Icecast and the bridge
 //! * `sound`, `insync`: the output of a sound device
+//! * `pipewire`: laptops with the real PipeWire and mock loudspeakers
 //! * `boxes`: the Debian package in virtual machines with systemd, ALSA and mock sound cards
 //! * `systems`: the builds for Windows and the Raspberry Pi, emulated
 //!
@@ -39,6 +40,7 @@ mod loopback;
 mod network;
 mod outlets;
 mod page;
+mod pipewire;
 mod repair;
 mod resident;
 mod site;
