@@ -150,7 +150,7 @@ fn lists_all(command: &str) -> bool {
 fn usual_flags(command: &str) -> (&'static [&'static str], &'static [&'static str]) {
     match command {
         "send" => (&["station", "buffer", "verbose", "quiet"], &[]),
-        "listen" => (&["station", "name", "verbose", "quiet"], &[]),
+        "listen" => (&["station", "name", "buffer", "verbose", "quiet"], &[]),
         // These flags either end up in the SDP file or control logging.
         "sdp" => (
             &["station", "group"],

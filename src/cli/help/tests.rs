@@ -341,3 +341,13 @@ fn man_pages_keep_the_flags_that_the_help_leaves_out() {
         assert_eq!(lists(&next, flag), has_effect, "{flag}");
     }
 }
+
+#[test]
+fn short_help_of_listen_lists_the_buffer() {
+    let pages = all_pages(Length::Short);
+    let (_, help) = pages
+        .iter()
+        .find(|(name, _)| name == "lanradio listen")
+        .unwrap();
+    assert!(lists(help, "--buffer"), "{help}");
+}

@@ -164,3 +164,18 @@ fn every_node_shows_how_each_room_gets_its_sound() {
         }
     }
 }
+
+#[test]
+fn sender_suggests_listening_only_if_no_room_plays() {
+    for has_room in [false, true] {
+        let mut world = World::with(&["one"]);
+        if has_room {
+            world.listen("hall", &flags());
+        }
+        let sender = world.send("kitchen", &["one"], &flags());
+        world.run(6.0);
+        for hint in ["`lanradio listen`", "--listen"] {
+            assert_eq!(world[sender].says(hint), !has_room);
+        }
+    }
+}

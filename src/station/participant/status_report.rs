@@ -32,6 +32,8 @@ pub(super) struct Reported {
     /// The user has been warned of those songs. A resumed queue begins with unavailable songs, and without a warning.
     has_warned_of_unavailable: bool,
     pub(super) waiting_hints: u8,
+    /// How long a sender has played to nobody. The count stops at the hint about that.
+    pub(super) unheard_s: u8,
     /// The title of the song that a listener hears.
     pub(super) title: String,
     /// The title shown for the RTP stream of another program.
@@ -68,6 +70,7 @@ impl Participant {
         self.report_to_leader();
         self.check_adapted_buffer();
         self.report_waiting();
+        self.report_unheard();
         self.report_pause();
         self.report_unavailable();
         self.report_stats();

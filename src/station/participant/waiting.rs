@@ -1,11 +1,30 @@
-//! Hints for a listener that has not heard a station yet.
+//! Hints for a listener that has not heard a station yet, and for a sender that nobody hears.
 
-use super::{Participant, SECOND};
+use super::{Participant, Role, SECOND};
+use crate::monitor::listener_health::audience;
 
 const COMMON_CAUSES: &str = "Common causes: a firewall that blocks UDP, guest Wi-Fi, Docker without --network host, or a second \
  network (choose one with --interface). Run lanradio doctor to find the cause";
 
+/// How long a sender plays to nobody before it gives a hint. A waiting room reports well within this time.
+const UNHEARD_HINT_AFTER_S: u8 = 3;
+
 impl Participant {
+    /// Tells the user of `send` how to hear the music, at most once. Call it once a second.
+    pub(super) fn report_unheard(&mut self) {
+        let seconds = &mut self.reported.unheard_s;
+        if !matches!(self.role, Role::Send) || *seconds == UNHEARD_HINT_AFTER_S {
+            return;
+        }
+        let node = self.member.engine.node();
+        let is_unheard = node.playing().is_some()
+            && audience(node).is_some_and(|audience| audience.listening == 0);
+        *seconds = if is_unheard { *seconds + 1 } else { 0 };
+        if *seconds == UNHEARD_HINT_AFTER_S {
+            self.member.note("no room is playing this: run `lanradio listen` on another computer, or add --listen to hear it on this one");
+        }
+    }
+
     /// After one second, tells the user that the listener is waiting. After ten, says where, and suggests what may be wrong.
     pub(super) fn report_waiting(&mut self) {
         let network = &self.member.network;
