@@ -132,13 +132,25 @@ pub fn link_of(interfaces: &[Interface], name: &str, group: IpAddr) -> Link {
 }
 
 /// Chooses the interface for `group`: the `wanted` one (a name or an address), or else the one that the rule selects.
+///
+/// If a VPN has taken the route, the rule may leave several. Within one subnet they all reach the same computers, and a cable is preferred.
+/// Without any route, the network may still be starting, so the error stands.
 pub fn choose(group: IpAddr, wanted: Option<&str>) -> Result<Choice, InterfaceError> {
-    decide(&list()?, kernel_route(group), group, wanted)
+    let route = kernel_route(group);
+    let decision = decide(&list()?, route, group, wanted);
+    if let Err(InterfaceError::Several { candidates, .. }) = &decision
+        && route.is_some()
+        && let Some(best) =
+            best_of_one_subnet(&candidates.0, &Vec::from_iter(system::networks()), group)
+    {
+        return checked(best, None, group);
+    }
+    decision
 }
 
 /// Applies the selection rule, which takes the first of these that exists:
 ///
-/// 1. the `wanted` interface;
+/// 1. the `wanted` interface, where `lo` means the loopback interface on every system;
 /// 2. the interface of the kernel's route, unless it is point-to-point or virtual;
 /// 3. the only other interface that supports multicast (several are an error);
 /// 4. `lo`.
@@ -182,8 +194,34 @@ pub fn decide(
     }
 }
 
+/// The best of `candidates`; `None` unless they share a subnet. `networks` has each address of this computer with its mask.
+fn best_of_one_subnet<'a>(
+    candidates: &'a [Interface],
+    networks: &[(IpAddr, IpAddr)],
+    group: IpAddr,
+) -> Option<&'a Interface> {
+    let subnet_of = |interface: &Interface| {
+        // Link-local addresses have the same prefix on every network.
+        let source = interface
+            .source_for(group)
+            .filter(|source| !is_link_local(source))?;
+        let (_, mask) = *networks.iter().find(|(address, _)| *address == source)?;
+        let prefix = match (source, mask) {
+            (IpAddr::V4(source), IpAddr::V4(mask)) => IpAddr::V4(source & mask),
+            (IpAddr::V6(source), IpAddr::V6(mask)) => IpAddr::V6(source & mask),
+            _ => return None,
+        };
+        Some((prefix, mask))
+    };
+    let best = candidates.iter().min_by_key(|one| one.wireless)?;
+    let subnet = subnet_of(best)?;
+    let is_shared = candidates.iter().all(|one| subnet_of(one) == Some(subnet));
+    is_shared.then_some(best)
+}
+
 fn named(interfaces: &[Interface], group: IpAddr, wanted: &str) -> Result<Choice, InterfaceError> {
-    if let Some(interface) = interfaces.iter().find(|interface| interface.name == wanted) {
+    let is_meant = |one: &&Interface| one.name == wanted || one.loopback && wanted == "lo";
+    if let Some(interface) = interfaces.iter().find(is_meant) {
         return checked(interface, None, group);
     }
     // `fe80::1%eth0` is how link-local addresses are written.

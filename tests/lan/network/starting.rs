@@ -151,6 +151,27 @@ fn start_fails_with_several_interfaces_and_no_default_route() {
     }
 }
 
+#[test]
+fn cable_and_wifi_beside_a_vpn_need_no_flag_only_within_one_subnet() {
+    let lan = Lan::new(2);
+    let ip = |line: &str| ip_inside(&lan.hosts[0].namespace, &Vec::from_iter(line.split(' ')));
+    let listen = |name| lan.start_with(0, name, &["listen", "--output", "null"], without_interface);
+    add_wifi_without_a_route(&lan.hosts[0]);
+    ip("link add tailscale0 up type veth peer name veth0");
+    ip("link set veth0 up");
+    ip("address add 10.8.0.2/24 dev tailscale0");
+    ip("route add default dev tailscale0");
+    music::piece(48_000, 2, 2.0).save(&lan.dir.join("song.wav"), &[]);
+    let _sender = lan.start(1, "sender", &["send", "--loop", &lan.path("song.wav")]);
+    listen("together").wait_event("track");
+
+    ip("address flush dev wlan0");
+    ip("address add 10.78.0.21/24 dev wlan0");
+    let apart = listen("apart");
+    apart.wait_for_code(1);
+    apart.wait_stderr("several network interfaces");
+}
+
 /// A sender without a network is on air only on its own machine. When the network comes up, it joins the station that is already there.
 #[test]
 fn sender_started_before_the_network_joins_the_existing_station() {

@@ -421,3 +421,42 @@ fn link_state_names_what_an_interface_lacks() {
         assert_eq!(interface.link(v4), link, "{interface}");
     }
 }
+
+#[test]
+fn lo_names_the_loopback_interface_whatever_the_system_calls_it() {
+    let lo0 = Interface {
+        name: "lo0".into(),
+        ..lo()
+    };
+    for wanted in ["lo", "lo0"] {
+        let choice = decide(
+            &[eth(2), lo0.clone()],
+            None,
+            V4.parse().unwrap(),
+            Some(wanted),
+        );
+        assert_eq!(choice.unwrap().interface, lo0);
+    }
+}
+
+#[test]
+fn cable_is_preferred_to_wifi_only_within_one_subnet() {
+    for (group, wifi, cable, mask, is_shared) in [
+        (V4, "10.0.0.2", "10.0.0.200", "255.255.255.0", true),
+        (V4, "10.0.0.2", "10.0.3.2", "255.255.252.0", true),
+        (V4, "10.0.0.2", "10.0.3.2", "255.255.255.0", false),
+        (V4, "10.0.0.2", "10.0.0.200", "255.255.255.128", false),
+        (V4, "169.254.0.2", "169.254.0.3", "255.255.0.0", false),
+        (V6, "fd00::2", "fd00::3", "ffff:ffff:ffff:ffff::", true),
+        (V6, "fe80::2", "fe80::3", "ffff:ffff:ffff:ffff::", false),
+    ] {
+        let wlan0 = Interface {
+            wireless: true,
+            ..interface(2, "wlan0", &[wifi])
+        };
+        let both = [wlan0, interface(3, "eth0", &[cable])];
+        let networks = [wifi, cable].map(|own| (own.parse().unwrap(), mask.parse().unwrap()));
+        let best = best_of_one_subnet(&both, &networks, group.parse().unwrap());
+        assert_eq!(best, is_shared.then_some(&both[1]), "{cable}/{mask}");
+    }
+}
