@@ -116,3 +116,14 @@ pub(crate) fn title_of(title: &str, artist: &str) -> String {
         _ => format!("{title} – {artist}"),
     }
 }
+
+/// A console for sessions whose notes would be in the way. Their errors are returned.
+pub(crate) struct NoConsole;
+
+impl Console for NoConsole {
+    fn note(&mut self, _: &str) {}
+    fn detail(&mut self, _: &str) {}
+    fn warn(&mut self, _: &str) {}
+    fn status(&mut self, _: &Status<'_>) {}
+    fn finish(&mut self) {}
+}

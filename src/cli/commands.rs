@@ -38,7 +38,7 @@ use crate::station::commands::leader::{Form, Status};
 use crate::station::commands::queue::Wish;
 use crate::station::commands::{enqueue, leader, page_address, queue, rooms};
 use crate::timetable::commands::run as run_task;
-use crate::timetable::commands::status::{idle_status, with_site};
+use crate::timetable::commands::status::with_site;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::standard_error;
 
@@ -250,16 +250,16 @@ impl Command {
     }
 }
 
-/// Runs a command. `source` returns the origin of a flag's value.
+/// Runs a command. `source` returns the origin of a flag's value, and `target` the command's station and keys.
 pub(super) fn run(
     command: &Command,
     source: &dyn Fn(&str) -> Source,
+    target: &dyn Fn() -> Result<Target, AppError>,
     verbose: bool,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let config = &common_config(command.common());
     peers::configure(&command.common().peer);
-    let target = || target(command, source);
     let connect =
         |console: &mut dyn Console| Session::begin(config, &target()?, Join::CONTROL, console);
     match command {
@@ -414,11 +414,7 @@ fn status(client: &mut Client<'_>, args: &StatusArgs, verbose: bool) -> Result<(
         (false, true) => Form::AllFigures,
         (false, false) => Form::Table,
     };
-    let status = Status::for_form(client, form);
-    if matches!(status, Err(AppError::NoStation { .. })) {
-        print(&idle_status(client, args.json))?;
-    }
-    let Some(status) = status? else {
+    let Some(status) = Status::for_form(client, form)? else {
         return Ok(());
     };
     print(&with_site(client, &status, form))?;
@@ -426,7 +422,10 @@ fn status(client: &mut Client<'_>, args: &StatusArgs, verbose: bool) -> Result<(
 }
 
 /// Determines the command's station and keys. The keys are derived here, before any audio buffers are allocated.
-fn target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, AppError> {
+pub(super) fn target(
+    command: &Command,
+    source: &dyn Fn(&str) -> Source,
+) -> Result<Target, AppError> {
     let args = command.common();
     let station = match (&args.station, command) {
         (_, Command::Bridge(args)) if args.carried.is_some() => Station::OfGroup,

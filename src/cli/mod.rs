@@ -12,6 +12,7 @@ mod live_line;
 mod mirror;
 mod music;
 mod node;
+mod outcome;
 mod qr;
 mod room_settings;
 mod saved;
@@ -117,17 +118,13 @@ pub fn main() -> ExitCode {
         Err(error) => return fail(error, FAILED),
     };
     let source = |flag: &str| settings.source(&matches, flag);
-    let outcome = match &cli.command {
-        // It works with the service's settings instead of this user's.
-        Command::Setup(args) => setup::run(args, &source),
-        command => commands::run(command, &source, verbose, &mut console),
-    };
+    let outcome = outcome::of(&cli.command, &source, verbose, &mut console);
     console.finish();
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            console.fail(&error.to_string());
-            ExitCode::from(error.exit_code())
+        Err(failure) => {
+            console.fail(&failure.message);
+            ExitCode::from(failure.exit_code)
         }
     }
 }

@@ -55,6 +55,24 @@ fn post(at: SocketAddr, path: &str, body: &Value) -> (u16, Value) {
 
 #[test]
 #[ignore = "slow"]
+fn idle_site_is_told_how_to_start_music_and_the_network_is_not_blamed() {
+    let studio = Studio::new();
+    let _bar = room(&studio, "--name bar");
+    site_of(&studio, 1);
+    for line in ["status", "play"] {
+        let finished = studio.run(line).exits(3).says(&[
+            "1 room is ready",
+            "nothing is on air",
+            "lanradio send",
+        ]);
+        assert!(!finished.stderr.contains("--interface"), "{line}");
+    }
+    studio.run("volume bar mute").exits(0);
+    studio.run("status").exits(3).says(&["1 room is online"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn idle_rooms_are_listed_and_adjusted_and_plain_nodes_store_nothing() {
     let studio = Studio::new();
     let bar = room(&studio, "--name bar --page 127.0.0.1:0");

@@ -6,17 +6,18 @@ use super::tables;
 use crate::api::endpoint::Timeout;
 use crate::client::Client;
 use crate::monitor::problem::Problem;
-use crate::site::commands::fetch;
 use crate::site::commands::survey::{List, Survey};
 use crate::site::commands::table::table;
 use crate::site::report::Report;
 use crate::station::commands::leader::{Form, Status};
+use crate::timetable::report::MAX_DAYS;
+use crate::timetable::routes::{Period, SCHEDULE};
+use lanradio_sys::system::console::quoted;
 
 /// Returns the output of `status` while nothing is on air. It may be empty.
-pub(crate) fn idle_status(client: &mut Client<'_>, as_json: bool) -> String {
-    let report = fetch(client).ok().flatten().unwrap_or_default();
+pub(crate) fn idle_status(client: &mut Client<'_>, report: &Report, as_json: bool) -> String {
     if as_json {
-        let fields = site_fields(&report);
+        let fields = site_fields(report);
         if fields.is_empty() {
             String::new()
         } else {
@@ -25,8 +26,53 @@ pub(crate) fn idle_status(client: &mut Client<'_>, as_json: bool) -> String {
     } else if report.rooms.is_empty() && report.problems.is_empty() {
         tables::status(&report.timetable)
     } else {
-        tables::status(&report.timetable) + &table(&report)
+        tables::status(&report.timetable) + &table(report) + &upcoming(client, report)
     }
+}
+
+/// Says that the rooms have no music, and how to start some on `station`. Returns `None` if no room is online.
+pub(crate) fn idle_advice(report: &Report, station: Option<&str>) -> Option<String> {
+    let online = || report.rooms.iter().filter(|room| room.online);
+    let rooms = match online().count() {
+        0 => return None,
+        1 => "1 room is".into(),
+        count => format!("{count} rooms are"),
+    };
+    let are_ready = report.problems.is_empty()
+        && online().all(|room| {
+            room.is_on(station) && !room.off && !room.muted && room.volume_percent != Some(0)
+        });
+    let state = if are_ready {
+        "ready, but nothing is on air"
+    } else {
+        "online, but nothing is on air on this station"
+    };
+    let flag = station.map(|name| format!(" --station {}", quoted(name)));
+    let flag = flag.unwrap_or_default();
+    let library = match report.library.songs {
+        0 => String::new(),
+        _ => format!("`lanradio add{flag} --find WORDS` or "),
+    };
+    Some(format!(
+        "{rooms} {state}. Start music with {library}`lanradio send{flag} FILE`, or on the web page (`lanradio qr`)"
+    ))
+}
+
+/// The timetable's next events; empty if there are none, or no node reports them promptly.
+fn upcoming(client: &mut Client<'_>, report: &Report) -> String {
+    if report.timetable.rules == 0 {
+        return String::new();
+    }
+    let week = Period {
+        from: None,
+        days: Some(MAX_DAYS),
+    };
+    let schedule = client.call(SCHEDULE.within(Timeout::Optional), &week);
+    schedule
+        .ok()
+        .as_ref()
+        .and_then(tables::upcoming)
+        .unwrap_or_default()
 }
 
 /// Returns the output of `status` for a station that is on air.
@@ -74,6 +120,27 @@ fn site_fields(report: &Report) -> Map<String, Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn next_bell_is_shown_even_if_another_event_comes_first() {
+        let event = |time, rule| json!({ "at": format!("2027-03-01T{time}:00+01:00"), "rule": rule, "edge": "start" });
+        let events = [
+            event("07:00", "b"),
+            event("08:00", "v"),
+            event("09:00", "b"),
+        ];
+        for (next, lines) in [(1, 2), (2, 1)] {
+            let schedule = json!({
+                "rules": [{ "id": "b", "announce": "gong" }, { "id": "v", "volume": 50 }],
+                "days": [{ "date": "2027-03-01", "events": events }],
+                "next": events[next],
+            });
+            let text = tables::upcoming(&serde_json::from_value(schedule).unwrap()).unwrap();
+            assert_eq!(text.trim().lines().count(), lines, "{text}");
+            let (_, bell) = text.split_once("next bell: ").unwrap();
+            assert!(bell.contains("09:00") && bell.contains("gong"), "{text}");
+        }
+    }
 
     #[test]
     fn empty_list_counts_only_if_it_was_received_or_there_is_no_site() {

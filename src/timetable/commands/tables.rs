@@ -33,16 +33,40 @@ pub(super) fn timetable(report: &Report) -> String {
         text += &format!("\n{}", agenda("today", day, report, MAX_EVENTS));
     }
     if let Some(next) = &report.next
-        && let Some(rule) = report.rules.iter().find(|rule| rule.id == next.rule)
+        && let Some(rule) = rule_of(next, report)
     {
-        let at = moment(&next.at);
-        let what = action(rule, next.edge);
-        text += &format!(
-            "\n{}",
-            line(&format!("next: {at}, {what} in {}", place(rule)))
-        );
+        text += &format!("\n{}", event_line("next", next, rule));
     }
     text
+}
+
+/// A paragraph with the next event. If that is not a bell, the next bell within the report's days follows.
+pub(super) fn upcoming(report: &Report) -> Option<String> {
+    let next = report.next.as_ref()?;
+    let bell_line = |event: &Event| {
+        let rule = rule_of(event, report).filter(|rule| rule.announce.is_some())?;
+        Some(event_line("next bell", event, rule))
+    };
+    if let Some(bell) = bell_line(next) {
+        return Some(format!("\n{bell}"));
+    }
+    let days = report.days.iter().filter(|day| !day.silent);
+    let events = days.flat_map(|day| &day.events);
+    let bell = events
+        .filter(|event| local(&event.at) >= local(&next.at))
+        .find_map(bell_line);
+    let first = event_line("next", next, rule_of(next, report)?);
+    Some(format!("\n{first}{}", bell.unwrap_or_default()))
+}
+
+fn rule_of<'a>(event: &Event, report: &'a Report) -> Option<&'a Rule> {
+    report.rules.iter().find(|rule| rule.id == event.rule)
+}
+
+fn event_line(heading: &str, event: &Event, rule: &Rule) -> String {
+    let at = moment(&event.at);
+    let what = action(rule, event.edge);
+    line(&format!("{heading}: {at}, {what} in {}", place(rule)))
 }
 
 /// The events of the report's first day.

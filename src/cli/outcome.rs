@@ -1,0 +1,89 @@
+//! The outcome of a command: success, or a last message and an exit code.
+//!
+//! A command that hears no station cannot tell an idle site from a wrong network. The site is therefore asked before the network is blamed.
+
+use std::cell::OnceCell;
+
+use super::commands::{self, Command, print};
+use super::node::common_config;
+use super::settings::Source;
+use super::setup;
+use crate::client::Client;
+use crate::console::{Console, NoConsole};
+use crate::error::AppError;
+use crate::network::session::{CommonConfig, Session};
+use crate::network::target::Target;
+use crate::site::commands::fetch;
+use crate::timetable::commands::status::{idle_advice, idle_status};
+use lanradio_sys::sockets::Join;
+
+/// The end of a command that has failed.
+pub(super) struct Failure {
+    pub(super) message: String,
+    pub(super) exit_code: u8,
+}
+
+impl From<AppError> for Failure {
+    fn from(error: AppError) -> Failure {
+        Failure {
+            message: error.to_string(),
+            exit_code: error.exit_code(),
+        }
+    }
+}
+
+/// Runs a command. `source` returns the origin of a flag's value.
+pub(super) fn of(
+    command: &Command,
+    source: &dyn Fn(&str) -> Source,
+    verbose: bool,
+    console: &mut dyn Console,
+) -> Result<(), Failure> {
+    // It works with the service's settings instead of this user's.
+    if let Command::Setup(args) = command {
+        return Ok(setup::run(args, source)?);
+    }
+    // The target is kept, because a passphrase that is typed or piped can be read only once.
+    let used = OnceCell::new();
+    let target =
+        || commands::target(command, source).map(|target| used.get_or_init(|| target).clone());
+    let Err(error) = commands::run(command, source, &target, verbose, console) else {
+        return Ok(());
+    };
+    let advice = match (&error, used.get()) {
+        (AppError::NoStation { .. }, Some(target)) if needs_music(command) => {
+            explain_silence(command, target)?
+        }
+        _ => None,
+    };
+    Err(Failure {
+        message: advice.unwrap_or_else(|| error.to_string()),
+        exit_code: error.exit_code(),
+    })
+}
+
+fn needs_music(command: &Command) -> bool {
+    command.wish().is_some()
+        || matches!(
+            command,
+            Command::Status(_) | Command::Queue(_) | Command::Stop(_) | Command::Dismiss(_)
+        )
+}
+
+/// Returns advice if the site has rooms online. For `status`, it also prints the site's state.
+fn explain_silence(command: &Command, target: &Target) -> Result<Option<String>, AppError> {
+    let config = CommonConfig {
+        events: None,
+        ..common_config(command.common())
+    };
+    let console = &mut NoConsole;
+    let Ok(mut session) = Session::begin(&config, target, Join::CONTROL, console) else {
+        return Ok(None);
+    };
+    let client = &mut Client::new(&mut session, console);
+    let report = fetch(client).ok().flatten().unwrap_or_default();
+    if let Command::Status(args) = command {
+        print(&idle_status(client, &report, args.json))?;
+    }
+    Ok(idle_advice(&report, client.station()))
+}
