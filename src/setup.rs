@@ -5,13 +5,16 @@
 //! its sound device go through the running service, so that the web page can change them. Each step is complete before the next question,
 //! so the user can stop at any of them.
 //!
-//! * `passphrase`, `name`, `sound` and `music`: the steps; `locks`: the settings that take a choice away from the web page
+//! * `passphrase`, `desktop`, `name`, `sound` and `music`: the steps
+//! * `locks`: the settings that take a choice away from the web page; `folders`: the search for music
 //! * `machine` and `dialogue`: all that the steps know of the box and of the user
-//! * `computer`, with `systemd`, `service` and `boxes`, and `terminal`: their real implementations
+//! * `computer`, with `systemd`, `service`, `state` and `boxes`, and `terminal`: their real implementations
 
 mod boxes;
 mod computer;
+mod desktop;
 mod dialogue;
+mod folders;
 mod locks;
 mod machine;
 mod music;
@@ -19,6 +22,7 @@ mod name;
 mod passphrase;
 mod service;
 mod sound;
+mod state;
 mod systemd;
 mod terminal;
 #[cfg(test)]
@@ -99,8 +103,7 @@ fn take_steps(
     user: &mut dyn Dialogue,
 ) -> Result<Vec<String>, AppError> {
     passphrase::settle(answers, machine, user)?;
-    user.say("Starting the service, which will also start at every boot.");
-    machine.start()?;
+    desktop::start_service(machine, user)?;
     let mut failures = Vec::new();
     let steps: [Step; 3] = [name::choose, sound::choose, music::choose];
     for step in steps {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::console::Console;
 use crate::network::session::Session;
+use lanradio_sys::sockets::describe_send_error;
 use lanradio_wire::at_port;
 use lanradio_wire::control::{Heartbeat, Hello, Message, State};
 use lanradio_wire::directory::Notice;
@@ -65,8 +66,9 @@ pub(crate) fn find_leader(
                 session.greet_leaders(&hello);
             } else if let Err(error) = session.send_control(&Message::Hello(hello.clone())) {
                 console.warn(&format!(
-                    "cannot query the station on {}: {error}",
-                    session.interface()
+                    "cannot query the station on {}: {}",
+                    session.interface(),
+                    describe_send_error(&error)
                 ));
             }
         }

@@ -1,11 +1,14 @@
 //! The `key` command: creates, shows, enters and changes the passphrase.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::console::Console;
 use crate::error::AppError;
 use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::cached;
+use crate::key::user_copy;
+use lanradio_sys::system::files::settings_folders;
+use lanradio_sys::system::users::SudoUser;
 use lanradio_wire::keys::Password;
 
 /// An action of the `key` command.
@@ -94,7 +97,7 @@ pub fn run(
         ),
     };
     let phrases = Phrases { first, second };
-    key_file::write(&path, &phrases)?;
+    store(&path, &phrases, console)?;
     cached(&phrases)?;
     console.note(&format!(
         "the passphrase is stored in {}. {next_step}",
@@ -105,6 +108,44 @@ pub fn run(
         Action::Switch => phrases.first + "\n",
         _ => String::new(),
     })
+}
+
+/// Writes the key file. A change of the system's file also reaches the copy of the user behind sudo, but not the other way round.
+fn store(path: &Path, phrases: &Phrases, console: &mut dyn Console) -> Result<(), AppError> {
+    let [system, own] = settings_folders().map(|folder| Some(folder?.join(key_file::NAME)));
+    let Some(system) = system.filter(|system| system.is_file()) else {
+        return Ok(key_file::write(path, phrases)?);
+    };
+    let before = key_file::read(&system).ok();
+    key_file::write(path, phrases)?;
+    if path == system {
+        update_copy(before.as_ref(), phrases, console);
+    } else if before.is_none() && own.as_deref() == Some(path) {
+        console.warn(&format!(
+            "this changes only your own passphrase; to change the system's in {}, run the command with sudo",
+            system.display()
+        ));
+    }
+    Ok(())
+}
+
+/// Updates the key file of the user behind sudo, if it is a copy of what the system had `before`.
+fn update_copy(before: Option<&Phrases>, phrases: &Phrases, console: &mut dyn Console) {
+    let Some(user) = SudoUser::find() else {
+        return;
+    };
+    let why = match user_copy::read(&user) {
+        Ok(Some(copy)) if Some(&copy) == before => match user_copy::write(&user, phrases) {
+            Ok(()) => return,
+            Err(error) => error.to_string(),
+        },
+        Ok(Some(copy)) if copy != *phrases => "it holds another passphrase".into(),
+        _ => return,
+    };
+    console.warn(&format!(
+        "{} is unchanged: {why}; to change it, run `lanradio key enter` without sudo",
+        user_copy::path(&user).display()
+    ));
 }
 
 fn prompt(console: &mut dyn Console) -> Result<String, AppError> {

@@ -3,3 +3,4 @@
 pub mod command;
 pub mod key_file;
 pub mod passphrase;
+pub(crate) mod user_copy;

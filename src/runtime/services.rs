@@ -30,7 +30,7 @@ use crate::library::service::SiteLibrary;
 use crate::network::http_client::Fetched;
 use crate::network::session::{Moved, Platform, Session};
 use crate::network::target::Station;
-use crate::notice::Notice;
+use crate::notice::{DeviceNews, Notice};
 use crate::output::speaker::Speaker;
 use crate::problems::ProblemService;
 use crate::resident::holdings::Holdings;
@@ -80,6 +80,8 @@ pub(crate) struct Services<P> {
     servers: ServerState,
     /// The participant was given work after its turn, so the next turn is due at once.
     needs_turn: bool,
+    /// The latest change of the speaker's sound device.
+    device_news: Option<DeviceNews>,
     send_failed_at: Option<Instant>,
     outputs: VecDeque<Output>,
 }

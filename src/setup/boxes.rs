@@ -5,7 +5,7 @@
 
 use super::machine::Boxes;
 use crate::client::find::find_beacons;
-use crate::console::{Console, Status};
+use crate::console::NoConsole;
 use crate::error::AppError;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
@@ -13,9 +13,6 @@ use lanradio_sys::sockets::Join;
 
 /// The queries of a search, which last three seconds. A box answers one that lacks its passphrase only once a second, and by multicast.
 const QUERIES: u32 = 30;
-
-/// A console for sessions, whose notes would interrupt the dialogue. Their errors are returned.
-pub(super) struct NoConsole;
 
 /// Opens a session on the service's network.
 ///
@@ -37,12 +34,4 @@ pub(super) fn find(mut session: Session) -> Boxes {
         matching: beacons.keys().map(|at| at.ip()).find(|at| *at != own),
         locked: locked.map(|stranger| stranger.at).find(|at| *at != own),
     }
-}
-
-impl Console for NoConsole {
-    fn note(&mut self, _: &str) {}
-    fn detail(&mut self, _: &str) {}
-    fn warn(&mut self, _: &str) {}
-    fn status(&mut self, _: &Status<'_>) {}
-    fn finish(&mut self) {}
 }

@@ -5,19 +5,23 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::boxes::{self, NoConsole, open_session};
-use super::machine::{Boxes, Devices, Key, Machine, Room};
+use super::boxes::{self, open_session};
+use super::machine::{Boxes, Devices, Key, Machine, Room, UserKey};
 use super::service::Service;
-use super::systemd;
+use super::systemd::{self, Manager};
+use super::{folders, state};
 use crate::atomic_file;
+use crate::console::NoConsole;
 use crate::error::AppError;
 use crate::key::key_file::{self, KeyError, Phrases};
 use crate::key::passphrase::Passphrase;
+use crate::key::user_copy;
 use crate::network::session::CommonConfig;
 use crate::network::target::Target;
 use crate::settings_text::SettingsText;
 use crate::station::commands::page_address;
 use lanradio_media::text::as_text;
+use lanradio_sys::system::users::SudoUser;
 
 /// A running service that has not answered by now was started with other settings, or another passphrase.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
@@ -44,6 +48,8 @@ pub(crate) enum KeySource {
 /// This computer.
 pub(super) struct Computer {
     config: ServiceConfig,
+    sudo_user: Option<SudoUser>,
+    manager: Manager,
     was_in_use: bool,
     /// `None` until the service has answered, and while it restarts.
     service: Option<Service>,
@@ -53,9 +59,18 @@ impl Computer {
     /// # Errors
     /// If systemd does not answer.
     pub(super) fn new(config: ServiceConfig) -> Result<Computer, AppError> {
+        let sudo_user = SudoUser::find();
+        let has_system_service = Manager::System.is_enabled()?;
+        // A user who is not logged in has no systemd to ask.
+        let user_manager = sudo_user
+            .clone()
+            .map(Manager::User)
+            .filter(|manager| !has_system_service && manager.is_enabled().unwrap_or(false));
         Ok(Computer {
             config,
-            was_in_use: systemd::is_enabled()?,
+            sudo_user,
+            was_in_use: has_system_service || user_manager.is_some(),
+            manager: user_manager.unwrap_or(Manager::System),
             service: None,
         })
     }
@@ -76,15 +91,34 @@ impl Computer {
     }
 
     fn find_service(&self, timeout: Duration) -> Result<Option<Service>, AppError> {
-        Service::find(&self.config.network, &self.own_target()?, timeout)
+        Service::find(
+            &self.manager,
+            &self.config.network,
+            &self.own_target()?,
+            timeout,
+        )
     }
 
     fn service(&mut self) -> Result<&mut Service, AppError> {
         self.service.as_mut().ok_or_else(|| {
-            AppError::Refused(
-                "the service does not answer, or cannot write to its disk; `journalctl -u lanradio-listen` shows why".into(),
-            )
+            AppError::Refused(format!(
+                "the service does not answer, or cannot write to its disk; `journalctl{} -u lanradio-listen` shows why",
+                self.manager.flag()
+            ))
         })
+    }
+
+    /// Starts the user service with the state of the system service, unless that was out of use and the user has state already.
+    fn continue_room(&mut self, user: &SudoUser) -> Result<(), AppError> {
+        if self.was_in_use || state::listeners(&self.manager).is_empty() {
+            // A user service that runs beside the system's must release its folder.
+            if self.manager.is_enabled()? {
+                self.manager.disable()?;
+            }
+            state::copy_to(user)
+                .map_err(|error| file_error("copy the room's state to", user.home(), &error))?;
+        }
+        self.start()
     }
 }
 
@@ -128,8 +162,69 @@ impl Machine for Computer {
         systemd::restart_running()
     }
 
+    fn share_key(&mut self) -> Result<UserKey, AppError> {
+        let Some(user) = &self.sudo_user else {
+            return Ok(UserKey::Unchanged);
+        };
+        let (path, shared) = match &self.config.key {
+            KeySource::Ignored => return Ok(UserKey::Unchanged),
+            KeySource::System(_) => (user_copy::path(user), copy_key(self.key()?, user)),
+            // The setting applies to the user too, so a copy would not be read.
+            KeySource::Setting(path) => (
+                path.clone(),
+                user.act(|| fs::File::open(path))
+                    .map(|_| UserKey::Unchanged),
+            ),
+        };
+        Ok(shared.unwrap_or_else(|error| {
+            let path = path.display();
+            UserKey::Unusable(format!(
+                "{} cannot use {path}: {error}; fix that, and run setup again",
+                user.name()
+            ))
+        }))
+    }
+
     fn find_boxes(&mut self, phrases: Option<&Phrases>) -> Result<Boxes, AppError> {
         open_session(&self.config.network, &target(phrases)?).map(boxes::find)
+    }
+
+    fn music_folders(&self) -> Vec<PathBuf> {
+        folders::with_music(&folders::usual_places(self.sudo_user.as_ref()))
+    }
+
+    fn has_sound_server(&self) -> bool {
+        self.sudo_user
+            .as_ref()
+            .is_some_and(SudoUser::has_sound_server)
+    }
+
+    fn is_user_service(&self) -> bool {
+        matches!(self.manager, Manager::User(_))
+    }
+
+    fn move_to_user_service(&mut self) -> Result<(), AppError> {
+        let Some(user) = self.sudo_user.clone() else {
+            return self.start();
+        };
+        // A service that is not enabled may still have been started by hand.
+        let stopped = Manager::System.disable();
+        if self.was_in_use {
+            stopped?;
+        }
+        self.manager = Manager::User(user.clone());
+        if let Err(error) = self.continue_room(&user) {
+            // The user's systemd may be what has failed.
+            let _ = self.manager.disable();
+            if self.was_in_use {
+                Manager::System.enable()?;
+            }
+            return Err(error);
+        }
+        self.was_in_use = false;
+        // A bare card would lock the desktop out. If a setting locks the device, the step for the sound reports that.
+        let _ = self.choose_device(None);
+        Ok(())
     }
 
     fn was_in_use(&self) -> bool {
@@ -137,7 +232,7 @@ impl Machine for Computer {
     }
 
     fn start(&mut self) -> Result<(), AppError> {
-        systemd::enable()?;
+        self.manager.enable()?;
         self.service = self.find_service(ANSWERS_WITHIN)?;
         if self.service.is_some() {
             return Ok(());
@@ -147,7 +242,7 @@ impl Machine for Computer {
 
     fn restart(&mut self) -> Result<(), AppError> {
         self.service = None;
-        systemd::restart()?;
+        self.manager.restart()?;
         self.service = self.find_service(STARTS_WITHIN)?;
         self.service().map(drop)
     }
@@ -175,6 +270,23 @@ impl Machine for Computer {
     fn songs_in(&mut self, folder: &Path) -> Result<Option<usize>, AppError> {
         self.service()?.songs_in(folder)
     }
+}
+
+/// Gives `user` a copy of the system's `key`, unless that would replace a file.
+fn copy_key(key: Key, user: &SudoUser) -> io::Result<UserKey> {
+    let path = user_copy::path(user);
+    Ok(match (key, user_copy::read(user)?) {
+        (Key::Present(phrases), None) => {
+            user_copy::write(user, &phrases)?;
+            UserKey::Copied(path)
+        }
+        (Key::Present(phrases), Some(own)) if phrases.first == own.first => UserKey::Unchanged,
+        (_, None) => UserKey::Unchanged,
+        (_, Some(_)) => UserKey::Unusable(format!(
+            "{} holds a different passphrase, which setup never replaces; move that file away, and run setup again",
+            path.display()
+        )),
+    })
 }
 
 /// The keys are not cached, because words that may be wrong must leave no trace.

@@ -100,6 +100,10 @@ impl Lockable {
                     Some(value.as_str()),
                 )
             }
+            Lock::Unit if machine.is_user_service() => (
+                format!("`{flag}` in ~/.config/lanradio.conf or in the user service's unit"),
+                None,
+            ),
             Lock::Unit => (format!("--{flag} in `systemctl cat lanradio-listen`"), None),
         };
         let text = format!(

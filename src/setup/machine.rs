@@ -1,7 +1,7 @@
 //! The box as the steps of `setup` see it: its files, its service, and the other boxes on its network.
 
 use std::net::IpAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::device_names::OutputDevice;
 use crate::error::AppError;
@@ -21,8 +21,20 @@ pub(super) trait Machine {
     fn key(&self) -> Result<Key, AppError>;
     /// Stores the passphrase of a box whose key is [`Key::Missing`], and restarts the services that are running.
     fn save_key(&mut self, phrases: &Phrases) -> Result<(), AppError>;
+    /// Gives the user behind sudo a copy of the passphrase, unless that user has a key file.
+    fn share_key(&mut self) -> Result<UserKey, AppError>;
     /// Looks for lanradio on other computers, with this passphrase or without one.
     fn find_boxes(&mut self, phrases: Option<&Phrases>) -> Result<Boxes, AppError>;
+
+    /// The folders in the usual places that have music.
+    fn music_folders(&self) -> Vec<PathBuf>;
+
+    /// Whether the user behind sudo runs a sound server.
+    fn has_sound_server(&self) -> bool;
+    /// Whether the service is that user's, and not the system's.
+    fn is_user_service(&self) -> bool;
+    /// Replaces the system service with the user service, which continues its room on the default device.
+    fn move_to_user_service(&mut self) -> Result<(), AppError>;
 
     /// Whether the service was enabled before this run. Such a box has made its choices, even where they are the defaults.
     fn was_in_use(&self) -> bool;
@@ -54,6 +66,17 @@ pub(super) enum Key {
     Ignored,
 }
 
+/// The state of the passphrase of the user behind sudo.
+#[derive(Clone, Debug)]
+pub(super) enum UserKey {
+    /// It is the same as the service's, or there is no such user.
+    Unchanged,
+    /// It has just been copied to this file.
+    Copied(PathBuf),
+    /// It is not the service's. The text has the reason and a remedy.
+    Unusable(String),
+}
+
 /// The other computers that have answered a search.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Boxes {
@@ -82,4 +105,6 @@ pub(super) struct Devices {
     pub(super) listed: Vec<OutputDevice>,
     /// The id of the one that was chosen; `None` if the default device is used.
     pub(super) chosen: Option<String>,
+    /// Why that device cannot be opened, if the service knows.
+    pub(super) failure: Option<String>,
 }

@@ -6,21 +6,31 @@
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-use super::dialogue::{Answers, Dialogue};
+use super::dialogue::{Answers, Dialogue, yes_or_no};
+use super::folders;
 use super::machine::Machine;
 use crate::error::AppError;
+use crate::sources::files::names::has_scheme;
 use lanradio_sys::system::console::quoted;
-use lanradio_sys::system::users::home_of_sudo_user;
+use lanradio_sys::terminal::sanitize;
 
 /// The name of the setting.
 const LIBRARY: &str = "library";
 /// The answer of a box without music.
 const NONE: &str = "none";
 
-/// Sets the folders of `library`, and checks that the service can read them. If it cannot, the previous setting returns.
+/// Whether an answer can stay the setting's value.
+enum Verdict {
+    Accepted,
+    /// The text has the reason and a remedy.
+    Rejected(String),
+}
+
+/// Sets the folders of `library`, and checks that the service can read them. If it cannot, the previous setting returns, and a user
+/// at a terminal is asked again.
 ///
 /// # Errors
-/// If a flag names no folder, or the service can read no music in one.
+/// If a flag names no folder, or one in which the service can read no music.
 pub(super) fn choose(
     answers: &Answers,
     machine: &mut dyn Machine,
@@ -28,19 +38,48 @@ pub(super) fn choose(
 ) -> Result<(), AppError> {
     let present = machine.settings()?.value(LIBRARY).map(String::from);
     let present = present.as_deref().unwrap_or(NONE);
-    let chosen = match &answers.music {
-        Some(answer) => interpret(answer, present).map_err(AppError::Refused)?,
-        None if user.is_attended() => ask(present, user)?,
-        None => return Ok(()),
-    };
+    if let Some(answer) = &answers.music {
+        let chosen = interpret(answer, present).map_err(AppError::Refused)?;
+        return match apply(&chosen, present, machine, user)? {
+            Verdict::Accepted => Ok(()),
+            Verdict::Rejected(why) => Err(AppError::Refused(why)),
+        };
+    }
+    if !user.is_attended() {
+        return Ok(());
+    }
+    loop {
+        let chosen = ask(present, &machine.music_folders(), user)?;
+        match apply(&chosen, present, machine, user)? {
+            Verdict::Accepted => return Ok(()),
+            Verdict::Rejected(why) => user.say(&format!("That did not work: {why}.")),
+        }
+    }
+}
+
+/// Makes `chosen` the setting's value, unless the service rejects it.
+fn apply(
+    chosen: &str,
+    present: &str,
+    machine: &mut dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<Verdict, AppError> {
     if chosen == present {
-        return check(&chosen, false, machine, user);
+        return check(chosen, false, machine, user);
     }
     let before = machine.settings()?;
-    save(&chosen, machine)?;
+    let mut settings = before.clone();
+    if chosen == NONE {
+        settings.comment_out(LIBRARY);
+    } else if settings.set(LIBRARY, chosen).is_err() {
+        return Ok(Verdict::Rejected(format!(
+            "a settings file cannot hold the path {chosen}; rename the folder"
+        )));
+    }
+    machine.save_settings(&settings)?;
     machine.restart()?;
-    let result = check(&chosen, true, machine, user);
-    if result.is_err() {
+    let result = check(chosen, true, machine, user);
+    if !matches!(result, Ok(Verdict::Accepted)) {
         user.say(&format!(
             "Returning to the previous music folder: {present}."
         ));
@@ -56,9 +95,9 @@ fn check(
     mut is_restarted: bool,
     machine: &mut dyn Machine,
     user: &mut dyn Dialogue,
-) -> Result<(), AppError> {
+) -> Result<Verdict, AppError> {
     if folders == NONE {
-        return Ok(());
+        return Ok(Verdict::Accepted);
     }
     for folder in split(folders) {
         let shown = folder.display();
@@ -75,17 +114,35 @@ fn check(
             is_restarted = true;
             songs = machine.songs_in(&folder)?;
         }
-        let songs = songs.ok_or_else(|| unreadable(&folder))?;
+        let Some(songs) = songs else {
+            return Ok(Verdict::Rejected(why_unreadable(
+                &folder,
+                machine.is_user_service(),
+            )));
+        };
         user.say(&format!(
             "The service can read {shown}. Songs found so far: {songs}."
         ));
     }
-    Ok(())
+    Ok(Verdict::Accepted)
 }
 
-fn ask(present: &str, user: &mut dyn Dialogue) -> Result<String, AppError> {
+/// Asks until the answer is a folder, the number of a `suggested` one, or none.
+fn ask(present: &str, suggested: &[PathBuf], user: &mut dyn Dialogue) -> Result<String, AppError> {
+    if !suggested.is_empty() {
+        user.say("These folders have music. Type a number, or the path of any folder.");
+    }
+    for (number, folder) in (1..).zip(suggested) {
+        user.say(&format!("{number:4}  {}", folder.display()));
+    }
     loop {
         let answer = user.ask_value("The music folder on this computer, or none", present)?;
+        let number = answer.parse::<usize>().ok();
+        let answer = match number.and_then(|number| suggested.get(number.checked_sub(1)?)) {
+            Some(folder) => folder.to_string_lossy().into(),
+            None if yes_or_no(&answer) == Some(false) => NONE.into(),
+            None => answer,
+        };
         match interpret(&answer, present) {
             Ok(chosen) => return Ok(chosen),
             Err(why) => user.say(&why),
@@ -93,13 +150,43 @@ fn ask(present: &str, user: &mut dyn Dialogue) -> Result<String, AppError> {
     }
 }
 
-/// The setting's value for an answer, or [`NONE`]. The `present` value is accepted even while its disk is away.
+/// The setting's value for an answer, or [`NONE`]. The answer is first taken literally, because a name may contain quotes.
 fn interpret(answer: &str, present: &str) -> Result<String, String> {
+    interpret_literally(answer, present)
+        .or_else(|why| interpret_literally(&unquoted(answer).ok_or(why)?, present))
+}
+
+/// Removes quotes and backslashes as a shell does, but expands nothing. Returns `None` if a quote is not closed.
+fn unquoted(text: &str) -> Option<String> {
+    let mut plain = String::new();
+    let mut quote = None;
+    let mut rest = text.chars();
+    while let Some(character) = rest.next() {
+        match (quote, character) {
+            (None, '\'' | '"') => quote = Some(character),
+            (Some(open), _) if open == character => quote = None,
+            (None, '\\') => plain.push(rest.next()?),
+            (Some('"'), '\\') if rest.as_str().starts_with(['"', '\\', '$', '`']) => {
+                plain.push(rest.next()?)
+            }
+            _ => plain.push(character),
+        }
+    }
+    quote.is_none().then_some(plain)
+}
+
+/// The `present` value is accepted even while its disk is away.
+fn interpret_literally(answer: &str, present: &str) -> Result<String, String> {
     if answer == present {
         return Ok(present.into());
     }
     if answer.eq_ignore_ascii_case(NONE) {
         return Ok(NONE.into());
+    }
+    if has_scheme(answer) {
+        return Err(format!(
+            "{answer} is an address; give the path of a folder on this computer, and mount a network share first"
+        ));
     }
     let folders = split(answer).into_iter().map(|folder| {
         let path = absolute(&folder).filter(|path| path.is_dir());
@@ -124,7 +211,7 @@ fn split(value: &str) -> Vec<PathBuf> {
 /// The path by which the service finds `folder`. `~` is the home of the user who typed it, not root's.
 fn absolute(folder: &Path) -> Option<PathBuf> {
     let path = match folder.strip_prefix("~") {
-        Ok(rest) => home_of_sudo_user().or_else(std::env::home_dir)?.join(rest),
+        Ok(rest) => folders::home()?.join(rest),
         Err(_) => std::path::absolute(folder).ok()?,
     };
     // The mirror refuses paths with `..`. Other paths keep their links, which the user may redirect later.
@@ -135,22 +222,24 @@ fn absolute(folder: &Path) -> Option<PathBuf> {
     }
 }
 
-fn save(chosen: &str, machine: &mut dyn Machine) -> Result<(), AppError> {
-    let mut settings = machine.settings()?;
-    if chosen == NONE {
-        settings.comment_out(LIBRARY);
-    } else if settings.set(LIBRARY, chosen).is_err() {
-        return Err(AppError::Refused(format!(
-            "a settings file cannot hold the path {chosen}; rename the folder"
-        )));
-    }
-    machine.save_settings(&settings)
-}
-
-fn unreadable(folder: &Path) -> AppError {
-    let path = folder.to_string_lossy();
-    AppError::Refused(format!(
-        "the service can read no music in {path}. If there is some, let all users read it with `sudo chmod -R a+rX {}`, and run setup again. On a disk that ignores chmod, such as a FAT stick, copy the music to /srv first",
-        quoted(&path)
-    ))
+/// Explains why the service has found no music in `folder`. It suggests `chmod` only where that exposes nothing but songs.
+fn why_unreadable(folder: &Path, is_user_service: bool) -> String {
+    let real = folder.canonicalize().unwrap_or_else(|_| folder.into());
+    let contents = folders::contents(&real);
+    let may_open = contents.has_nothing_else && !folders::covers_a_home(&real);
+    // A path that the terminal would show differently could name another folder.
+    let path = real.to_str().filter(|path| sanitize(path) == *path);
+    let remedy = match path {
+        _ if !contents.has_music => "It seems to have no songs, so choose another folder".into(),
+        _ if is_user_service => "Check that you may read the songs, and that ~/.config/lanradio.conf sets no other `library`".into(),
+        Some(path) if may_open => format!(
+            "It holds only music, so you can let all users read it with `sudo chmod -R a+rX {}`, and try again. On a disk without permissions, such as a FAT stick, copy the music to /srv first",
+            quoted(path)
+        ),
+        _ => "All users must be able to read the songs, but this folder may hold private files too. Copy the songs into a folder of their own, such as /srv/music, and choose that".into(),
+    };
+    format!(
+        "the service can read no music in {}. {remedy}",
+        folder.display()
+    )
 }

@@ -10,11 +10,14 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::boxes::{NoConsole, open_session};
+use super::boxes::open_session;
 use super::machine::{Devices, Room};
+use super::state;
+use super::systemd::Manager;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::client::Client;
 use crate::client::find::{SETTLED_MS, find_beacons};
+use crate::console::NoConsole;
 use crate::device_names::OutputDevice;
 use crate::error::AppError;
 use crate::library::routes::SUMMARY;
@@ -23,15 +26,11 @@ use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::site::routes::devices::{DEVICES, DevicesQuery};
 use crate::site::routes::{EDIT, SITE, SiteBody};
-use crate::storage::folder::Folder;
-use crate::storage::identity::Identity;
-use crate::storage::slots;
 use lanradio_sys::clock::Clock;
-use lanradio_sys::system::files::service_state_folders;
 use lanradio_sys::system::sound;
 use lanradio_sys::thread;
 use lanradio_wire::clip;
-use lanradio_wire::site::{Beacon, SpeakerId};
+use lanradio_wire::site::Beacon;
 
 /// The folders that one node offers. Unlike the library's summary, it cannot confuse two boxes with the same host name.
 const MANIFEST: Endpoint<(), Manifest> =
@@ -59,6 +58,7 @@ impl Service {
     /// # Errors
     /// If the network cannot be used.
     pub(super) fn find(
+        manager: &Manager,
         network: &CommonConfig,
         target: &Target,
         timeout: Duration,
@@ -69,10 +69,11 @@ impl Service {
             // After Ctrl-C, a session finds nothing, but the step that has restarted the service still needs it.
             let mut session = open_session(network, target)?;
             let own = session.home().addr.ip();
-            let stored = stored_speakers();
+            let stored = state::listeners(manager);
             let speaker_of = |at: IpAddr, beacon: &Beacon| {
                 let id = beacon.presence.speaker?.id;
-                (at == own && stored.contains(&id) && beacon.age_ms >= SETTLED_MS).then_some(id)
+                let is_stored = stored.iter().any(|(_, identity)| identity.speaker == id);
+                (at == own && is_stored && beacon.age_ms >= SETTLED_MS).then_some(id)
             };
             let is_service = |at, beacon: &Beacon| speaker_of(at, beacon).is_some();
             for (addr, beacon) in find_beacons(&mut session, QUERIES, is_service) {
@@ -125,6 +126,7 @@ impl Service {
                 .map(|device| OutputDevice::new(&device.id, &device.name, &cards))
                 .collect(),
             chosen: list.chosen,
+            failure: list.failure,
         })
     }
 
@@ -192,15 +194,4 @@ impl Service {
     ) -> Result<R, AppError> {
         Client::new(&mut self.session, &mut NoConsole).call_node(self.addr, endpoint, input)
     }
-}
-
-/// The speaker ids that the packaged services have stored.
-fn stored_speakers() -> Vec<SpeakerId> {
-    let states = service_state_folders().into_iter();
-    states
-        .flat_map(|state| slots::existing(&state))
-        .filter_map(|slot| Identity::read(&Folder::at(slot, None)).ok().flatten())
-        .filter(|identity| identity.label.command == "listen")
-        .map(|identity| identity.speaker)
-        .collect()
 }

@@ -7,6 +7,14 @@ use crate::device_names::{self, OutputDevice};
 use crate::error::AppError;
 use lanradio_sys::system::console::quoted;
 
+/// The result of playing the chime on one device.
+enum Trial {
+    Heard,
+    Unheard,
+    /// The device cannot play.
+    Skipped,
+}
+
 /// Chooses the device in the site. If the user hears no chime or stops, the box returns to the device that it had.
 ///
 /// # Errors
@@ -105,16 +113,21 @@ fn check_volume(machine: &mut dyn Machine) -> Result<(), AppError> {
 /// Tries the devices until the user has heard one, which stays chosen. Each round lists them again, because one may have been plugged in.
 fn find_by_ear(machine: &mut dyn Machine, user: &mut dyn Dialogue) -> Result<(), AppError> {
     loop {
-        let listed = machine.devices()?.listed;
-        for device in &listed {
-            if is_heard(device, machine, user)? {
-                return Ok(());
+        let candidates = candidates(machine)?;
+        let mut has_played = false;
+        for (id, name) in &candidates {
+            match try_device(id.as_deref(), name, machine, user)? {
+                Trial::Heard => return Ok(()),
+                Trial::Unheard => has_played = true,
+                Trial::Skipped => {}
             }
         }
-        user.say(if listed.is_empty() {
+        user.say(if candidates.is_empty() {
             "This computer has no sound card. Plug one in."
-        } else {
+        } else if has_played {
             "That was the last device. Check the loudspeaker's cable, power and volume."
+        } else {
+            "No device could play the chime, for the reasons above."
         });
         if !user.confirm("Try again?", Some(true))? {
             return Err(AppError::Refused(
@@ -124,23 +137,49 @@ fn find_by_ear(machine: &mut dyn Machine, user: &mut dyn Dialogue) -> Result<(),
     }
 }
 
-fn is_heard(
-    device: &OutputDevice,
+/// The id and the name of each device to try. The user service leaves the bare cards to its sound server.
+fn candidates(machine: &mut dyn Machine) -> Result<Vec<(Option<String>, String)>, AppError> {
+    let mut listed = machine.devices()?.listed;
+    let mut candidates = Vec::new();
+    if machine.is_user_service() {
+        candidates.push((None, "the desktop's default output".into()));
+        listed.retain(|device| device.card.is_none());
+    }
+    candidates.extend(
+        listed
+            .into_iter()
+            .map(|device| (Some(device.id), device.description)),
+    );
+    Ok(candidates)
+}
+
+fn try_device(
+    id: Option<&str>,
+    name: &str,
     machine: &mut dyn Machine,
     user: &mut dyn Dialogue,
-) -> Result<bool, AppError> {
-    let name = &device.description;
-    let mut played = machine.choose_device(Some(&device.id));
+) -> Result<Trial, AppError> {
+    let mut played = machine.choose_device(id);
     loop {
         user.check_stop()?;
-        played = played.and_then(|()| machine.play_chime());
+        played = played.and_then(|()| play_chime(machine));
         if let Err(error) = &played {
             user.say(&format!("Skipping {name}: {error}"));
-            return Ok(false);
+            return Ok(Trial::Skipped);
         }
         let question = format!("Do you hear a chime on {name}? [y/n, or Enter to repeat it]");
-        if let Some(is_heard) = yes_or_no(&user.ask(&question)?) {
-            return Ok(is_heard);
+        match yes_or_no(&user.ask(&question)?) {
+            Some(true) => return Ok(Trial::Heard),
+            Some(false) => return Ok(Trial::Unheard),
+            None => {}
         }
     }
+}
+
+/// The refusal of a chime says only that the room has no sound, so the device's own error is preferred.
+fn play_chime(machine: &mut dyn Machine) -> Result<(), AppError> {
+    machine.play_chime().map_err(|refusal| {
+        let failure = machine.devices().ok().and_then(|devices| devices.failure);
+        failure.map_or(refusal, AppError::Refused)
+    })
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::error::AppError;
 use lanradio_sys::process::{Child, Limits};
+use lanradio_sys::system::users::SudoUser;
 
 /// The service that makes a box a room.
 const LISTENER: &str = "lanradio-listen.service";
@@ -27,7 +28,7 @@ const LIMITS: Limits = Limits {
 /// If the service cannot be started here.
 pub(super) fn check_unit() -> Result<(), AppError> {
     // In a chroot, systemctl succeeds without an answer.
-    let state = property("LoadState").unwrap_or_default();
+    let state = Manager::System.property("LoadState").unwrap_or_default();
     let why = match state.as_str() {
         "loaded" => return Ok(()),
         "" => "setup cannot reach systemd: it needs Linux with systemd, and sudo. On other computers, start a room with `lanradio listen --resident`".into(),
@@ -40,43 +41,71 @@ pub(super) fn check_unit() -> Result<(), AppError> {
     Err(AppError::Refused(why))
 }
 
-/// Whether the service starts at boot.
-pub(super) fn is_enabled() -> Result<bool, AppError> {
-    Ok(property("UnitFileState")? == "enabled")
-}
-
-/// Makes the service start at boot, and starts it unless it is running.
-pub(super) fn enable() -> Result<(), AppError> {
-    systemctl(&["enable", "--now", LISTENER]).map(drop)
-}
-
-/// Restarts the service, and with it the helper that mounts its private folders.
-pub(super) fn restart() -> Result<(), AppError> {
-    systemctl(&["restart", LISTENER]).map(drop)
-}
-
-/// Restarts those of lanradio's services that are running.
+/// Restarts those of the system's services that are running.
 pub(super) fn restart_running() -> Result<(), AppError> {
-    systemctl(&["try-restart", LISTENER, SENDERS, AIRPLAY]).map(drop)
+    Manager::System
+        .systemctl(&["try-restart", LISTENER, SENDERS, AIRPLAY])
+        .map(drop)
 }
 
-fn property(name: &str) -> Result<String, AppError> {
-    systemctl(&["show", "--value", "--property", name, LISTENER])
+/// The instance of systemd that runs the service.
+#[derive(Clone, Debug)]
+pub(super) enum Manager {
+    System,
+    User(SudoUser),
 }
 
-/// Runs `systemctl`, and returns its output.
-fn systemctl(words: &[&str]) -> Result<String, AppError> {
-    run(words).map_err(|error| {
-        AppError::Refused(format!(
-            "`systemctl {}` has failed: {error}; see `systemctl status {LISTENER}`",
-            words.join(" ")
-        ))
-    })
+impl Manager {
+    /// Whether the service starts at boot, or at login.
+    pub(super) fn is_enabled(&self) -> Result<bool, AppError> {
+        Ok(self.property("UnitFileState")? == "enabled")
+    }
+
+    /// Enables the service, and starts it unless it is running.
+    pub(super) fn enable(&self) -> Result<(), AppError> {
+        self.systemctl(&["enable", "--now", LISTENER]).map(drop)
+    }
+
+    /// Disables the service, and stops it.
+    pub(super) fn disable(&self) -> Result<(), AppError> {
+        self.systemctl(&["disable", "--now", LISTENER]).map(drop)
+    }
+
+    /// Restarts the service, and with it any helper that mounts its private folders.
+    pub(super) fn restart(&self) -> Result<(), AppError> {
+        self.systemctl(&["restart", LISTENER]).map(drop)
+    }
+
+    /// What follows `systemctl` or `journalctl` in a command for this instance.
+    pub(super) fn flag(&self) -> &'static str {
+        match self {
+            Manager::System => "",
+            Manager::User(_) => " --user",
+        }
+    }
+
+    fn property(&self, name: &str) -> Result<String, AppError> {
+        self.systemctl(&["show", "--value", "--property", name, LISTENER])
+    }
+
+    /// Runs `systemctl`, and returns its output.
+    fn systemctl(&self, words: &[&str]) -> Result<String, AppError> {
+        let mut command = Command::new("systemctl");
+        if let Manager::User(user) = self {
+            user.run_in_session(command.arg("--user"));
+        }
+        let flag = self.flag();
+        run(command, words).map_err(|error| {
+            AppError::Refused(format!(
+                "`systemctl{flag} {}` has failed: {error}; see `systemctl{flag} status {LISTENER}`",
+                words.join(" ")
+            ))
+        })
+    }
 }
 
 /// The child is detached from the terminal, so Ctrl-C cannot end it halfway. Its few lines fit into the pipes.
-fn run(words: &[&str]) -> io::Result<String> {
-    let mut command = Command::new("systemctl");
+fn run(mut command: Command, words: &[&str]) -> io::Result<String> {
     command.args(words).stdin(Stdio::null());
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = Child::spawn(command, LIMITS)?;

@@ -5,6 +5,7 @@ mod fakes;
 use std::fs;
 
 use super::dialogue::Answers;
+use super::machine::UserKey;
 use super::{address_to_show, take_steps};
 use crate::key::key_file::is_drawn;
 use crate::storage::folder::tests::Scratch;
@@ -96,6 +97,20 @@ fn open_box() -> FakeBox {
     }
 }
 
+fn library(path: &str) -> Answers {
+    Answers {
+        music: Some(path.into()),
+        ..Answers::default()
+    }
+}
+
+fn on_a_desktop(machine: FakeBox) -> FakeBox {
+    FakeBox {
+        has_sound_server: true,
+        ..machine
+    }
+}
+
 /// A folder with a song, and its path.
 fn music(name: &str) -> (Scratch, String) {
     let folder = Scratch::new(&format!("setup-{name}"));
@@ -113,7 +128,7 @@ fn first_box_has_its_passphrase_before_it_starts_and_gets_name_and_device_throug
     let words = machine.key.unwrap().first;
     assert!(is_drawn(&words));
     run.shows(&words)
-        .shows("Skipping vc4-hdmi-0")
+        .shows("Skipping vc4-hdmi-0: it is not available")
         .shows("Songs found so far: 12");
     let log = format!("key, start, name Counter, chime {DAC}, chime {JACK}, settings, restart");
     assert_eq!(machine.log.join(", "), log);
@@ -401,7 +416,10 @@ fn folder_that_the_service_cannot_read_is_an_error_with_a_remedy_and_is_not_kept
     for file in ["", "library = /srv/music # ours\n"] {
         let mut machine = FakeBox::in_use(file);
         machine.can_read_music = false;
-        attended(&mut machine, &["", "", &path]).fails("chmod -R a+rX");
+        unattended(&mut machine, library(&path)).fails("chmod -R a+rX");
+        attended(&mut machine, &["", "", &path])
+            .shows("chmod -R a+rX")
+            .fails("stopped");
         assert_eq!(machine.file, file);
         assert_eq!(machine.running_with.unwrap(), file);
     }
@@ -414,4 +432,96 @@ fn folder_that_was_added_by_hand_is_offered_after_a_restart() {
     machine.file = format!("library = {path}\n");
     attended(&mut machine, &["", "", ""]).succeeds();
     assert_eq!(machine.log, ["restart"]);
+}
+
+#[test]
+fn chmod_is_not_suggested_for_a_folder_with_anything_but_music() {
+    for private in [
+        ".ssh/id",
+        "a/b/diary.txt",
+        "photo.jpg",
+        "film.mp4",
+        ".memos/a.wav",
+    ] {
+        let (folder, path) = music("private");
+        let file = folder.0.join(private);
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, "").unwrap();
+        let mut machine = FakeBox::in_use("");
+        machine.can_read_music = false;
+        let mixed = unattended(&mut machine, library(&path)).fails("a folder of their own");
+        fs::remove_file(folder.0.join("song.mp3")).unwrap();
+        let bare = attended(&mut machine, &["", "", &path, "no"])
+            .succeeds()
+            .shows("no songs");
+        assert!(
+            !(mixed.errors + &bare.screen).contains("chmod"),
+            "{private}"
+        );
+    }
+}
+
+#[test]
+fn suggested_folder_is_chosen_by_its_number_after_wrong_answers() {
+    let (folder, path) = music("number");
+    let mut machine = FakeBox::in_use("");
+    machine.music_folders = vec!["/gone".into(), folder.0.clone()];
+    let typed = ["", "", "0", "3", "1", "''", "'open", "smb://nas/music", "2"];
+    attended(&mut machine, &typed)
+        .succeeds()
+        .shows(&format!("2  {path}"))
+        .shows("mount a network share");
+    assert_eq!(machine.file, format!("library = {path}\n"));
+}
+
+#[test]
+#[cfg(unix)]
+fn folder_may_be_typed_plainly_or_quoted_as_for_a_shell() {
+    let (folder, path) = music("quoted");
+    fs::create_dir(folder.0.join("Rock 'n' Roll")).unwrap();
+    for typed in [
+        format!("{path}/Rock 'n' Roll"),
+        format!(r#""{path}/Rock 'n' Roll""#),
+        format!(r"'{path}/Rock '\''n'\'' Roll' "),
+        format!(r"{path}/Rock\ \'n\'\ Roll/"),
+    ] {
+        let mut machine = FakeBox::in_use("");
+        attended(&mut machine, &["", "", &typed]).succeeds();
+        assert_eq!(machine.file, format!("library = {path}/Rock 'n' Roll\n"));
+    }
+}
+
+#[test]
+fn desktop_gets_the_user_service_which_tries_no_bare_card_and_is_kept() {
+    let mut machine = on_a_desktop(FakeBox::fresh());
+    attended(&mut machine, &["y", "", "", "", "n", "y", "y", ""])
+        .succeeds()
+        .shows("only while you are logged in");
+    attended(&mut machine, &["", "", ""]).succeeds();
+    unattended(&mut machine, Answers::default()).succeeds();
+    assert_eq!(
+        machine.log,
+        ["key", "move", "chime default", "chime default"]
+    );
+}
+
+#[test]
+fn unattended_desktop_gets_the_system_service_and_enter_keeps_it() {
+    let mut machine = on_a_desktop(FakeBox::fresh());
+    unattended(&mut machine, first_box(None)).succeeds();
+    attended(&mut machine, &["", "", "", ""])
+        .succeeds()
+        .shows("user service instead? [y/N]");
+    assert_eq!(machine.log, ["key", "start"]);
+}
+
+#[test]
+fn user_with_another_passphrase_is_told_so_and_gets_no_user_service() {
+    let mut machine = on_a_desktop(FakeBox::in_use(""));
+    machine.user_key = UserKey::Unusable("it differs".into());
+    unattended(&mut machine, Answers::default())
+        .succeeds()
+        .shows("need sudo, because it differs");
+    attended(&mut machine, &["y"]).fails("it differs");
+    assert_eq!(machine.log, [""; 0]);
 }

@@ -164,4 +164,7 @@ pub struct Devices {
     pub chosen: Option<String>,
     /// Whether the computer's own flag or setting decides.
     pub fixed: bool,
+    /// Why the speaker's device cannot be opened, in words. It is left out unless a reason is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) failure: Option<String>,
 }

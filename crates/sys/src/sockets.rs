@@ -437,5 +437,17 @@ fn targets(config: &SocketConfig) -> [SockAddr; 3] {
     [MEDIA, RTCP, CONTROL].map(|index| scoped(config.group_of(index), &config.interface).into())
 }
 
+/// Describes a failure to send, with a hint if the system may have withheld a permission.
+pub fn describe_send_error(error: &io::Error) -> String {
+    with_hint(error, crate::system::sockets::PERMISSION_HINT)
+}
+
+fn with_hint(error: &io::Error, hint: Option<&str>) -> String {
+    match hint {
+        Some(hint) if error.kind() == io::ErrorKind::HostUnreachable => format!("{error} ({hint})"),
+        _ => error.to_string(),
+    }
+}
+
 #[cfg(test)]
 mod tests;

@@ -99,6 +99,7 @@ impl<P: Platform> Services<P> {
             storage: parts.storage,
             servers: parts.servers,
             needs_turn: false,
+            device_news: None,
             send_failed_at: None,
             outputs: VecDeque::new(),
             session,

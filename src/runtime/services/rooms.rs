@@ -4,6 +4,7 @@ use super::Services;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
 use crate::network::session::Platform;
+use crate::notice::DeviceNews;
 use crate::site::request::{Devices, MoveTemporarily, RoomCall};
 use lanradio_core::site::room_settings::DEVICE;
 use lanradio_core::site::{Edit, Move};
@@ -25,10 +26,16 @@ impl<P: Platform> Services<P> {
         };
         let chosen = settings.room.device().map(Into::into);
         let fixed = self.config.site.room.get(&DEVICE).is_some();
+        let is_current = |news: &&DeviceNews| {
+            speaker.state().is_silent && settings.room.device().is_none_or(|id| id == news.name)
+        };
+        let news = self.device_news.as_ref().filter(is_current);
+        let failure = news.and_then(|news| news.reason.clone());
         speaker.list_devices(reply.map(move |devices| Devices {
             devices,
             chosen,
             fixed,
+            failure,
         }));
     }
 

@@ -16,6 +16,7 @@ use crate::station::tuner::{self, Tuner};
 use crate::timetable::service::{self as timetable, TimetableService};
 use lanradio_core::clips::Peer;
 use lanradio_core::site::{self, Settings};
+use lanradio_sys::sockets::describe_send_error;
 use lanradio_wire::site::{Body, resume};
 
 /// A failure to send within this time of the previous one is not reported again.
@@ -112,6 +113,9 @@ impl<P: Platform> Services<P> {
         );
         if let Some(speaker) = &mut self.speaker {
             while let Some(notice) = speaker.poll_notice() {
+                if let Notice::Device { news, .. } = &notice {
+                    self.device_news = Some(news.clone());
+                }
                 self.outputs.push_back(Output::Notice(notice));
             }
             speaker.follow(engine.selector_mut());
@@ -354,8 +358,9 @@ impl<P: Platform> Services<P> {
         let previous = self.send_failed_at.replace(now);
         if previous.is_none_or(|at| now.since(at) >= FAILURE_QUIET_TIME) {
             self.report(Notice::Warning(format!(
-                "cannot send on {}: {error}; the music resumes when the network is back",
-                self.session.interface()
+                "cannot send on {}: {}; the music resumes when the network is back",
+                self.session.interface(),
+                describe_send_error(error)
             )));
         }
     }

@@ -2,14 +2,14 @@
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::device_names::OutputDevice;
 use crate::error::AppError;
 use crate::key::key_file::Phrases;
 use crate::settings_text::SettingsText;
 use crate::setup::dialogue::Dialogue;
-use crate::setup::machine::{Boxes, Devices, Key, Machine, Room};
+use crate::setup::machine::{Boxes, Devices, Key, Machine, Room, UserKey};
 use lanradio_sys::sound::Card;
 
 pub(super) const HDMI: &str = "plughw:CARD=vc4hdmi0,DEV=0";
@@ -33,6 +33,10 @@ pub(super) struct FakeBox {
     pub(super) device: Option<String>,
     pub(super) is_muted: bool,
     pub(super) can_read_music: bool,
+    pub(super) music_folders: Vec<PathBuf>,
+    pub(super) user_key: UserKey,
+    pub(super) has_sound_server: bool,
+    pub(super) is_user_service: bool,
     /// Every change, in order.
     pub(super) log: Vec<String>,
 }
@@ -66,6 +70,10 @@ impl FakeBox {
             device: None,
             is_muted: false,
             can_read_music: true,
+            music_folders: Vec::new(),
+            user_key: UserKey::Unchanged,
+            has_sound_server: false,
+            is_user_service: false,
             log: Vec::new(),
         }
     }
@@ -129,6 +137,29 @@ impl Machine for FakeBox {
         Ok(boxes)
     }
 
+    fn share_key(&mut self) -> Result<UserKey, AppError> {
+        Ok(self.user_key.clone())
+    }
+
+    fn music_folders(&self) -> Vec<PathBuf> {
+        self.music_folders.clone()
+    }
+
+    fn has_sound_server(&self) -> bool {
+        self.has_sound_server
+    }
+
+    fn is_user_service(&self) -> bool {
+        self.is_user_service
+    }
+
+    fn move_to_user_service(&mut self) -> Result<(), AppError> {
+        self.is_user_service = true;
+        self.running_with = Some(self.file.clone());
+        self.log.push("move".into());
+        Ok(())
+    }
+
     fn was_in_use(&self) -> bool {
         self.was_in_use
     }
@@ -180,6 +211,7 @@ impl Machine for FakeBox {
         Ok(Devices {
             listed: listed.into(),
             chosen: self.device.clone(),
+            failure: (self.device.as_deref() == Some(HDMI)).then(|| "it is not available".into()),
         })
     }
 
@@ -190,8 +222,8 @@ impl Machine for FakeBox {
     }
 
     fn play_chime(&mut self) -> Result<(), AppError> {
-        match self.device.as_deref().expect("a chosen device") {
-            HDMI => return Err(AppError::Refused("it is not available".into())),
+        match self.device.as_deref().unwrap_or("default") {
+            HDMI => return Err(AppError::Refused("the room has no sound".into())),
             id => self.log.push(format!("chime {id}")),
         }
         Ok(())

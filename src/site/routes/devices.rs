@@ -76,6 +76,7 @@ mod tests {
             }],
             chosen: None,
             fixed: false,
+            failure: None,
         };
         for id in ["plughw:CARD=DAC,DEV=0", "default"] {
             assert_eq!(check(&devices, "bar", id), Ok(()));

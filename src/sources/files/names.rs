@@ -38,7 +38,7 @@ const SYSTEM_FOLDERS: [&str; 15] = [
 ];
 
 /// True if the path has the extension of an audio file.
-pub(super) fn is_music(path: &Path) -> bool {
+pub(crate) fn is_music(path: &Path) -> bool {
     has_extension(path, &MUSIC)
 }
 
@@ -53,7 +53,7 @@ pub(super) fn is_cue_sheet(path: &Path) -> bool {
 }
 
 /// True if the path has one of these extensions, in any letter case.
-pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
+pub(crate) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     let extension = path.extension().unwrap_or_default();
     extensions
         .iter()
@@ -82,7 +82,7 @@ pub(super) fn is_system_folder(name: &OsStr) -> bool {
 }
 
 /// True for `http://…`, `rtsp://…` and so on.
-pub(super) fn has_scheme(text: &str) -> bool {
+pub(crate) fn has_scheme(text: &str) -> bool {
     text.split_once("://").is_some_and(|(scheme, _)| {
         // A single letter is a Windows drive.
         scheme.len() > 1 && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric())

@@ -3,5 +3,6 @@
 mod disk;
 mod fuse;
 mod long;
+mod setup;
 mod shares;
 mod slow_readers;

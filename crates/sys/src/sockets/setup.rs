@@ -90,9 +90,11 @@ pub(crate) fn join(
     interface: &Interface,
 ) -> Result<(), SocketError> {
     let joined = match group {
-        IpAddr::V4(v4) => socket
-            .join_multicast_v4_n(&v4, &InterfaceIndexOrAddress::Index(interface.index))
-            .or_else(|error| socket.join_multicast_v4(&v4, &address_of(interface).ok_or(error)?)),
+        IpAddr::V4(v4) => change_membership(
+            interface,
+            |index| socket.join_multicast_v4_n(&v4, index),
+            |address| socket.join_multicast_v4(&v4, address),
+        ),
         IpAddr::V6(v6) => socket.join_multicast_v6(&v6, interface.index),
     };
     if interface.lacks_multicast() {
@@ -109,19 +111,31 @@ pub(crate) fn join(
 /// Leaves `group`. Errors are ignored, because the group may not have been joined or the interface may be gone.
 pub(crate) fn leave(socket: &Socket, group: IpAddr, interface: &Interface) {
     let _ = match group {
-        IpAddr::V4(v4) => socket
-            .leave_multicast_v4_n(&v4, &InterfaceIndexOrAddress::Index(interface.index))
-            .or_else(|error| socket.leave_multicast_v4(&v4, &address_of(interface).ok_or(error)?)),
+        IpAddr::V4(v4) => change_membership(
+            interface,
+            |index| socket.leave_multicast_v4_n(&v4, index),
+            |address| socket.leave_multicast_v4(&v4, address),
+        ),
         IpAddr::V6(v6) => socket.leave_multicast_v6(&v6, interface.index),
     };
 }
 
-/// The IPv4 address that identifies `interface` in a membership request if its index is refused. The index is preferred because it outlasts
-/// address changes, but Wine and QEMU understand only addresses.
-fn address_of(interface: &Interface) -> Option<Ipv4Addr> {
-    match interface.source_for(Ipv4Addr::UNSPECIFIED.into())? {
-        IpAddr::V4(address) => Some(address),
-        IpAddr::V6(_) => None,
+/// Makes an IPv4 membership request, which names `interface` by its index or by its address.
+///
+/// The index is preferred because it outlasts address changes, which the loopback interface does not have. Wine and QEMU refuse an index,
+/// and macOS ignores it.
+fn change_membership(
+    interface: &Interface,
+    by_index: impl FnOnce(&InterfaceIndexOrAddress) -> io::Result<()>,
+    by_address: impl FnOnce(&Ipv4Addr) -> io::Result<()>,
+) -> io::Result<()> {
+    let index = InterfaceIndexOrAddress::Index(interface.index);
+    match interface.source_for(Ipv4Addr::UNSPECIFIED.into()) {
+        Some(IpAddr::V4(address)) if interface.loopback || !system::JOINS_BY_INDEX => {
+            by_address(&address)
+        }
+        Some(IpAddr::V4(address)) => by_index(&index).or_else(|_| by_address(&address)),
+        _ => by_index(&index),
     }
 }
 

@@ -404,3 +404,10 @@ fn wait_reports_the_waker_and_the_other_source_with_and_without_a_bundle() {
         assert_eq!(wait(Some(Instant::default()), None), (false, false));
     }
 }
+
+#[test]
+fn only_an_unreachable_host_gets_the_hint_about_a_permission() {
+    let text = |kind: io::ErrorKind| with_hint(&kind.into(), Some("allow it"));
+    assert!(text(io::ErrorKind::HostUnreachable).ends_with("(allow it)"));
+    assert!(!text(io::ErrorKind::NetworkDown).contains("allow it"));
+}

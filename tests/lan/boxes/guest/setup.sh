@@ -98,7 +98,9 @@ expect "$words" cat "$screen"
 expect "#key=$(lanradio key page)" cat "$screen"
 expect █ cat "$screen"
 expect 'Songs found so far: 1.' cat "$screen"
-expect 'with sudo' setpriv --reuid pi --regid nogroup --clear-groups env HOME=/home/pi lanradio qr
+expect '1  /home/pi/Music' cat "$screen"
+expect Counter setpriv --reuid pi --regid nogroup --clear-groups env HOME=/home/pi lanradio rooms
+expect 'with sudo' setpriv --reuid nobody --regid nogroup --clear-groups env HOME=/nonexistent lanradio qr
 systemctl is-enabled --quiet lanradio-listen || fail "the service is not enabled"
 await 10 is_offered homesong
 [ "$(stat -c %a /home/pi /etc/lanradio.key /etc/lanradio.conf | xargs)" = '700 600 644' ] || fail "a file has the wrong permissions"

@@ -1,6 +1,7 @@
 //! Linux features beyond POSIX.
 
 mod bundle;
+mod credentials;
 mod igmp;
 pub mod mounts;
 mod netlink;
@@ -23,11 +24,17 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::adapter::Interface;
 pub(crate) use bundle::Bundle;
+pub(super) use credentials::as_user;
 pub(crate) use igmp::announces_leaving;
 pub use igmp::has_old_querier;
 pub(crate) use netlink::Changes;
 pub(crate) use priority::raise_priority;
 pub(crate) use uptime::{boot_time, uptime};
+
+/// Whether an IPv4 membership request can name its interface by index.
+pub(crate) const JOINS_BY_INDEX: bool = true;
+/// The remedy for "No route to host", on a system where that error can mean a missing permission.
+pub(crate) const PERMISSION_HINT: Option<&str> = None;
 
 /// The command that installs a program on the systems that lanradio is packaged for, without the program's name.
 pub const INSTALL_COMMAND: &str = "sudo apt install";

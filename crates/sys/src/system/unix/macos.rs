@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use nix::poll::{PollFd, PollTimeout};
 use nix::time::ClockId;
+use nix::unistd::User;
 use socket2::Socket;
 
 pub use crate::system::portable::*;
@@ -20,6 +21,13 @@ pub(crate) fn uptime() -> Duration {
     let clock = ClockId::from_raw(nix::libc::CLOCK_MONOTONIC_RAW);
     nix::time::clock_gettime(clock).map_or(Duration::ZERO, Duration::from)
 }
+
+/// Whether an IPv4 membership request can name its interface by index. macOS ignores the index, and joins on the routed interface.
+pub(crate) const JOINS_BY_INDEX: bool = false;
+/// The remedy for "No route to host", on a system where that error can mean a missing permission.
+pub(crate) const PERMISSION_HINT: Option<&str> = Some(
+    "allow Local Network for the app that runs lanradio, in System Settings > Privacy & Security",
+);
 
 /// The command that installs a program, without the program's name.
 pub const INSTALL_COMMAND: &str = "brew install";
@@ -50,4 +58,9 @@ pub(super) fn is_wireless(_: &str) -> bool {
 /// Lets other sockets bind the same port. On the BSDs, `SO_REUSEADDR` alone does not allow that.
 pub(super) fn share_group(socket: &Socket, _: SocketAddr) -> io::Result<()> {
     socket.set_reuse_port(true)
+}
+
+/// Always fails: only the packaged services of Linux need to act for another user.
+pub(super) fn as_user<T>(_: &User, _work: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    Err(io::ErrorKind::Unsupported.into())
 }

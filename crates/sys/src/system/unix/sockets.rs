@@ -17,7 +17,8 @@ use socket2::Socket;
 
 use super::kernel;
 pub(crate) use super::kernel::{
-    announces_leaving, force_receive_buffer, only_on, receive_buffer_bytes, send_from,
+    JOINS_BY_INDEX, PERMISSION_HINT, announces_leaving, force_receive_buffer, only_on,
+    receive_buffer_bytes, send_from,
 };
 pub use super::kernel::{give_up_after, has_old_querier, listen_early};
 use super::wait::Source;

@@ -3,9 +3,65 @@
 use std::fs::{File, Metadata, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
-use std::path::PathBuf;
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use nix::unistd::{User, geteuid};
+
+use super::kernel;
+
+/// The ordinary user who has started this process through sudo.
+#[derive(Clone, Debug)]
+pub struct SudoUser(User);
+
+impl SudoUser {
+    /// Returns `None` without sudo, if root has used sudo, or if this process does not run as root.
+    pub fn find() -> Option<SudoUser> {
+        let user = User::from_name(&std::env::var("SUDO_USER").ok()?).ok()??;
+        (is_root() && !user.uid.is_root()).then_some(SudoUser(user))
+    }
+
+    /// The login name.
+    pub fn name(&self) -> &str {
+        &self.0.name
+    }
+
+    /// The home directory.
+    pub fn home(&self) -> &Path {
+        &self.0.dir
+    }
+
+    /// Whether the user's session offers PipeWire or PulseAudio.
+    pub fn has_sound_server(&self) -> bool {
+        let sockets = ["pipewire-0", "pulse/native"];
+        sockets
+            .iter()
+            .any(|socket| self.runtime_folder().join(socket).exists())
+    }
+
+    /// Runs `work` with the user's privileges, so that a link in the home directory leads nowhere that the user could not go. This affects
+    /// all threads.
+    ///
+    /// # Errors
+    /// If the privileges cannot be changed, or `work` fails.
+    pub fn act<T>(&self, work: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+        kernel::as_user(&self.0, work)
+    }
+
+    /// Makes `command` run as the user, in the user's session.
+    pub fn run_in_session(&self, command: &mut Command) {
+        command.uid(self.0.uid.as_raw()).gid(self.0.gid.as_raw());
+        command
+            .env("HOME", self.home())
+            .env("XDG_RUNTIME_DIR", self.runtime_folder())
+            .env_remove("DBUS_SESSION_BUS_ADDRESS");
+    }
+
+    fn runtime_folder(&self) -> PathBuf {
+        format!("/run/user/{}", self.0.uid).into()
+    }
+}
 
 /// Whether this process runs as root.
 pub fn is_root() -> bool {

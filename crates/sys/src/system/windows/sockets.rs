@@ -18,6 +18,11 @@ pub(crate) use crate::system::portable::{
 };
 pub use crate::system::portable::{give_up_after, has_old_querier, listen_early};
 
+/// Whether an IPv4 membership request can name its interface by index.
+pub(crate) const JOINS_BY_INDEX: bool = true;
+/// The remedy for "No route to host", on a system where that error can mean a missing permission.
+pub(crate) const PERMISSION_HINT: Option<&str> = None;
+
 /// The state needed to wait for one UDP socket and to read it.
 #[derive(Debug)]
 pub(crate) struct Reader {
