@@ -122,7 +122,7 @@ fn store(path: &Path, phrases: &Phrases, console: &mut dyn Console) -> Result<()
         update_copy(before.as_ref(), phrases, console);
     } else if before.is_none() && own.as_deref() == Some(path) {
         console.warn(&format!(
-            "this changes only your own passphrase; to change the system's in {}, run the command with sudo",
+            "this changes only your own passphrase; the system's in {} changes only with sudo, and needs the same words",
             system.display()
         ));
     }

@@ -161,9 +161,7 @@ impl Reason {
 
     pub(crate) fn remedy(self) -> &'static str {
         match self {
-            Reason::NoPermission => {
-                "let lanradio's user read the music, for example with chmod -R a+rX"
-            }
+            Reason::NoPermission => "if that is music, make it readable for lanradio's user",
             Reason::DiskError => "check the disk, or the server of its share",
             Reason::Damaged => "copy such files again, or remove them",
             Reason::NeedsFfmpeg => "install ffmpeg on that computer",

@@ -144,7 +144,13 @@ impl Machine for Computer {
         Ok(match &self.config.key {
             KeySource::Ignored => Key::Ignored,
             // A dangling link is an error, not a missing passphrase.
-            KeySource::System(path) if path.symlink_metadata().is_err() => Key::Missing,
+            KeySource::System(path) if path.symlink_metadata().is_err() => match &self.manager {
+                Manager::System => Key::Missing,
+                // A user service that was enabled by hand may have only the user's own key file.
+                Manager::User(user) => user_copy::read(user)
+                    .map_err(|error| file_error("read", &user_copy::path(user), &error))?
+                    .map_or(Key::Missing, Key::Present),
+            },
             KeySource::System(path) | KeySource::Setting(path) => {
                 Key::Present(key_file::read(path)?)
             }
@@ -213,9 +219,14 @@ impl Machine for Computer {
             stopped?;
         }
         self.manager = Manager::User(user.clone());
+        let was_enabled = self.manager.is_enabled().unwrap_or(false);
         if let Err(error) = self.continue_room(&user) {
             // The user's systemd may be what has failed.
-            let _ = self.manager.disable();
+            let _ = if was_enabled {
+                self.manager.enable()
+            } else {
+                self.manager.disable()
+            };
             if self.was_in_use {
                 Manager::System.enable()?;
             }

@@ -21,7 +21,7 @@ pub(super) fn start_service(
             "You have a private copy of the passphrase in {}, so commands such as `lanradio status` need no sudo.",
             path.display()
         )),
-        UserKey::Unusable(why) => user.say(&format!("Your own lanradio commands need sudo, because {why}.")),
+        UserKey::Unusable(why) => user.say(&format!("Commands such as `lanradio status` need sudo, because {why}.")),
     }
     if !machine.is_user_service() && !wants_user_service(machine, user)? {
         user.say("Starting the service, which will also start at every boot.");
@@ -45,6 +45,6 @@ fn wants_user_service(machine: &dyn Machine, user: &mut dyn Dialogue) -> Result<
         return Ok(false);
     }
     user.say("You run a sound server (PipeWire or PulseAudio). The system service cannot share a sound card with it.");
-    user.say("The user service can, but it plays music and bells only while you are logged in.");
+    user.say("The user service can, but it plays music and bells only while you are logged in. Answer no if nobody logs in after a boot.");
     user.confirm("Use the user service instead?", Some(!machine.was_in_use()))
 }

@@ -48,8 +48,9 @@ pub(super) fn choose(
     if !user.is_attended() {
         return Ok(());
     }
+    let suggestions = machine.music_folders();
     loop {
-        let chosen = ask(present, &machine.music_folders(), user)?;
+        let chosen = ask(present, &suggestions, user)?;
         match apply(&chosen, present, machine, user)? {
             Verdict::Accepted => return Ok(()),
             Verdict::Rejected(why) => user.say(&format!("That did not work: {why}.")),

@@ -63,6 +63,9 @@ fn user_service_replaces_the_system_service_and_continues_its_site() {
         [ -z "$(find . ! -user pi)" ]
         [ "$(pi lanradio rooms | grep -cE 'online|offline')" = 1 ]
         says 08:00 pi lanradio schedule
+        rm /etc/lanradio.key
+        sudo lanradio setup --first-box yes --name Bar
+        says Bar pi lanradio rooms
         "#,
     );
 }
