@@ -14,6 +14,7 @@
 use std::time::Duration;
 
 use lanradio_core::doubling_delay::DoublingDelay;
+use lanradio_core::station::planner::RELEASE_AFTER;
 use lanradio_wire::time::Instant;
 
 /// The initial interval between attempts to open a missing device.
@@ -37,8 +38,6 @@ const STEADY_AFTER: Duration = Duration::from_secs(2);
 const IDLE_CHECK: Duration = Duration::from_secs(5);
 /// While a card stands in for the default device, that device and any better substitutes are tried at this interval.
 const TRY_BETTER_EVERY: Duration = Duration::from_secs(5);
-/// A device is released when nothing has been on air for this long.
-const RELEASE_AFTER: Duration = Duration::from_secs(10);
 
 /// The health of an open device.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

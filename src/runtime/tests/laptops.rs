@@ -42,14 +42,36 @@ fn device_opens_while_the_station_is_still_being_founded() {
 
 #[test]
 #[ignore = "slow"]
-fn pause_keeps_the_device_open_for_five_minutes() {
-    let (mut world, sender, den) = playing(&no_standby());
-    world.change(sender, Change::Pause);
-    for (after_s, is_wanted) in [(290.0, true), (15.0, false)] {
-        world.run(after_s);
+fn resume_finds_the_device_open_or_gives_it_time_to_open() {
+    for (pause_s, is_open, is_leader_killed) in [
+        (290.0, true, false),
+        (305.0, false, false),
+        (305.0, false, true),
+    ] {
+        let (mut world, sender, den) = playing(&flags());
+        world.until("a copy", |world| world[den].copied() > 0);
+        world.run(3.0);
+        world.change(sender, Change::Pause);
+        world.run(pause_s);
         world[den].output().is_wanted = false;
         world.run(2.0);
-        assert_eq!(world[den].output().is_wanted, is_wanted);
+        assert_eq!(world[den].output().is_wanted, is_open);
+
+        world[den].heard.clear();
+        world.change(sender, Change::Resume);
+        world.run(0.15);
+        assert!(world[den].output().is_wanted);
+        if is_leader_killed {
+            world.kill(sender);
+        }
+        world.run(0.6);
+        assert_eq!(!world[den].heard.is_empty(), is_open);
+        world.run(3.0);
+        let heard = &world[den].heard;
+        assert!(
+            heard.len() > 50 && heard.iter().all(Option::is_some),
+            "{pause_s} s, {is_leader_killed}: {heard:?}"
+        );
     }
 }
 

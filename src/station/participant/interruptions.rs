@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use super::Participant;
 use crate::station::member::Output;
+use lanradio_core::playout::player::Player;
+use lanradio_core::station::planner::KEEP_IN_PAUSE;
 use lanradio_wire::time::Instant;
 
-/// A pause keeps the sound device open for this long, because a Bluetooth loudspeaker can take longer to wake than the buffer lasts.
-const KEEP_DEVICE: Duration = Duration::from_secs(300);
 /// A tick that is this late means that the computer has slept.
 const SLEPT_AFTER: Duration = Duration::from_secs(2);
 
@@ -15,13 +15,15 @@ impl Participant {
     /// Keeps the sound device from being released at the beginning of a pause. Call it once a second.
     pub(super) fn keep_device_open(&mut self) {
         let engine = &self.member.engine;
-        let node = engine.node();
-        let is_paused =
-            engine.plays() && node.followed_term().is_some() && node.plan().queue().is_paused();
+        let is_idle = engine
+            .selector()
+            .player()
+            .is_some_and(Player::is_station_idle);
+        let is_paused = is_idle && engine.node().plan().queue().is_paused();
         self.paused_at = is_paused.then(|| self.paused_at.unwrap_or(self.now));
         if self
             .paused_at
-            .is_some_and(|at| self.now.since(at) < KEEP_DEVICE)
+            .is_some_and(|at| self.now.since(at) < KEEP_IN_PAUSE)
         {
             self.member.emit(Output::PrepareSpeaker);
         }

@@ -2,6 +2,7 @@
 
 mod laptop;
 
+use std::io::Write;
 use std::time::Duration;
 
 use testkit::measure::find;
@@ -47,7 +48,13 @@ fn assert_offset_after_4_s(
     std::thread::sleep(Duration::from_millis(5_200));
     let heard = second.heard(sink);
     assert_eq!(sounding_ms(&heard[at..at + RATE]), 1_000);
-    let window = &first.heard("Speakers")[at..at + 50 * MS];
+    let reference = first.heard("Speakers");
+    assert_eq!(
+        sounding_ms(&reference[at..at + RATE]),
+        1_000,
+        "the first room is disturbed"
+    );
+    let window = &reference[at..at + 50 * MS];
     let found = find(
         &heard,
         window,
@@ -79,6 +86,36 @@ fn first_song_is_heard_from_its_first_note_in_a_waiting_room_and_at_the_sender()
             let heard_ms = sounding_ms(&laptop.heard("Speakers"));
             assert!(heard_ms >= 1_995, "{alsa}, {latency_ms} ms: {heard_ms} ms");
         }
+    }
+}
+
+#[test]
+#[ignore = "run by make release-check"]
+fn slow_sink_that_was_released_plays_the_next_song_and_an_announcement_whole() {
+    let studio = Studio::new();
+    write_noise(&studio, 2);
+    let laptop = Laptop::start(&studio, "a", PULSE, 250);
+    let listener = listen(&laptop, "--name den");
+    // The open pipe keeps the station on air, and silent after its first sound.
+    let (_sender, mut pipe) = studio.start_piped("send -");
+    let mut endless = std::fs::read(studio.path("noise.wav")).unwrap();
+    endless[40..44].fill(0xff);
+    pipe.write_all(&endless).unwrap();
+    listener.wait_event("track");
+    let _adder = studio.start("add noise.wav");
+    for line in [
+        "announce --room den noise.wav",
+        "announce noise.wav",
+        "next",
+    ] {
+        wait_until("the device is released", || {
+            laptop.run("pactl list short sink-inputs").is_empty()
+        });
+        let from = now();
+        let _command = studio.start(line);
+        std::thread::sleep(Duration::from_secs(7));
+        let heard_ms = sounding_ms(&laptop.heard("Speakers")[from..]);
+        assert!(heard_ms >= 1_995, "{line}: {heard_ms} ms");
     }
 }
 

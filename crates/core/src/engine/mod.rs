@@ -40,6 +40,7 @@ use crate::station::random::Random;
 use crate::station::relays::Relays;
 use askers::Askers;
 use lanradio_wire::control::{ControlError, Message};
+use lanradio_wire::ids::PlanDigest;
 use lanradio_wire::presence::Ping;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, StationId, Term};
@@ -75,7 +76,7 @@ pub struct Config {
 /// An action or a notification for the engine's owner.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
-    /// A frame has arrived that will be played soon, or a station is being founded. Reopen the sound device if it was released.
+    /// A frame has arrived that will be played soon, or a station is about to send. Reopen the sound device if it was released.
     Prepare,
     /// An output of the node. The local player has already received whatever the node sends.
     Node(node::Output),
@@ -123,6 +124,8 @@ pub struct Engine {
     refused: Statistics,
     /// `Output::Prepare` is pending.
     must_prepare: bool,
+    /// The plan in the last heartbeat that the player has accepted.
+    heard_plan: Option<PlanDigest>,
     other_release_reported: bool,
     /// When the player last lacked a frame that other nodes may have.
     missed_at: Option<Instant>,
@@ -152,6 +155,7 @@ impl Engine {
             unicast: Unicast::new(random.bits()),
             refused: Statistics::default(),
             must_prepare: false,
+            heard_plan: None,
             ended: None,
             other_release_reported: false,
             missed_at: None,

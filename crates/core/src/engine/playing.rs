@@ -11,7 +11,7 @@ use crate::playout::station_selector::StationSelector;
 use crate::playout::store::Via;
 use crate::station::node::{self, StreamPacket};
 use lanradio_wire::command::Hush;
-use lanradio_wire::control::{Heartbeat, Message};
+use lanradio_wire::control::{Heartbeat, Message, State};
 use lanradio_wire::ids::{PlanDigest, ShortTerm};
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::time::Instant;
@@ -75,7 +75,11 @@ impl Engine {
         let now = self.now;
         if let Some(selector) = self.selector_for(beat.station) {
             // The player counts its own rejections.
-            let _ = selector.handle_heartbeat(beat, arrived, now);
+            if selector.handle_heartbeat(beat, arrived, now).is_ok() {
+                // A new plan is the first sign that a silence may end.
+                self.must_prepare |= self.heard_plan.replace(beat.plan) != Some(beat.plan)
+                    && beat.state == State::Idle;
+            }
             self.follow();
         }
     }

@@ -7,11 +7,13 @@
 //! * `proposals`: what the owners of songs ask for
 //! * `schedule`: appending the next song, and taking songs back
 //! * `laps`: a new order for each lap of a shuffled loop
+//! * `lead_in`: time for sound devices to open after a long silence
 //! * `losses`: owners that are gone, and packets that nobody can copy
 //! * `voices`: announcements
 
 mod commands;
 mod laps;
+mod lead_in;
 mod losses;
 mod proposals;
 mod schedule;
@@ -28,6 +30,8 @@ pub use commands::heard_song;
 use lanradio_wire::frames::Frames;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
+use lead_in::LeadIn;
+pub use lead_in::{KEEP_IN_PAUSE, RELEASE_AFTER};
 pub use schedule::after_live;
 
 /// The distance from a standby's base to its horizon, in frames.
@@ -57,6 +61,7 @@ pub struct Planner {
     replaced_by: Option<NodeId>,
     /// The song that began last, while the station may have a shuffled loop.
     begun: Option<EntryId>,
+    lead_in: LeadIn,
     notices: VecDeque<Notice>,
 }
 
@@ -124,6 +129,7 @@ impl Planner {
             awaits_adoption_until: BTreeMap::new(),
             replaced_by: None,
             begun: None,
+            lead_in: LeadIn::default(),
             notices: VecDeque::new(),
         }
     }

@@ -20,6 +20,9 @@ impl Planning<'_> {
     /// Closes the last span if its length is known, and schedules songs until enough lies ahead of frame `next`.
     pub fn extend(&mut self, next: FrameIndex) {
         self.review_owners();
+        if self.planner.lead_in.holds_back(self.plan, &self.air) {
+            return;
+        }
         if self.plan.queue().is_paused() {
             self.review_cued();
             return;

@@ -1,0 +1,55 @@
+//! The lead-in: a leader's wait before it ends a silence in which rooms have released their sound devices.
+//!
+//! A room reopens its device when the plan of an idle station changes. A slow loudspeaker leaves too little of the buffer for that, so
+//! the leader stays idle for a moment longer.
+//!
+//! The song is not scheduled meanwhile. If the leader died, a lone survivor would follow a timeline that has frames, and never begin a run.
+
+use std::time::Duration;
+
+use super::Air;
+use crate::station::plan::Plan;
+use lanradio_wire::ids::FRAME_MICROS;
+
+/// A room releases its sound device after this long with nothing to play.
+pub const RELEASE_AFTER: Duration = Duration::from_secs(10);
+/// In a pause, it keeps the device for this long, so that most resumes need no lead-in.
+pub const KEEP_IN_PAUSE: Duration = Duration::from_secs(300);
+/// The time for the next heartbeat, and for a device to open.
+const TIME_TO_OPEN: Duration = Duration::from_millis(500);
+
+/// A leader's state in the current silence.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum LeadIn {
+    /// The leader has not run out of songs.
+    #[default]
+    Needless,
+    /// It has none, and the rooms keep their devices open for this long after the last frame.
+    Silent { open_for: Duration },
+    /// It has one again, and lets the devices open until the silence has this length.
+    Opening { until: Duration },
+}
+
+impl LeadIn {
+    /// Follows the leader's plan. Returns true while no song may be scheduled.
+    pub(super) fn holds_back(&mut self, plan: &Plan, air: &Air) -> bool {
+        let silence = Duration::from_micros(air.silent_slots.saturating_mul(FRAME_MICROS));
+        // Live sound and announcements are scheduled already. The former cannot wait, and the latter begin with silence.
+        let has_song =
+            || plan.timeline.span_at(air.next).is_none() && plan.queue().next().is_some();
+        *self = match *self {
+            _ if !air.is_idle => LeadIn::Needless,
+            _ if plan.queue().is_paused() => LeadIn::Silent {
+                open_for: KEEP_IN_PAUSE,
+            },
+            _ if !has_song() => LeadIn::Silent {
+                open_for: RELEASE_AFTER,
+            },
+            LeadIn::Silent { open_for } if silence >= open_for => LeadIn::Opening {
+                until: silence + TIME_TO_OPEN,
+            },
+            unchanged => unchanged,
+        };
+        matches!(*self, LeadIn::Opening { until } if silence < until)
+    }
+}
