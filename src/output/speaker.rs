@@ -27,7 +27,7 @@ pub(crate) struct SpeakerState {
     pub(crate) in_step: Option<InStep>,
     /// The device is missing, hangs or keeps failing, or the file cannot be written.
     pub(crate) is_silent: bool,
-    /// Why the desktop's sound server plays nothing, if it does not.
+    /// Why the desktop's sound server is silent, if it is.
     pub(crate) silence: Option<Silence>,
 }
 

@@ -12,8 +12,8 @@
 
 mod alarm;
 mod clips;
+mod config;
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
@@ -27,7 +27,8 @@ use crate::error::AppError;
 use crate::notice::Notice;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::pcm_stdout::PcmStdout;
-use crate::output::wav::{self, WavFile};
+use crate::output::wav::WavFile;
+pub use config::OutputConfig;
 use lanradio_media::opus::{FRAME_VALUES, sample_to_i16};
 use lanradio_media::tone::Tone;
 use lanradio_sys::wait::Waker;
@@ -45,19 +46,6 @@ const DISK_TIMEOUT: Duration = Duration::from_millis(200);
 const AVERAGED_BLOCKS: f64 = 50.0;
 /// How long a pipe's reader may take to drain the queue when the listener stops.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// The destination of the sound.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum OutputConfig {
-    /// A sound device.
-    Device(DeviceChoice),
-    /// No output: the sound is decoded and discarded.
-    Null,
-    /// A WAV file.
-    File(PathBuf),
-    /// s16le 48 kHz stereo on standard output.
-    Stdout,
-}
 
 /// The warning for a recording that lost blocks to a slow disk.
 const HOLE_WARNING: &str = "part of the recording is missing: the disk accepted no data for 30 seconds (is it busy or disconnected?)";
@@ -120,30 +108,6 @@ pub struct Output {
     is_stalled: bool,
     /// Whether the user has been warned of a hole in the recording.
     reported_hole: bool,
-}
-
-impl OutputConfig {
-    /// The name that identifies a sound device across runs; `None` for other outputs.
-    pub fn name(&self) -> Option<&str> {
-        match self {
-            OutputConfig::Device(DeviceChoice::Default) => Some("default"),
-            OutputConfig::Device(DeviceChoice::Named(name) | DeviceChoice::Offered(name)) => {
-                Some(name)
-            }
-            OutputConfig::Null | OutputConfig::File(_) | OutputConfig::Stdout => None,
-        }
-    }
-
-    /// Checks that the output can probably be opened, before a station is joined for it. It changes nothing.
-    ///
-    /// # Errors
-    /// If the file's folder is missing, or its path names something other than a file.
-    pub fn check(&self) -> Result<(), AppError> {
-        match self {
-            OutputConfig::File(path) => Ok(wav::check(path)?),
-            OutputConfig::Device(_) | OutputConfig::Null | OutputConfig::Stdout => Ok(()),
-        }
-    }
 }
 
 impl Output {
@@ -306,7 +270,7 @@ impl Output {
         opening.into_iter().chain(self.fill_timeout()).min()
     }
 
-    /// Why the desktop's sound server plays nothing, if it does not.
+    /// Why the desktop's sound server is silent, if it is.
     pub(crate) fn silence(&self) -> Option<Silence> {
         self.speaker()?.silence
     }

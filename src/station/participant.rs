@@ -15,6 +15,7 @@ mod events;
 mod idle_pause;
 mod interruptions;
 mod keys;
+mod leaving;
 mod picks;
 mod sources;
 mod status_report;
@@ -43,9 +44,6 @@ pub(crate) use sources::Sources;
 use status_report::Reported;
 
 const SECOND: Duration = Duration::from_secs(1);
-
-const HANDING_OVER: &str = "another computer takes over as soon as it has all of the music; press Ctrl-C again to leave now, or run lanradio stop \
- to end the music in all rooms of the station";
 
 /// The command that a participant runs.
 pub(crate) enum Role {
@@ -108,7 +106,7 @@ pub(crate) struct Participant {
     /// By this time, any station that is on air has been heard.
     knows_stations_at: Instant,
     next_tick: Instant,
-    /// When this node first saw the current pause.
+    /// When this node first saw the station paused and silent.
     paused_at: Option<Instant>,
     /// When the last of this node's own music was sent.
     own_end: Option<Instant>,
@@ -424,60 +422,6 @@ impl Participant {
             && self.member.engine.node().is_founding()
         {
             self.end(Err(AppError::Busy(stranger.sentence())));
-        }
-    }
-
-    /// Starts to leave the station, and tells the user if that has to wait for other nodes.
-    fn leave(&mut self) {
-        if matches!(self.phase, Phase::Leaving { .. } | Phase::Done(_)) {
-            return;
-        }
-        let engine = &mut self.member.engine;
-        let leads = engine.node().term().is_some();
-        engine.handle_leave(self.now);
-        let waits = engine.node().is_leaving();
-        self.phase = Phase::Leaving {
-            was_follower: waits && !leads,
-            reminded_at: self.now,
-        };
-        if waits {
-            let reason = self
-                .still_to_copy()
-                .map_or_else(String::new, |reason| reason + "; ");
-            let remedy = if leads {
-                HANDING_OVER
-            } else {
-                "press Ctrl-C again to leave now"
-            };
-            self.member.note(format!("{reason}{remedy}"));
-        }
-    }
-
-    /// Leaves once this node's own music has been heard to its end and no pick needs its files, while the music of others continues.
-    fn leave_after_own_music(&mut self) {
-        if !self.role.sends()
-            || self.outlasts_its_music()
-            || self.sources.is_speaking()
-            || self.is_looking_for_rooms()
-        {
-            return;
-        }
-        let node = self.member.engine.node();
-        let leads = node.has_led_to_own_end();
-        let is_over = !self.sources.music.is_open()
-            && (node.has_followed_to_own_end() || leads)
-            && !self.is_needed_by_picks();
-        self.own_end = is_over.then(|| self.own_end.unwrap_or(self.now));
-        let heard_after = self.buffer() + SECOND;
-        if self
-            .own_end
-            .is_some_and(|since| self.now.since(since) >= heard_after)
-        {
-            if leads {
-                self.leave();
-            } else {
-                self.end(Ok(()));
-            }
         }
     }
 

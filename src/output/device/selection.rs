@@ -142,6 +142,10 @@ fn try_chosen<D: Devices>(
 ) -> Result<D::Output, SoundError> {
     let mut all = devices.list()?;
     let server = match find(&all) {
+        // cpal would give it a shorter buffer.
+        Ok(entry) if entry.id == Plugin::PipeWire.name() => {
+            return devices.try_plugin(Plugin::PipeWire, &entry.id);
+        }
         Ok(entry) => return try_output(devices, &all, entry),
         Err(error @ SoundError::Name(NameError::Several { .. })) => return Err(error),
         Err(error) => devices.desktop().ok_or(error)?,

@@ -63,7 +63,7 @@ pub struct Speaker {
     volume: f32,
     /// When the ticks are next read, while the device's clock is not known.
     poll_at: Instant,
-    /// Why the desktop's sound server plays nothing, if it does not.
+    /// Why the desktop's sound server is silent, if it is.
     pub(crate) silence: Option<Silence>,
     /// Whether the device is missing or broken, so that nothing is heard.
     pub is_missing: bool,
@@ -287,6 +287,8 @@ impl Speaker {
                     Some(news)
                 }
                 Report::Released => {
+                    // Reopening a device that plays leaves a hole.
+                    self.cuts += u64::from(self.in_step().is_some());
                     self.open = None;
                     None
                 }

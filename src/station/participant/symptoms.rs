@@ -74,7 +74,13 @@ impl Participant {
     }
 
     fn check_mixer(&self) -> Option<Cause> {
-        match self.speaker?.silence? {
+        let engine = &self.member.engine;
+        let should_sound = engine.plays()
+            && !engine
+                .node()
+                .volume()
+                .is_some_and(|volume| volume.is_silent());
+        match self.speaker?.silence.filter(|_| should_sound)? {
             Silence::SinkMuted => Some(Cause::SinkMuted),
             Silence::StreamMuted => Some(Cause::StreamMuted),
             // These count as a missing device.

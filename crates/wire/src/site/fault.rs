@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// The most faults in a beacon. With that many of the longest, it still fits one datagram.
 pub const MAX_FAULTS: usize = 8;
-/// The subject of [`Cause::Dropouts`] that are not the network's fault. With a cause of their own, 0.1.3 could not name them.
+/// The subject of [`Cause::Dropouts`] that are not the network's fault. It is a subject because 0.1.3 would not recognise a new cause.
 pub const AT_THE_DEVICE: &str = "device";
 
 /// Something that is wrong at a node.
@@ -61,7 +61,7 @@ pub enum Cause {
     StreamMuted,
     /// It plays late, because its sound device needs a longer buffer. The subject is that buffer, as in `700ms`.
     SlowDevice,
-    /// It plays late, because it has a longer buffer than its station. The subject is that buffer.
+    /// It plays late, because it has a buffer of its own. The subject is the buffer that would do for all rooms.
     OwnBuffer,
     /// A cause that only a later release knows. It is never sent.
     #[serde(other)]

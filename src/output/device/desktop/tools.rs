@@ -21,7 +21,7 @@ const LIMITS: Limits = Limits {
     cpu: None,
 };
 /// Events come in bursts, as when a slider is dragged. Those within this time share one query.
-const SETTLE: Duration = Duration::from_millis(500);
+const SETTLE: Duration = Duration::from_millis(150);
 /// The size of a pipe, so that one read takes all events that are waiting.
 const EVENT_BUFFER_BYTES: usize = 64 << 10;
 /// Words in the events that matter. A query causes events too, but only about clients.
@@ -48,7 +48,7 @@ pub(crate) fn has_pipewire() -> bool {
 
 /// A subscription to a server's changes, which costs nothing while there are none. Dropping it ends the tool and its thread.
 pub(crate) struct Subscription {
-    states: Receiver<Option<Desktop>>,
+    states: Receiver<Desktop>,
     _tool: Child,
 }
 
@@ -63,7 +63,7 @@ impl Subscription {
             let mut events = BufReader::with_capacity(EVENT_BUFFER_BYTES, events);
             loop {
                 thread::rest(SETTLE);
-                if sender.send(query()).is_err() {
+                if query().is_some_and(|state| sender.send(state).is_err()) {
                     return;
                 }
                 waker.wake();
@@ -80,8 +80,8 @@ impl Subscription {
         })
     }
 
-    /// The next state, which is `None` if the server has not answered. The channel is disconnected once the server has gone.
-    pub(crate) fn poll_state(&self) -> Result<Option<Desktop>, TryRecvError> {
+    /// The next state. The channel is disconnected once the server has gone.
+    pub(crate) fn poll_state(&self) -> Result<Desktop, TryRecvError> {
         self.states.try_recv()
     }
 }

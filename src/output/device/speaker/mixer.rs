@@ -44,9 +44,7 @@ impl MixerWatch {
     pub(super) fn silence(&mut self) -> Option<Silence> {
         while let Some(subscription) = &self.subscription {
             match subscription.poll_state() {
-                Ok(desktop) => {
-                    self.silence = desktop.and_then(|desktop| desktop.silence(&self.device))
-                }
+                Ok(desktop) => self.silence = desktop.silence(&self.device),
                 Err(TryRecvError::Disconnected) => self.stop(),
                 Err(TryRecvError::Empty) => break,
             }

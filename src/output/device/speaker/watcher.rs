@@ -225,7 +225,11 @@ impl Watcher {
                 self.close(Report::Lost { news })
             }
             Action::Returned => self.report(Report::News(news("opened"))),
-            Action::Release => self.close(Report::Released),
+            Action::Release => {
+                // If the long period has made the room late, the next song tries the short one again.
+                self.period.is_starved &= !self.period.is_slow;
+                self.close(Report::Released)
+            }
         }
     }
 

@@ -4,6 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
+use std::time::Duration;
 
 use super::rings::{Drain, Feed};
 use super::{OpenDevice, Options};
@@ -13,6 +14,9 @@ use crate::output::device::desktop::sink_of_environment;
 use lanradio_media::SAMPLE_RATE;
 use lanradio_sys::sound::{Playback, Plugin};
 use lanradio_sys::thread;
+
+/// The rest after a wake-up without room for a period. The thread may have real-time priority, and so must never spin.
+const SPURIOUS_REST: Duration = Duration::from_millis(1);
 
 /// The thread of a stream. Dropping it waits until the stream is closed.
 struct Running {
@@ -53,6 +57,7 @@ fn play(playback: &Playback, mut drain: Drain, health: &DeviceHealth, must_stop:
     while !must_stop.load(Ordering::Relaxed) {
         let result = playback.wait().and_then(|latency| {
             let Some(latency) = latency else {
+                thread::rest(SPURIOUS_REST);
                 return Ok(());
             };
             drain.fill(&mut period, 2, latency.as_nanos() as u64);

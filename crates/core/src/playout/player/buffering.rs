@@ -39,7 +39,7 @@ const SAFE_WAIT: Duration = Duration::from_millis(100);
 pub enum Lag {
     /// Its device's latency and its negative delay do not fit into the buffer.
     Device,
-    /// It has a longer buffer than the station.
+    /// It has a buffer of its own, which is longer than the station's or too short for its device.
     OwnBuffer,
 }
 
@@ -110,11 +110,6 @@ impl Player {
             .then(|| Duration::from_millis((self.target_delay() - LEAST_WAIT).as_millis() as u64))
     }
 
-    /// How late this listener plays because the device's latency exceeds what the buffer allows.
-    pub fn behind(&self) -> Duration {
-        (self.wait() + self.config.output_latency).saturating_sub(self.target_delay())
-    }
-
     /// How much later this listener plays than the station's buffer and its own delay demand, in µs. It is negative for a listener with a
     /// shorter buffer.
     pub fn offset_us(&self) -> i64 {
@@ -129,9 +124,9 @@ impl Player {
         let least =
             Duration::from_micros(least_us.saturating_sub(self.config.delay_us).max(0) as u64);
         match self.buffering.adaptive {
-            None if least > self.buffer() => Some((Lag::Device, least)),
             _ if self.offset_us() <= 0 => None,
-            None => Some((Lag::OwnBuffer, self.buffer())),
+            None if self.config.buffer == BufferChoice::Station => Some((Lag::Device, least)),
+            None => Some((Lag::OwnBuffer, self.buffer().max(least))),
             Some(_) => Some((Lag::OwnBuffer, self.buffer() + self.config.output_latency)),
         }
     }

@@ -21,7 +21,7 @@ fn times_ms(config: Config) -> (u64, u64, u64) {
     (
         after(player.play_time(index)),
         after(player.sounds_at(index)),
-        player.behind().as_millis() as u64,
+        player.offset_us() as u64 / 1_000,
     )
 }
 
@@ -37,7 +37,7 @@ fn frame_is_decided_early_by_the_output_latency_and_heard_on_time() {
         (buffer_ms - 40, 0, (40, buffer_ms, 0)),
         (buffer_ms - 39, 0, (100, buffer_ms + 61, 61)),
         // A negative delay that would play the frame before it arrives.
-        (0, -10_000, (40, 40, 0)),
+        (0, -10_000, (40, 40, 10_040 - buffer_ms)),
     ] {
         let config = Config {
             output_latency: Duration::from_millis(lead_ms),
@@ -60,7 +60,7 @@ fn output_latency_is_added_to_an_adaptive_buffer() {
         ..config()
     };
     let (decided_ms, heard_ms, behind_ms) = times_ms(config);
-    assert_eq!((heard_ms - decided_ms, behind_ms), (200, 0));
+    assert_eq!((heard_ms - decided_ms, behind_ms), (200, 200));
     assert!(decided_ms >= LEAST_WAIT.as_millis() as u64);
 }
 
@@ -110,6 +110,7 @@ fn offset_is_all_lateness_but_the_chosen_delay_and_the_suggested_buffer_removes_
         (station, 0, -600, 140, Some((Lag::Device, 640))),
         (station, 520, 0, 120, Some((Lag::Device, 560))),
         (BufferChoice::Fixed(ms(300)), 160, 0, -200, None),
+        (BufferChoice::Fixed(ms(100)), 160, 0, -240, None),
         (
             BufferChoice::Fixed(ms(800)),
             160,
