@@ -37,7 +37,7 @@ mod trust;
 use std::collections::VecDeque;
 
 pub use kind::DeviceKind;
-use line::{Line, Window};
+use line::{Line, Window, in_period};
 use moving::{Excursion, MOVED_US};
 use skew::{FIRST_SKEW_PPM, clamped};
 pub use skew::{Learned, MAX_SKEW_PPM};
@@ -71,11 +71,11 @@ const CAUGHT_UP_S: f64 = 1.25;
 const CAUGHT_UP_US: f64 = CAUGHT_UP_S * MAX_SKEW_PPM;
 /// The standard deviation of an anchor that was set or moved because the timestamps jumped.
 const MOVED_SIGMA_US: f64 = 300.0;
-/// A callback that runs more than this before the line is a whole period early.
-const EARLY_US: f64 = 5_000.0;
 /// A stream has restarted if it reports less latency than `EMPTY_US`, although it usually has more than `QUEUED_US`.
 const EMPTY_US: f64 = 500.0;
 const QUEUED_US: f64 = 10.0 * EMPTY_US;
+/// This many empty queues in a row are no restart, but what PulseAudio reports after a short stall.
+const STALLED_EMPTY_TICKS: u32 = 6;
 /// After this many windows, the skew is known well enough to be stored.
 const KNOWN_AFTER: u32 = 15;
 /// The first fits are checked after this many windows. A window lasts up to a period more than a second, so that is usually just under 15
@@ -135,6 +135,8 @@ pub struct DeviceClock {
     excursion: Option<Excursion>,
     steps: StepDetector,
     trust: Trust,
+    /// How many of the latest callbacks in a row have reported an empty queue.
+    empty_ticks: u32,
     latency_us: Option<f64>,
     moves: u32,
 }
@@ -167,6 +169,7 @@ impl DeviceClock {
             excursion: None,
             steps: StepDetector::at(0.0),
             trust: Trust::default(),
+            empty_ticks: 0,
             latency_us: None,
             moves: 0,
         }
@@ -196,7 +199,7 @@ impl DeviceClock {
             .leaves_us(tick.frames)
             .filter(|_| self.kind == DeviceKind::Pulse)
         {
-            self.trust = if has_stalled {
+            self.trust = if has_stalled || self.empty_ticks >= STALLED_EMPTY_TICKS {
                 Trust::Adrift
             } else {
                 self.trust
@@ -211,6 +214,9 @@ impl DeviceClock {
             self.ticks = 0;
             self.has_restarted = true;
             self.open.clear();
+            self.empty_ticks = self.empty_ticks.saturating_add(1);
+        } else {
+            self.empty_ticks = 0;
         }
         self.ticks = self.ticks.saturating_add(1);
         if self.ticks <= IGNORED_TICKS {
@@ -472,15 +478,6 @@ impl DeviceClock {
         let called_us = median(lately().map(|window| line.off_us(window).1));
         stamp_us.abs().min(called_us.abs()) > BENT_US && stamp_us.signum() == called_us.signum()
     }
-}
-
-/// Shifts a callback's time by whole periods, to the period that starts [`EARLY_US`] before `expected_us`.
-fn in_period(called_us: f64, expected_us: f64, period_us: f64) -> f64 {
-    if period_us <= 0.0 {
-        return called_us;
-    }
-    let periods = ((called_us - expected_us + EARLY_US) / period_us).floor();
-    called_us - periods * period_us
 }
 
 fn earliest(values: impl Iterator<Item = f64>) -> f64 {

@@ -21,6 +21,8 @@ const ROUNDS: u32 = 3;
 /// The least standard deviation of the earliest callbacks, and the factor from a median absolute deviation to a standard deviation.
 const MIN_CALLED_SIGMA_US: f64 = 200.0;
 const SIGMA_PER_MAD: f64 = 1.4826;
+/// A callback that runs more than this before the line is a whole period early.
+const EARLY_US: f64 = 5_000.0;
 
 /// One second of callbacks. Instants are in µs since the origin, less the nominal duration of the frames before them.
 #[derive(Clone, Copy, Debug)]
@@ -142,6 +144,15 @@ impl Line {
             window.called_us - self.called_us - drifted_us,
         )
     }
+}
+
+/// Shifts a callback's time by whole periods, to the period that starts [`EARLY_US`] before `expected_us`.
+pub(super) fn in_period(called_us: f64, expected_us: f64, period_us: f64) -> f64 {
+    if period_us <= 0.0 {
+        return called_us;
+    }
+    let periods = ((called_us - expected_us + EARLY_US) / period_us).floor();
+    called_us - periods * period_us
 }
 
 /// The median slope between the earliest callbacks of windows that are at least `apart_s` apart.

@@ -414,7 +414,7 @@ fn pulseaudio_is_adrift_after_a_stall_or_a_lasting_jump() {
     let is_adrift_after = |event: fn(&mut Device, &mut DeviceClock)| {
         let mut device = Device::new(40.0, Noise::White(30.0), 3);
         let mut clock = DeviceClock::new(RATE, None).of_kind(DeviceKind::Pulse);
-        run(&mut device, &mut clock, 4.0, |_, _| {});
+        run(&mut device, &mut clock, 12.0, |_, _| {});
         event(&mut device, &mut clock);
         run(&mut device, &mut clock, 1.2, |_, _| {});
         clock.is_adrift()
@@ -438,5 +438,20 @@ fn usual_errors_of_pulseaudio_do_not_set_it_adrift() {
         let mut clock = DeviceClock::new(RATE, None).of_kind(DeviceKind::Pulse);
         run(&mut device, &mut clock, 60.0, |_, _| {});
         assert!(!clock.is_adrift(), "{noise:?}");
+    }
+}
+
+#[test]
+fn young_pulseaudio_stream_is_adrift_with_an_empty_queue_but_not_in_a_swing() {
+    for (off_us, is_adrift) in [(-20_000.0, false), (-LATENCY_US, true)] {
+        let mut device = Device::new(40.0, Noise::White(30.0), 3);
+        let mut clock = DeviceClock::new(RATE, None).of_kind(DeviceKind::Pulse);
+        run(&mut device, &mut clock, 3.0, |_, _| {});
+        for _ in 0..50 {
+            let mut tick = device.call();
+            tick.leaves_us += off_us;
+            clock.handle_tick(&tick);
+        }
+        assert_eq!(clock.is_adrift(), is_adrift);
     }
 }

@@ -3,10 +3,10 @@
 //! PulseAudio's library takes a jump of the position for a rate error, and needs up to 20 s to settle. After a stall, it may also report an
 //! empty queue for as long as the stall has lasted. A new stream has right timestamps within half a second, so that is the remedy.
 
-/// Timestamps are trusted once they have stayed within `QUIET_US` of the line for `TRUSTED_AFTER_US`. The swing at the start of a stream
-/// passes through that band sooner. A server whose timestamps are never quiet is thus reopened only after a stall.
+/// Timestamps are trusted once they have stayed within `QUIET_US` of the line for `TRUSTED_AFTER_US`. In a stream's first seconds, one slow
+/// reply makes them swing far, although the sound has not moved. A server whose timestamps are never quiet is reopened only after a stall.
 const QUIET_US: f64 = 3_000.0;
-const TRUSTED_AFTER_US: f64 = 2e6;
+const TRUSTED_AFTER_US: f64 = 10e6;
 /// Trusted timestamps are adrift once they have been off by more than `ADRIFT_US` for `ADRIFT_AFTER_US`. An overloaded machine causes
 /// less, and an underrun is over sooner.
 const ADRIFT_US: f64 = 12_000.0;
