@@ -197,7 +197,9 @@ mod tests {
         assert_eq!(sizes, [(1, 1), (1_000, MAX_PATHS)]);
         let texts =
             |mut budget| Vec::from_iter(omissions.within(&mut budget).iter().map(Omission::text));
-        assert!(texts(3)[0].starts_with("left out Locked (no permission to read); let"));
+        assert!(
+            texts(3)[0].starts_with("left out Locked (no permission to read); if that is music")
+        );
         assert!(texts(3)[1].starts_with("left out 0, 1 and 998 more (damaged"));
         assert!(texts(1)[1].starts_with("left out 1000 files or folders (damaged"));
     }
