@@ -108,6 +108,8 @@ pub(crate) struct Participant {
     next_tick: Instant,
     /// When this node first saw the station paused and silent.
     paused_at: Option<Instant>,
+    /// The counters may have grown because of sleep since the last report.
+    is_waking: bool,
     /// When the last of this node's own music was sent.
     own_end: Option<Instant>,
     /// A pick that keeps this node from leaving, because it needs one of its files.
@@ -152,6 +154,7 @@ impl Participant {
             knows_stations_at: now + HEARTBEAT,
             next_tick: started + SECOND,
             paused_at: None,
+            is_waking: false,
             own_end: None,
             needed_by: None,
             has_heard: false,

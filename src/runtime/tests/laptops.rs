@@ -170,7 +170,7 @@ fn sleep_and_reconnecting_are_no_loss_but_a_later_outage_is() {
         world[den].is_asleep = false;
         world.run(reconnect_s);
         world.set_cut_off(den, false);
-        world.run(4.0);
+        world.run(6.0);
         let report = world[den].member().engine.node().report();
         assert!(report.lately.frames > 100, "{report:?}");
         assert_eq!(

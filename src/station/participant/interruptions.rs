@@ -35,6 +35,7 @@ impl Participant {
             && let Some(player) = self.member.engine.selector_mut().player_mut()
         {
             player.handle_wake(now);
+            self.is_waking = true;
         }
     }
 }

@@ -89,6 +89,11 @@ impl Participant {
 
     fn report_to_leader(&mut self) {
         let statistics = self.statistics();
+        if self.is_waking {
+            self.recent.restart(&statistics, self.now);
+            let player = self.member.engine.selector().player();
+            self.is_waking = player.is_some_and(Player::is_waking);
+        }
         let mut lately = self.recent.update(&statistics, self.now);
         if self.speaker.is_some_and(|speaker| speaker.is_silent) {
             lately = silenced(lately);

@@ -29,16 +29,15 @@ struct Counts {
 }
 
 impl Recent {
+    /// Begins the window anew, so that nothing before `now` counts.
+    pub fn restart(&mut self, statistics: &Statistics, now: Instant) {
+        self.snapshots = VecDeque::from([(now, Counts::of(statistics))]);
+    }
+
     /// Returns the counts since the last snapshot that is at least ten seconds old, or since the start if there is none. Call it about once
     /// a second. Time that goes backwards is ignored.
     pub fn update(&mut self, statistics: &Statistics, now: Instant) -> Lately {
-        let counts = Counts {
-            received: statistics.received,
-            missed: statistics.loss_bursts.frames(),
-            concealed: statistics.concealed,
-            late: statistics.late,
-            underruns: statistics.underruns + statistics.cuts,
-        };
+        let counts = Counts::of(statistics);
         // Counting began at zero.
         let begin = self
             .snapshots
@@ -65,6 +64,16 @@ impl Recent {
 }
 
 impl Counts {
+    fn of(statistics: &Statistics) -> Counts {
+        Counts {
+            received: statistics.received,
+            missed: statistics.loss_bursts.frames(),
+            concealed: statistics.concealed,
+            late: statistics.late,
+            underruns: statistics.underruns + statistics.cuts,
+        }
+    }
+
     fn since(&self, then: &Counts) -> Lately {
         let of = |count: fn(&Counts) -> u64| {
             u32::try_from(count(self).saturating_sub(count(then))).unwrap_or(u32::MAX)

@@ -17,9 +17,14 @@ impl Player {
         self.advance();
     }
 
-    /// Notes that the computer has woken from sleep. The frames that it has missed do not count as loss.
+    /// Notes that the computer has woken from sleep. The frames that it has missed are concealed, but do not count as lost.
     pub fn handle_wake(&mut self, now: Instant) {
         self.woke_at = Some(now);
+    }
+
+    /// Whether frames that were missed during sleep may still be concealed.
+    pub fn is_waking(&self) -> bool {
+        self.woke_at.is_some()
     }
 
     /// Stops the player. One more frame is decided early, so that the sound can fade out in it. All missing frames count as lost.
@@ -234,6 +239,7 @@ impl Player {
             self.hole = 0;
         } else if is_slept_through {
             self.queue.push_concealed(index, self.hole);
+            self.statistics.concealed += 1;
             self.hole += 1;
         } else {
             self.queue.push_concealed(index, self.hole);
