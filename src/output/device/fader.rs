@@ -1,6 +1,6 @@
 //! The room's volume, applied in the audio callback so that a change need not wait for the sound in the ring.
 //!
-//! Not all sound in the ring follows the volume in the same way. The writer therefore marks each frame at which its [`Scaling`] changes.
+//! Not all sound in the ring follows the volume in the same way. The writer therefore marks each frame at which its `Scaling` changes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
