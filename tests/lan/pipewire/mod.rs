@@ -36,16 +36,6 @@ fn sounding_ms(sound: &[f32]) -> usize {
         .count()
 }
 
-/// The milliseconds from the first sound to the last. PipeWire misses a cycle when the whole machine stalls, so a few holes may lie between.
-#[track_caller]
-fn span_ms(sound: &[f32]) -> usize {
-    let is_sound = |sample: &f32| sample.abs() > 1e-3;
-    let first = sound.iter().position(is_sound).expect("a sound");
-    let span_ms = (sound.iter().rposition(is_sound).unwrap() - first) / MS;
-    assert!(10 * sounding_ms(sound) > 9 * span_ms, "too many holes");
-    span_ms
-}
-
 /// Asserts that `sink` plays `expected_ms` after the speakers of `first`, and without a hole, in the fifth second from now.
 #[track_caller]
 fn assert_offset_after_4_s(
@@ -93,7 +83,7 @@ fn first_song_is_heard_from_its_first_note_in_a_waiting_room_and_at_the_sender()
             .exits(0);
         listener.finish().exits(0);
         for laptop in &laptops {
-            let heard_ms = span_ms(&laptop.heard("Speakers"));
+            let heard_ms = sounding_ms(&laptop.heard("Speakers"));
             assert!(heard_ms >= 1_995, "{alsa}, {latency_ms} ms: {heard_ms} ms");
         }
     }
@@ -124,7 +114,7 @@ fn slow_sink_that_was_released_plays_the_next_song_and_an_announcement_whole() {
         let from = now();
         let _command = studio.start(line);
         std::thread::sleep(Duration::from_secs(7));
-        let heard_ms = span_ms(&laptop.heard("Speakers")[from..]);
+        let heard_ms = sounding_ms(&laptop.heard("Speakers")[from..]);
         assert!(heard_ms >= 1_995, "{line}: {heard_ms} ms");
     }
 }
