@@ -25,7 +25,7 @@ pub(in crate::station) const SETTLING: Duration = Duration::from_millis(5);
 /// When the copies of a request are sent, since any of them can be lost.
 const COPIES_MS: [u64; 5] = [0, 8, 15, 40, 70];
 /// How long a candidate waits for responses.
-const ROUND: Duration = Duration::from_millis(30);
+pub(in crate::station) const ROUND: Duration = Duration::from_millis(30);
 /// How long it waits while nobody has refused and the quorum is incomplete.
 const LONG_ROUND: Duration = Duration::from_millis(100);
 /// The delay after a refused pre-vote. All retry delays are random, or two candidates would keep colliding.

@@ -14,11 +14,11 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, StationId, Term};
 
 /// A voter that heard the leader within this time refuses.
-const VETO: Duration = Duration::from_millis(180);
+pub(in crate::station) const VETO: Duration = Duration::from_millis(180);
 /// How long a promise binds. It exceeds any lease that rests on it by more than clocks drift.
-const HOLD: Duration = Duration::from_millis(285);
+pub(in crate::station) const HOLD: Duration = Duration::from_millis(285);
 /// How long a new process neither votes nor stands. It exceeds [`HOLD`], so the promises of a previous process have expired.
-const BOOT: Duration = Duration::from_millis(400);
+pub(in crate::station) const BOOT: Duration = Duration::from_millis(400);
 
 /// The promises that this process has made.
 #[derive(Debug)]

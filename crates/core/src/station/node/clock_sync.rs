@@ -1,21 +1,18 @@
 //! The node's side of `station::clock`: it routes probes and their answers according to its role.
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::follower::Follower;
 use super::roles::Role;
 use super::{HEARTBEAT, Node};
-use crate::station::clock::{ProbeOutcome, StationClock};
+use crate::station::clock::StationClock;
 use lanradio_wire::control::Message;
-use lanradio_wire::probe::{Probe, Time};
 use lanradio_wire::time::Instant;
 
 impl Node {
     /// The station clock: a leader's own, or a follower's estimate. `None` before the leader's first answer.
     pub fn station_clock(&self) -> Option<StationClock> {
         match &self.role {
-            Role::Following(_) => self.session.clock.current(),
+            Role::Following(_) => self.common.session.clock.current(),
             role => role.leader().map(|leader| leader.clock),
         }
     }
@@ -24,7 +21,7 @@ impl Node {
     #[cfg(test)]
     pub(super) fn clock_estimate(&self) -> Option<crate::station::clock::Estimate> {
         let follows = matches!(self.role, Role::Following(_));
-        follows.then(|| self.session.clock.estimate(self.latest))?
+        follows.then(|| self.common.session.clock.estimate(self.common.latest))?
     }
 
     /// Updates the timestamps of a probe or its answer. Call it just before `message` is sent.
@@ -32,7 +29,7 @@ impl Node {
     /// The rest of a turn passes between building a message and sending it. Half of that delay would otherwise become a clock error.
     pub(crate) fn handle_sending(&mut self, message: &mut Message, now: Instant) {
         match (message, &self.role) {
-            (Message::Probe(probe), _) => self.session.clock.handle_sending(probe, now),
+            (Message::Probe(probe), _) => self.common.session.clock.handle_sending(probe, now),
             (Message::Time(time), Role::Leading(leader)) if leader.term == time.term => {
                 let waited_us = leader
                     .clock
@@ -48,61 +45,30 @@ impl Node {
     pub(super) fn tick_clock(&mut self) -> Option<Instant> {
         let (addr, leader) = match &self.role {
             Role::Leading(leader) => {
-                self.session.clock.handle_leading(leader.clock, self.latest);
+                self.common
+                    .session
+                    .clock
+                    .handle_leading(leader.clock, self.common.latest);
                 return None;
             }
-            Role::Following(following) if !self.follows_itself() => (
-                following.addr,
-                following.addr.map(|_| following.term.leader),
-            ),
+            Role::Following(follower) if !follower.follows_itself(&self.common) => {
+                (follower.addr, follower.addr.map(|_| follower.term.leader))
+            }
             _ => (None, None),
         };
-        let peers = self.session.roster.len();
-        let clock = &mut self.session.clock;
-        if let Some(probe) = clock.handle_timeout(leader, peers, &mut self.random, self.latest) {
-            self.send_control(addr, Message::Probe(probe));
+        let peers = self.common.session.roster.len();
+        let clock = &mut self.common.session.clock;
+        if let Some(probe) =
+            clock.handle_timeout(leader, peers, &mut self.common.random, self.common.latest)
+        {
+            self.common.send_control(addr, Message::Probe(probe));
         }
         // A steady probe can wait for the next heartbeat, which wakes this node anyway and finds the leader awake too.
-        let slack = if self.session.clock.is_steady(self.latest) {
+        let slack = if self.common.session.clock.is_steady(self.common.latest) {
             HEARTBEAT
         } else {
             Duration::ZERO
         };
-        Some(self.session.clock.poll_timeout()? + slack)
-    }
-
-    pub(super) fn handle_probe(&mut self, from: SocketAddr, probe: &Probe, arrived: Instant) {
-        let Role::Leading(leader) = &self.role else {
-            return;
-        };
-        let term = leader.term;
-        let clock = leader.clock;
-        let now = self.latest;
-        let outcome = self.session.clock.handle_probe(
-            (from, probe),
-            (term, clock),
-            &self.session.roster,
-            arrived,
-            now,
-        );
-        match outcome {
-            Ok(ProbeOutcome::Answer(time)) => self.send_control(Some(from), Message::Time(time)),
-            Ok(ProbeOutcome::Resign) => {
-                let mut following = Follower::new(term, now);
-                following.keep_clock(clock, self.next().minus(1));
-                self.become_follower(following, "its clock has jumped");
-            }
-            Err(doubt) => self.refuse(doubt, Some(from)),
-        }
-    }
-
-    pub(super) fn handle_time(&mut self, from: SocketAddr, time: &Time, arrived: Instant) {
-        if let Role::Following(following) = &self.role
-            && (following.addr, following.term) == (Some(from), time.term)
-            && time.station == self.config.station
-            && let Err(doubt) = self.session.clock.handle_time(time, arrived)
-        {
-            self.refuse(doubt, Some(from));
-        }
+        Some(self.common.session.clock.poll_timeout()? + slack)
     }
 }

@@ -7,13 +7,8 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::leader::Owed;
-use super::roles::Role;
-use super::{Event, Frames, Node};
-use crate::station::flaws::Flaw;
+use super::{Common, Event, Node};
 use crate::station::planner::heard_song;
-use crate::station::queue::RequestId;
-use crate::station::rejections::Rejection;
 use crate::station::released;
 use lanradio_wire::NodeId;
 use lanradio_wire::command::{Change, Command, Done, Outcome, Refusal};
@@ -25,10 +20,8 @@ use lanradio_wire::time::Instant;
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// A command that is not answered within this time is reported as failed.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a leader waits for an heir to hold the changed plan.
-const COPIED_WITHIN: Duration = Duration::from_secs(1);
 /// The most commands that wait at a time.
-const MAX_WAITING: usize = 64;
+pub(super) const MAX_WAITING: usize = 64;
 
 /// The commands that were given at this node and have not been answered.
 #[derive(Debug, Default)]
@@ -50,6 +43,16 @@ enum Request {
     Room(NodeId, VolumeChange),
 }
 
+impl Outbox {
+    /// The commands that need a leader, with their numbers.
+    pub(super) fn changes(&self) -> impl Iterator<Item = (u64, Change)> {
+        self.0.iter().filter_map(|pending| match pending.request {
+            Request::Queue(change) => Some((pending.number, change)),
+            Request::Room(..) => None,
+        })
+    }
+}
+
 impl Node {
     /// Submits a local user's change to the queue. [`Event::Commanded`] reports the outcome under `number`, which is random. Commands with
     /// the same number are carried out only once. Returns false if too many are waiting.
@@ -57,9 +60,9 @@ impl Node {
         // A skip refers to the song that is heard here.
         let heard = || {
             heard_song(
-                &self.session.plan,
+                &self.common.session.plan,
                 self.heard(),
-                &self.session.hushed,
+                &self.common.session.hushed,
                 self.play_position(),
             )
         };
@@ -79,156 +82,63 @@ impl Node {
         now: Instant,
     ) -> bool {
         let is_taken = self.enqueue(number, Request::Room(room, change), now);
-        if room == self.config.node {
+        if room == self.common.config.node {
             let outcome = self
                 .apply_volume(number, change)
                 .then_some(())
                 .ok_or(Refusal::NoRoom);
-            self.answer_own(number, outcome);
+            self.common.answer_own(number, outcome);
         }
         is_taken
     }
 
     /// Whether a command given here is unanswered.
     pub fn is_asking(&self) -> bool {
-        !self.outbox.0.is_empty()
-    }
-
-    /// Whether an unanswered command needs a leader.
-    pub(super) fn awaits_leader(&self) -> bool {
-        self.outbox
-            .0
-            .iter()
-            .any(|pending| matches!(pending.request, Request::Queue(_)))
-    }
-
-    /// Queues a command that another node has forwarded to this leader.
-    pub(super) fn handle_forwarded(&mut self, from: SocketAddr, command: &Command) {
-        let Role::Leading(leader) = &mut self.role else {
-            return;
-        };
-        if command.station != self.config.station {
-            return;
-        }
-        let is_known = self
-            .session
-            .roster
-            .get(command.node)
-            .is_some_and(|peer| peer.addr == from);
-        if !is_known || leader.commands.to_do.len() >= MAX_WAITING {
-            return self.refuse(Rejection::UnknownCommander, Some(from));
-        }
-        leader
-            .commands
-            .to_do
-            .push_back((Some(from), command.number, command.change));
-        self.timers.is_due = true;
+        !self.common.outbox.0.is_empty()
     }
 
     /// Handles an answer from the leader or a room. The sender needs no check, because no other node knows the number.
     pub(super) fn handle_done(&mut self, done: &Done) {
-        if done.station == self.config.station {
-            self.answer_own(done.number, done.outcome);
-        }
-    }
-
-    pub(super) fn answer_own(&mut self, number: u64, outcome: Outcome) {
-        let before = self.outbox.0.len();
-        self.outbox.0.retain(|pending| pending.number != number);
-        if self.outbox.0.len() < before {
-            self.tell(Event::Commanded { number, outcome });
+        if done.station == self.common.config.station {
+            self.common.answer_own(done.number, done.outcome);
         }
     }
 
     /// Sends the commands and answers that are due. Returns the next deadline.
     pub(super) fn tick_commands(&mut self) -> Option<Instant> {
-        while let Some(pending) = self.outbox.0.front()
-            && self.latest.since(pending.since) >= COMMAND_TIMEOUT
+        while let Some(pending) = self.common.outbox.0.front()
+            && self.common.latest.since(pending.since) >= COMMAND_TIMEOUT
         {
-            self.answer_own(pending.number, Err(Refusal::NoAnswer));
+            self.common
+                .answer_own(pending.number, Err(Refusal::NoAnswer));
         }
         let timeout = self
+            .common
             .outbox
             .0
             .front()
             .map(|pending| pending.since + COMMAND_TIMEOUT);
-        [timeout, self.answer_owed(), self.forward()]
-            .into_iter()
-            .flatten()
-            .min()
-    }
-
-    /// Carries out the commands that have reached this leader, and those of its own that its predecessor has not answered.
-    pub(super) fn carry_out_commands(&mut self, frames: &dyn Frames) {
-        if self.is_handing_over() {
-            return;
-        }
-        let Role::Leading(leader) = &mut self.role else {
-            return;
-        };
-        let own = self
-            .outbox
-            .0
-            .iter()
-            .filter_map(|pending| match pending.request {
-                Request::Queue(change) => Some((None, pending.number, change)),
-                Request::Room(..) => None,
-            });
-        let to_do: Vec<_> = leader.commands.to_do.drain(..).chain(own).collect();
-        let version = self.session.plan.version();
-        for (to, number, change) in to_do {
-            if self.role.leader().is_some_and(|leader| {
-                leader
-                    .commands
-                    .owed
-                    .iter()
-                    .any(|owed| owed.number == number)
-            }) {
-                continue;
-            }
-            let receipt = self
-                .session
-                .plan
-                .queue()
-                .receipt(RequestId::Command(number));
-            if let Some(outcome) = receipt.filter(|_| !self.has(Flaw::RepeatsRetries)) {
-                self.answer_command(to, number, outcome);
-                continue;
-            }
-            let Some(outcome) =
-                self.with_planner(frames, |planning| planning.carry_out(number, change))
-            else {
-                return;
-            };
-            tracing::debug!(?change, ?outcome, "command");
-            self.publish();
-            let owed = Owed {
-                to,
-                number,
-                outcome,
-                version: self.session.plan.version(),
-                done_at: self.latest,
-            };
-            if let Some(leader) = self.role.leader_mut() {
-                leader.commands.owed.push(owed);
-            }
-        }
-        if self.session.plan.version() != version {
-            self.send_heartbeat(None);
-        }
+        [
+            timeout,
+            self.role.answer_commands(&mut self.common),
+            self.forward(),
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 
     fn enqueue(&mut self, number: u64, request: Request, now: Instant) -> bool {
-        self.latest = self.latest.max(now);
-        self.timers.is_due = true;
-        let outbox = &mut self.outbox.0;
+        self.common.latest = self.common.latest.max(now);
+        self.common.timers.is_due = true;
+        let outbox = &mut self.common.outbox.0;
         let is_known = outbox.iter().any(|pending| pending.number == number);
         let has_room = outbox.len() < MAX_WAITING;
         if !is_known && has_room {
             outbox.push_back(Pending {
                 number,
                 request,
-                since: self.latest,
+                since: self.common.latest,
                 sent_at: None,
             });
         }
@@ -237,20 +147,17 @@ impl Node {
 
     /// Sends the commands to the nodes that are to carry them out. Returns when to repeat them.
     fn forward(&mut self) -> Option<Instant> {
-        let now = self.latest;
-        let station = self.config.station;
-        let node = self.config.node;
-        let leader = self
-            .role
-            .follower_mut()
-            .and_then(|following| following.addr);
+        let now = self.common.latest;
+        let station = self.common.config.station;
+        let node = self.common.config.node;
+        let leader = self.role.follower().and_then(|follower| follower.addr);
         let mut repeat_at = None;
         let mut messages = Vec::new();
-        for pending in &mut self.outbox.0 {
+        for pending in &mut self.common.outbox.0 {
             let number = pending.number;
             let (to, message) = match pending.request {
                 Request::Queue(change) => {
-                    let change = released::with_leaders_ids(change, &self.session.plan);
+                    let change = released::with_leaders_ids(change, &self.common.session.plan);
                     (
                         leader,
                         Message::Command(Command {
@@ -262,7 +169,7 @@ impl Node {
                     )
                 }
                 Request::Room(room, change) => {
-                    let to = self.session.roster.get(room).map(|peer| peer.addr);
+                    let to = self.common.session.roster.get(room).map(|peer| peer.addr);
                     (
                         to,
                         Message::SetVolume(SetVolume {
@@ -290,33 +197,27 @@ impl Node {
                 .min();
         }
         for (to, message) in messages {
-            self.send_control(to, message);
+            self.common.send_control(to, message);
         }
         repeat_at
     }
+}
 
-    /// Answers the commands whose result an heir holds, or that have waited too long for an heir. Returns the next deadline.
-    fn answer_owed(&mut self) -> Option<Instant> {
-        let now = self.latest;
-        let is_last =
-            self.session.roster.heirs().is_empty() || matches!(self.role, Role::Over { .. });
-        let commands = &mut self.role.leader_mut()?.commands;
-        let copied = commands.copied_version;
-        let is_due = |owed: &mut Owed| {
-            is_last || copied >= owed.version || now.since(owed.done_at) >= COPIED_WITHIN
-        };
-        let due: Vec<Owed> = commands.owed.extract_if(.., is_due).collect();
-        let next = commands
-            .owed
-            .first()
-            .map(|oldest| oldest.done_at + COPIED_WITHIN);
-        for owed in due {
-            self.answer_command(owed.to, owed.number, owed.outcome);
-        }
-        next
+impl Common {
+    /// Whether an unanswered command needs a leader.
+    pub(super) fn awaits_leader(&self) -> bool {
+        self.outbox.changes().next().is_some()
     }
 
-    fn answer_command(&mut self, to: Option<SocketAddr>, number: u64, outcome: Outcome) {
+    pub(super) fn answer_own(&mut self, number: u64, outcome: Outcome) {
+        let before = self.outbox.0.len();
+        self.outbox.0.retain(|pending| pending.number != number);
+        if self.outbox.0.len() < before {
+            self.tell(Event::Commanded { number, outcome });
+        }
+    }
+
+    pub(super) fn answer_command(&mut self, to: Option<SocketAddr>, number: u64, outcome: Outcome) {
         let station = self.config.station;
         match to {
             Some(_) => self.send_control(

@@ -6,10 +6,10 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::covering::COVERERS;
-use super::follower::CoverState;
+use super::Node;
+use super::follower::{COVERERS, CoverState, Follower};
 use super::roles::Role;
-use super::{HEARTBEAT, Node};
+use super::waiting::Waiting;
 use crate::playout::player::PREROLL;
 use crate::station::delivery::Delivery;
 use crate::station::multicast_health::Expected;
@@ -23,13 +23,13 @@ impl Node {
     /// What should arrive on the group now.
     pub(crate) fn expected(&self) -> Expected {
         match &self.role {
-            Role::Following(following) if !self.follows_itself() => Expected {
-                heartbeats: Some(self.config.station),
-                frames: !following.is_idle,
+            Role::Following(follower) if !follower.follows_itself(&self.common) => Expected {
+                heartbeats: Some(self.common.config.station),
+                frames: !follower.is_idle,
                 ..Expected::default()
             },
             role => Expected {
-                seeks: matches!(role, Role::Waiting { station: None, .. }),
+                seeks: matches!(role, Role::Waiting(Waiting { station: None, .. })),
                 ..Expected::default()
             },
         }
@@ -37,13 +37,13 @@ impl Node {
 
     /// The leader that this node follows, and its address.
     pub fn leader(&self) -> Option<(NodeId, SocketAddr)> {
-        let Role::Following(following) = &self.role else {
+        let Role::Following(follower) = &self.role else {
             return None;
         };
-        let leader = following.term.leader;
-        following.addr.map(|addr| (leader, addr)).or_else(|| {
+        let leader = follower.term.leader;
+        follower.addr.map(|addr| (leader, addr)).or_else(|| {
             // Only its media packets have been heard, which carry half of its id.
-            let mut peers = self.session.roster.peers();
+            let mut peers = self.common.session.roster.peers();
             let (id, peer) = peers.find(|(id, _)| id.short() == leader.short())?;
             Some((id, peer.addr))
         })
@@ -51,17 +51,17 @@ impl Node {
 
     /// The nodes that may send the stream next: a named successor and the heirs that cover, or all heirs once the leader is overdue.
     pub(crate) fn successors(&self) -> Vec<(NodeId, SocketAddr)> {
-        let Role::Following(following) = &self.role else {
+        let Role::Following(follower) = &self.role else {
             return Vec::new();
         };
-        let roster = &self.session.roster;
+        let roster = &self.common.session.roster;
         let count = if self.is_leader_overdue() {
             usize::MAX
         } else {
             COVERERS
         };
         let heirs = roster.heirs().iter().copied().take(count);
-        let nodes = heirs.chain(following.offer.map(|offer| offer.successor));
+        let nodes = heirs.chain(follower.offer.map(|offer| offer.successor));
         nodes
             .filter_map(|node| Some((node, roster.get(node)?.addr)))
             .collect()
@@ -69,44 +69,47 @@ impl Node {
 
     /// Whether the leader has been silent for so long that another node should have replaced it.
     pub fn is_leader_overdue(&self) -> bool {
-        matches!(&self.role, Role::Following(following) if self.latest.since(following.heard_at) > following.claim_after() + HEARTBEAT)
+        self.role
+            .follower()
+            .is_some_and(|follower| follower.is_leader_overdue(self.common.latest))
     }
 
     /// Whether this node stands for election in a station that lacks its quorum. Nodes that start later must be able to find it.
     pub fn awaits_quorum(&self) -> bool {
-        let has_no_leader = self.follows_itself() || self.is_leader_overdue();
-        has_no_leader
-            && self.config.standby
-            && matches!(&self.role, Role::Following(following) if following.quorum > 1)
+        self.role.follower().is_some_and(|follower| {
+            let has_no_leader = follower.follows_itself(&self.common)
+                || follower.is_leader_overdue(self.common.latest);
+            has_no_leader && self.common.config.standby && follower.quorum > 1
+        })
     }
 
     /// Whether this node is sending frames in its leader's place.
     pub(crate) fn is_covering(&self) -> bool {
-        matches!(&self.role, Role::Following(following) if following.cover_state != CoverState::Listening)
+        matches!(&self.role, Role::Following(follower) if follower.cover_state != CoverState::Listening)
     }
 
     /// Whether this node is sending frames because it hears no other node.
     pub fn is_solo(&self) -> bool {
-        matches!(&self.role, Role::Following(following) if matches!(following.cover_state, CoverState::Solo(_)))
+        self.role.follower().is_some_and(Follower::is_solo)
     }
 
     /// Whether this node needs to hear a leader of `station` at `addr`: it might follow it, yield to it, or have to contest it.
     pub(crate) fn needs_to_hear(&self, addr: SocketAddr, station: StationId) -> bool {
-        let is_same = station == self.config.station;
+        let is_same = station == self.common.config.station;
         match &self.role {
-            Role::Founding { .. } | Role::Waiting { .. } => true,
-            Role::Following(following) => {
+            Role::Founding(_) | Role::Waiting(_) => true,
+            Role::Following(follower) => {
                 let is_needed = if is_same {
-                    following.addr != Some(addr)
+                    follower.addr != Some(addr)
                 } else {
                     self.is_leader_overdue()
                 };
                 is_needed || self.is_candidate_founder()
             }
             Role::Leading(leader) => {
-                is_same || leader.may_yield(self.latest) || leader.yields_to == Some(station)
+                is_same || leader.may_yield(self.common.latest) || leader.yields_to == Some(station)
             }
-            Role::Over { .. } | Role::Gone => false,
+            Role::Over(_) | Role::Gone => false,
         }
     }
 
@@ -115,16 +118,16 @@ impl Node {
         if self.followed_term()?.leader.short() == node.short() {
             return None;
         }
-        if node == self.config.node {
-            Some(self.delivery)
+        if node == self.common.config.node {
+            Some(self.common.delivery)
         } else {
-            Delivery::of(node, &self.session.roster.get(node)?.standing)
+            Delivery::of(node, &self.common.session.roster.get(node)?.standing)
         }
     }
 
     /// Sets how this node gets its sound, which its hellos report.
     pub(crate) fn set_delivery(&mut self, delivery: Delivery) {
-        self.delivery = delivery;
+        self.common.delivery = delivery;
     }
 
     /// Greets a new subscriber. Returns the latest hellos of the heirs, so that it can subscribe to them at once.
@@ -132,15 +135,15 @@ impl Node {
         if self.term().is_none() {
             return Vec::new();
         }
-        self.announce_volume();
-        let roster = &self.session.roster;
+        self.common.announce_volume();
+        let roster = &self.common.session.roster;
         let hello = |node: &NodeId| {
             let peer = roster.get(*node)?;
             let hello = Hello {
                 node: *node,
                 name: peer.name.clone(),
                 founding: false,
-                station: Some(self.config.station),
+                station: Some(self.common.config.station),
                 standing: peer.standing,
                 held_to: peer.held_to,
             };
@@ -151,50 +154,49 @@ impl Node {
 
     /// Asks the group which station is on air, if this node is waiting for one.
     pub(crate) fn seek_station(&mut self) {
-        if matches!(self.role, Role::Waiting { station: None, .. }) {
-            self.send_hello();
+        if matches!(self.role, Role::Waiting(Waiting { station: None, .. })) {
+            self.common.ask_for_heartbeat(None);
         }
     }
 
     /// Asks a node for a heartbeat. It answers if it leads.
     pub(crate) fn poll(&mut self, to: SocketAddr) {
-        if !self.is_listening() {
-            self.send_control(Some(to), Message::Hello(self.hello(false, None)));
+        if !self.common.is_listening() {
+            self.common.ask_for_heartbeat(Some(to));
         }
     }
 
     /// Sets whether this node must poll: the leader is alive, but its stream arrives by neither multicast nor subscription.
     pub(crate) fn set_polling(&mut self, is_polling: bool) {
-        if std::mem::replace(&mut self.is_polling, is_polling) == is_polling {
+        if std::mem::replace(&mut self.common.is_polling, is_polling) == is_polling {
             return;
         }
         tracing::debug!(is_polling, "reception");
-        self.session.assessed_at = None;
-        self.timers.is_due = true;
-        if is_polling {
-            self.stop_covering();
-            if let Role::Following(following) = &mut self.role {
-                following.election.abandon_round();
-            }
+        self.common.session.assessed_at = None;
+        self.common.timers.is_due = true;
+        if is_polling && let Role::Following(follower) = &mut self.role {
+            follower.stop_covering(&mut self.common);
+            follower.election.abandon_round();
         }
     }
 
     /// Sets whether this node copies frames although it is not a standby.
     pub(crate) fn set_fetching(&mut self, fetches: bool) {
-        self.timers.is_due |= std::mem::replace(&mut self.fetches, fetches) != fetches;
+        self.common.timers.is_due |=
+            std::mem::replace(&mut self.common.fetches, fetches) != fetches;
     }
 
     /// The first frame to copy: the one that goes on air next, or the first one that a polling node may still play.
     pub(super) fn copied_from(&self) -> FrameIndex {
         let next = self.play_position();
-        let Role::Following(following) = &self.role else {
+        let Role::Following(follower) = &self.role else {
             return next;
         };
-        if !self.is_polling {
+        if !self.common.is_polling {
             return next;
         }
         let own = Duration::from_millis(u64::from(self.report().buffer_ms));
-        let buffer = following
+        let buffer = follower
             .buffer
             .max(own)
             .as_millis()
@@ -204,7 +206,7 @@ impl Node {
 
     /// One past the last frame to copy; `None` if all known frames are copied.
     pub(super) fn copied_to(&self) -> Option<FrameIndex> {
-        let is_all = self.config.standby || !matches!(self.role, Role::Following(_));
+        let is_all = self.common.config.standby || !matches!(self.role, Role::Following(_));
         (!is_all).then(|| self.play_position().plus(COPIED_FRAMES))
     }
 }

@@ -6,10 +6,33 @@ use super::roles::Role;
 use super::{Frames, HEARTBEAT, Node};
 use crate::station::queue::{EntryId, SharedEntry};
 use lanradio_wire::FRAME;
+use lanradio_wire::election::Offer;
 use lanradio_wire::ids::FRAME_MICROS;
+use lanradio_wire::time::Instant;
 
 /// How long a leaving node waits for a new leader's first heartbeat. That is enough for heavy loss, or for another takeover.
 const FIRST_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The old leader leaves once it has heard this many frames from its successor.
+const HEARD_FRAMES: u64 = 10;
+/// The old leader leaves after this time in any case.
+const STAY: Duration = Duration::from_secs(1);
+
+/// A leader that has handed over.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Relieved {
+    offer: Offer,
+    until: Instant,
+}
+
+impl Relieved {
+    pub(super) fn new(offer: Offer, now: Instant) -> Relieved {
+        Relieved {
+            offer,
+            until: now + STAY,
+        }
+    }
+}
 
 impl Node {
     /// Whether another node leads, and has played all of this node's songs.
@@ -24,49 +47,50 @@ impl Node {
 
     /// Whether all of this node's songs are in the queue, and play on if it leaves now.
     pub fn is_dispensable(&self) -> bool {
-        let roster = &self.session.roster;
+        let roster = &self.common.session.roster;
         match &self.role {
-            Role::Following(following) => {
+            Role::Following(follower) => {
                 // A leader that has missed a heartbeat may be dead, and may have been the only holder.
                 let doubtful =
-                    usize::from(self.latest.since(following.heard_at) > HEARTBEAT + FRAME);
-                self.session.plan.has_whole_queue()
-                    && !self.supplier.has_unplayed()
+                    usize::from(self.common.latest.since(follower.heard_at) > HEARTBEAT + FRAME);
+                self.common.session.plan.has_whole_queue()
+                    && !self.common.supplier.has_unplayed()
                     && !self.has_to_encode()
                     && self
                         .own_encoded()
-                        .all(|entry| self.session.holdings.holders(entry) > doubtful)
+                        .all(|entry| self.common.session.holdings.holders(entry) > doubtful)
             }
-            Role::Leading(_) => roster
+            Role::Leading(leader) => roster
                 .heirs()
                 .iter()
-                .any(|heir| self.could_take_over(*heir)),
+                .any(|heir| leader.could_take_over(&self.common, *heir)),
             _ => false,
         }
     }
 
     /// How many other nodes hold all of one of this node's songs.
     pub fn holders_of(&self, song: EntryId) -> usize {
-        self.session
+        self.common
+            .session
             .plan
             .queue()
             .get(song)
-            .map_or(0, |entry| self.session.holdings.holders(entry))
+            .map_or(0, |entry| self.common.session.holdings.holders(entry))
     }
 
     /// The length of this node's encoded songs that no other node holds in full.
     pub fn unsafe_music(&self, frames: &dyn Frames) -> Duration {
         let alone = self
             .own_encoded()
-            .filter(|entry| self.session.holdings.holders(entry) == 0);
+            .filter(|entry| self.common.session.holdings.holders(entry) == 0);
         let lengths = alone.map(|entry| entry.frames().unwrap_or(frames.end(entry.encoding)));
         Duration::from_micros(lengths.sum::<u64>().saturating_mul(FRAME_MICROS))
     }
 
     /// Makes this follower leave as soon as its songs are safe. A second call makes it leave at once.
     pub(super) fn depart(&mut self) {
-        let is_again = std::mem::replace(&mut self.departs, true);
-        if is_again || self.relieved.is_some() || !self.has_unsafe_songs() {
+        let is_again = std::mem::replace(&mut self.common.departs, true);
+        if is_again || self.common.relieved.is_some() || !self.has_unsafe_songs() {
             self.become_gone();
         }
     }
@@ -74,48 +98,79 @@ impl Node {
     /// Continues a requested departure: a follower leaves once its songs are safe, and a node that was elected meanwhile hands over.
     pub(super) fn tick_departure(&mut self) {
         match &self.role {
-            _ if !self.departs => {}
+            _ if !self.common.departs => {}
             Role::Following(_) if !self.has_unsafe_songs() => self.become_gone(),
-            Role::Leading(leader) if leader.leaving.is_none() => self.leave(),
+            Role::Leading(leader) if leader.leaving.is_none() => {
+                self.handle_leave(self.common.latest)
+            }
             _ => {}
         }
     }
 
-    pub(super) fn has_own_songs_left(&self) -> bool {
-        self.stays
+    fn has_own_songs_left(&self) -> bool {
+        self.common.stays
             || self
+                .common
                 .supplier
-                .has_songs_to_come(&self.session.plan, self.play_position())
+                .has_songs_to_come(&self.common.session.plan, self.play_position())
     }
 
     /// Whether this follower has songs that other nodes still need to copy, and are able to.
     fn has_unsafe_songs(&self) -> bool {
-        let can_copy = self.config.http_port != 0 && self.leader_may_have_api();
+        let can_copy = self.common.config.http_port != 0 && self.leader_may_have_api();
         can_copy
-            && (self.supplier.is_adding() || self.supplier.is_active() && !self.is_dispensable())
+            && (self.common.supplier.is_adding()
+                || self.common.supplier.is_active() && !self.is_dispensable())
     }
 
     /// Whether the leader has a node API, or may have one. Only heartbeats announce it, and a new leader's frames can arrive first.
     fn leader_may_have_api(&self) -> bool {
         match &self.role {
-            Role::Following(following) if following.addr.is_none() => {
-                self.latest.since(following.started_at) < FIRST_HEARTBEAT_TIMEOUT
+            Role::Following(follower) if follower.addr.is_none() => {
+                self.common.latest.since(follower.started_at) < FIRST_HEARTBEAT_TIMEOUT
             }
             _ => self.leader_api().is_some(),
         }
     }
 
     fn own_encoded(&self) -> impl Iterator<Item = &SharedEntry> {
-        let plan = &self.session.plan;
-        let me = self.config.node;
+        let plan = &self.common.session.plan;
+        let me = self.common.config.node;
         let position = self.play_position();
         let adopted = plan
             .queue()
             .encoded()
             .filter(move |entry| entry.owner == me && !entry.is_encoded_by(me));
-        let own = self.supplier.encodings().chain(adopted);
+        let own = self.common.supplier.encodings().chain(adopted);
         own.filter(move |entry| {
             !plan.queue().knows(entry.id) || plan.is_to_come(entry.id, position)
         })
+    }
+
+    /// Whether this node is waiting to leave: as a leader for an heir that can take over, or as a follower until its songs are safe.
+    pub fn is_leaving(&self) -> bool {
+        let departs = self.common.departs && matches!(self.role, Role::Following(_));
+        departs || self.role.leader().is_some_and(|leader| leader.leaves())
+    }
+
+    /// Whether this node has handed over, and is staying briefly to cover for its successor.
+    pub fn is_relieved(&self) -> bool {
+        self.common.relieved.is_some()
+    }
+
+    /// Makes a relieved leader leave once its successor is on air. Returns the next deadline.
+    pub(super) fn tick_relieved(&mut self) -> Option<Instant> {
+        let Relieved { offer, until } = self.common.relieved?;
+        let is_on_air = self.role.follower().is_none_or(|follower| {
+            let leader = follower.term.leader;
+            let has_sent_enough = follower.highest() >= Some(offer.first.plus(HEARD_FRAMES - 1));
+            leader.short() == offer.successor.short() && has_sent_enough
+                || leader == offer.successor && follower.is_idle
+        });
+        if is_on_air || self.common.latest >= until {
+            self.become_gone();
+            return None;
+        }
+        Some(until)
     }
 }

@@ -1,17 +1,32 @@
-//! A follower's state: its leader, rival leaders, the frames that it covers, and its own candidacy.
+//! The follower role: it tracks its leader, and replaces it if it falls silent.
+//!
+//! * `receiving`: the leader's frames and heartbeats; `plausibility`: whether to believe them; `succession`: which of several to follow
+//! * `standing`: readiness to take over; `covering`: frames for a silent leader; `candidacy`: taking over
+
+mod candidacy;
+mod covering;
+mod plausibility;
+mod receiving;
+mod standing;
+mod succession;
 
 use std::net::SocketAddr;
+use std::ops::ControlFlow::{Break, Continue};
 use std::time::Duration;
 
+use super::flow::{Flow, Transition};
+use super::{Common, Frames, HEARTBEAT};
 use crate::station::arrival_clock::ArrivalClock;
 use crate::station::clock::StationClock;
 use crate::station::election::{Election, Followed};
 use crate::station::plausibility::Plausibility;
 use lanradio_wire::election::{CLAIM_AFTER, Offer};
-use lanradio_wire::ids::{PlanDigest, ShortTerm};
+use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, Term};
+use lanradio_wire::{FrameIndex, PlanDigest, Term};
 
+/// The number of heirs that cover. The others only stand for election.
+pub(super) const COVERERS: usize = 3;
 /// The claim time of an idle station, whose leader sends only ten heartbeats a second.
 pub(super) const CLAIM_AFTER_IDLE: Duration = Duration::from_millis(500);
 /// The claim time behind a bridge, where nobody holds the music. It is longer than listeners wait for the source.
@@ -24,7 +39,7 @@ pub(super) struct Follower {
     pub(super) term: Term,
     /// When this node began to follow that term.
     pub(super) started_at: Instant,
-    pub(super) plausibility: Plausibility,
+    plausibility: Plausibility,
     /// When the heartbeat arrived with which this node joined the station.
     pub(super) joined_at: Option<Instant>,
     /// This leader replaced one that was still on air.
@@ -36,36 +51,36 @@ pub(super) struct Follower {
     /// The leader's last sign of life.
     pub(super) heard_at: Instant,
     /// The highest index that the leader itself has sent, as far as is known.
-    pub(super) highest: Option<FrameIndex>,
+    highest: Option<FrameIndex>,
     /// The leader's newest packet and the plan that it named.
     pub(super) newest: Option<(FrameIndex, PlanDigest)>,
     /// The leader's newest packet whose plan this node holds. The cover horizon is counted from here.
     pub(super) base: Option<(FrameIndex, PlanDigest)>,
     /// The arrival grid of the leader's frames.
-    pub(super) frame_arrivals: ArrivalClock,
+    frame_arrivals: ArrivalClock,
     /// The arrival grid of its heartbeats, which is all that an idle station has.
-    pub(super) heartbeat_arrivals: ArrivalClock,
+    heartbeat_arrivals: ArrivalClock,
     pub(super) is_idle: bool,
     /// The leader is beyond a bridge.
     pub(super) is_bridged: bool,
     /// The number of idle slots before the current run.
-    pub(super) idle_frames: u64,
+    idle_frames: u64,
     /// The leader's handover offer.
     pub(super) offer: Option<Offer>,
     /// When the offer arrived.
-    pub(super) offered_at: Option<Instant>,
+    offered_at: Option<Instant>,
     /// The offer names this node, and it has confirmed it.
-    pub(super) has_accepted: bool,
+    has_accepted: bool,
     pub(super) quorum: u16,
     pub(super) buffer: Duration,
     /// The user has been warned that there are too few nodes for a quorum.
-    pub(super) warned_too_few: bool,
-    pub(super) rival: Option<Rival>,
+    warned_too_few: bool,
+    rival: Option<Rival>,
     /// When this node last sent a `Stale` message.
-    pub(super) stale_sent_at: Option<Instant>,
+    stale_sent_at: Option<Instant>,
     pub(super) cover_state: CoverState,
     /// No frame is covered before this, because a new leader is about to send those that are overdue.
-    pub(super) covers_from: Instant,
+    covers_from: Instant,
     pub(super) election: Election,
     /// The edition of the plan in the leader's last heartbeat.
     pub(super) edition: u64,
@@ -105,6 +120,53 @@ impl Follower {
         }
     }
 
+    /// Runs one turn.
+    pub(super) fn handle_timeout(&mut self, node: &mut Common, frames: &dyn Frames) -> Flow {
+        self.watch_leader(node, frames)?;
+        if node.awaits_leader() {
+            self.lead_if_alone(node)?;
+        }
+        Continue(())
+    }
+
+    /// Stands for election, covers, or takes over, if that is due.
+    pub(super) fn watch_leader(&mut self, node: &mut Common, frames: &dyn Frames) -> Flow {
+        self.assess(node, frames);
+        let election_at = self.tick_election(node, frames)?;
+        let cover_at = self.cover(node, frames);
+        let handover_at = match self.agreed_handover(node) {
+            Some((takeover, due)) if node.latest >= due => {
+                return Break(Transition::Lead(takeover));
+            }
+            handover => handover.map(|(_, due)| due),
+        };
+        node.timers.leader_missed_at = [election_at, cover_at, handover_at]
+            .into_iter()
+            .flatten()
+            .min();
+        Continue(())
+    }
+
+    /// Whether the followed term is this node's own: it is founding a station, or has lost its lease.
+    pub(super) fn follows_itself(&self, node: &Common) -> bool {
+        self.term.leader == node.config.node
+    }
+
+    /// Whether this node founds a station with a quorum, and is not elected yet.
+    pub(super) fn is_candidate_founder(&self, node: &Common) -> bool {
+        self.follows_itself(node) && self.term.counter == 0
+    }
+
+    /// Whether this node is sending frames because it hears no other node.
+    pub(super) fn is_solo(&self) -> bool {
+        matches!(self.cover_state, CoverState::Solo(_))
+    }
+
+    /// Whether the leader has been silent for so long that another node should have replaced it.
+    pub(super) fn is_leader_overdue(&self, now: Instant) -> bool {
+        now.since(self.heard_at) > self.claim_after() + HEARTBEAT
+    }
+
     /// The highest index that the leader itself has sent.
     pub(super) fn highest(&self) -> Option<FrameIndex> {
         self.highest
@@ -116,13 +178,11 @@ impl Follower {
         clock: StationClock,
         base: (FrameIndex, PlanDigest),
         offer: Offer,
-        buffer: Duration,
     ) {
         self.base = Some(base);
         self.newest = self.base;
         self.keep_clock(clock, base.0);
         self.offer = Some(offer);
-        self.buffer = buffer;
     }
 
     /// Sets the state of a node that follows its own term, and so must not send. If it is elected, it continues with this plan and clock.
@@ -158,13 +218,13 @@ impl Follower {
     }
 
     /// Whether the leader has named `leader` as its successor.
-    pub(super) fn offered_to(&self, leader: u32) -> bool {
+    fn offered_to(&self, leader: u32) -> bool {
         self.offer
             .is_some_and(|offer| offer.successor.short() == leader)
     }
 
     /// The leader's state, as far as an election needs it.
-    pub(super) fn followed(&self) -> Followed {
+    fn followed(&self) -> Followed {
         Followed {
             term: self.term,
             quorum: self.quorum,
@@ -176,7 +236,7 @@ impl Follower {
     }
 
     /// How long the leader must be silent before anybody stands for election.
-    pub(super) fn claim_after(&self) -> Duration {
+    fn claim_after(&self) -> Duration {
         if self.is_bridged {
             CLAIM_AFTER_BRIDGED
         } else if self.is_idle {
@@ -191,9 +251,9 @@ impl Follower {
 #[derive(Debug)]
 pub(super) struct Rival {
     pub(super) term: ShortTerm,
-    pub(super) since: Instant,
+    since: Instant,
     /// That leader itself has been heard, and not only covers in its term.
-    pub(super) leader_itself: bool,
+    leader_itself: bool,
 }
 
 /// Whether a follower sends frames in its leader's place.
@@ -208,17 +268,26 @@ pub(super) enum CoverState {
     Solo(CoverRun),
 }
 
+impl CoverState {
+    fn run_mut(&mut self) -> Option<&mut CoverRun> {
+        match self {
+            CoverState::Listening => None,
+            CoverState::Covering(run) | CoverState::Solo(run) => Some(run),
+        }
+    }
+}
+
 /// The progress of one period of covering.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CoverRun {
     /// All earlier frames have been sent or skipped.
-    pub(super) next: FrameIndex,
-    pub(super) last: FrameIndex,
-    pub(super) sent: u64,
+    next: FrameIndex,
+    last: FrameIndex,
+    sent: u64,
 }
 
 impl CoverRun {
-    pub(super) fn beginning_at(first: FrameIndex) -> CoverRun {
+    fn beginning_at(first: FrameIndex) -> CoverRun {
         CoverRun {
             next: first,
             last: first,

@@ -1,4 +1,18 @@
-//! A leader's state, which lasts for one term.
+//! The leader role, whose state lasts for one term.
+//!
+//! * `transmit`, `runs`, `heartbeat`, `live`: what it sends; `planning`, `commands`: how it changes the plan
+//! * `receiving`: other nodes' messages; `lease`, `split_brain`: one leader at a time; `handover`: leaving without a gap
+
+mod commands;
+mod handover;
+mod heartbeat;
+mod lease;
+mod live;
+mod planning;
+mod receiving;
+mod runs;
+mod split_brain;
+mod transmit;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -8,10 +22,11 @@ use crate::station::clock::StationClock;
 use crate::station::pacing::Pacer;
 use crate::station::planner::Planner;
 use lanradio_wire::command::{Change, Outcome};
-use lanradio_wire::control::Heartbeat;
+use lanradio_wire::control::{Heartbeat, State};
 use lanradio_wire::election::Offer;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, Slot, StationId, Term};
+use lease::Lease;
 
 /// Two heartbeats at least this far apart prove that a station is on air: the interval of 100 ms, less an allowance for jitter.
 const MIN_SIGHTING_GAP: Duration = Duration::from_millis(80);
@@ -19,10 +34,6 @@ const MIN_SIGHTING_GAP: Duration = Duration::from_millis(80);
 const SIGHTING_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a station counts as young.
 const YOUNG: Duration = Duration::from_secs(2);
-/// How long a leader may send after one round of confirmations.
-pub(super) const LEASE: Duration = Duration::from_millis(250);
-/// The most heartbeat numbers that a leader uses within one [`LEASE`]: 64 a second (see `is_number_leap`).
-const MAX_NUMBERS_PER_LEASE: usize = 16;
 
 /// The state of a leader.
 #[derive(Clone, Debug)]
@@ -37,18 +48,18 @@ pub(super) struct Leader {
     pub(super) clock: StationClock,
     pub(super) phase: Phase,
     /// The number of the last heartbeat.
-    pub(super) number: u64,
+    number: u64,
     /// With a quorum, this limits how long the leader may send.
-    pub(super) lease: Lease,
+    lease: Lease,
     /// When the next heartbeat is due.
-    pub(super) beat_due: Slot,
+    beat_due: Slot,
     /// The slot of the next sender report.
     pub(super) report_due: Slot,
     pub(super) planner: Planner,
     /// Set while it is handing over.
     pub(super) leaving: Option<Leaving>,
     /// Frames from this one on are sent even if they have already been on air.
-    pub(super) resend_from: Option<FrameIndex>,
+    resend_from: Option<FrameIndex>,
     /// Set while another leader of this station is heard.
     pub(super) contact: Option<Contact>,
     /// Another station to which this one would yield, if it is heard once more.
@@ -56,12 +67,12 @@ pub(super) struct Leader {
     /// Another station that has won a contest with this one.
     pub(super) yields_to: Option<StationId>,
     /// The last cover that was ahead of this leader's clock, and when it arrived.
-    pub(super) covered_ahead: Option<(FrameIndex, Instant)>,
+    covered_ahead: Option<(FrameIndex, Instant)>,
     /// When it last raised its term.
     pub(super) raised_at: Option<Instant>,
-    pub(super) commands: Commands,
+    commands: Commands,
     /// While a live frame waits for its samples: when the wait began, and when to check again.
-    pub(super) live_awaited: Option<(Instant, Instant)>,
+    live_awaited: Option<(Instant, Instant)>,
     /// The node that handed over to this leader.
     pub(super) predecessor: Option<NodeId>,
 }
@@ -70,21 +81,21 @@ pub(super) struct Leader {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Commands {
     /// The commands to carry out, each with the address to answer (`None` for a local command) and its number.
-    pub(super) to_do: VecDeque<(Option<SocketAddr>, u64, Change)>,
+    to_do: VecDeque<(Option<SocketAddr>, u64, Change)>,
     /// The commands that have been carried out but not answered.
-    pub(super) owed: Vec<Owed>,
+    owed: Vec<Owed>,
     /// The newest version of its plan that an heir holds.
-    pub(super) copied_version: u64,
+    copied_version: u64,
 }
 
 /// A command that has been carried out. It is answered when an heir holds this version of the plan.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Owed {
-    pub(super) to: Option<SocketAddr>,
-    pub(super) number: u64,
-    pub(super) outcome: Outcome,
-    pub(super) version: u64,
-    pub(super) done_at: Instant,
+    to: Option<SocketAddr>,
+    number: u64,
+    outcome: Outcome,
+    version: u64,
+    done_at: Instant,
 }
 
 /// Whether frames are on air.
@@ -117,6 +128,15 @@ impl Leader {
         matches!(self.phase, Phase::Idle { .. })
     }
 
+    /// The state that its heartbeats announce.
+    pub(super) fn state(&self) -> State {
+        if self.is_idle() {
+            State::Idle
+        } else {
+            State::Playing
+        }
+    }
+
     /// When the next frame or heartbeat is due.
     pub(super) fn poll_timeout(&self) -> Instant {
         let beat = self.clock.local(self.beat_due);
@@ -130,7 +150,7 @@ impl Leader {
     }
 
     /// Records another station's heartbeat. Returns true once two have arrived about an interval apart, which proves that it is on air.
-    pub(super) fn confirm_sighting(&mut self, beat: &Heartbeat, arrived: Instant) -> bool {
+    fn confirm_sighting(&mut self, beat: &Heartbeat, arrived: Instant) -> bool {
         let known = self
             .sighting
             .filter(|sighting| arrived.since(sighting.heard_at) <= SIGHTING_TIMEOUT);
@@ -156,7 +176,7 @@ impl Leader {
         term: Term,
         first: FrameIndex,
         clock: StationClock,
-        lease: Lease,
+        lease_until: Instant,
         planner: Planner,
         now: Instant,
     ) -> Leader {
@@ -169,7 +189,7 @@ impl Leader {
             clock,
             phase: Phase::Idle { next: first },
             number: 0,
-            lease,
+            lease: Lease::until(lease_until),
             beat_due: slot,
             report_due: slot,
             planner,
@@ -187,12 +207,12 @@ impl Leader {
     }
 
     /// Whether the station is so new that it yields to an older one.
-    pub(super) fn is_young(&self, now: Instant) -> bool {
+    fn is_young(&self, now: Instant) -> bool {
         self.has_founded_within(YOUNG, now)
     }
 
     /// Whether this leader has founded the station less than `age` ago.
-    pub(super) fn has_founded_within(&self, age: Duration, now: Instant) -> bool {
+    fn has_founded_within(&self, age: Duration, now: Instant) -> bool {
         self.is_founder && now.since(self.founded_at) < age
     }
 }
@@ -201,33 +221,33 @@ impl Leader {
 /// has just been killed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sighting {
-    pub(super) station: StationId,
-    pub(super) number: u64,
-    pub(super) heard_at: Instant,
+    station: StationId,
+    number: u64,
+    heard_at: Instant,
 }
 
 /// The state of a handover.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Leaving {
     /// The current offer, and when it was made.
-    pub(super) offer: Option<(Offer, Instant)>,
+    offer: Option<(Offer, Instant)>,
     /// Heirs that did not answer.
-    pub(super) tried: Vec<NodeId>,
+    tried: Vec<NodeId>,
     /// The leader hands over to this node for its live sound, and stays as a follower.
-    pub(super) makes_way_for: Option<NodeId>,
+    makes_way_for: Option<NodeId>,
 }
 
 /// Another leader of the same station.
 #[derive(Clone, Debug)]
 pub(super) struct Contact {
-    pub(super) since: Instant,
-    pub(super) heard_at: Instant,
+    since: Instant,
+    heard_at: Instant,
     /// The other leader's strength, from its last heartbeat.
     pub(super) other: Strength,
     /// The other leader has had enough time to count its supporters.
-    pub(super) counted: bool,
+    counted: bool,
     /// This leader has won, so the other's term is over.
-    pub(super) won: bool,
+    won: bool,
     /// Whether this leader wins, if a comparison of rooms or users' commands has decided the contest.
     pub(super) verdict: Option<bool>,
 }
@@ -235,60 +255,8 @@ pub(super) struct Contact {
 /// The strength of a leader in a contest. The fields are compared in this order, and the stronger leader wins.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub(super) struct Strength {
-    pub(super) supporters: u16,
+    supporters: u16,
     /// The version of its plan.
-    pub(super) version: u64,
+    version: u64,
     pub(super) term: Term,
-}
-
-/// A leader's lease, which rests on the other nodes' promises.
-#[derive(Clone, Debug)]
-pub(super) struct Lease {
-    pub(super) until: Instant,
-    /// When the heartbeats of the last [`LEASE`] were sent, by number.
-    pub(super) sent: VecDeque<(u64, Instant)>,
-}
-
-impl Lease {
-    /// The lease that results from votes requested at `asked_at`.
-    pub(super) fn voted(asked_at: Instant) -> Lease {
-        Lease::until(asked_at + LEASE)
-    }
-
-    pub(super) fn until(until: Instant) -> Lease {
-        Lease {
-            until,
-            sent: VecDeque::new(),
-        }
-    }
-
-    /// Records when the heartbeat with this number was sent.
-    pub(super) fn note_sent(&mut self, number: u64, now: Instant) {
-        self.forget_sent(now);
-        self.sent.push_back((number, now));
-    }
-
-    /// Whether heartbeat numbers are rising as fast as followers find plausible.
-    pub(super) fn is_busy(&mut self, now: Instant) -> bool {
-        self.forget_sent(now);
-        self.sent.len() >= MAX_NUMBERS_PER_LEASE
-    }
-
-    pub(super) fn forget_sent(&mut self, now: Instant) {
-        while self
-            .sent
-            .front()
-            .is_some_and(|(_, at)| now.since(*at) > LEASE)
-        {
-            self.sent.pop_front();
-        }
-    }
-
-    /// Extends the lease, because enough nodes have confirmed the heartbeat with this number or a later one.
-    pub(super) fn renew(&mut self, number: u64) {
-        let at = self.sent.iter().rev().find(|(sent, _)| *sent <= number);
-        if let Some((_, at)) = at {
-            self.until = self.until.max(*at + LEASE);
-        }
-    }
 }

@@ -6,13 +6,14 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use super::{CUSHION_FRAMES, Frames, Node};
+use super::{CUSHION_FRAMES, Common, Frames, Node, Output, StreamPacket};
 use crate::station::plan::{Plan, is_last_of_sound};
 use crate::station::timeline::{KEPT_FRAMES, Timeline};
-use lanradio_wire::FrameIndex;
 use lanradio_wire::frames::{Recipe, Sound};
+use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, Slot};
 
 /// A cache of recently mixed frames.
 #[derive(Debug, Default)]
@@ -34,7 +35,7 @@ impl Mixed {
         }
     }
 
-    fn get(&self, index: FrameIndex, recipe: Recipe) -> Option<Vec<u8>> {
+    pub(super) fn get(&self, index: FrameIndex, recipe: Recipe) -> Option<Vec<u8>> {
         let kept = self.0.borrow();
         let kept = kept
             .get(&index)
@@ -59,17 +60,19 @@ impl Node {
     pub(crate) fn keep_mixed(&mut self, packet: &MediaPacket<'_>) {
         let flags = packet.element.flags;
         let index = self
+            .common
             .session
             .numbering
             .index(packet.element.index_high, packet.seq);
-        let is_from_leader = packet.station == self.config.station
+        let is_from_leader = packet.station == self.common.config.station
             && !flags.stands_in()
             && index < self.play_position();
         if flags.has(Flags::MIXED)
             && is_from_leader
             && self.is_of_leader(packet.element.term, packet.element.plan)
         {
-            self.session
+            self.common
+                .session
                 .mixed
                 .keep(index, None, packet.payload.to_vec());
         }
@@ -78,10 +81,14 @@ impl Node {
     /// The payload of a past or planned frame. A frame that needs mixing is available at most one cover horizon ahead.
     pub fn payload<'a>(&self, index: FrameIndex, frames: &'a dyn Frames) -> Option<Cow<'a, [u8]>> {
         let is_near = index < self.play_position().plus(CUSHION_FRAMES);
-        (is_near || self.session.plan.timeline.recipe(index).is_plain())
-            .then(|| self.payload_by(&self.session.plan.timeline, index, Use::Copy, frames))?
+        (is_near || self.common.session.plan.timeline.recipe(index).is_plain()).then(|| {
+            self.common
+                .payload_by(&self.common.session.plan.timeline, index, Use::Copy, frames)
+        })?
     }
+}
 
+impl Common {
     /// The payload of frame `index` of `timeline`, if this node holds it or can mix it.
     pub(super) fn payload_by<'a>(
         &self,
@@ -117,6 +124,31 @@ impl Node {
             .mixed
             .keep(index, Some(recipe), payload.clone());
         Some(payload.into())
+    }
+
+    /// Puts one frame on air.
+    pub(super) fn send_payload(
+        &mut self,
+        index: FrameIndex,
+        slot: Slot,
+        marker: bool,
+        term: ShortTerm,
+        flags: Flags,
+        payload: &[u8],
+    ) {
+        let flags = flags.with(flags_of(&self.session.plan, index));
+        let identity = (term, self.session.plan.digest(), flags);
+        let packet = MediaPacket::place(
+            &self.session.numbering,
+            index,
+            slot,
+            marker,
+            identity,
+            payload,
+        );
+        self.session.history.count(index, payload.len());
+        self.outputs
+            .push_back(Output::Media(StreamPacket::of(&packet)));
     }
 }
 

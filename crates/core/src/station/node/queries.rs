@@ -2,35 +2,40 @@
 
 use std::time::Duration;
 
+use super::follower::Follower;
+use super::leader::Leader;
+use super::plausibility::compare;
 use super::roles::Role;
-use super::{CUSHION_FRAMES, Config, Node, Playing};
+use super::{CUSHION_FRAMES, Common, Config, Node, Playing, Seat, Verdict};
 use crate::station::plan::{OnAir, Plan};
 use crate::station::roster::Roster;
 use lanradio_wire::control::State;
-use lanradio_wire::ids::FRAME_MICROS;
+use lanradio_wire::ids::{FRAME_MICROS, Numbering, ShortTerm};
+use lanradio_wire::media::MediaPacket;
 use lanradio_wire::report::Report;
-use lanradio_wire::{FrameIndex, Term};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, FrameIndex, PlanDigest, Term};
 
 impl Node {
     /// The configuration. Its `station` is the one that this node takes part in.
     pub fn config(&self) -> &Config {
-        &self.config
+        &self.common.config
     }
 
     /// The other nodes of the station.
     pub fn roster(&self) -> &Roster {
-        &self.session.roster
+        &self.common.session.roster
     }
 
     /// This node's health report, as last set by its owner.
     pub fn report(&self) -> Report {
-        self.reporter.report()
+        self.common.reporter.report()
     }
 
     /// The term that is followed, or in which this node leads.
     pub fn followed_term(&self) -> Option<Term> {
         match &self.role {
-            Role::Following(following) => Some(following.term),
+            Role::Following(follower) => Some(follower.term),
             role => role.leader().map(|leader| leader.term),
         }
     }
@@ -38,7 +43,7 @@ impl Node {
     /// Whether the current leader replaced one that was still on air, as happens when a partition heals.
     pub(crate) fn has_deposed(&self) -> bool {
         match &self.role {
-            Role::Following(following) => following.has_deposed,
+            Role::Following(follower) => follower.has_deposed,
             role => role
                 .leader()
                 .is_some_and(|leader| leader.raised_at.is_some()),
@@ -47,44 +52,39 @@ impl Node {
 
     /// Whether this node is about to found a station.
     pub fn is_founding(&self) -> bool {
-        matches!(self.role, Role::Founding { .. })
+        matches!(self.role, Role::Founding(_))
     }
 
     /// The quorum of the station that this node follows or leads. `None` without a station, or before its leader's first heartbeat.
     pub fn station_quorum(&self) -> Option<u16> {
         match &self.role {
-            Role::Following(following) => following.addr.map(|_| following.quorum),
-            role => role.leader().map(|_| self.session.quorum),
+            Role::Following(follower) => follower.addr.map(|_| follower.quorum),
+            role => role.leader().map(|_| self.common.session.quorum),
         }
     }
 
     /// The buffer of the station that this node follows or leads. `None` without a station, or before its leader's first heartbeat.
     pub fn station_buffer(&self) -> Option<Duration> {
         match &self.role {
-            Role::Following(following) => following.addr.map(|_| following.buffer),
-            role => role.leader().map(|_| self.session.buffer),
+            Role::Following(follower) => follower.addr.map(|_| follower.buffer),
+            role => role.leader().map(|_| self.common.session.buffer),
         }
     }
 
     /// The leader's name; empty if it is unknown.
     pub fn leader_name(&self) -> &str {
-        let leader = self.followed_term().map(|term| term.leader);
-        match leader.and_then(|leader| self.session.roster.get(leader)) {
-            Some(peer) => &peer.name,
-            None if self.term().is_some() => &self.config.name,
-            None => "",
-        }
+        self.common.leader_name(self.seat())
     }
 
     /// Whether the leader is beyond a bridge, where requests cannot reach it.
     pub fn is_behind_bridge(&self) -> bool {
-        matches!(&self.role, Role::Following(following) if following.is_bridged)
+        matches!(&self.role, Role::Following(follower) if follower.is_bridged)
     }
 
     /// The frame that goes on air next.
     pub fn play_position(&self) -> FrameIndex {
         match &self.role {
-            Role::Following(_) => self.first_to_lead(),
+            Role::Following(follower) => follower.first_to_lead(&self.common),
             _ => self.next(),
         }
     }
@@ -92,7 +92,8 @@ impl Node {
     /// The song that is on air, or that plays next after a stall or a pause, with the number of its frames already sent.
     pub fn current_song(&self) -> Option<(OnAir, u64)> {
         let position = self.play_position();
-        self.session
+        self.common
+            .session
             .plan
             .current(position, position.plus(CUSHION_FRAMES))
     }
@@ -100,10 +101,9 @@ impl Node {
     /// What the station is doing; `None` before it is founded and after it is gone.
     pub fn state(&self) -> Option<State> {
         match &self.role {
-            Role::Leading(leader) if leader.is_idle() => Some(State::Idle),
-            Role::Leading(_) => Some(State::Playing),
-            Role::Over { reason, .. } => Some(State::Over(*reason)),
-            Role::Founding { .. } | Role::Waiting { .. } | Role::Following(_) | Role::Gone => None,
+            Role::Leading(leader) => Some(leader.state()),
+            Role::Over(ending) => Some(State::Over(ending.reason)),
+            Role::Founding(_) | Role::Waiting(_) | Role::Following(_) | Role::Gone => None,
         }
     }
 
@@ -114,21 +114,26 @@ impl Node {
 
     /// The next frame to send.
     pub fn next(&self) -> FrameIndex {
-        self.role.next().unwrap_or(self.config.first_frame)
+        self.role
+            .leader()
+            .map_or(self.common.config.first_frame, Leader::next)
     }
 
     /// The plan: the timeline and the queue.
     pub fn plan(&self) -> &Plan {
-        &self.session.plan
+        &self.common.session.plan
     }
 
     /// The track that the frame last on air belongs to.
     pub fn playing(&self) -> Option<Playing> {
         let next = match &self.role {
-            Role::Following(_) => self.first_to_lead(),
-            role => role.next().filter(|_| self.frames_sent > 0)?,
+            Role::Following(follower) => follower.first_to_lead(&self.common),
+            role => role
+                .leader()
+                .filter(|_| self.common.frames_sent > 0)?
+                .next(),
         };
-        let plan = &self.session.plan;
+        let plan = &self.common.session.plan;
         let last = next.minus(1);
         let song = plan.songs_from(last).next()?;
         let played = plan
@@ -147,7 +152,7 @@ impl Node {
 
     /// The title of the song after the one on air, if it is known.
     pub fn next_title(&self) -> Option<&str> {
-        let plan = &self.session.plan;
+        let plan = &self.common.session.plan;
         let scheduled = plan.songs_from(self.play_position().minus(1)).nth(1);
         // During a pause, the queue's next entry is the paused song itself.
         let queue = Some(plan.queue()).filter(|queue| !queue.is_paused());
@@ -159,27 +164,105 @@ impl Node {
 
     /// Whether a frame must not be played, because a command has replaced it.
     pub fn is_hushed(&self, index: FrameIndex) -> bool {
-        self.session.hushed.contains(&index)
+        self.common.session.hushed.contains(&index)
     }
 
     /// This node's place in the order of takeover, where the leader has 0. `None` if it is not a standby, is polling, or has no station.
     pub fn standby_rank(&self) -> Option<usize> {
         self.followed_term()
-            .filter(|_| self.config.standby && !self.is_polling)?;
+            .filter(|_| self.common.config.standby && !self.common.is_polling)?;
         Some(if self.term().is_some() {
             0
         } else {
-            1 + self.rank()
+            1 + self.common.rank()
         })
     }
 
     /// Frames sent since the founding.
     pub fn frames_sent(&self) -> u64 {
-        self.frames_sent
+        self.common.frames_sent
     }
 
     /// The number of due frames that were not sent, because this machine stalled for longer than the buffer or the frame was missing.
     pub fn skipped(&self) -> u64 {
-        self.skipped
+        self.common.skipped
+    }
+
+    /// When this leader's lease expires; `None` if this node does not lead, or the station has no quorum.
+    pub fn lease_until(&self) -> Option<Instant> {
+        match &self.role {
+            Role::Leading(leader) => leader.lease_until(&self.common),
+            _ => None,
+        }
+    }
+
+    /// Whether this leader has named a successor.
+    pub fn is_handing_over(&self) -> bool {
+        self.role.leader().is_some_and(Leader::is_handing_over)
+    }
+
+    /// Whether this node founds a station with a quorum, and is not elected yet.
+    pub(super) fn is_candidate_founder(&self) -> bool {
+        self.role
+            .follower()
+            .is_some_and(|follower| follower.is_candidate_founder(&self.common))
+    }
+
+    /// The frame index of a packet. For this node's own station the numbering is cached, which saves a hash.
+    pub(crate) fn index_of(&self, packet: &MediaPacket<'_>) -> FrameIndex {
+        let numbering = match self.common.session.numbering {
+            own if own.station() == packet.station => own,
+            _ => Numbering::of(packet.station),
+        };
+        numbering.index(packet.element.index_high, packet.seq)
+    }
+
+    /// Whether a frame is what the leader plays: it has the leader's term, or a higher term and the same plan. True without a leader.
+    pub(crate) fn is_of_leader(&self, term: ShortTerm, plan: PlanDigest) -> bool {
+        let own = Some(self.common.session.plan.digest());
+        let named = self.role.follower().map_or(own, Follower::named_plan);
+        self.followed_term()
+            .is_none_or(|followed| compare((followed, named), term, plan) == Verdict::Unknown)
+    }
+
+    /// The frame that users are hearing.
+    pub(super) fn heard(&self) -> FrameIndex {
+        let buffer = self.station_buffer().unwrap_or(self.common.session.buffer);
+        self.common.heard(self.play_position(), buffer)
+    }
+
+    pub(super) fn seat(&self) -> Seat {
+        Seat {
+            position: self.play_position(),
+            leader: self.followed_term().map(|term| term.leader),
+            leader_api: self.leader_api(),
+            leads: self.term().is_some(),
+        }
+    }
+}
+
+impl Common {
+    /// The frame that users are hearing while frame `next` is sent.
+    pub(super) fn heard(&self, next: FrameIndex, buffer: Duration) -> FrameIndex {
+        let frames = buffer.as_micros() / FRAME.as_micros();
+        let first = self
+            .session
+            .plan
+            .timeline
+            .spans()
+            .front()
+            .map(|span| span.first);
+        next.minus(frames as u64 + 1).max(first.unwrap_or_default())
+    }
+
+    pub(super) fn leader_name(&self, seat: Seat) -> &str {
+        match seat
+            .leader
+            .and_then(|leader| self.session.roster.get(leader))
+        {
+            Some(peer) => &peer.name,
+            None if seat.leads => &self.config.name,
+            None => "",
+        }
     }
 }

@@ -18,8 +18,11 @@ use lanradio_wire::{FrameIndex, Slot, Term};
 impl Node {
     /// Sets the frames that the player is missing, in order. Call it before each [`Node::handle_timeout`].
     pub(crate) fn handle_missing(&mut self, missing: &[Missing], now: Instant) {
-        self.latest = self.latest.max(now);
-        self.session.repair.handle_missing(missing, self.latest);
+        self.common.latest = self.common.latest.max(now);
+        self.common
+            .session
+            .repair
+            .handle_missing(missing, self.common.latest);
     }
 
     /// Handles a repair packet that was addressed to this node, or to the `group`.
@@ -30,115 +33,125 @@ impl Node {
         group: bool,
         now: Instant,
     ) -> Repaired {
-        self.latest = self.latest.max(now);
-        if packet.station != self.config.station {
+        self.common.latest = self.common.latest.max(now);
+        if packet.station != self.common.config.station {
             return Repaired::Refused;
         }
         let index = self
+            .common
             .session
             .numbering
             .index(packet.element.index_high, packet.seq);
-        let view = (&self.repair_view(), &self.session.roster);
-        self.session
+        let view = (&self.repair_view(), &self.common.session.roster);
+        self.common
+            .session
             .repair
-            .handle_repair((from, index), group, view, self.latest)
+            .handle_repair((from, index), group, view, self.common.latest)
     }
 
     /// Handles a subscriber's request for frames. The first `granted` of them are within its own budget.
     pub(crate) fn handle_subscriber_nack(&mut self, from: SocketAddr, nack: Nack, granted: usize) {
-        if nack.station != self.config.station {
+        if nack.station != self.common.config.station {
             return self.count_rejected("other_station");
         }
-        self.session
+        self.common
+            .session
             .repair
             .handle_granted(from, nack.frames().take(granted));
         for _ in granted..nack.frames().count() {
             self.count_rejected("repair_budget");
         }
-        self.timers.is_due = true;
+        self.common.timers.is_due = true;
     }
 
     pub(super) fn handle_nack(&mut self, from: SocketAddr, nack: Nack) {
-        if nack.node == self.config.node {
+        if nack.node == self.common.config.node {
             return;
         }
-        if nack.station != self.config.station {
+        if nack.station != self.common.config.station {
             return self.count_rejected("other_station");
         }
-        let view = (&self.repair_view(), &self.session.roster);
-        self.session
+        let view = (&self.repair_view(), &self.common.session.roster);
+        self.common
+            .session
             .repair
-            .handle_nack((from, nack), view, self.latest);
-        self.timers.is_due = true;
+            .handle_nack((from, nack), view, self.common.latest);
+        self.common.timers.is_due = true;
     }
 
     /// Sends the requests and answers that are due. Returns the next deadline.
     pub(super) fn tick_repair(&mut self, frames: &dyn Frames) -> Option<Instant> {
         let view = self.repair_view();
-        let now = self.latest;
+        let now = self.common.latest;
         // Move the repair state out, because the closures borrow the whole node.
-        let mut repair = std::mem::take(&mut self.session.repair);
-        let (plan, term) = match (&self.role, &self.session.ended) {
-            (Role::Waiting { .. }, Some(ended)) => (&ended.plan, Some(ended.term)),
-            _ => (&self.session.plan, self.followed_term()),
+        let mut repair = std::mem::take(&mut self.common.session.repair);
+        let (plan, term) = match (&self.role, &self.common.session.ended) {
+            (Role::Waiting(_), Some(ended)) => (&ended.plan, Some(ended.term)),
+            _ => (&self.common.session.plan, self.followed_term()),
         };
         let holds = |index| {
-            self.payload_by(&plan.timeline, index, Use::Copy, frames)
+            self.common
+                .payload_by(&plan.timeline, index, Use::Copy, frames)
                 .is_some()
         };
         let packet = |index| self.repair_packet(plan, term?, index, frames);
-        for action in repair.handle_timeout((&view, &self.session.roster), holds, packet, now) {
+        for action in
+            repair.handle_timeout((&view, &self.common.session.roster), holds, packet, now)
+        {
             match action {
-                Action::Play(packet) => self.outputs.push_back(Output::Repair(packet)),
-                Action::Request(to, nack) => self.send_control(Some(to), Message::Nack(nack)),
-                Action::Answer(_, packet) if self.has(Flaw::RepairsOnTheMediaPort) => {
-                    self.outputs.push_back(Output::Media(packet));
+                Action::Play(packet) => self.common.outputs.push_back(Output::Repair(packet)),
+                Action::Request(to, nack) => {
+                    self.common.send_control(Some(to), Message::Nack(nack))
+                }
+                Action::Answer(_, packet) if self.common.has(Flaw::RepairsOnTheMediaPort) => {
+                    self.common.outputs.push_back(Output::Media(packet));
                 }
                 Action::Answer(to, packet) => {
                     let packet = packet.to_bytes();
-                    self.send_control(to, Message::Repair(Repair { packet }));
+                    self.common
+                        .send_control(to, Message::Repair(Repair { packet }));
                 }
             }
         }
         for _ in 0..repair.take_refused() {
             self.count_rejected("repair_budget");
         }
-        self.session.repair = repair;
-        self.session.repair.poll_timeout(&view, now)
+        self.common.session.repair = repair;
+        self.common.session.repair.poll_timeout(&view, now)
     }
 
     /// This node's state, as far as repair needs it.
     pub(super) fn repair_view(&self) -> View {
         View {
-            station: self.config.station,
-            node: self.config.node,
+            station: self.common.config.station,
+            node: self.common.config.node,
             stance: match &self.role {
-                Role::Following(following) => Stance::Following {
-                    leader: following.term.leader,
-                    addr: following.addr,
-                    heard_at: following.heard_at,
+                Role::Following(follower) => Stance::Following {
+                    leader: follower.term.leader,
+                    addr: follower.addr,
+                    heard_at: follower.heard_at,
                 },
                 Role::Leading(_) => Stance::Leading,
-                Role::Waiting { .. } => Stance::Waiting,
-                Role::Founding { .. } | Role::Over { .. } | Role::Gone => Stance::Passive,
+                Role::Waiting(_) => Stance::Waiting,
+                Role::Founding(_) | Role::Over(_) | Role::Gone => Stance::Passive,
             },
-            top: self.session.history.top(),
+            top: self.common.session.history.top(),
             settled_end: self.settled_end(),
-            buffer: self.station_buffer().unwrap_or(self.session.buffer),
-            flaws: self.flaws,
+            buffer: self.station_buffer().unwrap_or(self.common.session.buffer),
+            flaws: self.common.flaws,
         }
     }
 
     /// One past the last frame for which this node's plan is certain.
     fn settled_end(&self) -> Option<FrameIndex> {
-        let Role::Following(following) = &self.role else {
-            return self.role.next();
+        let Role::Following(follower) = &self.role else {
+            return self.role.leader().map(|leader| leader.next());
         };
-        let (base, plan) = following.base?;
-        if self.has(Flaw::RepairsPastTheHorizon) {
+        let (base, plan) = follower.base?;
+        if self.common.has(Flaw::RepairsPastTheHorizon) {
             return Some(base.plus(WINDOW));
         }
-        (plan == self.session.plan.digest()).then(|| base.plus(1 + CUSHION_FRAMES))
+        (plan == self.common.session.plan.digest()).then(|| base.plus(1 + CUSHION_FRAMES))
     }
 
     /// The packet of a frame as it was on air, if this node holds the frame.
@@ -149,13 +162,15 @@ impl Node {
         index: FrameIndex,
         frames: &dyn Frames,
     ) -> Option<StreamPacket> {
-        let payload = self.payload_by(&plan.timeline, index, Use::Copy, frames)?;
+        let payload = self
+            .common
+            .payload_by(&plan.timeline, index, Use::Copy, frames)?;
         let run = plan.timeline.run_at(index)?;
         let slot = Slot(run.starts_at.0 + index.since(run.first));
         let identity = (term.short(), plan.digest(), flags_of(plan, index));
         let marker = index == run.first;
         let packet = MediaPacket::place(
-            &self.session.numbering,
+            &self.common.session.numbering,
             index,
             slot,
             marker,

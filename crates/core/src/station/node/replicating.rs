@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use super::roles::Role;
-use super::{Event, Fetch, Frames, Node, Output};
+use super::{Common, Event, Fetch, Frames, Node, Output};
 use crate::station::flaws::Flaw;
 use crate::station::plan::{Origin, Plan};
 use crate::station::plan_error::PlanError;
 use crate::station::queue::SharedEntry;
+use crate::station::replication;
 use crate::station::replication::{
-    self, Copier, FramesRequest, Holdings, Peers, PlanRequest, PlanSync, Response, SafeSong, Want,
-    Wanted,
+    Copier, FramesRequest, Holdings, Peers, PlanRequest, PlanSync, Response, SafeSong, Want, Wanted,
 };
 use lanradio_wire::asset::Asset;
 use lanradio_wire::control::{Held, Message};
@@ -23,20 +23,23 @@ use lanradio_wire::{PlanDigest, TrackId};
 impl Node {
     /// Sets whether a user is viewing the queue here. A node that is not a standby needs the queue only then.
     pub fn set_watched(&mut self, watched: bool) {
-        self.timers.is_due |= std::mem::replace(&mut self.watched, watched) != watched;
+        self.common.timers.is_due |=
+            std::mem::replace(&mut self.common.watched, watched) != watched;
     }
 
     /// The response to another node's request for a plan; none if this node holds a different one.
     pub fn plan_bytes(&mut self, request: PlanRequest, now: Instant) -> Option<Vec<u8>> {
-        self.latest = self.latest.max(now);
-        let session = &mut self.session;
-        let bytes = session.server.respond(&session.plan, request, self.latest);
+        self.common.latest = self.common.latest.max(now);
+        let session = &mut self.common.session;
+        let bytes = session
+            .server
+            .respond(&session.plan, request, self.common.latest);
         if request.want == Want::Released
             && bytes.is_some()
             && matches!(self.role, Role::Leading(_))
         {
             session.plan.widen();
-            self.publish();
+            self.common.publish();
         }
         bytes
     }
@@ -51,7 +54,7 @@ impl Node {
         bytes: &[u8],
         now: Instant,
     ) -> Result<(), PlanError> {
-        self.latest = self.latest.max(now);
+        self.common.latest = self.common.latest.max(now);
         let result =
             Response::from_bytes(bytes, digest).and_then(|response| self.take_plan(response));
         result.inspect_err(|error| self.count_rejected(error.reason()))
@@ -59,17 +62,24 @@ impl Node {
 
     /// Reports that a request for packets has completed or failed. `has_new` says whether it brought any new packet.
     pub fn handle_frames(&mut self, has_new: bool, now: Instant) {
-        self.latest = self.latest.max(now);
-        self.session.copier.handle_response(has_new, self.latest);
-        self.timers.is_due = true;
+        self.common.latest = self.common.latest.max(now);
+        self.common
+            .session
+            .copier
+            .handle_response(has_new, self.common.latest);
+        self.common.timers.is_due = true;
     }
 
     /// The address under which to store a packet of this station, if its sender follows the plan that this node holds.
     pub(crate) fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
         let element = packet.element;
-        let plan = &self.session.plan;
-        let index = self.session.numbering.index(element.index_high, packet.seq);
-        let is_ours = packet.station == self.config.station && element.plan == plan.digest();
+        let plan = &self.common.session.plan;
+        let index = self
+            .common
+            .session
+            .numbering
+            .index(element.index_high, packet.seq);
+        let is_ours = packet.station == self.common.config.station && element.plan == plan.digest();
         let (asset, k) = plan
             .timeline
             .packet_at(index)
@@ -79,7 +89,7 @@ impl Node {
 
     /// The encodings and announcements whose packets this node needs. `None` while it does not know the whole queue.
     pub fn needed_encodings(&self) -> Option<BTreeSet<TrackId>> {
-        let plan = &self.session.plan;
+        let plan = &self.common.session.plan;
         let scheduled = plan
             .timeline
             .spans()
@@ -88,7 +98,8 @@ impl Node {
             .map(Asset::id);
         let voices = plan.timeline.overlay().voices.iter().map(|voice| voice.id);
         let songs = self.songs_with_packets().map(|entry| entry.encoding);
-        (!self.session.sync.is_loading()).then(|| scheduled.chain(voices).chain(songs).collect())
+        (!self.common.session.sync.is_loading())
+            .then(|| scheduled.chain(voices).chain(songs).collect())
     }
 
     /// The artwork of the songs that have packets, each with its song.
@@ -99,8 +110,8 @@ impl Node {
 
     /// The copied encodings that play after the first missing one, latest first. They are evicted to make room for it when memory is short.
     pub fn copied_too_early(&self, frames: &dyn Frames) -> Vec<TrackId> {
-        let plan = &self.session.plan;
-        let me = self.config.node;
+        let plan = &self.common.session.plan;
+        let me = self.common.config.node;
         let Some(missing) =
             replication::first_missing(plan, me, self.wanted(), frames).map(Asset::id)
         else {
@@ -120,41 +131,223 @@ impl Node {
     }
 
     pub(super) fn peers(&self) -> Peers<'_> {
-        Peers {
-            me: self.config.node,
-            roster: &self.session.roster,
-            leader_api: self.leader_api(),
-            now: self.latest,
-        }
+        self.common.peers(self.leader_api())
     }
 
     pub(super) fn leader_api(&self) -> Option<SocketAddr> {
-        match &self.role {
-            Role::Following(following) => following.http,
-            _ => None,
-        }
+        self.role.follower()?.http
     }
 
     /// Requests what is missing. Returns the next deadline.
     pub(super) fn tick_replication(&mut self, frames: &dyn Frames) -> Option<Instant> {
-        self.session.server.handle_timeout(self.latest);
+        self.common
+            .session
+            .server
+            .handle_timeout(self.common.latest);
         let copies = match &self.role {
-            Role::Following(_) => self.config.standby || self.fetches,
+            Role::Following(_) => self.common.config.standby || self.common.fetches,
             Role::Leading(_) => true,
             _ => return None,
         };
         let plan = self.sync_plan(copies);
-        self.handle_queue_change();
+        self.common.handle_queue_change();
         let packets = copies.then(|| self.copy_packets(frames)).flatten();
         self.count_holders(frames);
         [plan, packets].into_iter().flatten().min()
     }
 
-    /// Fetches the plan of a voter that holds a newer one than this candidate.
-    pub(super) fn fetch_candidate_plan(&mut self, from: SocketAddr, digest: PlanDigest) {
-        let request = self.session.sync.request(&self.session.plan, digest);
-        self.outputs
-            .push_back(Output::Fetch(Fetch::Plan { from, request }));
+    fn take_plan(&mut self, response: Response) -> Result<(), PlanError> {
+        let position = self.play_position();
+        let Role::Following(follower) = &mut self.role else {
+            return Ok(());
+        };
+        let session = &mut self.common.session;
+        if response
+            .name()
+            .is_none_or(|(_, digest)| Some(digest) == follower.named_plan())
+        {
+            session.sync.handle_response(
+                &mut session.plan,
+                response,
+                (self.common.config.node, follower.term, position),
+            )?;
+            if follower.named_plan() == Some(session.plan.digest()) {
+                follower.base = follower.newest;
+            }
+            session.copier.handle_change();
+            self.common.timers.is_due = true;
+            self.record_edits();
+            self.common.rescue_edits();
+            self.common.handle_queue_change();
+        } else if follower.election.has_begun() {
+            session.sync.set_candidate(Some(response));
+        }
+        Ok(())
+    }
+
+    /// Requests as much of the leader's plan as this follower needs. One that copies nothing needs the queue only to show it or add to it,
+    /// and the timeline only to tell a pause from a stall.
+    fn sync_plan(&mut self, copies: bool) -> Option<Instant> {
+        let Role::Following(follower) = &mut self.role else {
+            return None;
+        };
+        let session = &mut self.common.session;
+        let wants_queue = copies
+            || self.common.watched
+            || self.common.config.sends
+            || self.common.supplier.is_active()
+            || self.common.supplier.has_rescued();
+        let wants_timeline = wants_queue || follower.is_idle;
+        let origin = session.plan.origin();
+        if !wants_queue && *origin == Origin::Complete
+            || !wants_timeline && *origin != Origin::Empty
+        {
+            session.plan = Plan::default();
+            session.sync = PlanSync::default();
+            session.copier = Copier::default();
+            follower.base = None;
+        }
+        let leader = replication::Leader {
+            term: follower.term,
+            api: follower.http.filter(|_| wants_timeline)?,
+            digest: follower.named_plan()?,
+            edition: follower.edition,
+        };
+        if let Some(request) =
+            session
+                .sync
+                .poll_request(&session.plan, leader, wants_queue, self.common.latest)
+        {
+            self.common.outputs.push_back(Output::Fetch(Fetch::Plan {
+                from: leader.api,
+                request,
+            }));
+        }
+        session.sync.poll_timeout()
+    }
+
+    fn copy_packets(&mut self, frames: &dyn Frames) -> Option<Instant> {
+        let wanted = self.wanted();
+        let leader_api = self.leader_api();
+        let session = &mut self.common.session;
+        let peers = Peers {
+            me: self.common.config.node,
+            roster: &session.roster,
+            leader_api,
+            now: self.common.latest,
+        };
+        if let Some(FramesRequest { from, asset, first }) =
+            session
+                .copier
+                .poll_request(&session.plan, peers, wanted, frames)
+        {
+            let (track, first) = asset.address(first);
+            self.common
+                .outputs
+                .push_back(Output::Fetch(Fetch::Frames { from, track, first }));
+        }
+        session.copier.poll_timeout()
+    }
+
+    fn wanted(&self) -> Wanted {
+        Wanted {
+            position: self.play_position(),
+            from: self.copied_from(),
+            until: self.copied_to(),
+        }
+    }
+
+    fn songs_with_packets(&self) -> impl Iterator<Item = &SharedEntry> {
+        let rescued = self
+            .common
+            .supplier
+            .additions()
+            .filter(|entry| entry.packets.is_some());
+        self.common
+            .session
+            .plan
+            .queue()
+            .encoded()
+            .chain(self.common.supplier.encodings())
+            .chain(self.common.supplier.loans())
+            .chain(rescued)
+    }
+
+    /// Reports to the songs' owners what this node holds, and counts the holders of its own songs.
+    fn count_holders(&mut self, frames: &dyn Frames) {
+        if !self.common.session.holdings.poll_due(self.common.latest) {
+            return;
+        }
+        let me = self.common.config.node;
+        let station = self.common.config.station;
+        let position = self.play_position();
+        if let Role::Leading(leader) = &mut self.role
+            && leader
+                .with_planner(&mut self.common, frames, |planning| {
+                    planning.review_losses()
+                })
+                .is_some()
+        {
+            self.common.publish();
+            // Every node knows that a leader holds its own songs, so it needs a watermark only for those of others.
+            let plan = &self.common.session.plan;
+            let has_foreign_songs = plan.queue().encoded().any(|entry| entry.owner != me);
+            self.common.session.held_to = has_foreign_songs
+                .then(|| Holdings::watermark(plan, me, position, frames).0)
+                .flatten();
+        }
+        let leader_api = self.leader_api();
+        let session = &mut self.common.session;
+        let peers = Peers {
+            me,
+            roster: &session.roster,
+            leader_api,
+            now: self.common.latest,
+        };
+        if self.common.config.standby && session.plan.has_whole_queue() {
+            for (owner, to) in
+                session
+                    .holdings
+                    .poll_owner_watermarks(&session.plan, peers, position, frames)
+            {
+                let message = Message::Held(Held {
+                    station,
+                    node: me,
+                    to,
+                });
+                let to = session.roster.get(owner).map(|owner| owner.addr);
+                self.common.outputs.extend(to.map(|to| Output::Control {
+                    to: Some(to),
+                    message,
+                }));
+            }
+        }
+        // The other nodes' watermarks refer to the leader's queue, so they mean nothing while this copy is out of step.
+        if matches!(&self.role, Role::Following(follower) if !session.sync.is_in_step(&session.plan, follower.term))
+        {
+            return self.tick_departure();
+        }
+        for SafeSong { entry, holders } in session.holdings.count(&session.plan, peers, position) {
+            self.common.outputs.push_back(Output::Event(Event::Safe {
+                song: entry.id,
+                title: entry.label.title.to_string(),
+                artist: entry.label.artist.to_string(),
+                nodes: holders.len(),
+                addrs: holders.into_iter().collect(),
+            }));
+        }
+        self.tick_departure();
+    }
+}
+
+impl Common {
+    pub(super) fn peers(&self, leader_api: Option<SocketAddr>) -> Peers<'_> {
+        Peers {
+            me: self.config.node,
+            roster: &self.session.roster,
+            leader_api,
+            now: self.latest,
+        }
     }
 
     /// Proposes again the edits that a replaced queue had and the new one lacks.
@@ -193,182 +386,5 @@ impl Node {
             // The delay is random, because all nodes see the change at the same time.
             self.timers.hello_at = self.timers.hello_at.min(at + self.random.wait_ms(0..=100));
         }
-    }
-
-    fn take_plan(&mut self, response: Response) -> Result<(), PlanError> {
-        let position = self.play_position();
-        let Role::Following(following) = &mut self.role else {
-            return Ok(());
-        };
-        let session = &mut self.session;
-        if response
-            .name()
-            .is_none_or(|(_, digest)| Some(digest) == following.named_plan())
-        {
-            session.sync.handle_response(
-                &mut session.plan,
-                response,
-                (self.config.node, following.term, position),
-            )?;
-            if following.named_plan() == Some(session.plan.digest()) {
-                following.base = following.newest;
-            }
-            session.copier.handle_change();
-            self.timers.is_due = true;
-            self.record_edits();
-            self.rescue_edits();
-            self.handle_queue_change();
-        } else if following.election.has_begun() {
-            session.sync.set_candidate(Some(response));
-        }
-        Ok(())
-    }
-
-    /// Requests as much of the leader's plan as this follower needs. One that copies nothing needs the queue only to show it or add to it,
-    /// and the timeline only to tell a pause from a stall.
-    fn sync_plan(&mut self, copies: bool) -> Option<Instant> {
-        let Role::Following(following) = &mut self.role else {
-            return None;
-        };
-        let session = &mut self.session;
-        let wants_queue = copies
-            || self.watched
-            || self.config.sends
-            || self.supplier.is_active()
-            || self.supplier.has_rescued();
-        let wants_timeline = wants_queue || following.is_idle;
-        let origin = session.plan.origin();
-        if !wants_queue && *origin == Origin::Complete
-            || !wants_timeline && *origin != Origin::Empty
-        {
-            session.plan = Plan::default();
-            session.sync = PlanSync::default();
-            session.copier = Copier::default();
-            following.base = None;
-        }
-        let leader = replication::Leader {
-            term: following.term,
-            api: following.http.filter(|_| wants_timeline)?,
-            digest: following.named_plan()?,
-            edition: following.edition,
-        };
-        if let Some(request) =
-            session
-                .sync
-                .poll_request(&session.plan, leader, wants_queue, self.latest)
-        {
-            self.outputs.push_back(Output::Fetch(Fetch::Plan {
-                from: leader.api,
-                request,
-            }));
-        }
-        session.sync.poll_timeout()
-    }
-
-    fn copy_packets(&mut self, frames: &dyn Frames) -> Option<Instant> {
-        let wanted = self.wanted();
-        let leader_api = self.leader_api();
-        let session = &mut self.session;
-        let peers = Peers {
-            me: self.config.node,
-            roster: &session.roster,
-            leader_api,
-            now: self.latest,
-        };
-        if let Some(FramesRequest { from, asset, first }) =
-            session
-                .copier
-                .poll_request(&session.plan, peers, wanted, frames)
-        {
-            let (track, first) = asset.address(first);
-            self.outputs
-                .push_back(Output::Fetch(Fetch::Frames { from, track, first }));
-        }
-        session.copier.poll_timeout()
-    }
-
-    fn wanted(&self) -> Wanted {
-        Wanted {
-            position: self.play_position(),
-            from: self.copied_from(),
-            until: self.copied_to(),
-        }
-    }
-
-    fn songs_with_packets(&self) -> impl Iterator<Item = &SharedEntry> {
-        let rescued = self
-            .supplier
-            .additions()
-            .filter(|entry| entry.packets.is_some());
-        self.session
-            .plan
-            .queue()
-            .encoded()
-            .chain(self.supplier.encodings())
-            .chain(self.supplier.loans())
-            .chain(rescued)
-    }
-
-    /// Reports to the songs' owners what this node holds, and counts the holders of its own songs.
-    fn count_holders(&mut self, frames: &dyn Frames) {
-        if !self.session.holdings.poll_due(self.latest) {
-            return;
-        }
-        let me = self.config.node;
-        let station = self.config.station;
-        let position = self.play_position();
-        if self
-            .with_planner(frames, |planning| planning.review_losses())
-            .is_some()
-        {
-            self.publish();
-            // Every node knows that a leader holds its own songs, so it needs a watermark only for those of others.
-            let plan = &self.session.plan;
-            let has_foreign_songs = plan.queue().encoded().any(|entry| entry.owner != me);
-            self.session.held_to = has_foreign_songs
-                .then(|| Holdings::watermark(plan, me, position, frames).0)
-                .flatten();
-        }
-        let leader_api = self.leader_api();
-        let session = &mut self.session;
-        let peers = Peers {
-            me,
-            roster: &session.roster,
-            leader_api,
-            now: self.latest,
-        };
-        if self.config.standby && session.plan.has_whole_queue() {
-            for (owner, to) in
-                session
-                    .holdings
-                    .poll_owner_watermarks(&session.plan, peers, position, frames)
-            {
-                let message = Message::Held(Held {
-                    station,
-                    node: me,
-                    to,
-                });
-                let to = session.roster.get(owner).map(|owner| owner.addr);
-                self.outputs.extend(to.map(|to| Output::Control {
-                    to: Some(to),
-                    message,
-                }));
-            }
-        }
-        // The other nodes' watermarks refer to the leader's queue, so they mean nothing while this copy is out of step.
-        if matches!(&self.role, Role::Following(following) if !session.sync.is_in_step(&session.plan, following.term))
-        {
-            return self.tick_departure();
-        }
-        for SafeSong { entry, holders } in session.holdings.count(&session.plan, peers, position) {
-            self.outputs.push_back(Output::Event(Event::Safe {
-                song: entry.id,
-                title: entry.label.title.to_string(),
-                artist: entry.label.artist.to_string(),
-                nodes: holders.len(),
-                addrs: holders.into_iter().collect(),
-            }));
-        }
-        self.tick_departure();
     }
 }

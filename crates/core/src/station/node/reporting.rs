@@ -2,72 +2,82 @@
 
 use std::net::SocketAddr;
 
-use super::Node;
 use super::roles::Role;
+use super::{Common, Node};
 use crate::station::rejections::Rejection;
 use lanradio_wire::NodeId;
 use lanradio_wire::control::Message;
-use lanradio_wire::report::{Cuts, NodeReport};
+use lanradio_wire::report::{Cuts, NodeReport, Report};
 use lanradio_wire::time::Instant;
 
 impl Node {
     /// Sets how often this node's sound has been cut to get back in step. The count is sent with the next report.
     pub(crate) fn set_cuts(&mut self, total: u32) {
-        self.reporter.cuts = total;
+        self.common.reporter.cuts = total;
     }
 
     /// The count from the last call of `set_cuts`.
     pub fn cuts(&self) -> u32 {
-        self.reporter.cuts
+        self.common.reporter.cuts
     }
 
     /// Sends the report and the room's volume if they are due. Returns the next deadline.
     pub(super) fn tick_reporting(&mut self) -> Option<Instant> {
         let (addr, leader) = match &self.role {
             // The address is unknown until the leader's first heartbeat.
-            Role::Following(following) => (Some(following.addr?), Some(following.term.leader)),
+            Role::Following(follower) => (Some(follower.addr?), Some(follower.term.leader)),
             // A leader sends no report, but announces its volume on the same schedule.
-            Role::Leading(_) if self.volume().is_some() => (None, Some(self.config.node)),
+            Role::Leading(_) if self.volume().is_some() => (None, Some(self.common.config.node)),
             _ => (None, None),
         };
-        let due = self.reporter.handle_timeout(
+        let due = self.common.reporter.handle_timeout(
             leader,
-            &self.session.roster,
-            &mut self.random,
-            self.latest,
+            &self.common.session.roster,
+            &mut self.common.random,
+            self.common.latest,
         );
         if let Some(report) = due {
             if addr.is_some() {
                 let report = NodeReport {
-                    station: self.config.station,
-                    node: self.config.node,
+                    station: self.common.config.station,
+                    node: self.common.config.node,
                     report,
                 };
-                self.send_control(addr, Message::Report(Box::new(report)));
+                self.common
+                    .send_control(addr, Message::Report(Box::new(report)));
                 if leader.is_some_and(NodeId::is_current) {
                     self.send_cuts(addr);
                 }
             }
-            self.announce_volume();
+            self.common.announce_volume();
         }
-        self.reporter.poll_timeout(&self.session.roster)
+        self.common
+            .reporter
+            .poll_timeout(&self.common.session.roster)
     }
 
     /// Sends the count of cuts. A count of 0 is left out, because a leader of release 16134ff4 counts this message as unknown.
     fn send_cuts(&mut self, leader: Option<SocketAddr>) {
         let cuts = Cuts {
-            station: self.config.station,
-            node: self.config.node,
-            total: self.reporter.cuts,
+            station: self.common.config.station,
+            node: self.common.config.node,
+            total: self.common.reporter.cuts,
         };
         if cuts.total > 0 {
-            self.send_control(leader, Message::Cuts(cuts));
+            self.common.send_control(leader, Message::Cuts(cuts));
         }
     }
 
-    pub(super) fn handle_node_report(&mut self, from: SocketAddr, report: &NodeReport) {
-        if matches!(self.role, Role::Leading(_))
-            && report.station == self.config.station
+    /// Sets this node's health report, for its leader and for status queries. Values out of range are clamped.
+    pub fn set_report(&mut self, report: Report) {
+        // Without a report the timer was not running.
+        self.common.timers.is_due |= self.common.reporter.handle_report(report);
+    }
+}
+
+impl Common {
+    pub(super) fn record_report(&mut self, from: SocketAddr, report: &NodeReport) {
+        if report.station == self.config.station
             && !self
                 .session
                 .roster

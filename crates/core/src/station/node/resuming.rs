@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use super::Node;
+use super::founder::Hold;
 use super::roles::Role;
+use super::{Common, Node};
 use crate::station::plan::Origin;
 use crate::station::queue::{Entry, EntryId, Place, Presence, Queue, SharedEntry};
 use crate::station::released;
@@ -12,44 +13,32 @@ use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{StationId, TrackId};
 
-/// A resumed station waits for this many songs: the leader schedules the song after the current one at once, and would skip it.
-const AWAITED_SONGS: usize = 3;
-/// A resumed station without any song stays on air for this long, because a slow disk or a sender that boots later may bring them.
-const AWAITS_ANY_SONG_FOR: Duration = Duration::from_secs(300);
-
-/// Whether a founder waits, because a resident node is about to resume the station.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Hold {
-    #[default]
-    Free,
-    Held,
-    /// The founder is held, and would otherwise be on air by now.
-    Overdue,
-}
-
 impl Node {
     /// Sets whether this node is held back from founding a station with an empty queue. It still joins any station that it hears.
     pub(crate) fn hold_founding(&mut self, is_held: bool, now: Instant) {
-        if is_held == (self.hold != Hold::Free) {
+        if is_held == (self.common.hold != Hold::Free) {
             return;
         }
-        self.latest = self.latest.max(now);
+        self.common.latest = self.common.latest.max(now);
         let hold = if is_held { Hold::Held } else { Hold::Free };
-        if std::mem::replace(&mut self.hold, hold) == Hold::Overdue && self.is_founding() {
-            self.become_founding(self.latest);
+        if std::mem::replace(&mut self.common.hold, hold) == Hold::Overdue && self.is_founding() {
+            self.become_founding(self.common.latest);
         }
         self.decide_songs();
     }
 
     /// Whether this node could found a station from a stored queue now.
     pub(crate) fn can_resume(&self) -> bool {
-        let is_free = matches!(self.role, Role::Waiting { .. } | Role::Founding { .. });
-        is_free && self.config.standby && !self.departs && !self.session.is_resumed
+        let is_free = matches!(self.role, Role::Waiting(_) | Role::Founding(_));
+        is_free
+            && self.common.config.standby
+            && !self.common.departs
+            && !self.common.session.is_resumed
     }
 
     /// Whether this node's station has no songs and no other sound, like that of a live sender whose input is silent.
     pub(crate) fn is_vacant(&self) -> bool {
-        let plan = &self.session.plan;
+        let plan = &self.common.session.plan;
         let mut coming = plan.timeline.spans_from(self.play_position());
         plan.has_whole_queue() && plan.queue().is_empty() && coming.next().is_none()
     }
@@ -57,15 +46,15 @@ impl Node {
     /// Ends this leader's [vacant](Node::is_vacant) station and starts founding again, so that a resident can resume its queue first.
     /// Returns false if this node does not lead, or is about to play something or to hand over.
     pub(crate) fn make_way_for_resume(&mut self) -> bool {
-        let has_sound = self.has_live() || self.supplier.is_adding();
+        let has_sound = self.has_live() || self.common.supplier.is_adding();
         let is_idle = matches!(&self.role, Role::Leading(leader)
             if leader.is_idle() && leader.leaving.is_none());
-        if !is_idle || has_sound || !self.stays || self.departs {
+        if !is_idle || has_sound || !self.common.stays || self.common.departs {
             return false;
         }
-        self.abandon_station();
+
         self.become_waiting(None);
-        self.found_station(self.latest);
+        self.found_station(self.common.latest);
         true
     }
 
@@ -74,41 +63,37 @@ impl Node {
         if !self.can_resume() {
             return;
         }
-        self.latest = self.latest.max(now);
+        self.common.latest = self.common.latest.max(now);
         self.become_waiting(None);
-        let station = StationId(self.random.bits() as u32);
-        self.enter_station(station, self.config.first_frame);
-        self.session.plan.install_queue(queue, Origin::Complete);
-        self.session.is_resumed = true;
-        if !self.config.sends {
-            self.session.buffer = buffer;
-            self.session.quorum = quorum;
+        let station = StationId(self.common.random.bits() as u32);
+        self.enter_station(station, self.common.config.first_frame);
+        self.common
+            .session
+            .plan
+            .install_queue(queue, Origin::Complete);
+        self.common.session.is_resumed = true;
+        if !self.common.config.sends {
+            self.common.session.buffer = buffer;
+            self.common.session.quorum = quorum;
         }
-        self.hold = Hold::Free;
-        self.become_founding(self.latest);
+        self.common.hold = Hold::Free;
+        self.become_founding(self.common.latest);
         self.decide_songs();
     }
 
     /// Whether this node is founding a station from a stored queue, and is not on air yet.
     pub fn is_resuming(&self) -> bool {
-        self.session.is_resumed && (self.is_founding() || self.is_candidate_founder())
+        self.common.session.is_resumed && (self.is_founding() || self.is_candidate_founder())
     }
 
     /// When this node's last station ended, if a user had stopped it or cleared its queue.
     pub fn stopped_at(&self) -> Option<Instant> {
-        self.stopped_at
-    }
-
-    /// Records the end of the station that this node has announced or heard.
-    pub(super) fn note_end(&mut self, reason: EndReason) {
-        self.last_end = Some((self.config.station, reason));
-        let was_stopped = reason == EndReason::Stopped || self.session.plan.is_cleared();
-        self.stopped_at = was_stopped.then_some(self.latest);
+        self.common.stopped_at
     }
 
     /// The station whose end this node has announced or heard since the last call.
     pub(crate) fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
-        self.last_end.take()
+        self.common.last_end.take()
     }
 
     /// Proposes the edits that a stored queue has and the leader's lacks.
@@ -117,69 +102,52 @@ impl Node {
         additions: Vec<(SharedEntry, Place)>,
         removals: Vec<EntryId>,
     ) {
-        let plan = &self.session.plan;
+        let plan = &self.common.session.plan;
         if !released::bars_other_owners(plan) {
-            self.supplier.rescue_stored(additions, removals, plan);
-            self.timers.is_due = true;
+            self.common
+                .supplier
+                .rescue_stored(additions, removals, plan);
+            self.common.timers.is_due = true;
         }
     }
 
     /// A song of the queue, or one that this node is about to add.
     pub fn song(&self, id: EntryId) -> Option<&SharedEntry> {
-        self.supplier.song(&self.session.plan, id)
+        self.common.supplier.song(&self.common.session.plan, id)
     }
 
     /// Whether the node from which a song's packets should come is gone, and this node does not supply them either.
     pub fn is_unsupplied(&self, entry: &Entry) -> bool {
         let supplier = entry.supplier();
-        let plan = &self.session.plan;
+        let plan = &self.common.session.plan;
         let is_known = plan.queue().presence(supplier) == Presence::Gone
-            || !self.session.roster.is_incomplete(self.latest);
+            || !self.common.session.roster.is_incomplete(self.common.latest);
         is_known
             && !released::bars_other_owners(plan)
             && !self.peers().is_present(supplier)
-            && !self.supplier.has_packets_of(entry.id)
+            && !self.common.supplier.has_packets_of(entry.id)
     }
 
     /// Supplies a song from disk; see [`Supplier::supply`](crate::station::supplier::Supplier::supply). Report it as
     /// [`Dropped`](crate::station::supplier::EncoderEvent::Dropped) when its packets leave the memory.
     pub(crate) fn supply(&mut self, song: EntryId, recording: Recording) -> Option<TrackId> {
-        self.timers.is_due = true;
-        self.supplier.supply(&self.session.plan, song, recording)
+        self.common.timers.is_due = true;
+        self.common
+            .supplier
+            .supply(&self.common.session.plan, song, recording)
     }
 
     /// The songs of other owners that this node supplies.
     pub fn loans(&self) -> impl Iterator<Item = &SharedEntry> {
-        self.supplier.loans()
+        self.common.supplier.loans()
     }
+}
 
-    /// Whether this leader has just resumed, and the residents have yet to supply the first songs. It waits only while it is young.
-    pub(super) fn awaits_first_songs(&self) -> bool {
-        let plan = &self.session.plan;
-        let queue = plan.queue();
-        self.session.is_resumed
-            && self
-                .role
-                .leader()
-                .is_some_and(|leader| leader.is_young(self.latest))
-            && plan.timeline.spans().is_empty()
-            && queue
-                .upcoming()
-                .take(AWAITED_SONGS)
-                .any(|entry| queue.unavailable(entry).is_some())
-    }
-
-    /// Whether this leader has resumed in the middle of a song, has played nothing yet, and still waits instead of ending the station.
-    pub(super) fn awaits_any_song(&self) -> bool {
-        let plan = &self.session.plan;
-        let queue = plan.queue();
-        let cued = queue.cued().and_then(|(id, _)| queue.get(id));
-        self.session.is_resumed
-            && self
-                .role
-                .leader()
-                .is_some_and(|leader| leader.has_founded_within(AWAITS_ANY_SONG_FOR, self.latest))
-            && plan.timeline.spans().is_empty()
-            && cued.is_some_and(|entry| queue.presence(entry.owner) == Presence::Gone)
+impl Common {
+    /// Records the end of the station that this node has announced or heard.
+    pub(super) fn note_end(&mut self, reason: EndReason) {
+        self.last_end = Some((self.config.station, reason));
+        let was_stopped = reason == EndReason::Stopped || self.session.plan.is_cleared();
+        self.stopped_at = was_stopped.then_some(self.latest);
     }
 }

@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use super::Node;
 use super::roles::Role;
-use lanradio_wire::time::Instant;
+use super::session::OtherStation;
+use super::{Common, Node};
 use lanradio_wire::{NodeId, StationId};
 
 /// Another station counts as heard for this long. Without multicast, its leader announces it every five seconds.
@@ -15,30 +15,21 @@ const OTHER_STATION_TIMEOUT: Duration = Duration::from_secs(7);
 /// After this time a new leader knows which of its nodes are still present.
 const KNOWS_SIDE_AFTER: Duration = Duration::from_secs(2);
 
-/// Another station on a leader's group.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct OtherStation {
-    station: StationId,
-    /// The start of the period in which some other station has been heard without a break.
-    pub(super) since: Instant,
-    heard_at: Instant,
-}
-
 impl Node {
     /// The other station that this leader has recently heard of on its group.
     pub(crate) fn other_station(&self) -> Option<StationId> {
-        self.heard_other().map(|other| other.station)
+        self.common.heard_other().map(|other| other.station)
     }
 
     /// Whether this leader has recently heard another leader of its station, and has led long enough to know its own followers.
     pub(crate) fn has_rival_leader(&self) -> bool {
         matches!(&self.role, Role::Leading(leader)
-            if leader.contact.is_some() && self.latest >= leader.founded_at + KNOWS_SIDE_AFTER)
+            if leader.contact.is_some() && self.common.latest >= leader.founded_at + KNOWS_SIDE_AFTER)
     }
 
     /// Whether this node leads a station that is no longer young, and so yields to another only if it is told to.
     pub(crate) fn is_established(&self) -> bool {
-        matches!(&self.role, Role::Leading(leader) if !leader.may_yield(self.latest))
+        matches!(&self.role, Role::Leading(leader) if !leader.may_yield(self.common.latest))
     }
 
     /// Makes this leader end its station and join `station` as soon as it hears it. `None` cancels that.
@@ -61,21 +52,28 @@ impl Node {
     /// The number of speakers that play this station, including this node's. Others count once they have taken part for `known_for`.
     pub(crate) fn rooms(&self, known_for: Duration) -> u16 {
         let others = self
+            .common
             .session
             .roster
-            .rooms(self.term(), known_for, self.latest);
+            .rooms(self.term(), known_for, self.common.latest);
         u16::try_from(others + usize::from(self.volume().is_some())).unwrap_or(u16::MAX)
     }
 
     /// Records that a leader of `station` was heard on this node's group, or was found by the search.
     pub(crate) fn handle_contact(&mut self, station: StationId) {
-        if self.term().is_some() && station != self.config.station {
-            self.session.other_station = Some(OtherStation {
-                station,
-                since: self.heard_other().map_or(self.latest, |other| other.since),
-                heard_at: self.latest,
-            });
+        if self.term().is_some() && station != self.common.config.station {
+            self.common.record_other_station(station);
         }
+    }
+}
+
+impl Common {
+    pub(super) fn record_other_station(&mut self, station: StationId) {
+        self.session.other_station = Some(OtherStation {
+            station,
+            since: self.heard_other().map_or(self.latest, |other| other.since),
+            heard_at: self.latest,
+        });
     }
 
     pub(super) fn heard_other(&self) -> Option<OtherStation> {

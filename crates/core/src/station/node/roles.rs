@@ -1,115 +1,71 @@
-//! A node's roles and the state of each. `transitions` moves between them.
+//! A node's roles. Each has its own state and rules.
 
-use std::time::Duration;
-
+use super::ending::Ending;
 use super::follower::Follower;
+use super::founder::Founder;
 use super::leader::Leader;
-use lanradio_wire::control::EndReason;
+use super::waiting::Waiting;
+use super::{Common, Frames};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, StationId};
-
-/// How long a founder listens.
-pub(super) const LISTEN: Duration = Duration::from_millis(250);
-/// When a founder sends its second hello.
-pub(super) const ASK_AGAIN_AFTER: Duration = Duration::from_millis(100);
-/// The longest that a founder listens. Without a limit, founders with lower ids could delay it for ever.
-const LISTEN_AT_MOST: Duration = Duration::from_secs(2);
 
 /// A node's role, with the state that belongs to it.
 #[derive(Debug)]
 pub(super) enum Role {
     /// The node asks whether a station is on air, and listens for an answer.
-    Founding {
-        /// When to send the second hello.
-        ask_at: Option<Instant>,
-        /// When listening ends.
-        until: Instant,
-        /// The limit to which other founders can postpone `until`.
-        max_until: Instant,
-        /// A station whose media packets were heard, and the time of the last one. Joining it takes a heartbeat.
-        media_heard: Option<(StationId, Instant)>,
-        /// A follower that can take over was heard.
-        has_heard_heir: bool,
-    },
+    Founding(Founder),
     /// The node has nothing to send, and hears no station to follow.
-    Waiting {
-        /// The station to follow once it is heard.
-        station: Option<StationId>,
-        since: Instant,
-    },
+    Waiting(Waiting),
     /// Another node is on air.
     Following(Box<Follower>),
     /// This node is on air.
     Leading(Box<Leader>),
     /// The station has ended, and listeners are playing out their buffers.
-    Over {
-        leader: Box<Leader>,
-        next: FrameIndex,
-        reason: EndReason,
-        beat_at: Instant,
-        beats_left: u32,
-        until: Instant,
-    },
+    Over(Ending),
     /// The node has left for good.
     Gone,
 }
 
 impl Role {
-    pub(super) fn founding(now: Instant) -> Role {
-        Role::Founding {
-            ask_at: Some(now + ASK_AGAIN_AFTER),
-            until: now + LISTEN,
-            max_until: now + LISTEN_AT_MOST,
-            media_heard: None,
-            has_heard_heir: false,
-        }
-    }
-
-    pub(super) fn waiting(station: Option<StationId>, since: Instant) -> Role {
-        Role::Waiting { station, since }
-    }
-
+    /// The state of a node that leads, or that has led its station to the end.
     pub(super) fn leader(&self) -> Option<&Leader> {
         match self {
-            Role::Leading(leader) | Role::Over { leader, .. } => Some(leader),
+            Role::Leading(leader) => Some(leader),
+            Role::Over(ending) => Some(&ending.leader),
             _ => None,
         }
     }
 
-    /// When the work of a founder or a leader is due. A follower's depends on the plan and on its rank: `Node::tick_follower` returns it.
+    pub(super) fn follower(&self) -> Option<&Follower> {
+        match self {
+            Role::Following(follower) => Some(follower),
+            _ => None,
+        }
+    }
+
+    /// When the role's work is due. A follower's depends on the plan and on its rank, so it sets `Timers::leader_missed_at` instead.
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         match self {
-            Role::Founding { ask_at, until, .. } => Some(ask_at.unwrap_or(*until)),
+            Role::Founding(founder) => Some(founder.poll_timeout()),
             Role::Leading(leader) => Some(leader.poll_timeout()),
-            Role::Over {
-                beat_at,
-                until,
-                beats_left: 0,
-                ..
-            } => Some(*beat_at.min(until)),
-            Role::Over { beat_at, .. } => Some(*beat_at),
-            Role::Waiting { .. } | Role::Following(_) | Role::Gone => None,
+            Role::Over(ending) => Some(ending.poll_timeout()),
+            Role::Waiting(_) | Role::Following(_) | Role::Gone => None,
         }
     }
 
-    pub(super) fn follower_mut(&mut self) -> Option<&mut Follower> {
+    /// Sends a hello if one is due. Returns the next deadline.
+    pub(super) fn tick_hello(&self, node: &mut Common, frames: &dyn Frames) -> Option<Instant> {
         match self {
-            Role::Following(following) => Some(following),
+            Role::Following(follower) => Some(follower.tick_hello(node, frames)),
+            Role::Waiting(waiting) => waiting.tick_hello(node),
             _ => None,
         }
     }
 
-    pub(super) fn leader_mut(&mut self) -> Option<&mut Leader> {
+    /// Answers the commands that this node has carried out. Returns the next deadline.
+    pub(super) fn answer_commands(&mut self, node: &mut Common) -> Option<Instant> {
         match self {
-            Role::Leading(leader) | Role::Over { leader, .. } => Some(leader),
-            _ => None,
-        }
-    }
-
-    pub(super) fn next(&self) -> Option<FrameIndex> {
-        match self {
-            Role::Leading(leader) => Some(leader.next()),
-            Role::Over { next, .. } => Some(*next),
+            Role::Leading(leader) => leader.answer_owed(node, false),
+            Role::Over(ending) => ending.leader.answer_owed(node, true),
             _ => None,
         }
     }

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use super::Config;
 use super::payloads::Mixed;
-use super::rivals::OtherStation;
 use crate::station::clock::Clock;
 use crate::station::frame_history::FrameHistory;
 use crate::station::plan::Plan;
@@ -18,7 +17,7 @@ use crate::station::roster::Roster;
 use lanradio_wire::election::TakeoverReadiness;
 use lanradio_wire::ids::Numbering;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, Term, TrackId};
+use lanradio_wire::{FrameIndex, StationId, Term, TrackId};
 
 /// A node's part in one station, through all of its roles there.
 #[derive(Debug)]
@@ -58,6 +57,15 @@ pub(super) struct Session {
     pub(super) is_resumed: bool,
     /// The other station that this node last heard while it was leading.
     pub(super) other_station: Option<OtherStation>,
+}
+
+/// Another station on a leader's group.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct OtherStation {
+    pub(super) station: StationId,
+    /// The start of the period in which some other station has been heard without a break.
+    pub(super) since: Instant,
+    pub(super) heard_at: Instant,
 }
 
 /// What is needed to rebuild the last packets of a station that has ended.

@@ -4,8 +4,7 @@
 
 use std::collections::VecDeque;
 
-use super::interface::Output;
-use super::roles::Role;
+use super::Output;
 use lanradio_wire::time::Instant;
 
 /// The deadlines of a node, on its local clock.
@@ -43,13 +42,9 @@ impl Timers {
         }
     }
 
-    /// When a node of this role needs its next turn; none if it only waits for input.
-    pub(super) fn next(&self, role: &Role, now: Instant) -> Option<Instant> {
-        let deadlines = [
-            self.next_housekeeping(now),
-            self.leader_missed_at,
-            role.poll_timeout(),
-        ];
+    /// When the node needs its next turn, given its role's deadline; none if it only waits for input.
+    pub(super) fn next(&self, role: Option<Instant>, now: Instant) -> Option<Instant> {
+        let deadlines = [self.next_housekeeping(now), self.leader_missed_at, role];
         let next = deadlines.into_iter().flatten().min()?;
         if now < self.listen_until {
             Some(next.max(self.listen_until))

@@ -25,6 +25,8 @@ use lanradio_wire::control::{Heartbeat, Hello, State};
 use lanradio_wire::election::TakeoverReadiness;
 use lanradio_wire::ids::{NodeId, Numbering, PlanDigest, Slot};
 use lanradio_wire::media::Flags;
+use lanradio_wire::media::MediaPacket;
+use lanradio_wire::report::Report;
 use lanradio_wire::{FrameIndex, Term, TrackId};
 
 const NODE: NodeId = NodeId(0x5555_5555_0000_0001);
@@ -240,7 +242,7 @@ impl Bench {
 
     /// Fetches the plan that `leader` holds.
     fn fetch_plan(&mut self, leader: &mut Bench, now: Instant) {
-        let (session, digest) = (&self.node.session, leader.node.plan().digest());
+        let (session, digest) = (&self.node.common.session, leader.node.plan().digest());
         let request = session.sync.request(&session.plan, digest);
         let plan = leader.node.plan_bytes(request, leader.now).unwrap();
         self.node.handle_plan(digest, &plan, now).unwrap();
@@ -334,14 +336,14 @@ impl Bench {
     }
 
     fn media(&self) -> Vec<Sent> {
-        let numbering = Numbering::of(self.node.config.station);
-        let first = self.node.config.first_frame;
+        let numbering = Numbering::of(self.node.common.config.station);
+        let first = self.node.common.config.first_frame;
         let sent = self.log.iter().filter_map(|(at, output)| {
             let Output::Media(frame) = output else {
                 return None;
             };
             let packet = frame.packet();
-            assert_eq!(packet.element.term, self.node.config.term().short());
+            assert_eq!(packet.element.term, self.node.common.config.term().short());
             let [track, k @ ..] = packet.payload else {
                 panic!("a payload")
             };

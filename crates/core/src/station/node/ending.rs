@@ -1,0 +1,151 @@
+//! The role of a leader whose station is over: it announces the end until listeners have played out their buffers.
+
+use std::net::SocketAddr;
+use std::ops::ControlFlow::{Break, Continue};
+use std::time::Duration;
+
+use super::flow::{Flow, Transition};
+use super::leader::Leader;
+use super::{Common, Event, HEARTBEAT, Output};
+use lanradio_wire::control::{EndReason, Message, State};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{Slot, rtcp};
+
+/// How long a station stays after the last frame has played: the delay of the network and of sound devices.
+const PLAY_OUT_MARGIN: Duration = Duration::from_millis(200);
+/// The least number of heartbeats that announce a station's end, since any of them can be lost.
+const LAST_BEATS: u32 = 3;
+/// The interval between those heartbeats when the node is leaving.
+const LAST_BEATS_EVERY: Duration = Duration::from_millis(20);
+
+/// The state of a station that has ended here.
+#[derive(Debug)]
+pub(super) struct Ending {
+    pub(super) leader: Box<Leader>,
+    pub(super) reason: EndReason,
+    beat_at: Instant,
+    beats_left: u32,
+    until: Instant,
+}
+
+impl Ending {
+    /// Ends the station after the last frame that was sent.
+    pub(super) fn start(leader: Box<Leader>, node: &mut Common, reason: EndReason) -> Ending {
+        let next = leader.next();
+        if !leader.is_idle() {
+            node.session.plan.timeline.set_run_end(Some(next));
+        }
+        let until = match node.session.plan.timeline.last_run() {
+            Some(run) if reason == EndReason::Ended => {
+                let end = Slot(run.starts_at.0 + run.end.unwrap_or(next).since(run.first));
+                leader.clock.local(end) + node.session.buffer + PLAY_OUT_MARGIN
+            }
+            _ => node.latest,
+        };
+        tracing::debug!(term = %leader.term, ?reason, "over");
+        node.note_end(reason);
+        let mut ending = Ending {
+            leader,
+            reason,
+            beat_at: node.latest,
+            beats_left: LAST_BEATS,
+            until,
+        };
+        ending.announce(node);
+        ending
+    }
+
+    /// Ends a station at once, because its leader joins or founds another. The end is announced several times, in case of loss.
+    pub(super) fn abandon(leader: Box<Leader>, node: &mut Common) {
+        let mut ending = Ending::start(leader, node, EndReason::Left);
+        for n in 1..LAST_BEATS {
+            // The copies are spread out, because a full network queue would drop a whole burst.
+            let message = ending.final_heartbeat(node, None);
+            node.send_later(LAST_BEATS_EVERY * n, Output::Control { to: None, message });
+        }
+        ending.report(node);
+    }
+
+    /// Handles a control message. Returns true if it is accepted.
+    pub(super) fn handle_message(
+        &mut self,
+        node: &mut Common,
+        from: SocketAddr,
+        message: &Message,
+    ) -> bool {
+        let Message::Hello(hello) = message else {
+            return false;
+        };
+        if node.owes_heartbeat(from, hello) {
+            let message = self.final_heartbeat(node, Some(from));
+            node.send_control(Some(from), message);
+        }
+        node.record_member(from, hello);
+        true
+    }
+
+    pub(super) fn handle_timeout(&mut self, node: &mut Common) -> Flow {
+        self.announce(node);
+        if self.beats_left == 0 && node.latest >= self.until {
+            return Break(Transition::OffAir);
+        }
+        Continue(())
+    }
+
+    /// Makes the node leave after one more heartbeat.
+    pub(super) fn leave(&mut self, node: &mut Common) {
+        self.until = node.latest;
+        self.beats_left = 1;
+        self.beat_at = node.latest;
+        node.departs = true;
+    }
+
+    pub(super) fn poll_timeout(&self) -> Instant {
+        if self.beats_left == 0 {
+            self.beat_at.min(self.until)
+        } else {
+            self.beat_at
+        }
+    }
+
+    /// Reports the end to the user. Standard players get an RTCP BYE, provided that this node has sent any frames.
+    pub(super) fn report(&self, node: &mut Common) {
+        if node.frames_sent > 0 {
+            let bye = rtcp::bye(node.config.station, &node.cname());
+            node.outputs.push_back(Output::Rtcp(bye));
+        }
+        node.tell(Event::OffAir {
+            reason: self.reason,
+        });
+    }
+
+    /// Sends a heartbeat if one is due.
+    fn announce(&mut self, node: &mut Common) {
+        if node.is_listening() || node.latest < self.beat_at {
+            return;
+        }
+        let every = if self.reason == EndReason::Left {
+            LAST_BEATS_EVERY
+        } else {
+            HEARTBEAT
+        };
+        while self.beat_at <= node.latest {
+            self.beat_at += every;
+        }
+        self.beats_left = self.beats_left.saturating_sub(1);
+        let message = self.final_heartbeat(node, None);
+        node.send_control(None, message);
+    }
+
+    /// A heartbeat that announces the end. It claims no supporters, no won contest and no lease.
+    fn final_heartbeat(&mut self, node: &mut Common, to: Option<SocketAddr>) -> Message {
+        let mut beat = self.leader.next_heartbeat(node, to);
+        beat.state = State::Over(self.reason);
+        beat.succession.supporters = 0;
+        beat.succession.over = None;
+        if let Some(offer) = &mut beat.succession.offer {
+            offer.lease_until_us = None;
+        }
+        Message::Heartbeat(Box::new(beat))
+    }
+}

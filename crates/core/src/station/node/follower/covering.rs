@@ -1,0 +1,186 @@
+//! Covering: a standby sends the frames that a silent leader has failed to send.
+//!
+//! When two consecutive frames are missing, the first heir sends them. It then sends each further frame as it falls due, until it hears the
+//! leader again. This needs no vote and no change of role. Each heir waits a little longer than the one before it, so that usually only one
+//! sends.
+//!
+//! The heir follows the plan that the leader last announced, but only up to the *horizon*: `CUSHION_FRAMES` past the last frame that the
+//! leader itself sent under that plan. The leader may have changed later frames.
+//!
+//! A cover is sent one frame late, when the leader's next frame is due. This matters if the leader is alive and the heir has merely lost
+//! two packets. The heir then sends a duplicate and stops, and the delay puts that duplicate behind the leader's next frame. ffmpeg drops
+//! such a duplicate as too old, whereas it would play a duplicate of the newest frame.
+//!
+//! A lone survivor covers without a horizon (*solo*). There is no other node that it could contradict, and listeners play solo frames only
+//! if they hear no leader.
+
+use std::time::Duration;
+
+use super::{COVERERS, CoverRun, CoverState, Follower};
+use crate::station::election::RANK_STEP;
+use crate::station::flaws::Flaw;
+use crate::station::node::payloads::Use;
+use crate::station::node::{CUSHION_FRAMES, Common, Event, Frames, GUARD};
+use crate::station::planner::after_live;
+use crate::station::timeline::Timeline;
+use lanradio_wire::media::Flags;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, FrameIndex, Slot};
+
+/// A node sends no covers for this long after it grants a vote, because they would collide with the winner's first frames.
+pub(super) const COVER_HOLD_OFF: Duration = Duration::from_millis(20);
+/// How long after its due time a live frame is covered. It exceeds the time for which a leader waits for samples.
+const COVERED_AFTER: Duration = Duration::from_millis(60);
+
+impl Follower {
+    /// Sends the missing frames, if this node is responsible for them. Returns the next deadline.
+    pub(super) fn cover(&mut self, node: &mut Common, frames: &dyn Frames) -> Option<Instant> {
+        if !node.config.standby || node.is_polling {
+            return None;
+        }
+        match &self.cover_state {
+            CoverState::Listening => {
+                let (base, plan) = self.base?;
+                if node.rank() >= COVERERS || plan != node.session.plan.digest() {
+                    return None;
+                }
+                let first = first_missing_pair(node, base)?;
+                let at = self.missing_at(node, first)?;
+                if node.latest < at {
+                    return Some(at);
+                }
+                let after_live = self.timeline_after_live(node, frames);
+                if node
+                    .payload_by(
+                        after_live.as_ref().unwrap_or(&node.session.plan.timeline),
+                        first,
+                        Use::Cover,
+                        frames,
+                    )
+                    .is_none()
+                {
+                    return Some(node.latest + FRAME); // This node does not hold the frame.
+                }
+                self.begin_covering(node, first);
+                self.send_missing(node, horizon(node, base), Flags::COVER, frames)
+            }
+            CoverState::Covering(_) => {
+                let (base, _) = self.base?;
+                self.send_missing(node, horizon(node, base), Flags::COVER, frames)
+            }
+            CoverState::Solo(_) => self.send_missing(node, None, Flags::SOLO, frames),
+        }
+    }
+
+    /// When this node should cover a frame; `None` if the frame is not planned.
+    fn missing_at(&self, node: &Common, index: FrameIndex) -> Option<Instant> {
+        let delay = match self.cover_state {
+            // A solo node has no leader to duplicate, and must leave no gap if the leader returns, so it does not wait an extra frame.
+            CoverState::Solo(_) => GUARD,
+            CoverState::Listening if node.session.plan.timeline.is_live_at(index) => {
+                COVERED_AFTER + GUARD
+            }
+            _ => FRAME + GUARD,
+        };
+        let due = self.clock()?.local(node.session.plan.timeline.slot(index)?);
+        let mut at = due + delay;
+        if !node.has(Flaw::CoversBesideWinner) {
+            at = at.max(self.covers_from);
+        }
+        Some(at + RANK_STEP * node.rank() as u32)
+    }
+
+    fn begin_covering(&mut self, node: &mut Common, first: FrameIndex) {
+        tracing::debug!(%first, "covering");
+        self.cover_state = CoverState::Covering(CoverRun::beginning_at(first));
+        node.tell(Event::Covering { frame: first });
+    }
+
+    /// Starts to play solo, because no other node has answered.
+    pub(super) fn begin_solo(&mut self, node: &mut Common) {
+        if self.is_solo() || !node.config.standby {
+            return;
+        }
+        let heard = self
+            .base
+            .map(|(index, _)| index)
+            .max(node.session.history.top());
+        let first = heard.map_or(FrameIndex(0), |index| index.plus(1));
+        self.stop_covering(node);
+        tracing::debug!(%first, "solo");
+        self.cover_state = CoverState::Solo(CoverRun::beginning_at(first));
+        node.tell(Event::Solo { frame: first });
+    }
+
+    /// Stops covering or playing solo, because the leader is back or there is a new one.
+    pub(in crate::station::node) fn stop_covering(&mut self, node: &mut Common) {
+        let (CoverState::Covering(cover_run) | CoverState::Solo(cover_run)) =
+            std::mem::take(&mut self.cover_state)
+        else {
+            return;
+        };
+        node.tell(Event::CoverEnd {
+            frame: cover_run.last,
+            sent: cover_run.sent,
+        });
+    }
+
+    /// Sends the overdue frames that nobody has sent, up to and including `until`. Returns when the next one is overdue.
+    fn send_missing(
+        &mut self,
+        node: &mut Common,
+        until: Option<FrameIndex>,
+        flag: Flags,
+        frames: &dyn Frames,
+    ) -> Option<Instant> {
+        let after_live = self.timeline_after_live(node, frames);
+        loop {
+            let term = self.term.short();
+            let buffer = self.buffer;
+            let index = self.cover_state.run_mut()?.next;
+            if until.is_some_and(|until| index > until) {
+                return None;
+            }
+            let at = self.missing_at(node, index)?;
+            if node.latest < at {
+                return Some(at);
+            }
+            let in_time = node.latest < at + buffer;
+            let plan = after_live.as_ref().unwrap_or(&node.session.plan.timeline);
+            let should_send = in_time && !node.session.history.contains(index);
+            if should_send
+                && let Some(run) = plan.run_at(index)
+                && let Some(payload) = node.payload_by(plan, index, Use::Cover, frames)
+            {
+                let slot = Slot(run.starts_at.0 + index.since(run.first));
+                let marker = index == run.first;
+                node.send_payload(index, slot, marker, term, flag, &payload);
+                let run = self.cover_state.run_mut()?;
+                run.last = index;
+                run.sent += 1;
+            }
+            self.cover_state.run_mut()?.next = index.plus(1);
+        }
+    }
+
+    /// The timeline with which this follower covers for a leader's live sound; `None` if there is no live sound.
+    fn timeline_after_live(&self, node: &Common, frames: &dyn Frames) -> Option<Timeline> {
+        let plan = &node.session.plan;
+        let last = self.highest.filter(|_| plan.timeline.is_live())?;
+        Some(after_live(plan, last.plus(1), frames))
+    }
+}
+
+/// The last frame that may be covered. `base` is the leader's newest frame under a plan that this node holds.
+fn horizon(node: &Common, base: FrameIndex) -> Option<FrameIndex> {
+    (!node.has(Flaw::NoHorizon)).then(|| base.plus(CUSHION_FRAMES))
+}
+
+/// The first of two frames in a row that nobody has sent, within the horizon.
+fn first_missing_pair(node: &Common, base: FrameIndex) -> Option<FrameIndex> {
+    (base.0 + 1..base.0 + CUSHION_FRAMES)
+        .map(FrameIndex)
+        .find(|index| {
+            !node.session.history.contains(*index) && !node.session.history.contains(index.plus(1))
+        })
+}

@@ -1,0 +1,111 @@
+//! A leader's part in a command: it carries it out once, and answers when an heir holds the changed plan.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::{Leader, Owed};
+use crate::station::flaws::Flaw;
+use crate::station::node::commands::MAX_WAITING;
+use crate::station::node::{Common, Frames};
+use crate::station::queue::RequestId;
+use crate::station::rejections::Rejection;
+use lanradio_wire::command::Command;
+use lanradio_wire::time::Instant;
+
+/// How long a leader waits for an heir to hold the changed plan.
+const COPIED_WITHIN: Duration = Duration::from_secs(1);
+
+impl Leader {
+    /// Queues a command that another node has forwarded to this leader.
+    pub(super) fn handle_forwarded(
+        &mut self,
+        node: &mut Common,
+        from: SocketAddr,
+        command: &Command,
+    ) {
+        if command.station != node.config.station {
+            return;
+        }
+        let is_known = node
+            .session
+            .roster
+            .get(command.node)
+            .is_some_and(|peer| peer.addr == from);
+        if !is_known || self.commands.to_do.len() >= MAX_WAITING {
+            return node.refuse(Rejection::UnknownCommander, Some(from));
+        }
+        self.commands
+            .to_do
+            .push_back((Some(from), command.number, command.change));
+        node.timers.is_due = true;
+    }
+
+    /// Carries out the commands that have reached this leader, and those of its own that its predecessor has not answered.
+    pub(super) fn carry_out_commands(&mut self, node: &mut Common, frames: &dyn Frames) {
+        if self.is_handing_over() {
+            return;
+        }
+        let own = node
+            .outbox
+            .changes()
+            .map(|(number, change)| (None, number, change));
+        let to_do: Vec<_> = self.commands.to_do.drain(..).chain(own).collect();
+        let version = node.session.plan.version();
+        for (to, number, change) in to_do {
+            if self.commands.owed.iter().any(|owed| owed.number == number) {
+                continue;
+            }
+            let receipt = node
+                .session
+                .plan
+                .queue()
+                .receipt(RequestId::Command(number));
+            if let Some(outcome) = receipt.filter(|_| !node.has(Flaw::RepeatsRetries)) {
+                node.answer_command(to, number, outcome);
+                continue;
+            }
+            let Some(outcome) =
+                self.with_planner(node, frames, |planning| planning.carry_out(number, change))
+            else {
+                return;
+            };
+            tracing::debug!(?change, ?outcome, "command");
+            node.publish();
+            let owed = Owed {
+                to,
+                number,
+                outcome,
+                version: node.session.plan.version(),
+                done_at: node.latest,
+            };
+            self.commands.owed.push(owed);
+        }
+        if node.session.plan.version() != version {
+            self.send_heartbeat(node, None);
+        }
+    }
+
+    /// Answers the commands whose result an heir holds, or that have waited too long for an heir. Returns the next deadline.
+    pub(in crate::station::node) fn answer_owed(
+        &mut self,
+        node: &mut Common,
+        is_over: bool,
+    ) -> Option<Instant> {
+        let now = node.latest;
+        let is_last = node.session.roster.heirs().is_empty() || is_over;
+        let commands = &mut self.commands;
+        let copied = commands.copied_version;
+        let is_due = |owed: &mut Owed| {
+            is_last || copied >= owed.version || now.since(owed.done_at) >= COPIED_WITHIN
+        };
+        let due: Vec<Owed> = commands.owed.extract_if(.., is_due).collect();
+        let next = commands
+            .owed
+            .first()
+            .map(|oldest| oldest.done_at + COPIED_WITHIN);
+        for owed in due {
+            node.answer_command(owed.to, owed.number, owed.outcome);
+        }
+        next
+    }
+}

@@ -1,0 +1,236 @@
+//! Resolution of a split brain, in which two nodes lead one station.
+//!
+//! This happens when a partition heals, or when a stalled leader resumes. Both sides send the same frames until the plan changes, so one of
+//! them can step down inaudibly. The followers decide which: each leader counts the heirs that have confirmed its heartbeats since the
+//! contact, and the one with more supporters stays. A lone node that returns has none (trace 4). With a quorum, the higher term wins at
+//! once. After a longer separation, a verdict from `rivals` replaces the count.
+
+use std::ops::ControlFlow::{Break, Continue};
+use std::time::Duration;
+
+use super::{Contact, Leader, Phase, Strength};
+use crate::station::flaws::Flaw;
+use crate::station::node::flow::{Flow, Transition};
+use crate::station::node::{CUSHION_FRAMES, Common, Event};
+use lanradio_wire::control::{EndReason, Heartbeat, State};
+use lanradio_wire::election::{GRACE, Stale};
+use lanradio_wire::ids::ShortTerm;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, FrameIndex, Term};
+
+/// How long supporters are counted in a contest.
+pub(super) const CONTEST: Duration = Duration::from_millis(60);
+/// Another leader is forgotten after this much silence.
+const CONTACT_TIMEOUT: Duration = Duration::from_secs(1);
+/// How many frames a leader resends after raising its term: one packet may be in transit, and another is about to be.
+const RESENT_FRAMES: u64 = 2;
+/// A cover that is more than this many frames ahead of the due one shows that the leader's own clock is behind.
+const RESIGN_FRAMES: u64 = 2;
+/// A second such cover must follow within this many frames before the leader steps down.
+const SECOND_COVER_FRAMES: u64 = 3;
+
+impl Leader {
+    /// Handles the heartbeat of another leader of the station that this node leads.
+    pub(super) fn handle_rival_heartbeat(
+        &mut self,
+        node: &mut Common,
+
+        beat: &Heartbeat,
+        arrived: Instant,
+    ) -> Flow {
+        let now = node.latest;
+        let any_term = node.has(Flaw::LowerTermDeposes);
+        let is_alone = self.supporters(node) == 0;
+        let mine = self.term;
+        // A user's stop ends the station everywhere. Any other end does not apply to a leader that has followers, and a part that merely
+        // lacked copies ends nothing.
+        let is_over = matches!(beat.state, State::Over(_));
+        let counts = match beat.state {
+            State::Over(EndReason::Stopped) => true,
+            State::Over(EndReason::SourceLost) => false,
+            _ => is_alone,
+        };
+        if is_over && (beat.term < mine || !counts) {
+            return Continue(());
+        }
+        if let Some(offer) = self.offer_to(node, beat.term.short()) {
+            // The successor's clock is slightly ahead. All frames before its first have been sent, or this node will cover them.
+            return Break(Transition::HandOver(offer));
+        }
+        let deposed = any_term && beat.term != mine
+            || beat.term > mine
+                && (node.session.quorum > 1
+                    || now < node.timers.listen_until
+                    || beat.succession.over == Some(mine)
+                    || is_over);
+        if deposed {
+            return Break(deposed_by(beat, arrived, "another node leads"));
+        }
+        let other = Strength {
+            supporters: beat.succession.supporters,
+            version: beat.succession.version,
+            term: beat.term,
+        };
+        match &mut self.contact {
+            Some(contact) => {
+                // After `CONTEST`, its number of supporters includes only confirmations since the contact.
+                contact.counted |= now.since(contact.since) >= CONTEST;
+                if contact.other.term.leader != beat.term.leader {
+                    contact.verdict = None;
+                }
+                contact.heard_at = now;
+                contact.other = other;
+            }
+            contact => {
+                tracing::debug!(other = %beat.term, "another leader of this station");
+                *contact = Some(Contact {
+                    since: now,
+                    heard_at: now,
+                    other,
+                    counted: false,
+                    won: false,
+                    verdict: None,
+                });
+                self.beat_due = self.clock.slot(now);
+            }
+        }
+        self.contest(node, beat, arrived)
+    }
+
+    /// Decides a contest. Only the leader with the lower term acts: it raises its term if it wins, and steps down if it loses.
+    fn contest(&mut self, node: &mut Common, beat: &Heartbeat, arrived: Instant) -> Flow {
+        let now = node.latest;
+        let supporters = self.supporters(node);
+        let version = node.session.plan.edition();
+        let Some(contact) = &self.contact else {
+            return Continue(());
+        };
+        let mine = self.term;
+        if contact.other.term < mine {
+            return Continue(());
+        }
+        let counted = contact.counted;
+        let strength = Strength {
+            supporters,
+            version,
+            term: mine,
+        };
+        let wins = contact.verdict.unwrap_or(strength > contact.other);
+        if counted && wins {
+            let other = contact.other.term;
+            if let Some(contact) = &mut self.contact {
+                contact.won = true;
+            }
+            self.raise_term(node, other);
+        } else if counted || now.since(contact.since) >= GRACE {
+            let reason = "the other part of the network has more listeners";
+            return Break(deposed_by(beat, arrived, reason));
+        }
+        Continue(())
+    }
+
+    /// The other leader's term, if this one has won against it.
+    pub(super) fn contested(&self, node: &Common) -> Option<Term> {
+        let contact = self.contact.as_ref()?;
+        let has_won = contact.won || node.has(Flaw::HigherTermWins);
+        (has_won && contact.other.term < self.term).then_some(contact.other.term)
+    }
+
+    /// Handles another node's media packet of the station that this node leads.
+    pub(super) fn handle_others_frame(
+        &mut self,
+        node: &mut Common,
+        term: ShortTerm,
+        index: FrameIndex,
+        stand_in: bool,
+    ) -> Flow {
+        let own = self.next();
+        let near = index.0.abs_diff(own.0) < CUSHION_FRAMES * 8;
+        let due = match &self.phase {
+            Phase::Playing(pacer) => pacer.due(node.latest).end,
+            Phase::Idle { next } => *next,
+        };
+        // Covers ahead of the due frame mean that this leader's clock has lost time. The others are on time, and it would never catch up.
+        let ahead =
+            stand_in && near && term == self.term.short() && index > due.plus(RESIGN_FRAMES);
+        // A single packet is easily forged, but a real coverer also sends the next one.
+        let before = if ahead {
+            self.covered_ahead.replace((index, node.latest))
+        } else {
+            None
+        };
+        let again = before.is_some_and(|(before, at)| {
+            (1..=SECOND_COVER_FRAMES).contains(&index.since(before))
+                && node.latest.since(at) <= FRAME * (SECOND_COVER_FRAMES + 1) as u32
+        });
+        if again {
+            return Break(Transition::step_down(self.term, "its clock has lost time"));
+        }
+        // Record the frames that others have sent in this leader's place. Packets of a lower term do not count.
+        if term >= self.term.short() && stand_in && near {
+            node.session.history.insert(index);
+        }
+        Continue(())
+    }
+
+    /// Handles a `Stale` message, whose sender follows a higher term but does not hear that term's leader.
+    pub(super) fn handle_stale(&mut self, node: &mut Common, stale: &Stale) -> Flow {
+        let supporters = self.supporters(node);
+        // Forged messages must not make this leader resend frames repeatedly, or use up the term counters.
+        let was_just_raised = self
+            .raised_at
+            .is_some_and(|at| node.latest.since(at) < CONTACT_TIMEOUT);
+        let is_news = stale.station == node.config.station
+            && stale.term > self.term
+            && stale.term.leader != node.config.node;
+        if !is_news || was_just_raised {
+            return Continue(());
+        }
+        if supporters == 0 || node.session.quorum > 1 {
+            return Break(Transition::step_down(stale.term, "its term is over"));
+        } else if self
+            .contact
+            .as_ref()
+            .is_none_or(|rival| node.latest > rival.heard_at + GRACE)
+        {
+            // The sender's leader is gone, and this leader's followers refuse every candidate. A term above both unites the two sides.
+            self.raise_term(node, stale.term);
+        }
+        Continue(())
+    }
+
+    /// Continues to lead in a term above `other`. The last frames are resent, because nodes from the other side have dropped them.
+    fn raise_term(&mut self, node: &mut Common, other: Term) {
+        if let Phase::Playing(pacer) = &mut self.phase {
+            pacer.step_back(RESENT_FRAMES);
+            self.resend_from = Some(pacer.next());
+        }
+        self.raised_at = Some(node.latest);
+        let counter = self.term.counter.max(other.counter);
+        self.term.counter = counter.saturating_add(1);
+        let top = node.session.history.top();
+        self.number = 0;
+        self.first = top.map_or(self.first, |top| top.plus(1));
+        let term = self.term;
+        node.session.roster.begin_term();
+        node.tell(Event::Leader {
+            term,
+            reason: "merged",
+        });
+        self.send_heartbeat(node, None);
+    }
+
+    /// Forgets another leader that is no longer heard.
+    pub(super) fn expire_contact(&mut self, now: Instant) {
+        self.contact
+            .take_if(|contact| now.since(contact.heard_at) > CONTACT_TIMEOUT);
+    }
+}
+
+fn deposed_by(beat: &Heartbeat, arrived: Instant, reason: &'static str) -> Transition {
+    Transition::StepDown {
+        term: beat.term,
+        heard_at: Some(arrived),
+        reason,
+    }
+}

@@ -1,0 +1,75 @@
+//! The reception of other nodes' proposals for the queue.
+
+use super::roles::Role;
+use super::{Node, ProposalFormat};
+use crate::station::queue::{MAX_ENTRIES, Op, ProposalError};
+use lanradio_wire::time::Instant;
+
+impl Node {
+    /// Accepts operations that another node proposes. They are applied in the next turn.
+    ///
+    /// # Errors
+    /// Returns the reason why the proposal is refused.
+    pub fn handle_proposal(
+        &mut self,
+        format: ProposalFormat,
+        bytes: &[u8],
+        now: Instant,
+    ) -> Result<(), ProposalError> {
+        self.common.latest = self.common.latest.max(now);
+        let result = self.accept_proposal(format, bytes);
+        match result {
+            Err(ProposalError::Malformed(_)) => self.count_rejected("submission_malformed"),
+            Err(ProposalError::Full | ProposalError::Busy) => {
+                self.count_rejected("submission_full")
+            }
+            Err(ProposalError::Stranger) => self.count_rejected("submission_stranger"),
+            Err(ProposalError::NotLeading) => {}
+            Ok(()) => self.common.timers.is_due = true,
+        }
+        result
+    }
+
+    /// The number of the request whose songs this node shuffles again in every lap while it leads.
+    pub fn shuffled_request(&self) -> Option<u64> {
+        self.common.shuffled_request
+    }
+
+    /// Sets [`Node::shuffled_request`]. The request must have asked for a shuffled loop.
+    pub(crate) fn set_shuffled_request(&mut self, number: Option<u64>) {
+        self.common.shuffled_request = number;
+    }
+
+    fn accept_proposal(
+        &mut self,
+        format: ProposalFormat,
+        bytes: &[u8],
+    ) -> Result<(), ProposalError> {
+        let queue = self.common.session.plan.queue();
+        let peers = self.peers();
+        let proposal = format.decode(bytes, queue, |node| peers.is_present(node))?;
+        if proposal.node == self.common.config.node {
+            return Err(ProposalError::Malformed(bytes.len()));
+        }
+        let is_stranger = !peers.is_present(proposal.node);
+        let only_adds =
+            !proposal.ops.is_empty() && proposal.ops.iter().all(|op| matches!(op, Op::Add(..)));
+        let is_full = only_adds && queue.len() >= MAX_ENTRIES;
+        // A leader that waits to leave may need its heir to hold a growing song, so the encoder must be able to finish it. A sender
+        // that is leaving too needs its songs in the queue, or nobody would copy them.
+        let is_awaited = || {
+            proposal.leaves
+                || queue
+                    .encoded()
+                    .any(|entry| entry.is_encoded_by(proposal.node))
+        };
+        let is_frozen = self.is_handing_over() || self.is_leaving() && !is_awaited();
+        match &mut self.role {
+            Role::Leading(_) if is_frozen => Err(ProposalError::NotLeading),
+            Role::Leading(_) if is_stranger => Err(ProposalError::Stranger),
+            Role::Leading(_) if is_full => Err(ProposalError::Full),
+            Role::Leading(leader) => leader.planner.handle_proposal(proposal),
+            _ => Err(ProposalError::NotLeading),
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! The start of a term: a founder's or a follower's state becomes a leader's.
+
+use std::time::Duration;
+
+use super::flow::{Cause, Takeover};
+use super::follower::Follower;
+use super::leader::{Leader, Phase};
+use super::{Common, Event, LEASE};
+use crate::station::clock::StationClock;
+use crate::station::flaws::Flaw;
+use crate::station::pacing::Pacer;
+use crate::station::planner::Planner;
+use crate::station::timeline::Timeline;
+use lanradio_wire::time::is_plausible;
+use lanradio_wire::{FrameIndex, Slot, Term};
+
+/// The minimum one-way delay between two machines, in microseconds. Without this correction, every takeover would delay the timeline by
+/// that much. A wired network takes 30 to 120 µs, so the remaining error adds up to less than 5 ms in 100 takeovers.
+const TRAVEL_US: i64 = 70;
+
+/// Goes on air as the founder. The station clock starts now.
+pub(super) fn found(node: &mut Common) -> Leader {
+    let now = node.latest;
+    let first = node.config.first_frame;
+    let station = node.config.station;
+    let term = Term {
+        counter: 1,
+        leader: node.config.node,
+    };
+    let clock = StationClock::new(now, Slot(first.0).due_us());
+    let planner = Planner::new(node.random.bits());
+    node.session.plan.take_over(planner.author());
+    let mut leader = Leader::new(term, first, clock, now + LEASE, planner, now);
+    leader.is_founder = true;
+    tracing::debug!(%station, %term, "leading: founded");
+    node.tell(Event::OnAir { station, term });
+    node.tell(Event::Leader {
+        term,
+        reason: "founded",
+    });
+    leader
+}
+
+/// Takes over the followed station. The new leader continues with the frame after the last one on air, on its predecessor's grid.
+pub(super) fn succeed(follower: &mut Follower, node: &mut Common, takeover: Takeover) -> Leader {
+    let Takeover { first, cause, .. } = takeover;
+    let term = Term {
+        counter: takeover.counter,
+        leader: node.config.node,
+    };
+    follower.stop_covering(node);
+    let planner = Planner::new(node.random.bits());
+    let session = &mut node.session;
+    session.sync.take_over(
+        &mut session.plan,
+        planner.author(),
+        (term.leader, follower.term, first),
+    );
+    node.rescue_edits();
+    let clock = inherit_clock(follower, node, first);
+    let mut leader = Leader::new(
+        term,
+        first,
+        clock,
+        takeover.lease_until,
+        planner,
+        node.latest,
+    );
+    leader.is_founder = follower.is_candidate_founder(node);
+
+    // The buffer and the quorum are the station's, not this node's.
+    let session = &mut node.session;
+    session.buffer = follower.buffer;
+    session.quorum = follower.quorum;
+    let timeline = &mut session.plan.timeline;
+    if timeline.spans().is_empty() && timeline.runs().is_empty() && timeline.end() != first {
+        // The old leader died before its plan arrived, so start a new timeline at the frame where it stopped.
+        *timeline = Timeline::new(first);
+    }
+    if let Some(run) = timeline.run_at(first) {
+        let pacer = Pacer::resume(clock, run, session.buffer, first);
+        leader.report_due = pacer.slot(first);
+        leader.phase = Phase::Playing(pacer);
+    }
+    let live_end = if cause == Cause::HandedOver {
+        leader.predecessor = Some(follower.term.leader);
+        first
+    } else {
+        session.roster.fall_silent(follower.term.leader.short());
+        session.holdings.handle_silent_leader();
+        follower.highest().map_or(first, |last| last.plus(1))
+    };
+    session.roster.begin_term();
+    session.roster.forget_reports();
+    report(&leader, node, cause, node.latest.since(follower.heard_at));
+    node.timers.is_due = true;
+    leader.inherit_live(node, live_end, first);
+    node.publish();
+    leader.order_heirs(node);
+    leader
+}
+
+/// Continues the synchronised clock. If there is none, or it is implausible, it uses the clock estimated from the leader's packets.
+fn inherit_clock(follower: &Follower, node: &mut Common, first: FrameIndex) -> StationClock {
+    let now = node.latest;
+    let is_doubted = node.session.clock.is_leader_doubted();
+    let synced = node.session.clock.take_over(now);
+    let first_slot = node.session.plan.timeline.slot(first);
+    let shown = follower.clock();
+    let fits = |synced: &StationClock| {
+        is_doubted
+            || shown.is_none_or(|shown| {
+                is_plausible(synced.station_us(now) as i64 - shown.station_us(now) as i64)
+            })
+    };
+    synced
+        .filter(fits)
+        .or_else(|| Some(shown?.earlier_by(TRAVEL_US)))
+        .filter(|_| !node.has(Flaw::OwnGrid))
+        .unwrap_or(StationClock::new(
+            now,
+            first_slot.unwrap_or(Slot(first.0)).due_us(),
+        ))
+}
+
+fn report(leader: &Leader, node: &mut Common, cause: Cause, silence: Duration) {
+    let station = node.config.station;
+    let term = leader.term;
+    let frame = leader.first;
+    let reason = if leader.is_founder {
+        node.tell(Event::OnAir { station, term });
+        "founded"
+    } else {
+        node.tell(Event::TookOver {
+            term,
+            frame,
+            silence,
+        });
+        cause.as_str()
+    };
+    tracing::debug!(%station, %term, %frame, reason, "leading");
+    node.tell(Event::Leader { term, reason });
+}
