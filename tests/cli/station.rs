@@ -351,7 +351,7 @@ fn a_station_with_a_quorum_plays_while_enough_nodes_agree_and_is_silent_otherwis
     let sender = studio.start("send one.wav --quorum 2 --name kitchen --events -");
     let warning = sender.wait_event("warning");
     let text = warning["text"].as_str().unwrap();
-    assert!(text.contains("2 computers must agree"), "{text}");
+    assert!(text.contains("2 nodes must agree"), "{text}");
     assert!(named(&sender.events(), "on_air").is_empty());
     // Any node counts towards the quorum, even one that is not a standby. That node's own `--quorum` is ignored.
     let first = studio.start("listen --output null --no-standby --quorum 3 --events -");

@@ -90,7 +90,7 @@ fn station_with_a_quorum_plays_only_while_enough_nodes_agree() {
         },
     );
     world.wait_event(sender, "warning");
-    assert!(world[sender].warnings()[0].contains("2 computers must agree"));
+    assert!(world[sender].warnings()[0].contains("2 nodes must agree"));
     assert!(world[sender].events("on_air").is_empty());
     // Any node counts towards the quorum, even one that never takes over. Its own quorum setting has no effect.
     let first = world.listen(

@@ -195,8 +195,8 @@ impl Follower {
         }
         self.warned_too_few = true;
         node.tell(Event::Warning(format!(
-            "waiting for a quorum: {quorum} computers must agree (--quorum), {agreed} so far; the music plays as soon \
-             as there are enough"
+            "waiting for a quorum: {quorum} nodes must agree (--quorum), {agreed} so far; each running send or listen counts, \
+             and the music plays as soon as there are enough"
         )));
     }
 
