@@ -43,6 +43,8 @@ const NOT_NAMED: Duration = Duration::from_millis(200);
 /// The least wait of a node that has not fetched the queue yet. It has no music to continue, so replacing a leader that has only stalled
 /// would do nothing but harm: the station would end, or a restarted sender would add its songs a second time.
 const NO_QUEUE: Duration = Duration::from_secs(3);
+/// The least wait before music replaces live sound. A short outage of the network is more likely than the death of the source.
+const LIVE_GRACE: Duration = Duration::from_secs(1);
 /// How long a candidate yields to a better one: long enough for that one to request votes.
 const GIVES_WAY: Duration = Duration::from_millis(60);
 
@@ -286,6 +288,9 @@ fn required_silence(view: &View, followed: &Followed, back_off: u32) -> Duration
     let mut silence = followed.claim_after * back_off;
     if view.follows_itself(followed) {
         return silence;
+    }
+    if followed.is_irreplaceable {
+        silence = silence.max(LIVE_GRACE);
     }
     if !view.has_queue {
         silence = silence.max(NO_QUEUE);

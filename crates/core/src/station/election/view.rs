@@ -43,6 +43,8 @@ pub(in crate::station) struct Followed {
     pub(in crate::station) claim_after: Duration,
     /// The leader sends only heartbeats.
     pub(in crate::station) is_idle: bool,
+    /// The leader sends live sound, which this node could only replace with music.
+    pub(in crate::station) is_irreplaceable: bool,
     /// This node holds a plan that the leader has named.
     pub(in crate::station) has_plan: bool,
 }

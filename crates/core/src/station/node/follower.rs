@@ -223,14 +223,22 @@ impl Follower {
             .is_some_and(|offer| offer.successor.short() == leader)
     }
 
+    /// Whether this node gives a silent leader's live sound time to return, instead of covering. With a quorum, the lease ends too soon.
+    pub(super) fn waits_for_live(&self, node: &Common) -> bool {
+        let timeline = &node.session.plan.timeline;
+        let is_on_air = self.base.is_some_and(|(base, _)| timeline.is_live_at(base));
+        is_on_air && timeline.is_live() && self.quorum <= 1 && node.live.is_none()
+    }
+
     /// The leader's state, as far as an election needs it.
-    fn followed(&self) -> Followed {
+    fn followed(&self, node: &Common) -> Followed {
         Followed {
             term: self.term,
             quorum: self.quorum,
             heard_at: self.heard_at,
             claim_after: self.claim_after(),
             is_idle: self.is_idle,
+            is_irreplaceable: self.waits_for_live(node),
             has_plan: self.base.is_some(),
         }
     }

@@ -3,7 +3,7 @@
 //! The node with the live input becomes the leader, so the buffer covers the whole path and repair works as usual.
 //!
 //! A follower with live sound requests the lead, and the leader hands over. If two nodes have live sound, the newer one wins. Live sound
-//! cannot be covered, so heirs wait a little longer than usual and then send the interrupted music, as they would plan it if they led.
+//! cannot be covered, so heirs wait a second for it to return. With a quorum, they cover with the interrupted music instead.
 
 use std::time::Duration;
 

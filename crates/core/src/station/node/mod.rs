@@ -37,6 +37,7 @@
 //! | 285 | `HOLD` | with a quorum, voters are free to elect another |
 //! | 400 | `BOOT` | a process that has restarted meanwhile may vote |
 //! | 500 | `CUSHION_FRAMES` | covers end, because the leader may have changed later frames |
+//! | 1,000 | `LIVE_GRACE` | the first heir stands if the leader was sending live sound, which nobody covers without a quorum |
 //!
 //! To run a node, pass inputs to `handle_*`, call [`Node::handle_timeout`] at [`Node::poll_timeout`], and then drain [`Node::poll_output`].
 //! Early or repeated timeouts do nothing. Drain all sockets before `handle_timeout`, because a node that has stalled must catch up before

@@ -43,7 +43,9 @@ pub(super) fn found(node: &mut Common) -> Leader {
 
 /// Takes over the followed station. The new leader continues with the frame after the last one on air, on its predecessor's grid.
 pub(super) fn succeed(follower: &mut Follower, node: &mut Common, takeover: Takeover) -> Leader {
-    let Takeover { first, cause, .. } = takeover;
+    let Takeover {
+        mut first, cause, ..
+    } = takeover;
     let term = Term {
         counter: takeover.counter,
         leader: node.config.node,
@@ -58,6 +60,20 @@ pub(super) fn succeed(follower: &mut Follower, node: &mut Common, takeover: Take
     );
     node.rescue_edits();
     let clock = inherit_clock(follower, node, first);
+    let mut live_end = follower
+        .highest()
+        .filter(|_| cause != Cause::HandedOver)
+        .map_or(first, |last| last.plus(1));
+    if follower.waits_for_live(node)
+        && live_end == first
+        && let Some(run) = node.session.plan.timeline.run_at(first)
+    {
+        // Nobody has covered. The frames that are too late by now count as live sound, so that none of the song is skipped.
+        first = Pacer::resume(clock, run, follower.buffer, first)
+            .due(node.latest)
+            .start;
+        live_end = first;
+    }
     let mut leader = Leader::new(
         term,
         first,
@@ -82,14 +98,12 @@ pub(super) fn succeed(follower: &mut Follower, node: &mut Common, takeover: Take
         leader.report_due = pacer.slot(first);
         leader.phase = Phase::Playing(pacer);
     }
-    let live_end = if cause == Cause::HandedOver {
+    if cause == Cause::HandedOver {
         leader.predecessor = Some(follower.term.leader);
-        first
     } else {
         session.roster.fall_silent(follower.term.leader.short());
         session.holdings.handle_silent_leader();
-        follower.highest().map_or(first, |last| last.plus(1))
-    };
+    }
     session.roster.begin_term();
     session.roster.forget_reports();
     report(&leader, node, cause, node.latest.since(follower.heard_at));

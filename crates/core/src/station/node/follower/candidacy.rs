@@ -33,7 +33,7 @@ impl Follower {
         let mut view = node.election_view();
         let now = node.latest;
         (view.version, view.plan) = node.session.sync.candidacy(&node.session.plan);
-        let followed = self.followed();
+        let followed = self.followed(node);
         let action = self.election.handle_timeout(
             &view,
             &followed,
@@ -70,7 +70,7 @@ impl Follower {
         request: &VoteRequest,
     ) {
         let stance = Stance::Following {
-            followed: self.followed(),
+            followed: self.followed(node),
             is_asking: self.election.is_asking(),
         };
         if node.vote(from, request, stance) {
@@ -88,7 +88,7 @@ impl Follower {
         from: SocketAddr,
         response: &VoteResponse,
     ) {
-        let followed = self.followed();
+        let followed = self.followed(node);
         match self.election.handle_response(response, &followed) {
             Some(Outcome::NewerPlan) if response.http_port != 0 => {
                 let from = at_port(from, response.http_port);
@@ -112,7 +112,7 @@ impl Follower {
         }
         let counter =
             self.election
-                .next_counter(&node.election_view(), &self.followed(), &node.voter);
+                .next_counter(&node.election_view(), &self.followed(node), &node.voter);
         Break(self.take_over(node, counter, Cause::Alone, node.latest))
     }
 

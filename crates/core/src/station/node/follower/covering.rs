@@ -39,6 +39,7 @@ impl Follower {
             return None;
         }
         match &self.cover_state {
+            CoverState::Listening if self.waits_for_live(node) => None,
             CoverState::Listening => {
                 let (base, plan) = self.base?;
                 if node.rank() >= COVERERS || plan != node.session.plan.digest() {
