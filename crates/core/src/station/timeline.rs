@@ -124,6 +124,10 @@ impl Span {
     pub fn is_over(&self, index: FrameIndex) -> bool {
         self.end().is_some_and(|end| end <= index)
     }
+
+    fn is_endless(&self) -> bool {
+        self.source == Source::Live && self.frames == Some(ENDLESS)
+    }
 }
 
 /// The timeline of one station.
@@ -250,9 +254,7 @@ impl Timeline {
 
     /// Whether it ends in live sound that continues.
     pub fn is_live(&self) -> bool {
-        self.spans
-            .back()
-            .is_some_and(|last| last.source == Source::Live && last.frames == Some(ENDLESS))
+        self.spans.back().is_some_and(Span::is_endless)
     }
 
     /// Whether frame `index` is live sound.
@@ -281,10 +283,25 @@ impl Timeline {
         self.append(Source::Live, Some(ENDLESS), title, artist);
     }
 
+    /// Makes ongoing live sound last beyond frame `index`, by appending further spans.
+    pub fn prolong_live(&mut self, index: FrameIndex) {
+        while self.is_live()
+            && self.end <= index
+            && let Some(last) = self.spans.back().cloned()
+        {
+            self.append_live(&last.title, &last.artist);
+            self.prune(last.first);
+        }
+    }
+
     /// Ends ongoing live sound at `index`, or removes it if it has not begun by then.
     pub fn end_live(&mut self, index: FrameIndex) {
-        if let Some(live) = self.spans.back().filter(|_| self.is_live()) {
-            self.cut(index.max(live.first));
+        let ongoing = self.spans.iter().rev().take_while(|span| span.is_endless());
+        if let Some(live) = ongoing.last() {
+            // A span that kept its nominal length would still count as ongoing.
+            let length = index.min(self.end).since(live.first);
+            let is_nominal = length > 0 && length.is_multiple_of(ENDLESS);
+            self.cut(live.first.plus(length + u64::from(is_nominal)));
         }
     }
 

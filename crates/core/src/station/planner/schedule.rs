@@ -19,6 +19,9 @@ const RETIRED_AT_ONCE: usize = 32;
 impl Planning<'_> {
     /// Closes the last span if its length is known, and schedules songs until enough lies ahead of frame `next`.
     pub fn extend(&mut self, next: FrameIndex) {
+        self.plan
+            .timeline
+            .prolong_live(next.plus(2 * PLANNED_FRAMES));
         self.review_owners();
         if self.planner.lead_in.holds_back(self.plan, &self.air) {
             return;
