@@ -3,7 +3,7 @@
 //! A room reopens its device when the plan of an idle station changes. A slow loudspeaker leaves too little of the buffer for that, so
 //! the leader stays idle for a moment longer.
 //!
-//! The song is not scheduled meanwhile. If the leader died, a lone survivor would follow a timeline that has frames, and never begin a run.
+//! The song is not scheduled meanwhile. If the leader died, a lone survivor of 0.1.3 would wait for its run for ever.
 
 use std::time::Duration;
 

@@ -219,7 +219,9 @@ impl Follower {
         let ready = node.session.plan.ready_end(next, PLANNED_FRAMES, frames);
         let is_last = node.session.plan.is_exhausted()
             && node.session.plan.timeline.closed_end() == Some(ready);
-        let lacks_clock = self.clock().is_none();
+        // An idle leader may have died after it scheduled the frames, and before it began their run.
+        let lacks_time =
+            self.clock().is_none() || node.session.plan.timeline.run_at(next).is_none();
         let is_open = node.live.is_some()
             || node.session.plan.timeline.is_live()
             || node
@@ -230,6 +232,6 @@ impl Follower {
                 .voices_from(next)
                 .next()
                 .is_some();
-        is_open || lacks_clock || ready == next || ready < next.plus(PLANNED_FRAMES) && !is_last
+        is_open || lacks_time || ready == next || ready < next.plus(PLANNED_FRAMES) && !is_last
     }
 }
