@@ -15,7 +15,7 @@ use std::ops::ControlFlow::{Break, Continue};
 use std::time::Duration;
 
 use super::flow::{Flow, Transition};
-use super::{Common, Frames, HEARTBEAT};
+use super::{CUSHION_FRAMES, Common, Frames, HEARTBEAT};
 use crate::station::arrival_clock::ArrivalClock;
 use crate::station::clock::StationClock;
 use crate::station::election::{Election, Followed};
@@ -228,6 +228,19 @@ impl Follower {
         let timeline = &node.session.plan.timeline;
         let is_on_air = self.base.is_some_and(|(base, _)| timeline.is_live_at(base));
         is_on_air && timeline.is_live() && self.quorum <= 1 && node.live.is_none()
+    }
+
+    /// The last frame for which this node's copy of the plan is certain.
+    pub(super) fn horizon(&self, node: &Common) -> Option<FrameIndex> {
+        let (base, _) = self.base?;
+        let horizon = base.plus(CUSHION_FRAMES);
+        // A Hush ends where the leader has cut its timeline. A copy without that cut is out of date from there on.
+        let cut = node.session.hushed.end;
+        let span = node.session.plan.timeline.span_at(cut);
+        if cut > base && span.is_some_and(|span| span.first != cut) {
+            return Some(horizon.min(cut.minus(1)));
+        }
+        Some(horizon)
     }
 
     /// The leader's state, as far as an election needs it.

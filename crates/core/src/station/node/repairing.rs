@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use super::payloads::{Use, flags_of};
 use super::roles::Role;
-use super::{CUSHION_FRAMES, Frames, Node, Output, StreamPacket};
+use super::{Frames, Node, Output, StreamPacket};
 use crate::playout::store::Missing;
 use crate::station::flaws::Flaw;
 use crate::station::plan::Plan;
@@ -151,7 +151,8 @@ impl Node {
         if self.common.has(Flaw::RepairsPastTheHorizon) {
             return Some(base.plus(WINDOW));
         }
-        (plan == self.common.session.plan.digest()).then(|| base.plus(1 + CUSHION_FRAMES))
+        (plan == self.common.session.plan.digest())
+            .then_some(follower.horizon(&self.common)?.plus(1))
     }
 
     /// The packet of a frame as it was on air, if this node holds the frame.

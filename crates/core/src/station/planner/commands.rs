@@ -1,7 +1,7 @@
 //! The effect of each command on the plan.
 //!
-//! A command takes effect at the horizon. Listeners are told at once not to play the frames before that, and fade out together. A command
-//! refers to the song that users hear, which was on air one buffer length ago.
+//! A command takes effect at the horizon, or at a quick cut. Listeners are told at once not to play the frames before that, and fade out
+//! together. A command refers to the song that users hear, which was on air one buffer length ago.
 
 use std::ops::Range;
 
@@ -43,7 +43,8 @@ impl Planning<'_> {
     pub fn carry_out(&mut self, number: u64, change: Change) -> Outcome {
         let horizon = self.horizon();
         let outcome = self.change(change);
-        self.finish_edit(horizon);
+        let cut = self.hasten_cut().unwrap_or(horizon);
+        self.finish_edit(cut);
         self.apply(Op::Receipt(RequestId::Command(number), outcome));
         outcome
     }
@@ -184,20 +185,19 @@ impl Planning<'_> {
             from => from.min(until),
         };
         // Hushing would also silence an announcement that is mixed into these frames.
-        let mut voices = self.plan.timeline.overlay().voices_from(from);
-        let speaks = voices.any(|voice| voice.first.is_some_and(|first| first < until));
-        drop(voices);
-        if !self.air.is_idle && from != until && !speaks {
-            self.air.hushed = from..until;
-            self.planner.notices.push_back(Notice::Hush(from..until));
+        if !self.air.is_idle && from != until && !self.speaks_in(from..until) {
+            self.hush(from..until);
         }
         self.cut(until);
     }
 
-    /// Skips a song, unless it is over by the horizon. Two users who skip the same song therefore skip only one.
+    /// Skips a song, unless it is over before it could be cut. Two users who skip the same song therefore skip only one.
     fn skip(&mut self, song: EntryId) {
         if self.coming_song() != Some(song) {
-            return;
+            let Some(end) = self.end_after_quick_cut(song) else {
+                return;
+            };
+            self.cut(end);
         }
         self.stop_song();
         self.apply(Op::Pass(song));

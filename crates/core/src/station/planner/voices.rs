@@ -3,6 +3,8 @@
 //! An announcement starts as soon as the leader holds it and the previous one has ended. One from a microphone starts when its first frame
 //! arrives, and plays with a second's delay, which leaves time to copy it. It ends by itself if no more frames arrive.
 
+use std::ops::Range;
+
 use super::{CUSHION_FRAMES, PLANNED_FRAMES, Planning};
 use crate::station::mix::{ATTACK, HOLD, MAX_VOICE_FRAMES, MAX_VOICES, Voice};
 use crate::station::timeline::KEPT_FRAMES;
@@ -91,6 +93,12 @@ impl Planning<'_> {
             }),
             _ => self.remove_voice(id),
         }
+    }
+
+    /// Whether an announcement is mixed into any of these frames.
+    pub(super) fn speaks_in(&self, frames: Range<FrameIndex>) -> bool {
+        let mut voices = self.plan.timeline.overlay().voices_from(frames.start);
+        voices.any(|voice| voice.first.is_some_and(|first| first < frames.end))
     }
 
     /// Appends silence to carry a voice wherever the music under it ends, pauses or stalls.

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use lanradio_core::station::node::{Event, Frames};
+use lanradio_core::station::node::{CUSHION_FRAMES, Event, Frames};
 use lanradio_core::station::queue::EntryId;
 use lanradio_wire::control::{Message, State};
 use lanradio_wire::election::{Refusal, Round, VoteResponse};
@@ -41,7 +41,9 @@ pub(crate) type Said = (u16, u32, Vec<u8>);
 pub(crate) struct Checks {
     /// With a passphrase: the packets that members have sent. Seals are removed, except from RTP packets.
     pub(crate) genuine: HashSet<(usize, Vec<u8>)>,
-    pub(crate) said: BTreeMap<(StationId, ShortTerm, FrameIndex), (Said, usize)>,
+    pub(crate) said: BTreeMap<(StationId, ShortTerm, FrameIndex), (Said, usize, u32)>,
+    /// The frames that a quick cut has changed within the horizon.
+    pub(crate) quick_cuts: Vec<(ShortTerm, std::ops::Range<FrameIndex>)>,
     /// Like `said`, but keyed by plan digest, and only for the media port.
     pub(crate) planned: BTreeMap<(StationId, u32, FrameIndex), (Said, usize)>,
     /// The highest frame that was on air, or that a leader skipped because it did not hold it.
@@ -154,6 +156,12 @@ impl World {
             Message::Heartbeat(beat) => {
                 self.speaks(number, "a heartbeat");
                 self.has_passed(beat.station, beat.next);
+            }
+            Message::Hush(hush) => {
+                let horizon = self.hosts[number].engine.node().next().plus(CUSHION_FRAMES);
+                self.checks
+                    .quick_cuts
+                    .push((hush.term.short(), hush.until..horizon));
             }
             Message::Repair(repair) => self.sent_repair(number, &repair.packet),
             Message::Ask(ask) => {

@@ -42,13 +42,18 @@ impl World {
         self.has_said(number, packet);
     }
 
-    /// S3: all hosts send the same frame for a given station, term and index, on whichever channel.
+    /// S3: all hosts send the same frame for a given station, term and index, on whichever channel. Only the plans before and
+    /// after a quick cut may differ, up to the horizon.
     pub(crate) fn has_said(&mut self, number: usize, packet: &MediaPacket<'_>) {
         let (station, index) = place(packet);
         let (term, said) = (packet.element.term, said(packet));
         let key = (station, term, index);
+        let plan = packet.element.plan.0;
+        let mut cuts = self.checks.quick_cuts.iter();
+        let is_cut = cuts.any(|(of, frames)| *of == term && frames.contains(&index));
         match self.checks.said.get(&key) {
-            Some((before, by)) if *before != said => {
+            Some((.., earlier)) if is_cut && *earlier != plan => {}
+            Some((before, by, _)) if *before != said => {
                 let text = format!(
                     "{number} and {by} differ in frame {index} of term {}",
                     self.term_text(term)
@@ -57,7 +62,7 @@ impl World {
             }
             Some(_) => {}
             None => {
-                self.checks.said.insert(key, (said, number));
+                self.checks.said.insert(key, (said, number, plan));
             }
         }
     }

@@ -38,6 +38,7 @@ impl Follower {
         if !node.config.standby || node.is_polling {
             return None;
         }
+        let horizon = self.horizon(node).filter(|_| !node.has(Flaw::NoHorizon));
         match &self.cover_state {
             CoverState::Listening if self.waits_for_live(node) => None,
             CoverState::Listening => {
@@ -45,7 +46,8 @@ impl Follower {
                 if node.rank() >= COVERERS || plan != node.session.plan.digest() {
                     return None;
                 }
-                let first = first_missing_pair(node, base)?;
+                let first = first_missing_pair(node, base)
+                    .filter(|first| horizon.is_none_or(|last| *first <= last))?;
                 let at = self.missing_at(node, first)?;
                 if node.latest < at {
                     return Some(at);
@@ -63,11 +65,11 @@ impl Follower {
                     return Some(node.latest + FRAME); // This node does not hold the frame.
                 }
                 self.begin_covering(node, first);
-                self.send_missing(node, horizon(node, base), Flags::COVER, frames)
+                self.send_missing(node, horizon, Flags::COVER, frames)
             }
             CoverState::Covering(_) => {
-                let (base, _) = self.base?;
-                self.send_missing(node, horizon(node, base), Flags::COVER, frames)
+                self.base?;
+                self.send_missing(node, horizon, Flags::COVER, frames)
             }
             CoverState::Solo(_) => self.send_missing(node, None, Flags::SOLO, frames),
         }
@@ -170,11 +172,6 @@ impl Follower {
         let last = self.highest.filter(|_| plan.timeline.is_live())?;
         Some(after_live(plan, last.plus(1), frames))
     }
-}
-
-/// The last frame that may be covered. `base` is the leader's newest frame under a plan that this node holds.
-fn horizon(node: &Common, base: FrameIndex) -> Option<FrameIndex> {
-    (!node.has(Flaw::NoHorizon)).then(|| base.plus(CUSHION_FRAMES))
 }
 
 /// The first of two frames in a row that nobody has sent, within the horizon.
