@@ -65,6 +65,7 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
     Queue {
         songs: songs(node, view.artwork.clone(), view.site_library.catalog()),
         position_ms: node.current_song().map(|(_, frames)| ms_of(frames)),
+        seeking_to_ms: node.seek_target().map(ms_of),
         paused: plan.queue().is_paused() && !plan.timeline.is_live(),
         repeat: plan.queue().repeat(),
         announcements: announcements(node).count(),

@@ -30,6 +30,8 @@ pub struct Queue {
     pub songs: Songs,
     /// The position in the current song; `None` if nothing plays. It was read at [`at`](Queue::at).
     pub position_ms: Option<u64>,
+    /// The target of a seek that waits for the encoder. The music plays on meanwhile.
+    pub seeking_to_ms: Option<u64>,
     /// Whether the music is paused.
     pub paused: bool,
     /// The repeat mode.
@@ -309,7 +311,7 @@ mod tests {
         );
         let unavailable = r#"{"songs":0,"sender_gone":0,"file_missing":0,"no_copy":0}"#;
         let all = format!(
-            r#"{{"position_ms":null,"paused":false,"repeat":"all","announcements":0,"unavailable":{unavailable},"can_undo":false,"offset":0,"total":1,"waiting":0,"songs":{songs}}}"#
+            r#"{{"position_ms":null,"seeking_to_ms":null,"paused":false,"repeat":"all","announcements":0,"unavailable":{unavailable},"can_undo":false,"offset":0,"total":1,"waiting":0,"songs":{songs}}}"#
         );
         let json = queue.to_json(&Selection::default(), queue.at);
         assert_eq!(String::from_utf8(json.flatten().collect()).unwrap(), all);

@@ -45,6 +45,7 @@ struct Edition {
     can_undo: bool,
     artwork: Artwork,
     announcements: usize,
+    seek_target: Option<u64>,
     /// The current song, and the frame at which it began.
     playing: Option<(OnAir, FrameIndex)>,
 }
@@ -61,6 +62,7 @@ impl Edition {
             can_undo: node.history().can_undo(),
             artwork: view.artwork.clone(),
             announcements: listing::announcements(node).count(),
+            seek_target: node.seek_target(),
             playing: node.current_song().map(began),
         }
     }

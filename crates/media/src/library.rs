@@ -21,6 +21,10 @@ pub use whole::WholeTrack;
 
 /// The maximum number of copied tracks, which is the maximum length of a playlist.
 const MAX_COPIES: usize = lanradio_wire::frames::MAX_TRACKS;
+/// The size of a track's future frames is estimated from this many: a minute.
+const SAMPLED_FRAMES: u64 = 3_000;
+/// The estimate for a track without any: 128 kbit/s.
+const USUAL_FRAME_BYTES: u64 = 320;
 
 /// All tracks of a node.
 #[derive(Debug)]
@@ -357,6 +361,19 @@ impl Frames for Library {
             Some(own) => own.len(),
             None => self.copies.get(track).map_or(0, CopiedTrack::end),
         }
+    }
+
+    fn can_hold(&self, track: TrackId, end: u64) -> bool {
+        let held_end = self.end(track);
+        let recent = (held_end.saturating_sub(SAMPLED_FRAMES)..held_end)
+            .filter_map(|k| self.packet(track, k));
+        let sizes = Vec::from_iter(recent.map(|packet| packet.len() as u64));
+        let frame_bytes = sizes.iter().sum::<u64>().checked_div(sizes.len() as u64);
+        let more = end
+            .saturating_sub(held_end)
+            .saturating_mul(frame_bytes.unwrap_or(USUAL_FRAME_BYTES));
+        // Other tracks are evicted to make room, down to nine tenths of the budget.
+        self.bytes(track).saturating_add(more) <= self.budget_bytes / 10 * 9
     }
 
     fn has_room_for(&self, cover: Cover) -> bool {

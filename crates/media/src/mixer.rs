@@ -162,6 +162,10 @@ impl Frames for Desk<'_> {
         self.0.end(track)
     }
 
+    fn can_hold(&self, track: TrackId, end: u64) -> bool {
+        self.0.can_hold(track, end)
+    }
+
     fn has_room_for(&self, cover: Cover) -> bool {
         self.0.has_room_for(cover)
     }

@@ -126,9 +126,9 @@ pub enum Refusal {
     /// There is no leader, or the leader does not answer.
     #[error("the station did not respond; try again")]
     NoAnswer,
-    /// The position is far beyond the part of the song that has been encoded.
+    /// The cache cannot hold the song up to that position. Releases up to 0.1.3 refuse anything 15 minutes beyond what is encoded.
     #[error(
-        "that part of the song has not been encoded yet; seek in steps of 15 minutes, or try again later"
+        "the sender cannot encode that far ahead; seek in smaller steps, or give it a larger --cache"
     )]
     NotReady,
     /// Live sound is on air, and takes precedence over the queue.

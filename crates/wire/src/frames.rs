@@ -22,6 +22,10 @@ pub trait Frames {
     fn has_room_for(&self, _cover: Cover) -> bool {
         true
     }
+    /// Whether a growing track is likely to fit until it has `end` frames.
+    fn can_hold(&self, _track: TrackId, _end: u64) -> bool {
+        true
+    }
     /// Mixes frame `index`, which may also need the recipes of its neighbours. Frames that are not held count as silence. Mixing consumes
     /// live sound, so that is included only if `live_due`, the time at which the frame is due, is given. Returns `None` if this store
     /// cannot mix.

@@ -109,7 +109,34 @@ pub fn change(
     if let Some(line) = wish.confirmation() {
         client.note(&line);
     }
+    if let Wish::Seek(_) = wish
+        && let Some(line) = fetch_seek_note(client)
+    {
+        client.note(&line);
+    }
     Ok(())
+}
+
+/// Asks whether a seek is still pending. It has been accepted, so a failure here is no failure of the command.
+fn fetch_seek_note(client: &mut Client<'_>) -> Option<String> {
+    let no_songs = Selection {
+        limit: Some(0),
+        ..Selection::default()
+    };
+    let response = client.ask_station(QUEUE, &no_songs).ok()??;
+    seek_note(&response.parse().ok()?)
+}
+
+fn seek_note(queue: &Queue) -> Option<String> {
+    let target = of_length(Duration::from_millis(queue.seeking_to_ms?));
+    let meanwhile = if queue.paused {
+        ""
+    } else {
+        "; the music plays on until then"
+    };
+    Some(format!(
+        "jumping to {target} as soon as that part is encoded{meanwhile}"
+    ))
 }
 
 impl Wish {
@@ -247,6 +274,7 @@ fn listing(queue: &Queue) -> String {
         out += &format!("{mark} {number:>width$}  {title}  {times}{why}\n");
     }
     out.extend(queue.unavailable.in_words().map(|words| words + "\n"));
+    out.extend(seek_note(queue).map(|note| note + "\n"));
     if songs.is_empty() {
         out += "the queue is empty\n";
     }

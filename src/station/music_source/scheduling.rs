@@ -147,6 +147,7 @@ impl MusicSource {
         };
         Some(match node.ready_to(encoding, &member.library)? {
             _ if self.is_urgent || self.uploads.is_awaited(song) => FULL_SPEED,
+            _ if node.seek_target().is_some() && is_on_air() => FULL_SPEED,
             ..WHOLE_SONG if is_on_air() => FULL_SPEED,
             MOST_READY.. => 0,
             ENOUGH.. => background,

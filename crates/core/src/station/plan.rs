@@ -32,6 +32,15 @@ pub struct Name {
     pub window: Window,
 }
 
+/// A seek that waits for the encoder.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Seek {
+    /// The song that is playing.
+    pub song: EntryId,
+    /// The frame to jump to.
+    pub frame: u64,
+}
+
 /// Where a plan's queue comes from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Origin {
@@ -51,6 +60,8 @@ pub enum Origin {
 pub struct Plan {
     /// What plays when.
     pub timeline: Timeline,
+    /// The pending seek. The digest does not cover it, because released nodes do not know it.
+    pub seek: Option<Seek>,
     queue: Queue,
     name: Name,
     origin: Origin,

@@ -3,7 +3,7 @@
 //! It is the only writer of the plan. Commands, proposals and its own decisions all end in [`Planning::apply`], so the followers can repeat
 //! them. A change takes effect no earlier than the horizon, because standbys may already have covered that far (trace 12).
 //!
-//! * `commands`: what users ask for; `quick_cut`: the exception that makes a skip fast
+//! * `commands`: what users ask for; `quick_cut`: the exception that makes a skip fast; `seeking`: waiting for the encoder
 //! * `proposals`: what the owners of songs ask for
 //! * `schedule`: appending the next song, and taking songs back
 //! * `laps`: a new order for each lap of a shuffled loop
@@ -18,6 +18,7 @@ mod losses;
 mod proposals;
 mod quick_cut;
 mod schedule;
+mod seeking;
 mod voices;
 
 use std::collections::{BTreeMap, VecDeque};

@@ -98,6 +98,12 @@ impl Node {
             .current(position, position.plus(CUSHION_FRAMES))
     }
 
+    /// The frame of the current song to which the station jumps as soon as it is encoded.
+    pub fn seek_target(&self) -> Option<u64> {
+        let seek = self.common.session.plan.seek?;
+        (self.current_song()?.0 == OnAir::Song(seek.song)).then_some(seek.frame)
+    }
+
     /// What the station is doing; `None` before it is founded and after it is gone.
     pub fn state(&self) -> Option<State> {
         match &self.role {

@@ -6,7 +6,7 @@
 use std::ops::Range;
 
 use super::schedule::is_queued;
-use super::{CUSHION_FRAMES, Notice, PLANNED_FRAMES, Planning};
+use super::{CUSHION_FRAMES, Notice, Planning};
 use crate::station::plan::{OnAir, Plan};
 use crate::station::queue::{Entry, EntryId, Op, RequestId, SharedEntry, Turn};
 use lanradio_wire::asset::Asset;
@@ -15,8 +15,6 @@ use lanradio_wire::{FrameIndex, TrackId};
 
 /// The frames that sound devices have already been given, and that cannot be hushed.
 const UNHUSHABLE_FRAMES: u64 = 6;
-/// How far beyond the encoded part a seek may go, in frames: 15 minutes, which take a few seconds to encode.
-const MAX_SEEK_AHEAD: u64 = 45_000;
 /// How far behind its newest frame a chosen radio starts: 4 s, which gives its sender time to reconnect.
 const RADIO_RESERVE: u64 = 200;
 
@@ -43,10 +41,15 @@ impl Planning<'_> {
     pub fn carry_out(&mut self, number: u64, change: Change) -> Outcome {
         let horizon = self.horizon();
         let outcome = self.change(change);
-        let cut = self.hasten_cut().unwrap_or(horizon);
-        self.finish_edit(cut);
+        self.finish_command(horizon);
         self.apply(Op::Receipt(RequestId::Command(number), outcome));
         outcome
+    }
+
+    /// Schedules what follows a command that was carried out at `horizon`.
+    pub(super) fn finish_command(&mut self, horizon: FrameIndex) {
+        let cut = self.hasten_cut().unwrap_or(horizon);
+        self.finish_edit(cut);
     }
 
     fn change(&mut self, change: Change) -> Outcome {
@@ -150,7 +153,7 @@ impl Planning<'_> {
             .ok_or(Refusal::NoSuchSong)
     }
 
-    fn heard(&self) -> Result<(EntryId, u64), Refusal> {
+    pub(super) fn heard(&self) -> Result<(EntryId, u64), Refusal> {
         let heard = heard_song(self.plan, self.air.heard, &self.air.hushed, self.air.next);
         heard
             .and_then(|(what, frames)| Some((what.song()?, frames)))
@@ -158,7 +161,7 @@ impl Planning<'_> {
     }
 
     /// The song that plays at the horizon, or that will play after the current fade, pause or live sound.
-    fn coming_song(&self) -> Option<EntryId> {
+    pub(super) fn coming_song(&self) -> Option<EntryId> {
         let awaited = if self.plan.timeline.is_live() {
             self.plan.queue().cued()
         } else {
@@ -192,7 +195,7 @@ impl Planning<'_> {
     }
 
     /// Skips a song, unless it is over before it could be cut. Two users who skip the same song therefore skip only one.
-    fn skip(&mut self, song: EntryId) {
+    pub(super) fn skip(&mut self, song: EntryId) {
         if self.coming_song() != Some(song) {
             let Some(end) = self.end_after_quick_cut(song) else {
                 return;
@@ -200,6 +203,7 @@ impl Planning<'_> {
             self.cut(end);
         }
         self.stop_song();
+        self.plan.seek = None;
         self.apply(Op::Pass(song));
         let queue = self.plan.queue();
         if queue
@@ -251,37 +255,8 @@ impl Planning<'_> {
         Ok(())
     }
 
-    fn seek(&mut self, target: impl Fn(u64) -> u64) -> Outcome {
-        let (song, played) = self.heard()?;
-        let entry = self
-            .plan
-            .queue()
-            .get(song)
-            .cloned()
-            .ok_or(Refusal::NoSuchSong)?;
-        let encoded = self
-            .frames
-            .end(entry.encoding)
-            .saturating_sub(PLANNED_FRAMES);
-        let (frame, length) = match entry.expected_frames() {
-            Some(expected) => (
-                target(played),
-                entry.frames().unwrap_or(expected.max(encoded)),
-            ),
-            None => (target(played).min(encoded), u64::MAX), // a pipe cannot be read ahead
-        };
-        if frame >= length {
-            self.skip(song);
-            return Ok(());
-        }
-        if entry.frames().is_none() && frame > encoded + MAX_SEEK_AHEAD {
-            return Err(Refusal::NotReady);
-        }
-        self.jump(&entry, frame)
-    }
-
     /// Jumps to this frame of a song, unless no node can supply it. If the frame has yet to be encoded or copied, the station waits for it.
-    fn jump(&mut self, entry: &Entry, frame: u64) -> Outcome {
+    pub(super) fn jump(&mut self, entry: &Entry, frame: u64) -> Outcome {
         let is_held = entry.packets.is_some() && self.frames.held_from(entry.encoding, frame) > 0;
         let is_out_of_reach = match &entry.packets {
             Some(_) => {
@@ -298,6 +273,7 @@ impl Planning<'_> {
             return Err(Refusal::NotHeld);
         }
         self.stop_song();
+        self.plan.seek = None;
         self.apply(Op::Cue(entry.id, frame));
         Ok(())
     }

@@ -30,6 +30,7 @@ impl PlanServer {
             timeline: has_it.then(|| (plan.name(), plan.timeline.clone())),
             stamp: plan.queue().stamp(),
             queue,
+            seek: plan.seek,
         };
         let want = if released::lacks_operations(plan) {
             Want::Released

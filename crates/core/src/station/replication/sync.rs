@@ -170,6 +170,7 @@ impl PlanSync {
                 let name = whole.name();
                 let (timeline, queue, origin) = whole.import(previous, me)?;
                 self.replace_queue(plan, queue, origin, position);
+                plan.seek = None;
                 plan.install_timeline(name, timeline);
                 self.loading = None;
                 self.is_behind = false;
@@ -262,6 +263,7 @@ impl PlanSync {
             .as_ref()
             .map_or(plan.queue().stamp(), |(snapshot, _)| snapshot.stamp);
         self.is_behind = stamp != update.stamp;
+        plan.seek = update.seek;
         if let Some((name, timeline)) = update.timeline {
             plan.install_timeline(name, timeline);
         }

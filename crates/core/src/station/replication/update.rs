@@ -5,9 +5,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::station::plan::Name;
+use crate::station::plan::{Name, Seek};
 use crate::station::plan_error::{MAX_PLAN_BYTES, PlanError};
-use crate::station::queue::{Item, Op, Stamp, State};
+use crate::station::queue::{Item, MAX_FRAMES, Op, Stamp, State};
 use crate::station::released::WholePlan;
 use crate::station::timeline::Timeline;
 use lanradio_wire::PlanDigest;
@@ -76,6 +76,9 @@ pub(super) struct Update {
     /// The state of the responding node's queue.
     pub(super) stamp: Stamp,
     pub(super) queue: CatchUp,
+    /// It follows the other fields if there is one. Releases up to 0.1.3 neither send nor read it.
+    #[serde(skip)]
+    pub(super) seek: Option<Seek>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,7 +102,11 @@ pub(super) struct Page {
 
 impl Update {
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        postcard::to_extend(self, MAGIC.to_vec()).unwrap_or_default()
+        let bytes = match self.seek {
+            Some(seek) => postcard::to_extend(&(self, seek), MAGIC.to_vec()),
+            None => postcard::to_extend(self, MAGIC.to_vec()),
+        };
+        bytes.unwrap_or_default()
     }
 }
 
@@ -126,8 +133,10 @@ impl Response {
             let plan = WholePlan::from_bytes(bytes, digest)?;
             return Ok(Response(Content::Whole(Box::new(plan))));
         };
-        let mut update: Update =
-            postcard::from_bytes(body).map_err(|_| PlanError::Malformed(bytes.len()))?;
+        let (mut update, rest): (Update, _) =
+            postcard::take_from_bytes(body).map_err(|_| PlanError::Malformed(bytes.len()))?;
+        let seek = postcard::from_bytes::<Seek>(rest).ok();
+        update.seek = seek.filter(|seek| seek.frame <= MAX_FRAMES);
         if let Some((name, timeline)) = &mut update.timeline {
             timeline.check().map_err(PlanError::Range)?;
             if name.digest != digest {

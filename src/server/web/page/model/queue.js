@@ -93,6 +93,7 @@ export function togglePause() {
 export function seek(to_ms) {
   const since = now();
   send('seek', { to_ms }, queue => {
+    if (Math.abs((queue.seeking_to_ms ?? Infinity) - to_ms) < 1000) return false;
     const position_ms = to_ms + (queue.paused ? 0 : now() - since);
     const differs = Math.abs(positionOf(queue) - position_ms) > 2000;
     Object.assign(queue, { position_ms, at: now() });

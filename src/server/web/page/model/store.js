@@ -23,7 +23,7 @@ const LETTER_MS = 70;
 
 /** @type {Queue} */
 export const EMPTY_QUEUE = {
-  songs: [], position_ms: null, paused: false, repeat: 'off', announcements: 0, unavailable: {}, total: 0, waiting: 0, beyond: 0, at: 0,
+  songs: [], position_ms: null, seeking_to_ms: null, paused: false, repeat: 'off', announcements: 0, unavailable: {}, total: 0, waiting: 0, beyond: 0, at: 0,
 };
 /** @type {Site} */
 export const EMPTY_SITE = {

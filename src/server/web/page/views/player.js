@@ -61,6 +61,7 @@ function Position({ queue }) {
       aria-label="Position in the song" aria-valuetext="${duration(position)} of ${duration(length)}"
       onInput=${withValue(seconds => setHeld(Number(seconds) * 1000))} onChange=${withValue(release)} />` : html`<span class="bar" style=${style} />`}
     <small>${length ? duration(length) : playingOf(queue) ? 'live' : '0:00'}</small>
+    ${typeof queue.seeking_to_ms === 'number' && html`<small class="seeking" role="status">Jumping to ${duration(queue.seeking_to_ms)} as soon as it is ready…</small>`}
   </div>`;
 }
 

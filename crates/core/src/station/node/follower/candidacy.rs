@@ -223,6 +223,7 @@ impl Follower {
         let lacks_time =
             self.clock().is_none() || node.session.plan.timeline.run_at(next).is_none();
         let is_open = node.live.is_some()
+            || node.session.plan.seek.is_some()
             || node.session.plan.timeline.is_live()
             || node
                 .session

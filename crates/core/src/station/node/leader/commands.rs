@@ -80,6 +80,10 @@ impl Leader {
             };
             self.commands.owed.push(owed);
         }
+        if node.session.plan.seek.is_some() {
+            self.with_planner(node, frames, |planning| planning.finish_seek());
+            node.publish();
+        }
         if node.session.plan.version() != version {
             self.send_heartbeat(node, None);
         }

@@ -221,7 +221,7 @@ fn played_frames_do_not_count_as_ready() {
 }
 
 #[test]
-fn a_seek_waits_for_the_encoder_unless_that_takes_long() {
+fn song_plays_on_until_the_target_of_a_seek_is_encoded() {
     let mut bench = Bench::new(config(), START);
     bench.list_as(
         0,
@@ -234,25 +234,14 @@ fn a_seek_waits_for_the_encoder_unless_that_takes_long() {
     bench.grow(0, 500);
     bench.run_until(at_ms(1_000));
     bench.command(Change::Seek(90_000));
-    let is_refusal = |event: &Event| {
-        matches!(
-            event,
-            Event::Commanded {
-                outcome: Err(Refusal::NotReady),
-                ..
-            }
-        )
-    };
-    assert!(bench.events().iter().any(is_refusal));
-    bench.command(Change::Seek(2_000));
+    bench.command(Change::SeekBy(-88_000));
     bench.run_until(at_ms(3_000));
-    assert_eq!(
-        bench.node.current_song(),
-        Some((OnAir::Song(song(0)), 2_000))
-    );
-    assert_eq!(bench.node.ready_to(track(0), &bench.shelf), Some(0));
+    let (_, played) = bench.node.current_song().unwrap();
+    assert!((140..160).contains(&played), "{played}");
+    assert_eq!(bench.node.seek_target(), Some(2_000));
     bench.grow(0, 3_000);
     bench.run_until(at_ms(4_000));
     let (_, played) = bench.node.current_song().unwrap();
     assert!((2_040..2_060).contains(&played), "{played}");
+    assert_eq!(bench.node.seek_target(), None);
 }
