@@ -108,6 +108,9 @@ impl ResidentService {
             let is_resident = self.disk.is_some() && !has_flaw(Flaw::QueueIsForgotten);
             self.resumer = station.map(|name| Resumer::new(name, site.process(), is_resident, now));
         }
+        if let Some(report) = engine.poll_stop_report() {
+            site.send(Destination::All, Body::Resume(report));
+        }
         self.take_queue_results(engine, now);
         let view = self.view(site, now);
         if let Some(resumer) = &mut self.resumer {

@@ -188,11 +188,18 @@ impl Resumer {
 
     /// Handles a message of another process.
     pub fn handle_message(&mut self, from: NodeId, message: &Message, now: Instant) {
-        let (Message::Offer { station, .. } | Message::Claim { station, .. }) = message;
-        if from == self.process || !is_same_name(station, &self.name) {
+        let is_ours = message
+            .station()
+            .is_none_or(|name| is_same_name(name, &self.name));
+        if from == self.process || !is_ours {
             return;
         }
         match *message {
+            Message::Stopped { id, side } => {
+                if let Some(airing) = self.airing.as_mut().filter(|airing| airing.station == id) {
+                    airing.stopped_on = Some(side);
+                }
+            }
             Message::Offer { version, .. } => {
                 let offer = (version, from);
                 let known = self.rival(now);
@@ -267,6 +274,7 @@ impl Resumer {
         self.latest = now;
         self.notice_station(node, site);
         self.restore_end(site);
+        self.recall_stop(node, site.history);
         match self.resuming {
             Some(version) if node.is_resuming() => self.offer(version),
             _ if self.airing.is_some() => self.follow(node, site),

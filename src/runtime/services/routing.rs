@@ -33,8 +33,8 @@ impl<P: Platform> Services<P> {
             match message.body {
                 Body::Resume(body) => {
                     self.resident.handle_message(process, &body, now);
-                    // Act on a claim at once, because two leaders of one station resolve their conflict within a few heartbeats.
-                    if matches!(body, resume::Message::Claim { .. }) {
+                    // Act on a claim or a stop at once: two leaders resolve their conflict within a few heartbeats, and rooms are playing.
+                    if !matches!(body, resume::Message::Offer { .. }) {
                         self.run_resumer();
                     }
                 }

@@ -14,6 +14,7 @@ use crate::station::Node;
 use crate::station::attendance::Attendance;
 use crate::station::multicast_health::MulticastHealth;
 use crate::station::relays::Relays;
+use lanradio_wire::site::resume;
 use lanradio_wire::time::Instant;
 
 impl Engine {
@@ -65,6 +66,12 @@ impl Engine {
     /// Lets `resumer` record the station, or put a stored one on air.
     pub fn advance_resumer(&mut self, resumer: &mut Resumer, site: SiteView, now: Instant) {
         resumer.advance(&mut self.node, site, now);
+    }
+
+    /// A report for the site that a station which was stopped here is on air elsewhere.
+    pub fn poll_stop_report(&mut self) -> Option<resume::Message> {
+        let (id, side) = self.node.stopped_stations().poll_report()?;
+        Some(resume::Message::Stopped { id, side })
     }
 
     /// Passes the result of its disk work to `resumer`.

@@ -102,6 +102,14 @@ impl Engine {
         arrived: Instant,
         replica: &mut dyn Replica,
     ) {
+        // The last frames of the leader that stopped the station may arrive after its last heartbeat.
+        let is_straggler = !packet.element.flags.stands_in()
+            && self
+                .ended
+                .is_some_and(|(_, term, _)| term.short() == packet.element.term);
+        if !is_straggler && self.shuns(packet.station) {
+            return self.refuse("other_station");
+        }
         let index = self.node.index_of(packet);
         let heard = match channel {
             Channel::Media => Heard::Frame(index),
@@ -131,6 +139,15 @@ impl Engine {
             Verdict::Refused(reason) if self.plays => self.refuse(reason),
             Verdict::Refused(_) => {}
         }
+    }
+
+    /// Whether to ignore a station that is on air, because it was stopped here.
+    fn shuns(&mut self, station: StationId) -> bool {
+        let is_ending = matches!(self.node.state(), Some(State::Over(_)));
+        let takes_part = self.node.config().station == station
+            && self.node.followed_term().is_some()
+            && !is_ending;
+        !takes_part && self.node.stopped_stations().handle_heard(station, self.now)
     }
 
     fn is_followed(&self, station: StationId, term: ShortTerm) -> bool {
@@ -196,6 +213,11 @@ impl Engine {
                 return;
             }
             Message::Heartbeat(beat) => {
+                if let State::Over(_) = beat.state {
+                    self.node.stopped_stations().handle_end(beat.station);
+                } else if self.shuns(beat.station) {
+                    return self.refuse("other_station");
+                }
                 self.note_open_heartbeat(beat);
                 // Before the player has tuned in, there is no leader to check the heartbeat against, so it goes straight to the player.
                 was_tuned_in = self.is_tuned_in(beat.station);

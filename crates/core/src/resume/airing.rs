@@ -17,8 +17,8 @@ use lanradio_wire::{FRAME, FrameIndex, StationId};
 const ORIGIN_COUNTS_FOR: Duration = Duration::from_secs(300);
 /// A room counts towards its side in a contest only after this time, because it may have just come over from the other side.
 pub(super) const COUNTS_IN_CONTEST: Duration = Duration::from_secs(3);
-/// A room counts against another side's stop only after this time. That side's rooms join at once, while the document that reports the stop
-/// can take several beacons to arrive.
+/// A room counts against another side's stop only after this time. That side's rooms may join before the document reports
+/// the stop, which can take several beacons.
 const COUNTS_AGAINST_STOP: Duration = Duration::from_secs(15);
 /// How long a follower waits for its leader to act on an end that the site reports. A leader of the earlier release never acts.
 pub(super) const LEADER_ACTS_WITHIN: Duration = Duration::from_secs(3);
@@ -47,6 +47,8 @@ pub(super) struct Airing {
     /// `None` until a resident has assigned it a lineage.
     pub(super) broadcast: Option<Broadcast>,
     pub(super) contest: Option<Contest>,
+    /// Another side on which this station was stopped, as one of its nodes has just reported.
+    pub(super) stopped_on: Option<Side>,
     /// When this node founded or joined it.
     since: Instant,
     /// The state from which this node has resumed it.
@@ -70,6 +72,7 @@ impl Airing {
             station,
             broadcast: None,
             contest: None,
+            stopped_on: None,
             since: now,
             origin: None,
             usage: Usage::default(),
@@ -106,6 +109,12 @@ impl Airing {
         self.last_side = Some(self.side(node, Duration::ZERO));
         self.has_songs |= !node.plan().queue().is_empty();
         self.has_played |= node.play_position() > FrameIndex(0);
+        if let Some(other) = self.stopped_on.take()
+            && endings::yields_to_stop(node, &self.side(node, COUNTS_IN_CONTEST), &other)
+            && node.handle_stop(EndReason::Stopped, now)
+        {
+            return None;
+        }
         let leads = node.term().is_some();
         let is_turn = leads || now >= self.names_at;
         let recorded = history
@@ -170,14 +179,20 @@ impl Airing {
         let unnamed = || may_name.then(|| history.next_broadcast(self.station, generation));
         let broadcast = self.broadcast.or_else(unnamed)?;
         let was_stopped = reason == EndReason::Stopped;
-        // A stop has no receipt to take a number from. This number differs from the one that `Usage` gives an unused station.
-        let number = !u64::from(self.station.0);
-        let command = time_ms.map(|at_ms| Command { number, at_ms });
+
         (was_stopped || self.has_played || broadcast.restarts == 0).then_some(Ending {
             broadcast,
             was_stopped,
-            side: self.last_side.map(|side| Side { command, ..side }),
+            side: self.final_side(time_ms),
         })
+    }
+
+    /// The side on which the station has just ended, with the end as its last command.
+    pub(super) fn final_side(&self, time_ms: Option<u64>) -> Option<Side> {
+        // A stop has no receipt to take a number from. This number differs from the one that `Usage` gives an unused station.
+        let number = !u64::from(self.station.0);
+        let command = time_ms.map(|at_ms| Command { number, at_ms });
+        self.last_side.map(|side| Side { command, ..side })
     }
 
     /// This node's side now. Other rooms count once they have taken part for `known_for`.

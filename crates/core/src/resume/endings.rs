@@ -62,6 +62,12 @@ pub(super) fn is_obsolete(node: &Node, running: Running, ending: Ending) -> bool
     is_same_queue && ending.was_stopped && has_lost
 }
 
+/// Whether the station on air on the `own` side should end because it was stopped on the `other`. With a quorum, only one side counts.
+pub(super) fn yields_to_stop(node: &Node, own: &Side, other: &Side) -> bool {
+    let has_quorum = node.station_quorum() > Some(1);
+    !node.plan().timeline.is_live() && (has_quorum || compare(own, other).is_le())
+}
+
 /// Whether a stored state comes from a side that had more rooms and continued to play after the end.
 pub(super) fn outlives(stored: &Side, ending: Ending) -> bool {
     ending.side.is_some_and(|ended| {

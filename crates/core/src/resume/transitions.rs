@@ -20,17 +20,23 @@ impl Resumer {
         let is_over = matches!(node.state(), Some(State::Over(_)));
         let is_on_air = node.followed_term().is_some() && !is_over || node.is_resuming();
         let station = is_on_air.then_some(node.config().station);
-        if let Some((ended, reason)) = node.poll_end()
-            && let Some(airing) = self
-                .airing
-                .take_if(|airing| airing.station == ended && airing.ends_queue(reason))
+        if let Some(ended) = node.poll_end()
+            && let Some(airing) = self.airing.take_if(|airing| {
+                airing.station == ended.station && airing.ends_queue(ended.reason)
+            })
         {
+            if ended.reason == EndReason::Stopped
+                && let Some(mut side) = airing.final_side(site.time_ms)
+            {
+                side.rooms = ended.rooms;
+                node.stopped_stations().insert(ended.station, side);
+            }
             let end = End {
-                station: ended,
+                station: ended.station,
                 was_stopped: node.stopped_at().is_some(),
             };
             self.stop = Some((end, self.writes_at(is_over)));
-            self.end_queue(&airing, reason, is_over, site);
+            self.end_queue(&airing, ended.reason, is_over, site);
         }
         if self.airing.as_ref().map(|airing| airing.station) != station {
             self.leave_station();
@@ -68,6 +74,25 @@ impl Resumer {
         self.resuming = None;
         if is_file_of_this_queue {
             self.forget();
+        }
+    }
+
+    /// Takes the latest stop from the document, since this process may have started after it.
+    pub(super) fn recall_stop(&self, node: &mut Node, history: History) {
+        let is_off_air = self.airing.is_none()
+            && history
+                .started
+                .is_none_or(|started| history.has_ended(started.lineage));
+        let stopped = node.stopped_stations();
+        if let Some(Ending {
+            broadcast,
+            was_stopped: true,
+            side: Some(side),
+        }) = history.ended
+            && is_off_air
+            && !stopped.contains(broadcast.station)
+        {
+            stopped.insert(broadcast.station, side);
         }
     }
 

@@ -52,6 +52,7 @@ pub mod replication;
 mod reporting;
 pub(crate) mod room;
 pub mod roster;
+mod stopped;
 pub mod supplier;
 pub mod timeline;
 pub mod undo;

@@ -26,6 +26,13 @@ pub enum Message {
         /// The sender's side.
         side: Side,
     },
+    /// The sender hears a station that was stopped on its side. Releases up to 0.1.3 reject this as malformed.
+    Stopped {
+        /// The station's id.
+        id: StationId,
+        /// The side on which it was stopped, with the stop as its last command.
+        side: Side,
+    },
 }
 
 /// One side of a network partition, with the facts that decide whether its music continues after the merge.
@@ -71,8 +78,15 @@ pub struct Version {
 }
 
 impl Message {
+    /// The name of the station that the message is about, if it has one.
+    pub fn station(&self) -> Option<&str> {
+        match self {
+            Message::Offer { station, .. } | Message::Claim { station, .. } => Some(station),
+            Message::Stopped { .. } => None,
+        }
+    }
+
     pub(super) fn is_valid(&self) -> bool {
-        let (Message::Offer { station, .. } | Message::Claim { station, .. }) = self;
-        is_name(station)
+        self.station().is_none_or(is_name)
     }
 }

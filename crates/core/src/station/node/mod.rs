@@ -106,13 +106,14 @@ pub use super::repair::Repaired;
 pub use super::reporting::REPORT_EVERY;
 use super::reporting::Reporter;
 use super::room::Room;
+use super::stopped::StoppedStations;
 use super::supplier::Supplier;
 use super::undo::History;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
 pub use crate::station::flaws::Flaw;
 pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
-use lanradio_wire::control::{EndReason, MAX_NAME_BYTES, Message};
+use lanradio_wire::control::{MAX_NAME_BYTES, Message};
 pub use lanradio_wire::frames::Frames;
 
 use founder::{Founder, Hold};
@@ -206,7 +207,8 @@ struct Common {
     watched: bool,
     hold: Hold,
     /// The last end of a station, until it is polled.
-    last_end: Option<(StationId, EndReason)>,
+    last_end: Option<resuming::StationEnd>,
+    stopped: StoppedStations,
     /// When the last station ended, if a user had stopped it or cleared its queue.
     stopped_at: Option<Instant>,
     flaws: Flaws,
@@ -275,6 +277,7 @@ impl Node {
             watched: false,
             hold: Hold::default(),
             last_end: None,
+            stopped: StoppedStations::default(),
             stopped_at: None,
             flaws: Flaws::default(),
             outputs: VecDeque::new(),

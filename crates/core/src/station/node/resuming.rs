@@ -8,10 +8,20 @@ use super::{Common, Node};
 use crate::station::plan::Origin;
 use crate::station::queue::{Entry, EntryId, Place, Presence, Queue, SharedEntry};
 use crate::station::released;
+use crate::station::stopped::StoppedStations;
 use crate::station::supplier::Recording;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{StationId, TrackId};
+
+/// The end of a station, as this node has announced or heard it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StationEnd {
+    pub(crate) station: StationId,
+    pub(crate) reason: EndReason,
+    /// The rooms that were still heard, including this one.
+    pub(crate) rooms: u16,
+}
 
 impl Node {
     /// Sets whether this node is held back from founding a station with an empty queue. It still joins any station that it hears.
@@ -92,8 +102,13 @@ impl Node {
     }
 
     /// The station whose end this node has announced or heard since the last call.
-    pub(crate) fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
+    pub(crate) fn poll_end(&mut self) -> Option<StationEnd> {
         self.common.last_end.take()
+    }
+
+    /// The stations that this node does not rejoin at once.
+    pub(crate) fn stopped_stations(&mut self) -> &mut StoppedStations {
+        &mut self.common.stopped
     }
 
     /// Proposes the edits that a stored queue has and the leader's lacks.
@@ -146,7 +161,18 @@ impl Node {
 impl Common {
     /// Records the end of the station that this node has announced or heard.
     pub(super) fn note_end(&mut self, reason: EndReason) {
-        self.last_end = Some((self.config.station, reason));
+        // A room that has missed a hello may be on the other side of a partition.
+        let roster = &self.session.roster;
+        let heard_since = self.latest - roster.hello_every() * 3 / 2;
+        let others = roster.peers().filter(|(_, peer)| {
+            peer.volume.is_some() && !peer.fell_silent && peer.heard_at >= heard_since
+        });
+        let rooms = others.count() + usize::from(self.room.volume().is_some());
+        self.last_end = Some(StationEnd {
+            station: self.config.station,
+            reason,
+            rooms: u16::try_from(rooms).unwrap_or(u16::MAX),
+        });
         let was_stopped = reason == EndReason::Stopped || self.session.plan.is_cleared();
         self.stopped_at = was_stopped.then_some(self.latest);
     }

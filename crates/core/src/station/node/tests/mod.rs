@@ -21,6 +21,7 @@ use crate::station::queue::{
 };
 use crate::station::released;
 use crate::station::supplier::{EncoderEvent, NewSong};
+use lanradio_wire::control::EndReason;
 use lanradio_wire::control::{Heartbeat, Hello, State};
 use lanradio_wire::election::TakeoverReadiness;
 use lanradio_wire::ids::{NodeId, Numbering, PlanDigest, Slot};
