@@ -110,6 +110,8 @@ pub(crate) struct Participant {
     paused_at: Option<Instant>,
     /// The counters may have grown because of sleep since the last report.
     is_waking: bool,
+    /// When the computer last woke from sleep, or the process started.
+    woke_at: Instant,
     /// When the last of this node's own music was sent.
     own_end: Option<Instant>,
     /// A pick that keeps this node from leaving, because it needs one of its files.
@@ -155,6 +157,7 @@ impl Participant {
             next_tick: started + SECOND,
             paused_at: None,
             is_waking: false,
+            woke_at: now,
             own_end: None,
             needed_by: None,
             has_heard: false,

@@ -31,11 +31,10 @@ impl Participant {
 
     /// Notifies the player if the computer has slept. Call it before the player learns the new time.
     pub(super) fn detect_sleep(&mut self, now: Instant) {
-        if now >= self.next_tick + SLEPT_AFTER
-            && let Some(player) = self.member.engine.selector_mut().player_mut()
-        {
-            player.handle_wake(now);
-            self.is_waking = true;
+        if now >= self.next_tick.max(self.woke_at) + SLEPT_AFTER {
+            self.woke_at = now;
+            self.member.engine.handle_wake(now);
+            self.is_waking = self.member.engine.selector().player().is_some();
         }
     }
 }

@@ -244,6 +244,9 @@ impl Engine {
         {
             self.ended = Some((beat.station, beat.term, beat.number));
         }
+        if is_accepted {
+            self.release_music(message, arrived);
+        }
         if let Message::Hush(hush) = message
             && is_accepted
         {

@@ -226,6 +226,8 @@ pub struct Player {
     heard_at: Instant,
     /// When the computer woke from sleep, until the stream reaches it again.
     woke_at: Option<Instant>,
+    /// After sleep, the frames that play before this time are muted.
+    held_until: Option<Instant>,
     station_buffer: Option<Duration>,
     buffering: Buffering,
     state: Option<State>,
@@ -264,6 +266,7 @@ impl Player {
             announced_track: None,
             heard_at: Instant::default(),
             woke_at: None,
+            held_until: None,
             station_buffer: None,
             state: None,
             leader_name: String::new(),
@@ -323,7 +326,13 @@ impl Player {
 
     /// Whether a frame is muted.
     pub fn is_hushed(&self, index: FrameIndex) -> bool {
-        self.hushed.contains(&index)
+        let is_held = |until| self.play_time(index) < Some(until);
+        self.hushed.contains(&index) || self.held_until.is_some_and(is_held)
+    }
+
+    /// Mutes the frames that play before `until`. `None` ends that.
+    pub fn hold_until(&mut self, until: Option<Instant>) {
+        self.held_until = until;
     }
 
     /// The first muted frame, if any.
