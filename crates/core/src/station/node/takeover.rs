@@ -43,37 +43,27 @@ pub(super) fn found(node: &mut Common) -> Leader {
 
 /// Takes over the followed station. The new leader continues with the frame after the last one on air, on its predecessor's grid.
 pub(super) fn succeed(follower: &mut Follower, node: &mut Common, takeover: Takeover) -> Leader {
-    let Takeover {
-        mut first, cause, ..
-    } = takeover;
+    let cause = takeover.cause;
     let term = Term {
         counter: takeover.counter,
         leader: node.config.node,
     };
     follower.stop_covering(node);
+
     let planner = Planner::new(node.random.bits());
     let session = &mut node.session;
     session.sync.take_over(
         &mut session.plan,
         planner.author(),
-        (term.leader, follower.term, first),
+        (term.leader, follower.term, takeover.first),
     );
     node.rescue_edits();
-    let clock = inherit_clock(follower, node, first);
-    let mut live_end = follower
-        .highest()
-        .filter(|_| cause != Cause::HandedOver)
-        .map_or(first, |last| last.plus(1));
-    if follower.waits_for_live(node)
-        && live_end == first
-        && let Some(run) = node.session.plan.timeline.run_at(first)
-    {
-        // Nobody has covered. The frames that are too late by now count as live sound, so that none of the song is skipped.
-        first = Pacer::resume(clock, run, follower.buffer, first)
-            .due(node.latest)
-            .start;
-        live_end = first;
-    }
+    let clock = inherit_clock(follower, node, takeover.first);
+    let first = first_frame(follower, node, clock, takeover.first);
+    // Covers have replaced live sound with music from the old leader's last frame on.
+    let may_have_covered = cause != Cause::HandedOver && first == takeover.first;
+    let last_live = follower.highest().filter(|_| may_have_covered);
+    let live_end = last_live.map_or(first, |last| last.plus(1));
     let mut leader = Leader::new(
         term,
         first,
@@ -112,6 +102,36 @@ pub(super) fn succeed(follower: &mut Follower, node: &mut Common, takeover: Take
     node.publish();
     leader.order_heirs(node);
     leader
+}
+
+/// The frame with which a successor begins. That is `unseen`, the one after the last that it has seen, unless that is long over.
+fn first_frame(
+    follower: &Follower,
+    node: &Common,
+    clock: StationClock,
+    unseen: FrameIndex,
+) -> FrameIndex {
+    let plan = &node.session.plan;
+    let Some(run) = plan.timeline.last_run() else {
+        return unseen;
+    };
+    // A node that was cut off has its plan from a voter, and may have missed whole songs and runs.
+    let oldest = plan
+        .timeline
+        .spans()
+        .front()
+        .map_or(unseen, |span| span.first);
+    let first = unseen.max(oldest).max(run.first);
+    let in_time = Pacer::resume(clock, run, follower.buffer, first)
+        .due(node.latest)
+        .start;
+    let is_uncovered = follower.highest() == Some(unseen.minus(1));
+    match run.end {
+        Some(end) if plan.queue().is_paused() && end <= in_time => first.max(end),
+        // The frames that are too late by now count as live sound, so that none of the interrupted song is skipped.
+        None if follower.waits_for_live(node) && is_uncovered => in_time,
+        _ => first,
+    }
 }
 
 /// Continues the synchronised clock. If there is none, or it is implausible, it uses the clock estimated from the leader's packets.
