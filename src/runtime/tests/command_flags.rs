@@ -1,5 +1,6 @@
 //! The flags with which tests start commands.
 
+use std::net::IpAddr;
 use std::time::Duration;
 
 use super::site_library::FOLDER;
@@ -38,6 +39,8 @@ pub(super) struct Flags {
     pub(super) clock: WallClock,
     /// The network that the node's computer is plugged into.
     pub(super) network: usize,
+    /// The address of a computer that is running already, if the node is to start there.
+    pub(super) computer: Option<IpAddr>,
     /// `--station`.
     pub(super) station: Option<&'static str>,
     /// The flags of the room settings, such as `--output`.
@@ -105,6 +108,7 @@ impl Default for Flags {
             passphrase: None,
             clock: WallClock::NTP,
             network: 0,
+            computer: None,
             station: None,
             room: RoomValues::default(),
             is_host: false,

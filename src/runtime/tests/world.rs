@@ -68,7 +68,10 @@ impl World {
     pub(super) fn start(&mut self, name: &str, flags: &Flags, role: Role, sources: Sources) -> Id {
         let id = Id(self.hosts.len());
         let [high, low] = (id.0 as u16 + 1).to_be_bytes();
-        let addr = SocketAddr::new(IpAddr::from([10, 0, high, low]), PORT);
+        let addr = match flags.computer {
+            Some(ip) => SocketAddr::new(ip, PORT + id.0 as u16),
+            None => SocketAddr::new(IpAddr::from([10, 0, high, low]), PORT),
+        };
         let system = system::System::new(addr, flags.clock, &self.ether, self.random.bits());
         let waker = self.http.waker();
         self.hosts

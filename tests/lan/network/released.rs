@@ -10,6 +10,7 @@ use testkit::{Host, Lan, Process, binary, reference, wav};
 
 use super::common::{BUFFER, song};
 use crate::repair::tuning::first_frame;
+use crate::takeover::skips::{HORIZON, kill_after_a_skip};
 use crate::takeover::song::Song;
 
 const SECONDS: f64 = 12.0;
@@ -148,4 +149,12 @@ fn current_room_without_multicast_plays_under_a_released_leader() {
 #[ignore = "run by make release-check"]
 fn released_room_without_multicast_plays_under_a_current_leader() {
     play_without_multicast(true);
+}
+
+#[test]
+#[ignore = "run by make release-check"]
+fn released_heir_takes_over_in_any_frame_after_a_skip() {
+    for frames in 0..=HORIZON {
+        kill_after_a_skip(frames, &released_binary());
+    }
 }

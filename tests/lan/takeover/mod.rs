@@ -24,5 +24,6 @@ mod quorum;
 mod restarts;
 mod returning;
 mod safe;
+pub(crate) mod skips;
 mod status;
 mod strangers;

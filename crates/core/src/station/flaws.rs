@@ -25,6 +25,8 @@ pub enum Flaw {
     VoteTwice,
     /// A voter that still hears the leader does not refuse.
     NoVeto,
+    /// A voter ignores that it follows a higher term than the candidate.
+    ElectsStaleCandidate,
     /// A node that has stalled resumes sending without listening first.
     ResumeAtOnce,
     /// A cover counts as a sign of life from the leader.

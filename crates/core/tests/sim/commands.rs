@@ -101,7 +101,7 @@ fn next_takes_effect_soon_from_any_host() {
     for host in 0..5 {
         let mut world = station(&[3_000, 3_000, 3_000], host as u64);
         let next = name(world.track(1));
-        let heard_at = world.now_us + 1_100_000;
+        let heard_at = world.now_us + 620_000;
         assert_eq!(world.ask(host, Change::Next(None)), Ok(()));
         world.run_until(heard_at);
         for listener in 1..5 {

@@ -93,6 +93,17 @@ fn without_a_veto_two_deaf_nodes_depose_a_leader() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn stale_candidate_undoes_an_acknowledged_pause() {
+    catches(
+        Flaw::ElectsStaleCandidate,
+        "S10",
+        crate::partitions::with_quorum,
+        46,
+    );
+}
+
+#[test]
 fn sending_at_once_after_a_stall_is_caught() {
     catches(Flaw::ResumeAtOnce, "S5", seeds::prepare, 0);
 }

@@ -7,7 +7,8 @@
 //! * `delays`: takeovers on computers whose scheduler is slow to run a node
 //! * `adapting`: the length of an adaptive buffer
 //! * `forged`: forged packets in an open station; `keyed`: an adversary against a station with a passphrase
-//! * `scenarios`: named runs; `agreement`: those with a quorum
+//! * `scenarios`: named runs; `agreement`: those with a quorum; `partitions`: every sequence of three
+//! * `skips`: the quick cut, and takeovers right after it
 //! * `repair`: a table of packet loss and the gaps that remain after repair
 //! * `networks`: multicast that is missing, lossy, bursty or one-way
 //! * `commands`: user commands on the queue; `interruptions`: live sound, announcements, the fallback
@@ -36,6 +37,7 @@ mod lists;
 mod model;
 mod networks;
 mod next_station;
+mod partitions;
 mod repair;
 mod reporting;
 mod scale;
@@ -43,6 +45,7 @@ mod scenarios;
 mod seeds;
 mod simulator;
 mod site;
+mod skips;
 mod survivors;
 mod syncing;
 mod traffic;

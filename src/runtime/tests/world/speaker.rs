@@ -57,6 +57,8 @@ pub(in super::super) struct MockOutput {
     pub(in super::super) latency: Duration,
     /// It has been asked to open, or to stay open.
     pub(in super::super) is_wanted: bool,
+    /// The frames of a station that it has played without muting them.
+    pub(in super::super) audible: usize,
 }
 
 pub(super) struct RecordingSpeaker(pub(super) Rc<RefCell<Played>>);
@@ -75,6 +77,9 @@ impl Speaker for RecordingSpeaker {
         let mut played = self.0.borrow_mut();
         if !played.is_silenced && !played.is_unplugged {
             played.frames.push(frame);
+            if let player::Output::Play { index } = decision {
+                played.output.audible += usize::from(!selector.player().unwrap().is_hushed(*index));
+            }
         }
     }
 

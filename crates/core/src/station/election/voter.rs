@@ -239,7 +239,8 @@ fn refusal_by_role(
     }
     // Raft's up-to-date rule: the later term has every command that a quorum has acknowledged. A node that cannot lead does not insist.
     let by_term = followed.term.short().cmp(&request.term.short());
-    if followed.quorum > 1 && view.eligible && request.eligible && by_term.is_ne() {
+    let compares_terms = followed.quorum > 1 && !view.flaws.has(Flaw::ElectsStaleCandidate);
+    if compares_terms && view.eligible && request.eligible && by_term.is_ne() {
         return by_term.is_gt().then_some(Refusal::BetterCandidate);
     }
     // Rank decides only between equals, or two candidates could refuse each other.

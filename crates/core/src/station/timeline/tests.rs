@@ -148,3 +148,19 @@ fn a_received_timeline_must_be_in_order_and_in_range() {
         assert_eq!(timeline.check(), Err(part));
     }
 }
+
+#[test]
+fn live_sound_has_no_end_and_can_be_ended_on_either_side_of_a_renewal() {
+    let mut timeline = Timeline::new(FrameIndex(0));
+    timeline.append_live("Live", "");
+    let renewal = FrameIndex(5 * ENDLESS);
+    timeline.prolong_live(renewal);
+    assert!(timeline.is_live() && timeline.is_live_at(renewal.plus(ENDLESS - 1)));
+    assert!(timeline.spans().len() <= 3);
+    assert_eq!(timeline.check(), Ok(()));
+    for end in [renewal.minus(10), renewal, renewal.plus(10)] {
+        let mut ended = timeline.clone();
+        ended.end_live(end);
+        assert!(!ended.is_live() && (end..=end.plus(1)).contains(&ended.end()));
+    }
+}

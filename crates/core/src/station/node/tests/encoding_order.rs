@@ -3,7 +3,7 @@
 use super::*;
 use crate::station::queue::Unavailable;
 use crate::station::supplier::Job;
-use lanradio_wire::command::{Change, Refusal};
+use lanradio_wire::command::Change;
 
 /// A node that has listed four tracks, and encoded nothing.
 fn listed(turn: Turn) -> Bench {

@@ -1,0 +1,90 @@
+//! Every sequence of three partitions of three hosts, with a command in each. `src/runtime/tests/partitions.rs` does the same for `stop`.
+
+use lanradio_wire::command::Change;
+
+use crate::commands::sounds;
+use crate::simulator::faults::Fault;
+use crate::simulator::world::{Feed, World};
+
+const SECOND: u64 = 1_000_000;
+/// All partitions of three hosts, as each host's part.
+const PARTITIONS: [[u8; 3]; 5] = [[0, 0, 0], [1, 0, 0], [0, 1, 0], [0, 0, 1], [1, 2, 3]];
+const SEQUENCES: u64 = 5 * 5 * 5;
+
+/// Runs the sequence that the seed selects, with a quorum of two.
+pub(crate) fn with_quorum(world: &mut World) {
+    world.quorum = 2;
+    run_sequence(world);
+}
+
+/// Pauses or resumes in each partition, on the side of the majority if there is one, and then heals the network.
+fn run_sequence(world: &mut World) {
+    world.add_sender(&Feed::of(&[3_000]));
+    world.add_listener(true);
+    world.add_listener(true);
+    world.run_for(3 * SECOND);
+    let sequence = [1, 5, 25].map(|digit| PARTITIONS[(world.seed / digit % 5) as usize]);
+    let mut is_paused = false;
+    for parts in sequence.into_iter().chain([PARTITIONS[0]]) {
+        world.strike(&Fault::Heal);
+        world.strike(&Fault::Partition(parts.into()));
+        // A node that has stepped down several times backs off for seconds.
+        let settles_us = 5 * SECOND + world.random(SECOND / 2);
+        world.run_for(settles_us);
+        check_sides(world, parts, is_paused);
+        let majority = Vec::from_iter((0..3).filter(|host| parts[*host] == 0));
+        let host = world.pick(if majority.is_empty() {
+            &[0, 1, 2]
+        } else {
+            &majority
+        });
+        let change = if is_paused {
+            Change::Resume
+        } else {
+            Change::Pause
+        };
+        let is_done = world.ask(host, change).is_ok();
+        is_paused ^= is_done;
+        if is_done != (world.quorum == 1 || !majority.is_empty()) {
+            world.violate("S10", format!("the command at {host} is done: {is_done}"));
+        }
+    }
+}
+
+/// S10: with a quorum, the majority is as the last acknowledged command left it, and the others are silent. Without one, each side agrees.
+fn check_sides(world: &mut World, parts: [u8; 3], is_paused: bool) {
+    let before = [0, 1, 2].map(|host| sounds(world, host).len());
+    world.run_for(SECOND / 4);
+    for room in [1, 2] {
+        let plays = sounds(world, room).len() > before[room];
+        let first = parts.iter().position(|part| *part == parts[room]).unwrap();
+        let should_play = if world.quorum > 1 {
+            parts[room] == 0 && !is_paused
+        } else {
+            !world.hosts[first].engine.node().plan().queue().is_paused()
+        };
+        if plays != should_play {
+            world.violate("S10", format!("{room} plays: {plays}"));
+        }
+    }
+}
+
+fn enumerate(run: fn(&mut World)) {
+    for seed in 0..SEQUENCES {
+        let mut world = World::new(seed);
+        run(&mut world);
+        assert!(world.violations.is_empty(), "{}", world.told());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn acknowledged_command_survives_any_three_partitions_with_a_quorum() {
+    enumerate(with_quorum);
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_side_agrees_after_any_three_partitions_without_a_quorum() {
+    enumerate(run_sequence);
+}
