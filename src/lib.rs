@@ -71,4 +71,5 @@ mod saved;
 mod settings_text;
 mod setup;
 mod storage;
+mod unsaved;
 mod version;

@@ -35,8 +35,9 @@ pub(super) fn verbosity(
     settings: &Settings,
     common: &CommonArgs,
 ) -> Result<(bool, bool), Error> {
-    if !(common.quiet && common.verbose) {
-        return Ok((common.quiet, common.verbose));
+    let verbose = common.verbose > 0;
+    if !(common.quiet && verbose) {
+        return Ok((common.quiet, verbose));
     }
     match ["quiet", "verbose"].map(|flag| settings.source(matches, flag)) {
         [Source::Typed, Source::Typed] => Err(error_of(

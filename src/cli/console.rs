@@ -90,6 +90,24 @@ impl StderrConsole {
         self.line(Style::new(), "lanradio: ", why);
     }
 
+    /// Returns a function with which any thread can print a line. Like the console, it never waits for the reader.
+    pub(super) fn printer(&self) -> impl Fn(&str) + Clone + Send + Sync + use<> {
+        let lines = self.lines.clone();
+        let (screen, knows_utf8, clock) = match self.kind {
+            Kind::Terminal { screen, knows_utf8 } => (Some(screen), knows_utf8, None),
+            Kind::Log { clock, .. } => (None, true, clock),
+        };
+        move |text| {
+            let before = match screen {
+                Some(screen) => screen.clear_any(columns()),
+                None => timestamp(clock.as_ref()),
+            };
+            let text = for_terminal(terminal::sanitize(text), knows_utf8);
+            let line = format!("{before}lanradio: {text}\n");
+            lines.clone().write(line, None, dropped_notice);
+        }
+    }
+
     /// Erases the status line, and prints a message.
     fn line(&mut self, style: Style, label: &str, text: &str) {
         let text = terminal::sanitize(text);
@@ -225,6 +243,33 @@ mod tests {
 
     use super::*;
     use crate::console;
+
+    #[test]
+    fn printer_strips_escapes_and_drops_lines_instead_of_waiting() {
+        let (written, read) = crossbeam_channel::bounded(0);
+        let write = move |line: &str| drop(written.send(line.to_owned()));
+        let console = StderrConsole {
+            lines: Lines::start("stderr", write).unwrap(),
+            live: None,
+            kind: Kind::Log {
+                log: Log::default(),
+                clock: None,
+            },
+            quiet: false,
+            verbose: false,
+        };
+        let print = console.printer();
+        for _ in 0..5_000 {
+            print("a\u{1b}[2J\nb");
+        }
+        for line in read.iter().take(900) {
+            assert!(!line.trim_end().contains(char::is_control), "{line:?}");
+        }
+        print("last");
+        let rest = Vec::from_iter(read.iter().take_while(|line| line != "lanradio: last\n"));
+        assert!(rest.len() < 200, "{}", rest.len());
+        assert!(rest.last().unwrap().contains("lines are missing"));
+    }
 
     #[test]
     fn titles_that_grow_in_ascii_do_not_push_the_rest_off_the_line() {

@@ -22,6 +22,7 @@ mod settings_files;
 mod setup;
 mod site;
 mod timetable;
+mod traces;
 mod typed;
 pub mod values;
 
@@ -117,6 +118,7 @@ pub fn main() -> ExitCode {
         Ok(console) => console,
         Err(error) => return fail(error, FAILED),
     };
+    traces::show(verbose && common.verbose > 1, &mut console);
     let source = |flag: &str| settings.source(&matches, flag);
     let outcome = outcome::of(&cli.command, &source, verbose, &mut console);
     console.finish();

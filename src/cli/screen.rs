@@ -4,7 +4,7 @@
 //! character under it. The cursor therefore still marks the start of the line, and everything below it belongs to the line.
 
 /// The status line's state on a terminal.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Screen {
     /// The terminal supports escape sequences, and they are enabled.
     has_escapes: bool,
@@ -35,6 +35,12 @@ impl Screen {
         } else {
             format!("{clear}{line}\r")
         }
+    }
+
+    /// Returns the output that erases any line, for a thread that does not know what is on screen.
+    pub(super) fn clear_any(mut self, columns: usize) -> String {
+        self.shown = columns.saturating_sub(1);
+        self.clear(columns)
     }
 
     /// Returns the output that erases the line.

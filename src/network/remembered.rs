@@ -1,7 +1,7 @@
 //! The computers that took part in earlier stations on a network.
 //!
 //! Each network has one small file in the user's state directory. A separate thread reads and writes it, because a disk may hang. The
-//! file is only a hint, so every error is ignored.
+//! file is only a hint, so one that cannot be read counts as empty.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
-use crate::atomic_file;
+use crate::{atomic_file, unsaved};
 use lanradio_sys::system::files::state_folder;
 use lanradio_sys::thread;
 use lanradio_wire::search::is_remote_host;
@@ -57,13 +57,13 @@ impl Remembered {
             let Some(path) = path else { return };
             for seen in to_save {
                 if let Err(error) = write(&path, &seen) {
-                    tracing::debug!(%error, "peers are not remembered");
+                    unsaved::PEERS.handle_failure(format!("{}: {error}", path.display()));
                 }
                 thread::rest(WRITE_PAUSE);
             }
         };
         if let Err(error) = thread::spawn("remembered", work) {
-            tracing::debug!(%error, "peers are not remembered");
+            unsaved::PEERS.handle_failure(error);
         }
         Remembered {
             seen: Seen::new(),

@@ -9,7 +9,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded};
 use serde::{Deserialize, Serialize};
 
-use crate::atomic_file;
+use crate::{atomic_file, unsaved};
 use lanradio_sys::system::files::state_folder;
 use lanradio_sys::thread;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
@@ -51,12 +51,12 @@ impl RoomMemory {
                 // Each write waits for the disk, so skip the volumes that are outdated by now.
                 let volume = volumes.try_iter().last().unwrap_or(volume);
                 if let Err(error) = write(&path, volume) {
-                    tracing::debug!(%error, "not remembered");
+                    unsaved::VOLUME.handle_failure(format!("{}: {error}", path.display()));
                 }
             }
         };
         if let Err(error) = thread::spawn("volume", remember) {
-            tracing::debug!(%error, "nothing is remembered");
+            unsaved::VOLUME.handle_failure(error);
         }
         RoomMemory { known, kept }
     }

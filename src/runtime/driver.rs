@@ -203,6 +203,7 @@ impl<'a> Driver<'a> {
         self.flush();
         self.console.finish();
         let closed = self.services.close_speaker();
+        self.report_unsaved();
         self.flush();
         self.services.participant.into_outcome().and(closed)
     }
@@ -234,6 +235,15 @@ impl<'a> Driver<'a> {
     fn report_hosts(&mut self) {
         for text in self.hosts.poll_warnings() {
             self.report(&Notice::Warning(text));
+        }
+    }
+
+    fn report_unsaved(&mut self) {
+        for text in crate::unsaved::poll_warnings() {
+            // A resident gives one warning for its whole disk.
+            if !self.services.has_disk_failure() {
+                self.report(&Notice::Warning(text));
+            }
         }
     }
 
@@ -282,6 +292,7 @@ impl<'a> Driver<'a> {
         // The report's song titles and problems have no revision.
         self.published = None;
         self.services.handle_tick();
+        self.report_unsaved();
     }
 
     /// Publishes the effect of a command before it is answered, so that the client sees its own change.

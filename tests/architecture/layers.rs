@@ -9,6 +9,7 @@ use crate::{Source, sources};
 const ORDER: &[&str] = &[
     "version",
     "atomic_file",
+    "unsaved",
     "settings_text",
     "console",
     "debug",

@@ -49,6 +49,7 @@ mod stopping;
 mod suffering;
 mod terminal;
 mod timetable;
+mod traces;
 mod typed;
 mod uploads;
 mod usage;

@@ -5,7 +5,7 @@
 //! to a reader of both, a line waits briefly for a [`Mark`] in the other queue.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, SendTimeoutError, Sender, bounded};
@@ -21,14 +21,14 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 /// At shutdown, a slow reader gets at most this many timeouts.
 const MAX_FLUSH_ROUNDS: u32 = 10;
 
-/// The queue of lines for one reader.
-#[derive(Debug)]
+/// The queue of lines for one reader. Its clones write to the same queue.
+#[derive(Clone, Debug)]
 pub struct Lines {
     queue: Sender<Item>,
     /// The lines that have been queued and are not written yet.
     unwritten: Arc<AtomicUsize>,
     /// The number of lines dropped since the last one that was queued.
-    missed: u64,
+    missed: Arc<AtomicU64>,
 }
 
 #[derive(Debug)]
@@ -95,7 +95,7 @@ impl Lines {
         Ok(Lines {
             queue,
             unwritten,
-            missed: 0,
+            missed: Arc::default(),
         })
     }
 
@@ -103,8 +103,8 @@ impl Lines {
     /// many earlier lines were dropped.
     pub fn write(&mut self, line: String, after: Option<Mark>, missed: impl FnOnce(u64) -> String) {
         self.report_missed(missed);
-        if self.missed > 0 || !self.try_queue(line, after) {
-            self.missed += 1;
+        if self.missed.load(Ordering::Relaxed) > 0 || !self.try_queue(line, after) {
+            self.missed.fetch_add(1, Ordering::Relaxed);
         }
     }
 
@@ -119,9 +119,12 @@ impl Lines {
 
     fn report_missed(&mut self, missed: impl FnOnce(u64) -> String) {
         // Wait until there is plenty of room, or the lines after the notice would be dropped again.
-        let has_room = self.queue.len() < MAX_LINES / 2;
-        if self.missed > 0 && has_room && self.try_queue(missed(self.missed), None) {
-            self.missed = 0;
+        if self.queue.len() >= MAX_LINES / 2 {
+            return;
+        }
+        let count = self.missed.swap(0, Ordering::Relaxed);
+        if count > 0 && !self.try_queue(missed(count), None) {
+            self.missed.fetch_add(count, Ordering::Relaxed);
         }
     }
 

@@ -108,8 +108,9 @@ pub fn isolate(command: &mut Command, folder: &Path, interface: &str) {
     let home = folder.join(format!(".homes/{}", HOMES.fetch_add(1, Ordering::Relaxed)));
     fs::create_dir_all(&home).unwrap();
 
-    const PREFIXES: [&str; 10] = [
+    const PREFIXES: [&str; 11] = [
         "LANRADIO_",
+        "RUST_LOG",
         "NO_COLOR",
         "CLICOLOR",
         "STATE_DIRECTORY",

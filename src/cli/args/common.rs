@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use clap::builder::{BoolishValueParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 
 use crate::cli::values::{self, Buffer};
@@ -31,10 +32,10 @@ pub struct CommonArgs {
     #[arg(long, env = "LANRADIO_KEY_FILE", value_name = "PATH")]
     pub key_file: Option<PathBuf>,
     /// Prompt for the passphrase, and do not save it.
-    #[arg(long, env = "LANRADIO_ASK_KEY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_ASK_KEY", value_parser = BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub ask_key: bool,
     /// Use no passphrase, even if this computer has one.
-    #[arg(long, env = "LANRADIO_NO_KEY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_NO_KEY", value_parser = BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub no_key: bool,
     /// The network interface to use, by name or address (see `lanradio devices`).
     #[arg(short, long, env = "LANRADIO_INTERFACE", value_name = "NAME|ADDR")]
@@ -62,11 +63,11 @@ pub struct CommonArgs {
     /// Log events to this file, one JSON object per line; - is standard output.
     #[arg(long, env = "LANRADIO_EVENTS", value_name = "PATH")]
     pub events: Option<PathBuf>,
-    /// Show more detail, including statistics.
-    #[arg(short, long, env = "LANRADIO_VERBOSE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub verbose: bool,
+    /// Show more detail, including statistics; -vv also traces the election.
+    #[arg(short, long, env = "LANRADIO_VERBOSE", value_parser = verbosity, num_args = 0, action = clap::ArgAction::Count)]
+    pub verbose: u8,
     /// Show only warnings and errors.
-    #[arg(short, long, env = "LANRADIO_QUIET", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(short, long, env = "LANRADIO_QUIET", value_parser = BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub quiet: bool,
     /// When to use colours.
     #[arg(
@@ -87,4 +88,12 @@ pub enum Color {
     Always,
     /// Never.
     Never,
+}
+
+/// Parses the number of `-v` flags. A variable or a setting can also be yes or no.
+fn verbosity(text: &str) -> Result<u8, &'static str> {
+    let switch =
+        || BoolishValueParser::new().parse_ref(&clap::Command::new(""), None, text.as_ref());
+    let count = text.parse().or_else(|_| switch().map(u8::from));
+    count.map_err(|_| "use yes or no, or 2 for traces")
 }

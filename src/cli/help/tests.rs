@@ -72,7 +72,7 @@ fn lists(help: &str, flag: &str) -> bool {
     let flag = flag.split('=').next().unwrap();
     let rows = help.lines().filter(|line| line.trim().starts_with('-'));
     rows.flat_map(|row| row.split_whitespace().take(2))
-        .any(|word| word.split('[').next() == Some(flag))
+        .any(|word| word.split(['[', '.']).next() == Some(flag))
 }
 
 #[test]

@@ -84,12 +84,8 @@ impl DeviceMemory {
         };
         let mut text = serde_json::to_vec(&stored).map_err(|error| error.to_string())?;
         text.push(b'\n');
-        shares::glance(&path, move |path| atomic_file::replace(path, &text)).map_err(|error| {
-            format!(
-                "saving the sound device's clock rate in {}: {error}",
-                path.display()
-            )
-        })
+        shares::glance(&path, move |path| atomic_file::replace(path, &text))
+            .map_err(|error| format!("{}: {error}", path.display()))
     }
 
     /// The file for a device. Its name holds the sanitised device name, and a hash that keeps similar names apart.

@@ -34,6 +34,12 @@ impl<P: Platform> Services<P> {
         }
     }
 
+    /// Whether this node is a resident that cannot store its files.
+    pub(crate) fn has_disk_failure(&self) -> bool {
+        let storage = self.storage.as_ref();
+        storage.is_some_and(|disk| disk.failure(self.now()).is_some())
+    }
+
     /// Compiles the list of problems if it may have changed, and reports its changes.
     pub(super) fn review_problems(&mut self) {
         let revision = self.site_revision();

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::link::Shared;
 use crate::output::device::memory::DeviceMemory;
 use crate::output::device::stream::OpenDevice;
+use crate::unsaved;
 use lanradio_wire::time::Instant;
 
 /// A device's rate is saved again only if it has changed by this much, in ppm.
@@ -52,8 +53,7 @@ impl RateSaver {
         }
         self.saved_ppm = learned.slow_ppm;
         if let Err(error) = self.memory.keep(&device.name, device.rate, learned) {
-            // The user need not act, because the next run measures the rate again.
-            tracing::debug!(%error, "not remembered");
+            unsaved::CLOCK_RATE.handle_failure(error);
         }
     }
 }
