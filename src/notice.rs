@@ -63,6 +63,8 @@ pub(crate) enum Notice {
     OffAir {
         reason: &'static str,
     },
+    /// Playback has ended for lack of a quorum. Scripts get this as `off_air`.
+    QuorumLost,
     Paused(bool),
     /// The number of songs that cannot play has changed.
     Unavailable {
@@ -197,6 +199,7 @@ impl Notice {
                 Note(format!("now playing: {}", title_of(title, artist)))
             }
             Notice::OffAir { reason } => Note(off_air(reason).into()),
+            Notice::QuorumLost => Note("off air until enough nodes are connected for the quorum".into()),
             Notice::Merged(merge) => Note(merge.line()),
             Notice::Problem { problem, is_active: true } => Detail(problem.in_words()),
             Notice::Problem { problem, is_active: false } => Detail(format!("solved: {}", problem.text)),
@@ -285,6 +288,7 @@ impl Notice {
                 json!({ "title": title, "artist": artist, "album": album, "cover": cover, "first_frame": first_frame.0 }),
             ),
             Notice::OffAir { reason } => ("off_air", json!({ "reason": reason })),
+            Notice::QuorumLost => ("off_air", json!({ "reason": "source_lost" })),
             Notice::Paused(paused) => ("paused", json!({ "paused": paused })),
             Notice::Unavailable { now, .. } => ("unavailable", json!(now)),
             Notice::Volume(volume) => (

@@ -46,6 +46,8 @@ pub enum Code {
     OutputMuted,
     /// The program that switches a room's amplifier fails.
     AmplifierFailing,
+    /// A node is silent, because it reaches fewer nodes than its station's quorum.
+    NoQuorum,
     /// A room does not get the sound of its station.
     NoSignal,
     /// A room's sound keeps having gaps.
@@ -62,6 +64,8 @@ pub enum Code {
     FolderUnavailable,
     /// Songs in a station's queue cannot be played.
     SongsUnavailable,
+    /// A station's quorum is above 1, but not more than half of its nodes.
+    QuorumTooLow,
     /// A computer's disk is full.
     DiskFull,
     /// A computer's disk is read-only, or lanradio may not write its files there.
@@ -137,11 +141,12 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 25] = [
+    pub(crate) const ALL: [Code; 27] = [
         Code::RoomOffline,
         Code::NoDevice,
         Code::OutputMuted,
         Code::AmplifierFailing,
+        Code::NoQuorum,
         Code::NoSignal,
         Code::Dropouts,
         Code::OutOfStep,
@@ -150,6 +155,7 @@ impl Code {
         Code::MusicCannotStart,
         Code::FolderUnavailable,
         Code::SongsUnavailable,
+        Code::QuorumTooLow,
         Code::DiskFull,
         Code::DiskReadOnly,
         Code::DiskFailing,

@@ -126,6 +126,22 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             node,
             view,
         ),
+        Cause::NoQuorum => {
+            let text = format!("{name} is silent, because it reaches too few nodes for the station's quorum");
+            let remedy = "reconnect or start the other nodes; each running send or listen counts towards --quorum";
+            let condition = match node.speaker {
+                Some(_) => of_room(Code::NoQuorum, text, remedy),
+                None => of_computer(Code::NoQuorum, text, remedy),
+            };
+            condition.on_station(node.station.as_deref().unwrap_or_default())
+        }
+        Cause::QuorumTooLow => of_station(
+            Code::QuorumTooLow,
+            "both sides of a split network could play, because the quorum is not more than half of the nodes",
+            &format!("run lanradio stop, and send again with --quorum {subject}; each running send or listen counts as a node"),
+            node,
+            view,
+        ),
         Cause::MusicCannotStart | Cause::BellRangEarly => return None,
         Cause::DiskFull => of_disk(Code::DiskFull, "is full", "free some space on it"),
         Cause::DiskReadOnly => of_disk(

@@ -17,6 +17,7 @@ mod interruptions;
 mod keys;
 mod leaving;
 mod picks;
+mod quorum;
 mod sources;
 mod status_report;
 mod symptoms;

@@ -368,4 +368,11 @@ fn a_station_with_a_quorum_plays_while_enough_nodes_agree_and_is_silent_otherwis
     first.signal(Signal::SIGKILL);
     sender.wait_events("stepped_down", silent + 1);
     studio.run("status").exits(3);
+    testkit::wait_until("status gives the reason", || {
+        studio
+            .run("status")
+            .exits(3)
+            .stderr
+            .contains("connected for its quorum")
+    });
 }

@@ -51,10 +51,10 @@ pub struct CommonArgs {
     /// The room's name (default: the computer's name).
     #[arg(short, long, env = "LANRADIO_NAME", value_name = "NAME", value_parser = values::name)]
     pub name: Option<String>,
-    /// Play only while at least this many computers are connected (default 1).
+    /// Play only while at least this many running `send` or `listen` commands are connected (default 1).
     ///
-    /// With 1, the music continues on any computer that is left. With more than half of all computers, at most one side keeps playing if the
-    /// network splits in two. The first `send` sets the quorum for all computers.
+    /// A computer that runs both counts twice. With 1, the music continues on any computer that is left. With more than half of those
+    /// commands, at most one side keeps playing if the network splits in two. The first `send` sets the quorum for the station.
     #[arg(long, env = "LANRADIO_QUORUM", value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(MAX_QUORUM)))]
     pub quorum: Option<u16>,
     /// Address and port on which this computer serves HTTP to the other computers (default: one of the station's ports).

@@ -16,6 +16,7 @@ mod partitions;
 mod picks;
 mod problem_causes;
 mod problems;
+mod quorum;
 mod radio;
 mod resuming;
 mod seeking;

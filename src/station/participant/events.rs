@@ -4,7 +4,7 @@
 
 use std::net::SocketAddr;
 
-use super::{Participant, Phase, Role};
+use super::{Participant, Phase, Role, quorum};
 use crate::console::title_of;
 use crate::error::AppError;
 use crate::notice::Notice;
@@ -93,7 +93,13 @@ impl Participant {
             }
             Decision::OffAir { reason } => {
                 self.end_reason = Some(*reason);
-                self.handle_playback_end(reason.as_str());
+                let lacks_quorum = quorum::is_missing(self.member.engine.node(), self.now);
+                self.handle_playback_end(match reason {
+                    EndReason::SourceLost if lacks_quorum => Notice::QuorumLost,
+                    _ => Notice::OffAir {
+                        reason: reason.as_str(),
+                    },
+                });
             }
             Decision::Play { index } => {
                 if let Some(packet) = player.and_then(|player| player.payload(*index)) {
@@ -119,14 +125,16 @@ impl Participant {
                 });
             }
             ForeignDecision::TunedIn { frame } => self.report_tuned_in(*frame),
-            ForeignDecision::OffAir { reason } => self.handle_playback_end(reason.as_str()),
+            ForeignDecision::OffAir { reason } => self.handle_playback_end(Notice::OffAir {
+                reason: reason.as_str(),
+            }),
             _ => {}
         }
         self.member.emit(Output::PlayForeign(decision));
     }
 
-    fn handle_playback_end(&mut self, reason: &'static str) {
-        self.member.notify(Notice::OffAir { reason });
+    fn handle_playback_end(&mut self, notice: Notice) {
+        self.member.notify(notice);
         if let (Role::Listen { once: true, .. }, Phase::Running) = (&self.role, &self.phase) {
             self.phase = Phase::StationEnded;
         }

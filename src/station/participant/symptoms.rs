@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::Participant;
+use super::{Participant, quorum};
 use crate::output::device::desktop::Silence;
 use lanradio_core::playout::player::Lag;
 use lanradio_core::site::Symptom;
@@ -27,7 +27,11 @@ pub(super) struct Progress {
 impl Participant {
     /// The current symptoms. Call it once a second. `is_playing` is true if the site says that this room's station is playing.
     pub(crate) fn symptoms(&mut self, is_playing: bool) -> Vec<Symptom> {
-        let mut symptoms = Vec::from_iter(self.check_sound(is_playing));
+        let lacks_quorum = quorum::is_missing(self.member.engine.node(), self.now);
+        let mut symptoms = Vec::from_iter(self.check_sound(is_playing && !lacks_quorum));
+        if lacks_quorum {
+            symptoms.push(Cause::NoQuorum.into());
+        }
         symptoms.extend(self.check_mixer().map(Symptom::from));
         symptoms.extend(self.check_lag());
         let is_waiting = self.check_sending();
@@ -38,6 +42,9 @@ impl Participant {
         }
         let engine = &self.member.engine;
         if engine.node().term().is_some() {
+            if let Some(majority) = quorum::suggestion(engine.node(), self.now) {
+                symptoms.push(Symptom::about(Cause::QuorumTooLow, &majority.to_string()));
+            }
             if self.reported.unavailable.songs > 0 {
                 symptoms.push(Cause::SongsUnavailable.into());
             }

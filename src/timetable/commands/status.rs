@@ -3,9 +3,9 @@
 use serde_json::{Map, Value, json};
 
 use super::tables;
-use crate::api::endpoint::Timeout;
+use crate::api::endpoint::{Timeout, UNNAMED};
 use crate::client::Client;
-use crate::monitor::problem::Problem;
+use crate::monitor::problem::{Code, Problem};
 use crate::site::commands::survey::{List, Survey};
 use crate::site::commands::table::table;
 use crate::site::report::Report;
@@ -13,6 +13,7 @@ use crate::station::commands::leader::{Form, Status};
 use crate::timetable::report::MAX_DAYS;
 use crate::timetable::routes::{Period, SCHEDULE};
 use lanradio_sys::system::console::quoted;
+use lanradio_wire::directory::is_same_name;
 
 /// Returns the output of `status` while nothing is on air. It may be empty.
 pub(crate) fn idle_status(client: &mut Client<'_>, report: &Report, as_json: bool) -> String {
@@ -30,8 +31,18 @@ pub(crate) fn idle_status(client: &mut Client<'_>, report: &Report, as_json: boo
     }
 }
 
-/// Says that the rooms have no music, and how to start some on `station`. Returns `None` if no room is online.
+/// Says that the rooms have no music, and how to start some on `station`. Returns `None` if no room is online, and no node
+/// waits for a quorum.
 pub(crate) fn idle_advice(report: &Report, station: Option<&str>) -> Option<String> {
+    let is_here = |name: &str| is_same_name(name, station.unwrap_or(UNNAMED));
+    let lacks_quorum = |problem: &Problem| {
+        problem.code == Code::NoQuorum && problem.station.as_deref().is_some_and(is_here)
+    };
+    if report.problems.iter().any(lacks_quorum) {
+        return Some(
+            "this station is silent until enough nodes are connected for its quorum".into(),
+        );
+    }
     let online = || report.rooms.iter().filter(|room| room.online);
     let rooms = match online().count() {
         0 => return None,

@@ -73,7 +73,7 @@ pub struct Peer {
     /// Its confirmation of the newest heartbeat.
     pub confirmed: Option<Confirmation>,
     /// When it entered the roster.
-    known_since: Instant,
+    pub known_since: Instant,
     /// When it became an heir, if it is one.
     heir_since: Option<Instant>,
     /// It failed to confirm as an heir, and is excluded until this time.

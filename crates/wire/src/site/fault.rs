@@ -63,6 +63,10 @@ pub enum Cause {
     SlowDevice,
     /// It plays late, because it has a buffer of its own. The subject is the buffer that would do for all rooms.
     OwnBuffer,
+    /// It has no leader, and hears fewer nodes than its station's quorum.
+    NoQuorum,
+    /// The quorum of the station that it leads is no majority. The subject is the smallest majority.
+    QuorumTooLow,
     /// A cause that only a later release knows. It is never sent.
     #[serde(other)]
     Unknown,
