@@ -32,6 +32,8 @@ pub(crate) enum Flaw {
 thread_local! {
     /// The flaw of all nodes that this thread simulates.
     pub(crate) static FLAW: std::cell::Cell<Option<Flaw>> = std::cell::Cell::default();
+    /// See [`recording_frames`].
+    pub(crate) static RECORDING_FRAMES: std::cell::Cell<Option<u64>> = std::cell::Cell::default();
 }
 
 /// Always false outside the unit tests.
@@ -44,6 +46,18 @@ pub(crate) const fn has_flaw(_: Flaw) -> bool {
 #[cfg(test)]
 pub(crate) fn has_flaw(flaw: Flaw) -> bool {
     FLAW.get() == Some(flaw)
+}
+
+/// Always `None` outside the unit tests.
+#[cfg(not(test))]
+pub(crate) const fn recording_frames() -> Option<u64> {
+    None
+}
+
+/// The length at which a radio's encoding is renewed, if the test on this thread has shortened it.
+#[cfg(test)]
+pub(crate) fn recording_frames() -> Option<u64> {
+    RECORDING_FRAMES.get()
 }
 
 /// Returns a random id for a new station, and its first frame index.

@@ -114,3 +114,39 @@ fn a_radio_behind_the_songs_of_another_sender_is_not_recorded_meanwhile() {
     let (_, first, count) = *world[room].runs().last().unwrap();
     assert!(world.disk.broadcast() - (first + count) < 1_100);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_radio_continues_in_a_new_encoding_before_its_frame_numbers_run_out() {
+    crate::debug::RECORDING_FRAMES.set(Some(2_000));
+    for (flags, leads) in [(looped(), true), (flags(), false)] {
+        let (mut world, room) = playing(if leads { &[JAZZ, NEWS] } else { &["song"] }, &flags);
+        if !leads {
+            world.send("office", &[JAZZ, NEWS], &flags);
+            world.run(35.0);
+        }
+        let heard = world[room].heard.len();
+        for _ in 0..10 {
+            world.run(5.0);
+            let (_, frame) = world[room].member().engine.node().current_song().unwrap();
+            assert!(frame < 2_100, "{frame}");
+        }
+        let runs = world[room].runs();
+        let heard = world[room].heard.len() - heard;
+        // Another leader misses the last frames of the old encoding, which it has not copied yet.
+        let recordings = Vec::from_iter(runs.iter().filter(|(song, ..)| *song != "song"));
+        assert!(
+            recordings.iter().all(|(song, ..)| *song == JAZZ),
+            "{runs:?}"
+        );
+        assert!(!leads || recordings.len() == 1, "{runs:?}");
+        for pair in recordings.windows(2) {
+            let end = pair[0].1 + pair[0].2;
+            assert!((end..end + 50).contains(&pair[1].1), "{runs:?}");
+        }
+        assert!(heard >= 50 * 50 - 1, "{heard}");
+        for id in world.running() {
+            assert_eq!(world[id].warnings(), [""; 0]);
+        }
+    }
+}

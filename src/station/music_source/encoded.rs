@@ -4,15 +4,20 @@ use crossbeam_channel::TryRecvError;
 
 use super::MusicSource;
 use super::radio::Outage;
-use super::scheduling::{ActiveEncoder, FULL_SPEED};
+use super::scheduling::{ActiveEncoder, FULL_SPEED, MINUTE};
 use crate::sources::encoder::{Encoded, Title, name};
 use crate::station::member::Member;
-use lanradio_core::station::queue::{EntryId, Finished, Label};
+use lanradio_core::station::queue::{EntryId, Finished, Label, MAX_FRAMES};
 use lanradio_core::station::supplier::EncoderEvent;
+use lanradio_wire::apart::ENDING;
+use lanradio_wire::frames::Frames;
 use lanradio_wire::time::Instant;
 
 /// The maximum number of pending titles. It exceeds the number of songs in the audio that is encoded ahead.
 const MAX_TITLES: usize = 256;
+/// A radio gets a new encoding after this many frames, a year's worth, because the frame numbers from [`ENDING`] on belong to joints.
+const RECORDING_FRAMES: u64 = 365 * 24 * 60 * MINUTE;
+const _: () = assert!(RECORDING_FRAMES < ENDING && ENDING < MAX_FRAMES);
 
 impl MusicSource {
     /// Takes as many messages from each encoder as its pace allows.
@@ -41,6 +46,7 @@ impl MusicSource {
                 }
             };
             if continues {
+                self.renew_recording(&mut active, member);
                 self.encoders.push(active);
             }
         }
@@ -104,6 +110,30 @@ impl MusicSource {
                 !is_due
             },
         );
+    }
+
+    /// Continues a radio in a new encoding before its frame numbers run out. The connection stays, and the leader plays the old encoding to
+    /// its end first.
+    fn renew_recording(&mut self, active: &mut ActiveEncoder, member: &mut Member) {
+        let Some((radio, old)) = active.current.filter(|_| active.is_endless) else {
+            return;
+        };
+        let frames = member.library.end(old);
+        let is_due = frames >= crate::debug::recording_frames().unwrap_or(RECORDING_FRAMES);
+        // A leader of an earlier release cannot tell a new encoding from the old one.
+        if !is_due || member.engine.node().plan().is_released() {
+            return;
+        }
+        let Some(new) = member.begin_encoding(radio) else {
+            return;
+        };
+        member.engine.handle_encoder(new, EncoderEvent::Endless);
+        active.current = Some((radio, new));
+        active.earlier_frames += frames;
+        for title in self.titles.iter_mut().filter(|title| title.track == old) {
+            title.track = new;
+            title.frame = 0;
+        }
     }
 
     /// Takes up to `limit` messages. Returns whether the encoder continues.
@@ -265,6 +295,7 @@ impl MusicSource {
                 titles.truncate(MAX_TITLES);
                 titles.push(Title {
                     track: encoding.unwrap_or(title.track),
+                    frame: title.frame.saturating_sub(active.earlier_frames),
                     ..title
                 });
             }

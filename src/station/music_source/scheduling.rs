@@ -44,6 +44,8 @@ pub(super) struct ActiveEncoder {
     pub(super) current: Option<(EntryId, TrackId)>,
     /// The encoding before that one.
     pub(super) previous: Option<TrackId>,
+    /// The frames of a radio that went into its earlier encodings. The encoder counts them in the positions of titles.
+    pub(super) earlier_frames: u64,
     /// Titles that came before the first packet.
     pub(super) titles: Vec<Title>,
     /// True if it has read its file, and is waiting to be told what comes next.
@@ -110,6 +112,7 @@ impl MusicSource {
             next: Some(song),
             current: None,
             previous: None,
+            earlier_frames: 0,
             titles: Vec::new(),
             is_read: false,
             is_endless: false,
