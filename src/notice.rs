@@ -38,6 +38,8 @@ pub(crate) enum Notice {
     Warning(String),
     /// The network has recovered or changed. Scripts get this as a `warning`, like the trouble itself.
     Recovered(String),
+    /// This room has switched between multicast and unicast, which is normal on Wi-Fi. Released scripts expect a `warning`.
+    Delivery(String),
     /// A station is on air. The stream of another program has no term.
     OnAir {
         station: StationId,
@@ -193,7 +195,7 @@ impl Notice {
         use Line::{Detail, Note, Warning};
         Some(match self {
             Notice::Note(text) | Notice::Recovered(text) => Note(text.clone()),
-            Notice::Detail(text) => Detail(text.clone()),
+            Notice::Detail(text) | Notice::Delivery(text) => Detail(text.clone()),
             Notice::Warning(text) => Warning(text.clone()),
             Notice::Track { title, artist, .. } => {
                 Note(format!("now playing: {}", title_of(title, artist)))
@@ -264,7 +266,9 @@ impl Notice {
     pub(crate) fn event(&self, wall: Clock) -> Option<(&'static str, Value)> {
         Some(match self {
             Notice::Note(_) | Notice::Detail(_) => return None,
-            Notice::Warning(text) | Notice::Recovered(text) => ("warning", json!({ "text": text })),
+            Notice::Warning(text) | Notice::Recovered(text) | Notice::Delivery(text) => {
+                ("warning", json!({ "text": text }))
+            }
             Notice::OnAir { station, term } => (
                 "on_air",
                 json!({ "station": station.to_string(), "term": term.map(term_json) }),

@@ -148,6 +148,8 @@ pub enum SiteCommand {
     Guests,
     /// Set how many wishes of one guest can wait in a queue.
     WishLimit,
+    /// Send the music to each room separately, which suits Wi-Fi.
+    SeparateStreams,
     /// Take a station that is not in use off the list.
     RemoveStation,
 }
@@ -226,6 +228,14 @@ pub(super) fn site_edit(args: &SiteArgs) -> Result<Option<Edit>, String> {
                 _ => return Err(format!("use a limit from 1 to {MAX_WISH_LIMIT} wishes")),
             };
             "wish-limit"
+        }
+        SiteCommand::SeparateStreams => {
+            body.on = match value("on")?.to_lowercase().as_str() {
+                "on" | "yes" | "true" => Some(true),
+                "off" | "no" | "false" => Some(false),
+                _ => return Err("separate-streams takes on or off".into()),
+            };
+            "unicast"
         }
         SiteCommand::RemoveStation => {
             body.station = Some(values::station(value("jazz")?)?);

@@ -35,6 +35,7 @@ const TCP_TRIES: usize = 3;
 const SWITCH_REMEDY: &str = "on the access point, turn off client isolation and multicast filters; on a switch with IGMP snooping, turn on the querier";
 const FILTER_REMEDY: &str = "on the access point, turn off multicast filters";
 const DTIM_REMEDY: &str = "on the access point, set the DTIM interval to 1, or turn on multicast-to-unicast conversion; or turn off Wi-Fi power saving on this computer";
+const UNICAST_REMEDY: &str = "unless a player such as VLC needs the multicast, run `lanradio site separate-streams on`, then stop the music and start it again";
 const WEAK_LINK_REMEDY: &str = "on Wi-Fi, move closer to the access point, use 5 GHz, turn off power saving, or use Ethernet; on Ethernet, try another cable";
 
 pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &mut Findings) {
@@ -66,6 +67,10 @@ pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &
             "no other computer answers: either none is running lanradio, or the network drops multicast and broadcast",
             &session.other_stations().unwrap_or(start),
         );
+    }
+    if rooms.are_all_on_unicast() && !is_unicast_only(session) {
+        let text = "all rooms get their sound by unicast, but the station also sends it by multicast, which takes airtime on Wi-Fi";
+        findings.note("delivery", text, UNICAST_REMEDY);
     }
     if let Some(stream) = &probe.stream {
         music(stream, session, findings);
@@ -139,10 +144,7 @@ fn is_unicast_only(session: &Session) -> bool {
 fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
     let (sent, arrived) = stream.frames();
     if is_unicast_only(session) {
-        return findings.ok(
-            "delivery",
-            "the station sends its music only by unicast (--unicast)",
-        );
+        return findings.ok("delivery", "the station sends its music only by unicast");
     }
     if sent < MIN_SAMPLES {
         return;
@@ -284,7 +286,10 @@ impl Other<'_> {
                 !is_neighbour(self.at.ip()) && session.config.ttl == 1,
                 "that computer is behind a router",
             ),
-            (is_unicast_only(session), "the station runs with --unicast"),
+            (
+                is_unicast_only(session),
+                "the station sends only by unicast",
+            ),
         ];
         match expected.into_iter().find(|(applies, _)| *applies) {
             Some((_, why)) => findings.note(

@@ -31,6 +31,8 @@ pub(super) struct Rooms {
 struct Room {
     name: String,
     addr: String,
+    role: Option<String>,
+    listens: Option<bool>,
     /// `multicast` or `unicast`; `None` for the leader and for nodes of older releases.
     delivery: Option<String>,
 }
@@ -75,6 +77,14 @@ impl Rooms {
         room.delivery.as_deref()
     }
 
+    /// Whether there are rooms besides the leader, and none of them uses multicast.
+    pub(super) fn are_all_on_unicast(&self) -> bool {
+        let is_room =
+            |node: &&Room| node.role.as_deref() != Some("leader") && node.listens != Some(false);
+        let mut rooms = self.nodes.iter().filter(is_room).peekable();
+        rooms.peek().is_some() && rooms.all(|room| room.delivery.as_deref() == Some("unicast"))
+    }
+
     /// Reports each room's delivery. Why a room needs unicast is a finding of the network checks.
     pub(super) fn report(&self, findings: &mut Findings) {
         for room in &self.nodes {
@@ -89,5 +99,30 @@ impl Rooms {
 impl Room {
     fn addr(&self) -> Option<SocketAddr> {
         self.addr.parse().ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_rooms_decide_whether_multicast_is_unused() {
+        let unicast = ("standby", true, Some("unicast"));
+        for (other, expected) in [
+            (("leader", true, None), true),
+            (("standby", false, Some("multicast")), true),
+            (("listener", true, Some("multicast")), false),
+            (("listener", true, None), false),
+        ] {
+            let nodes = [unicast, other].map(|(role, listens, delivery)| {
+                json!({ "name": "", "addr": "", "role": role, "listens": listens, "delivery": delivery })
+            });
+            let rooms: Rooms = serde_json::from_value(json!({ "nodes": nodes })).unwrap();
+            assert_eq!(rooms.are_all_on_unicast(), expected, "{other:?}");
+        }
+        assert!(!Rooms::default().are_all_on_unicast());
     }
 }

@@ -167,6 +167,8 @@ impl<P: Platform> Services<P> {
         self.flush_services();
 
         let now = self.now();
+        let engine = &mut self.participant.member.engine;
+        engine.set_unicast_default(self.site.is_unicast());
         self.participant
             .watch_listeners(|| room::has_tuned_room(&self.site), now);
         if !self.session.system.is_behind(now) {

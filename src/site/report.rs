@@ -55,6 +55,8 @@ pub struct Report {
     pub guest_uploads: bool,
     /// How many wishes of one guest can wait in a queue.
     pub wish_limit: u16,
+    /// Whether new stations send their music only by unicast.
+    pub unicast: bool,
     /// The state of the timetable and the alarm.
     pub timetable: Summary,
     /// What is wrong in the site, the worst first.
@@ -241,6 +243,7 @@ impl Report {
             guests: guests.is_on,
             guest_uploads: guests.may_upload,
             wish_limit: guests.wish_limit,
+            unicast: site.is_unicast(),
             ..self
         }
     }

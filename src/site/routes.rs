@@ -90,7 +90,7 @@ pub(crate) struct SiteBody {
     pub(crate) by: Option<i16>,
     /// Whether to mute or to unmute.
     pub(crate) muted: Option<bool>,
-    /// Whether clients that are not staff are guests.
+    /// Whether to turn the setting on.
     pub(crate) on: Option<bool>,
     /// Whether guests may also upload songs. By default they may.
     pub(crate) uploads: Option<bool>,
@@ -205,6 +205,8 @@ pub(crate) fn describe(api: &mut Description) {
         "Limit the waiting wishes of each guest",
     )
     .required(&["limit"]);
+    api.command(&EDIT, "unicast", "Make new stations send only by unicast")
+        .required(&["on"]);
     for setting in ROOM_SETTINGS {
         let command = api.command(&EDIT, setting.name(), setting.action_help);
         if **setting == DEVICE {
@@ -329,6 +331,7 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
             (Some(true), Some(false)) => GuestMode::Wishes,
             (Some(true), _) => GuestMode::WishesAndUploads,
         }),
+        "unicast" => Edit::Unicast(given.on.ok_or_else(|| needs("on: true or false"))?),
         "wish-limit" => Edit::WishLimit(given.limit.ok_or_else(|| needs("a limit"))?),
         _ => {
             let setting = RoomSetting::named(command).ok_or_else(unknown_command)?;
@@ -343,7 +346,7 @@ fn edit(command: &str, mut given: SiteBody) -> Result<Edit, String> {
 fn unknown_command() -> String {
     let names: Vec<_> = ROOM_SETTINGS.iter().map(|setting| setting.name()).collect();
     format!(
-        "unknown command; the commands are tune, volume, rename, {}, test-sound, remove, remove-station, name, max-volume, guests, wish-limit, import",
+        "unknown command; the commands are tune, volume, rename, {}, test-sound, remove, remove-station, name, max-volume, guests, wish-limit, unicast, import",
         names.join(", ")
     )
 }
@@ -453,6 +456,7 @@ mod tests {
                 r#"{"on":true,"uploads":false}"#,
                 Ok(Edit::Guests(GuestMode::Wishes)),
             ),
+            ("unicast", "{}", Err("needs on")),
             ("guests", "{}", Err("needs on")),
             ("wish-limit", r#"{"limit":5}"#, Ok(Edit::WishLimit(5))),
             (

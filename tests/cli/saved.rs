@@ -188,12 +188,14 @@ fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup()
         &format!("radio add FM {address}"),
         "site guests on",
         "site wish-limit 5",
+        "site separate-streams on",
     ] {
         studio.run(line).exits(0).says_not(&["no resident"]);
     }
     for line in [
         "site guests maybe",
         "site wish-limit 0",
+        "site separate-streams maybe",
         "radio add FM a.mp3",
     ] {
         studio.run(line).exits(2);
@@ -220,6 +222,7 @@ fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup()
         [&site["radios"], &site["guests"], &site["wish_limit"]],
         [&json!([{ "name": "FM" }]), &json!(true), &json!(5)]
     );
+    assert_eq!(site["unicast"], true);
     studio.run("radio remove fm").exits(0);
     studio
         .run("radio play fm")

@@ -339,6 +339,11 @@ impl Site {
         Guests::of(&self.document)
     }
 
+    /// Whether new stations put no media on multicast.
+    pub fn is_unicast(&self) -> bool {
+        schema::is_unicast(&self.document)
+    }
+
     /// Whether the nodes that are running have had time to answer this one.
     pub fn is_settled(&self, now: Instant) -> bool {
         now >= self.started + SETTLES_AFTER && !self.is_reading()

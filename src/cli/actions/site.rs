@@ -48,6 +48,13 @@ pub(super) fn site() -> Vec<Action> {
         Action::new("name")
             .argument("<NAME>", "The new name; \"\" removes the name")
             .example("'Café Luna'", ""),
+        Action::new("separate-streams")
+            .details(
+                "Every new station then behaves as with `send --unicast`, so VLC and other RTP players cannot play it. A station that is on \
+                 air stays as it is until `lanradio stop`.",
+            )
+            .argument("<on|off>", "It is off at first")
+            .example("on", "saves airtime on Wi-Fi"),
         Action::new("remove-station")
             .argument("<STATION>", "The station's name (see `lanradio rooms`)")
             .example("jazz", ""),

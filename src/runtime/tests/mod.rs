@@ -29,6 +29,7 @@ mod temporary_moves;
 mod timetable;
 mod tone;
 mod tuning;
+mod unicast;
 mod unused_stations;
 mod uploads;
 mod world;

@@ -28,6 +28,8 @@ pub(super) fn of(command: &str, body: &SiteBody) -> Option<String> {
             None => "removed the volume limit".into(),
         },
         "guests" => guests(body).into(),
+        "unicast" if body.on? => "turned separate streams on for new stations".into(),
+        "unicast" => "turned separate streams off for new stations".into(),
         "wish-limit" => format!(
             "set the limit of waiting wishes to {} for each guest",
             body.limit?

@@ -57,7 +57,11 @@ impl Member {
             must_poll: self.engine.must_poll(),
         };
         let text = situation.text(event);
+        let must_poll = situation.must_poll;
         self.notify(match event {
+            HealthEvent::Outage | HealthEvent::Recovered { .. } if !must_poll => {
+                Notice::Delivery(text)
+            }
             HealthEvent::Recovered { .. } | HealthEvent::Back { .. } => Notice::Recovered(text),
             _ => Notice::Warning(text),
         });
@@ -85,13 +89,13 @@ impl Situation<'_> {
             HealthEvent::Outage => {
                 let remedy = if *must_poll {
                     format!(
-                        "{leader} cannot send by unicast to this computer, so there may be gaps"
+                        "{leader} cannot send by unicast to this computer, so there may be gaps (lanradio doctor can find the cause)"
                     )
                 } else {
                     "receiving the music by unicast instead".to_owned()
                 };
                 format!(
-                    "multicast from {leader} is missing, lossy or late on {interface}: {remedy} (lanradio doctor can find the cause)"
+                    "multicast from {leader} is missing, lossy or late on {interface}: {remedy}"
                 )
             }
             HealthEvent::Refused => format!(
@@ -206,8 +210,7 @@ mod tests {
         let cases = [
             (
                 HealthEvent::Outage,
-                "multicast from kitchen is missing, lossy or late on lan0: receiving the music by unicast instead \
-                 (lanradio doctor can find the cause)",
+                "multicast from kitchen is missing, lossy or late on lan0: receiving the music by unicast instead",
             ),
             (
                 HealthEvent::Recovered { after },

@@ -179,7 +179,7 @@ fn each_firewall_fault_is_diagnosed_from_what_arrives() {
 fn nodes_are_found_without_multicast_and_their_delivery_is_shown() {
     let lan = Lan::new(3);
     lan.hosts.iter().for_each(|host| filter(host, MULTICAST));
-    let room = listener(&lan, 2, "room", "");
+    let room = listener(&lan, 2, "room", "-v");
     examine(&lan).fails(&["multicast"]).says(
         "problem",
         "from room (10.77.0.3) does not arrive, but unicast does",
@@ -192,7 +192,9 @@ fn nodes_are_found_without_multicast_and_their_delivery_is_shown() {
     let found = examine(&lan)
         .fails(&["multicast"])
         .says("problem", "multicast to studio")
-        .says("ok", "room (10.77.0.3) gets its sound by unicast");
+        .says("ok", "room (10.77.0.3) gets its sound by unicast")
+        .says("note", "lanradio site separate-streams on");
+    assert!(!room.stderr().contains("warning: multicast"));
     assert_eq!(found.0["nodes"][1]["delivery"], "unicast");
 }
 

@@ -89,6 +89,14 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
     phone.tap("Close");
     phone.wait("!$('[role=switch]').checked");
     assert_eq!(site(&studio)["guests"], false);
+
+    for is_on in [true, false] {
+        phone.tap("Send to each room separately");
+        wait_until("the setting has changed", || {
+            site(&studio)["unicast"] == is_on
+        });
+        phone.wait(&format!("$$('[role=switch]').at(-1).checked === {is_on}"));
+    }
 }
 
 #[test]

@@ -89,10 +89,22 @@ fn live_sound_is_exact_in_rooms_that_lose_40_percent_of_multicast() {
 
 #[test]
 fn send_unicast_puts_no_audio_on_multicast_even_after_a_takeover() {
+    assert_no_audio_on_multicast(Lan::new(3), &["--unicast"]);
+}
+
+#[test]
+fn site_unicast_puts_no_audio_on_multicast_even_after_a_takeover() {
     let lan = Lan::new(3);
+    let other = lan.start(1, "other", &["listen", "--output=null", "--station=other"]);
+    other.wait_event("stats");
+    lan.run(1, "site separate-streams on").exits(0);
+    assert_no_audio_on_multicast(lan, &[]);
+}
+
+fn assert_no_audio_on_multicast(lan: Lan, flags: &[&str]) {
     let song = Song::of(12);
     let capture = Capture::start(&lan);
-    let flags = [&GENEROUS_BUFFER[..], &["--unicast"]].concat();
+    let flags = [&GENEROUS_BUFFER[..], flags].concat();
     let station = Station::start(lan, &song, &flags, STANDBY);
     station.wait_copies_and_frames(50);
     station.nodes[SENDER].kill();

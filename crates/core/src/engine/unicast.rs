@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 
 use super::{Datagram, Engine, Output};
 use crate::station::delivery::{
-    Copies, Delivery, Forwarder, Outcome, Polling, Subscribers, Subscriptions, bundles,
-    is_forwarded,
+    Copies, Delivery, Forwarder, Outcome, Polling, Subscribers, Subscriptions, UnicastOnly,
+    bundles, is_forwarded,
 };
 use crate::station::multicast_health::{self, HealthEvent};
 use crate::station::node;
@@ -26,10 +26,7 @@ pub(super) struct Unicast {
     forwarder: Forwarder,
     copies: Copies,
     polling: Polling,
-    /// This node never multicasts media.
-    is_forced: bool,
-    /// The station whose leader has announced that it never multicasts media.
-    forced_in: Option<StationId>,
+    only: UnicastOnly,
     /// The last station in which some node got its sound by unicast.
     used_in: Option<StationId>,
     /// The leader that the subscribers have been referred to.
@@ -50,8 +47,7 @@ impl Unicast {
             forwarder: Forwarder::default(),
             copies: Copies::default(),
             polling: Polling::default(),
-            is_forced: false,
-            forced_in: None,
+            only: UnicastOnly::default(),
             used_in: None,
             referred_to: None,
             last_leader: None,
@@ -88,12 +84,17 @@ impl Unicast {
 impl Engine {
     /// This node puts no media on multicast, and neither do its successors in a station that it leads.
     pub fn set_unicast_only(&mut self) {
-        self.unicast.is_forced = true;
+        self.unicast.only.force();
+    }
+
+    /// Sets whether the stations that this node founds put no media on multicast, whoever leads them later.
+    pub fn set_unicast_default(&mut self, is_on: bool) {
+        self.unicast.only.set_default(is_on, self.now);
     }
 
     /// Whether this node keeps media off multicast, by its own setting or the station's.
     pub fn is_unicast_only(&self) -> bool {
-        self.unicast.is_forced || self.is_station_unicast_only()
+        self.unicast.only.is_forced() || self.is_station_unicast_only()
     }
 
     /// Whether some node of this station has had its sound by unicast. The parts of such a station may not find each other on the group.
@@ -126,6 +127,9 @@ impl Engine {
 
     /// Queues an output of the node, and the unicast copies of what is meant for the group.
     pub(super) fn send(&mut self, output: node::Output) {
+        if let node::Output::Event(node::Event::OnAir { station, .. }) = output {
+            self.unicast.only.handle_founded(station, self.now);
+        }
         let (copies, is_media) = match &output {
             node::Output::Media(frame) if self.subscriber_count() > 0 => {
                 let message = Message::Frame(Repair {
@@ -222,7 +226,7 @@ impl Engine {
 
     pub(super) fn hear_subscription(&mut self, from: SocketAddr, answer: &Subscription) {
         if self.is_leader(from) && answer.is_unicast_only {
-            self.unicast.forced_in = Some(answer.station);
+            self.unicast.only.handle_announced(answer.station);
         }
         if !self
             .unicast
@@ -352,7 +356,7 @@ impl Engine {
 
     /// Warns that `--unicast` has no effect, because the leader has sent a frame by multicast.
     pub(super) fn handle_multicast_frame(&mut self) {
-        if self.unicast.is_forced {
+        if self.unicast.only.is_forced() {
             self.warn_once("--unicast has no effect, because this station is already on air by multicast; run lanradio stop, and send again".into());
         }
     }
@@ -367,7 +371,7 @@ impl Engine {
     }
 
     fn is_station_unicast_only(&self) -> bool {
-        self.unicast.forced_in == Some(self.node.config().station)
+        self.unicast.only.holds_in(self.node.config().station)
     }
 
     fn is_leader(&self, addr: SocketAddr) -> bool {

@@ -50,6 +50,8 @@ pub enum Edit {
     Guests(GuestMode),
     /// Limits the number of each guest's requests that may wait in a queue.
     WishLimit(u16),
+    /// Chooses whether new stations keep their media off multicast.
+    Unicast(bool),
     /// Changes a playlist or a radio.
     Saved(SavedEdit),
     /// Writes fields that another part of the program has checked, and that concern all rooms.
@@ -131,6 +133,7 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
                 "use a limit from 1 to {MAX_WISH_LIMIT} wishes"
             )));
         }
+        Edit::Unicast(is_on) => editor.set_setting(schema::UNICAST, Some(Value::Flag(is_on))),
         Edit::Saved(edit) => {
             editor.effect.changes = saved::changes(edit, document)?;
             editor.target_all();

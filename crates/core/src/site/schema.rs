@@ -48,6 +48,8 @@ pub(super) const MAX: &str = "max_volume";
 pub(super) const GUESTS: &str = "guests";
 pub(super) const GUEST_UPLOADS: &str = "guest_uploads";
 pub(super) const WISH_LIMIT: &str = "wish_limit";
+/// New stations put no media on multicast.
+pub(super) const UNICAST: &str = "unicast";
 /// The process to which the row of a non-resident speaker applies. Every plain `listen` therefore starts afresh.
 pub(super) const PROCESS: &str = "process";
 /// The process of a resident speaker that was running when its volume was last set.
@@ -319,7 +321,9 @@ pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
         NAME | STATION | HOST | FIXED_NAME | FIXED_STATION => as_text(value).is_some_and(is_name),
         VOLUME | WEIGHT | MAX | FIXED_MAX => as_percent(value).is_some(),
         WISH_LIMIT => as_wish_limit(value).is_some(),
-        MUTED | RESIDENT | GUESTS | GUEST_UPLOADS => matches!(value, Some(Value::Flag(_))),
+        MUTED | RESIDENT | GUESTS | GUEST_UPLOADS | UNICAST => {
+            matches!(value, Some(Value::Flag(_)))
+        }
         column => ROOM_SETTINGS
             .iter()
             .filter(|setting| column == setting.column || column == setting.fixed_column())
@@ -348,6 +352,10 @@ pub(super) fn site_name(document: &Document) -> Option<&str> {
 
 pub(super) fn site_max_volume(document: &Document) -> Option<u16> {
     as_percent(document.get(SETTINGS, SITE, MAX))
+}
+
+pub(super) fn is_unicast(document: &Document) -> bool {
+    document.get(SETTINGS, SITE, UNICAST) == Some(&Value::Flag(true))
 }
 
 pub(super) fn process_value(process: NodeId) -> Value {

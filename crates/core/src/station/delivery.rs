@@ -16,6 +16,7 @@ mod subscribers;
 mod subscriptions;
 #[cfg(test)]
 mod tests;
+mod unicast_only;
 
 pub(crate) use copies::Copies;
 pub(crate) use forwarding::{Forwarder, bundles, is_forwarded};
@@ -25,6 +26,7 @@ pub(crate) use polling::Polling;
 pub use subscribers::MAX_SUBSCRIBERS;
 pub(crate) use subscribers::{Outcome, Subscribers};
 pub(crate) use subscriptions::Subscriptions;
+pub(crate) use unicast_only::UnicastOnly;
 
 /// How a node gets its sound.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -28,7 +28,7 @@ export const EMPTY_QUEUE = {
 /** @type {Site} */
 export const EMPTY_SITE = {
   name: null, rooms: [], stations: [], playlists: [], radios: [], library: { songs: 0, scanning: false, revision: 0 }, problems: [],
-  key: false, guests: false, guest_uploads: false, wish_limit: 0, max_volume_percent: null, host_name: null,
+  key: false, guests: false, guest_uploads: false, wish_limit: 0, unicast: false, max_volume_percent: null, host_name: null,
 };
 
 export const state = {

@@ -18,7 +18,7 @@
  * @typedef {Api.Station} Station
  * @typedef {Api.Radio} Radio
  * @typedef {Pick<Api.Site, 'name' | 'stations' | 'playlists' | 'radios' | 'library' | 'rooms' | 'problems' | 'key' | 'guests'
- *   | 'guest_uploads' | 'wish_limit' | 'max_volume_percent' | 'host_name'> & Partial<Pick<Api.Site, 'timetable'>>} Site
+ *   | 'guest_uploads' | 'wish_limit' | 'unicast' | 'max_volume_percent' | 'host_name'> & Partial<Pick<Api.Site, 'timetable'>>} Site
  *
  * @typedef {Api.MissingSong & Partial<Api.Song>} Song A song that is not in the library has only `id`, `available` and perhaps `title`.
  * @typedef {Api.Album} Album

@@ -45,6 +45,15 @@ export const setGuests = (on, uploads) => command('site/guests', on ? { on, uplo
   },
 });
 
+/** @param {boolean} on */
+export const setUnicast = on => command('site/unicast', { on }, {
+  apply: (/** @type {Site} */ site) => {
+    const differs = site.unicast !== on;
+    site.unicast = on;
+    return differs;
+  },
+});
+
 /**
  * What a command calls a room. An id would mean only one speaker of a pair.
  * @param {Room} room

@@ -1,4 +1,4 @@
-// The Settings tab: the building, its guests, its rooms, the page's addresses and backups.
+// The Settings tab: the building, its guests, its rooms, the network, the page's addresses and backups.
 
 /** @import { Room, Site } from '../../model/types.js' */
 
@@ -6,7 +6,7 @@ import { namedOrigin, numericOrigin } from '../../model/address.js';
 import { expected } from '../../model/commands.js';
 import { problemsOfRoom } from '../../model/problems.js';
 import { linkTo } from '../../model/route.js';
-import { backUp, restore, setGuests, setName, setVolumeLimit, setWishLimit } from '../../model/settings/site.js';
+import { backUp, restore, setGuests, setName, setUnicast, setVolumeLimit, setWishLimit } from '../../model/settings/site.js';
 import { EMPTY_SITE, state } from '../../model/store.js';
 import { count, dotted } from '../../model/text.js';
 import { html, useState } from '../../vendor.js';
@@ -71,6 +71,12 @@ function roomRow(room) {
   return setting(room.name, details, linkTo('settings', 'rooms', room.id));
 }
 
+/** @param {Site} site */
+function network({ unicast }) {
+  const help = 'Unicast saves airtime on Wi-Fi, but players such as VLC cannot tune in. A station that is on air changes after it is stopped';
+  return group('Network', [toggle('Send to each room separately', help, unicast, setUnicast)]);
+}
+
 function addresses() {
   const named = namedOrigin();
   return group('Address of this page', [
@@ -95,7 +101,7 @@ const backup = () => group('Backup', [
 function Overview() {
   const site = expected('site');
   return html`<header class="title"><h1>Settings</h1></header>
-    ${building(site)}${guests(site)}${site.rooms.length > 0 && group('Rooms', site.rooms.map(roomRow))}${addresses()}${backup()}`;
+    ${building(site)}${guests(site)}${site.rooms.length > 0 && group('Rooms', site.rooms.map(roomRow))}${network(site)}${addresses()}${backup()}`;
 }
 
 export function Tab() {
