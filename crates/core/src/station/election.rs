@@ -12,6 +12,6 @@ mod view;
 mod voter;
 
 pub(super) use back_off::BackOff;
-pub(super) use candidacy::{Action, Election, Outcome, RANK_STEP, ROUND, SETTLING};
+pub(super) use candidacy::{Action, Election, LIVE_GRACE, Outcome, RANK_STEP, ROUND, SETTLING};
 pub(super) use view::{Followed, View};
 pub(super) use voter::{BOOT, HOLD, Stance, VETO, Voter};

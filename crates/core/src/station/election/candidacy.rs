@@ -44,7 +44,7 @@ const NOT_NAMED: Duration = Duration::from_millis(200);
 /// would do nothing but harm: the station would end, or a restarted sender would add its songs a second time.
 const NO_QUEUE: Duration = Duration::from_secs(3);
 /// The least wait before music replaces live sound. A short outage of the network is more likely than the death of the source.
-const LIVE_GRACE: Duration = Duration::from_secs(1);
+pub(in crate::station) const LIVE_GRACE: Duration = Duration::from_secs(1);
 /// How long a candidate yields to a better one: long enough for that one to request votes.
 const GIVES_WAY: Duration = Duration::from_millis(60);
 

@@ -94,7 +94,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::delivery::Delivery;
-use super::election::{BOOT, BackOff, HOLD, ROUND, SETTLING, VETO, Voter};
+use super::election::{BOOT, BackOff, HOLD, LIVE_GRACE, ROUND, SETTLING, VETO, Voter};
 use super::flaws::{self, Flaws};
 use super::plan::OnAir;
 pub use super::planner::CUSHION_FRAMES;
@@ -158,6 +158,8 @@ const _: () = {
     // An election ends before the covers do, with or without a quorum.
     assert!(CLAIM_AFTER.as_millis() < HOLD.as_millis());
     assert!(HOLD.as_millis() + election < CUSHION_FRAMES as u128 * frame);
+    // Live sound gets more time than any song.
+    assert!(CUSHION_FRAMES as u128 * frame < LIVE_GRACE.as_millis());
 };
 
 /// One node of a station.

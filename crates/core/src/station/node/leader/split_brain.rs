@@ -34,7 +34,6 @@ impl Leader {
     pub(super) fn handle_rival_heartbeat(
         &mut self,
         node: &mut Common,
-
         beat: &Heartbeat,
         arrived: Instant,
     ) -> Flow {
