@@ -149,6 +149,9 @@ impl<P: Platform> Services<P> {
         let library = self.library.handle();
         let mut member = new_member(&mut self.session, &self.servers, library, &config, false)?;
         member.song_cache = self.participant.member.song_cache.take();
+        member
+            .engine
+            .inherit_stops(&mut self.participant.member.engine);
         self.participant.restart(member, self.now());
         if let Some(speaker) = &mut self.speaker {
             speaker.restart()?;

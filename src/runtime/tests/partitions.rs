@@ -255,3 +255,35 @@ fn room_that_wakes_plays_once_it_hears_the_others_or_has_waited_for_them() {
         assert_eq!(house.listen(1.0), [true, true]);
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn room_remembers_a_stop_after_it_was_turned_off() {
+    let mut house = House::new(2, flags);
+    house.split(&[0, 1], true);
+    assert!(house.stop(0));
+    for edit in [
+        site::Edit::Tune("room 0".into(), None),
+        site::Edit::TurnOn("room 0".into()),
+    ] {
+        house.world.edit_site(house.rooms[0], edit).unwrap();
+        house.world.run(5.0);
+    }
+    house.heal();
+    assert_eq!(house.listen(UNITES_WITHIN_S), [false; 2]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn stop_of_a_minority_loses_though_it_has_a_low_quorum() {
+    let mut house = House::new(3, || Flags {
+        quorum: Some(2),
+        ..flags()
+    });
+    house.split(&[1, 0, 0], false);
+    house.world.run(5.0);
+    assert!(house.stop(1));
+    house.heal();
+    house.world.run(UNITES_WITHIN_S);
+    assert_eq!(house.listen(0.3), [true; 3]);
+}

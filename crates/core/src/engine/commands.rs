@@ -68,6 +68,11 @@ impl Engine {
         resumer.advance(&mut self.node, site, now);
     }
 
+    /// Keeps the stops that this room has seen with its `former` engine, before it moved to another station.
+    pub fn inherit_stops(&mut self, former: &mut Engine) {
+        *self.node.stopped_stations() = std::mem::take(former.node.stopped_stations());
+    }
+
     /// A report for the site that a station which was stopped here is on air elsewhere.
     pub fn poll_stop_report(&mut self) -> Option<resume::Message> {
         let (id, side) = self.node.stopped_stations().poll_report()?;

@@ -110,7 +110,7 @@ impl Airing {
         self.has_songs |= !node.plan().queue().is_empty();
         self.has_played |= node.play_position() > FrameIndex(0);
         if let Some(other) = self.stopped_on.take()
-            && endings::yields_to_stop(node, &self.side(node, COUNTS_IN_CONTEST), &other)
+            && endings::yields_to_stop(node, &self.side(node, COUNTS_IN_CONTEST), &other, now)
             && node.handle_stop(EndReason::Stopped, now)
         {
             return None;

@@ -11,6 +11,7 @@ use super::usage::last_command;
 use crate::station::Node;
 use lanradio_wire::site::resume::Side;
 use lanradio_wire::site::{Key, Value};
+use lanradio_wire::time::Instant;
 
 /// A broadcast that is on air, as one of its nodes sees it.
 #[derive(Clone, Copy, Debug)]
@@ -62,10 +63,18 @@ pub(super) fn is_obsolete(node: &Node, running: Running, ending: Ending) -> bool
     is_same_queue && ending.was_stopped && has_lost
 }
 
-/// Whether the station on air on the `own` side should end because it was stopped on the `other`. With a quorum, only one side counts.
-pub(super) fn yields_to_stop(node: &Node, own: &Side, other: &Side) -> bool {
-    let has_quorum = node.station_quorum() > Some(1);
-    !node.plan().timeline.is_live() && (has_quorum || compare(own, other).is_le())
+/// Whether the station on air on the `own` side should end because it was stopped on the `other`.
+pub(super) fn yields_to_stop(node: &Node, own: &Side, other: &Side, now: Instant) -> bool {
+    // A side without a quorum of its own leads only by the votes of the stopped nodes.
+    let roster = node.roster();
+    let nodes = 1 + roster
+        .peers()
+        .filter(|(id, _)| roster.is_alive(*id, now))
+        .count();
+    let lacks_quorum = node
+        .station_quorum()
+        .is_some_and(|quorum| nodes < quorum.into());
+    !node.plan().timeline.is_live() && (lacks_quorum || compare(own, other).is_le())
 }
 
 /// Whether a stored state comes from a side that had more rooms and continued to play after the end.

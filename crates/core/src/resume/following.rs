@@ -8,7 +8,7 @@ use super::history::{Broadcast, Ending};
 use super::jobs::{Job, Purpose};
 use super::journal::Merge;
 use super::recorder::{Recorder, Write};
-use super::{LOAD_TIMEOUT, Output, Resumer, Rival, SiteView, Stored};
+use super::{LOAD_TIMEOUT, Output, Resumer, Rival, SiteView, Stop, Stored};
 use crate::station::Node;
 use lanradio_wire::site::resume::Message;
 
@@ -20,6 +20,10 @@ impl Resumer {
         }
         if let Stored::Ready { since, .. } = &mut self.stored {
             *since = now;
+        }
+        // Without multicast, the stopped rooms find only a leader, and they report their stop only to a station that they hear.
+        if site.stop == Some(Stop::ByHand(node.config().station)) {
+            node.lead_if_alone();
         }
         let context = self.context(site);
         let Some(airing) = &mut self.airing else {

@@ -15,6 +15,8 @@ use lanradio_wire::time::Instant;
 const REPORT_STOP_EVERY: Duration = Duration::from_millis(250);
 /// A station that is still heard after this many reports plays on.
 const STOP_REPORTS: u32 = 20;
+/// The reports count from zero again if the station has not been heard for this long.
+const CONTACT_ENDS_AFTER: Duration = Duration::from_secs(10);
 /// The most stops that are remembered. A laptop may sleep through many.
 const MAX_STOPS: usize = 256;
 
@@ -57,6 +59,9 @@ impl StoppedStations {
         let Some(stop) = self.undecided(station) else {
             return false;
         };
+        if now.since(stop.reports_at) > CONTACT_ENDS_AFTER {
+            stop.reports = 0;
+        }
         if now >= stop.reports_at {
             stop.reports += 1;
             stop.reports_at = now + REPORT_STOP_EVERY;

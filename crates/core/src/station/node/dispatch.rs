@@ -152,12 +152,14 @@ impl Node {
     /// Ends the station for all nodes. Returns false if this node neither leads nor is the lone survivor.
     pub fn handle_stop(&mut self, reason: EndReason, now: Instant) -> bool {
         self.common.latest = self.common.latest.max(now);
-        match &self.role {
-            Role::Leading(_) => self.apply(Break(Transition::End(reason))),
-            Role::Following(follower) => {
-                self.apply(follower.lead_if_alone(&self.common)) && self.handle_stop(reason, now)
-            }
-            _ => false,
+        self.lead_if_alone();
+        matches!(self.role, Role::Leading(_)) && self.apply(Break(Transition::End(reason)))
+    }
+
+    /// Makes a solo node the leader of a new term.
+    pub(crate) fn lead_if_alone(&mut self) {
+        if let Role::Following(follower) = &self.role {
+            self.apply(follower.lead_if_alone(&self.common));
         }
     }
 
