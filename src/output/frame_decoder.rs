@@ -61,6 +61,9 @@ impl FrameDecoder {
             Decision::Reset => self.decoder.reset(),
             Decision::Preroll { index } => self.preroll(index, selector),
             Decision::Play { index } => self.play(index, selector, output, now),
+            Decision::Conceal { index, .. } if is_hushed(selector, index) => {
+                self.conceal(Concealment::Silence, output, due(selector, index, now));
+            }
             Decision::Conceal { index, concealment } => {
                 self.conceal(concealment, output, due(selector, index, now));
             }
@@ -94,13 +97,11 @@ impl FrameDecoder {
                 .map_or(Concealment::Silence, |player| player.undecodable(index));
             return self.conceal(concealment, output, due(selector, index, now));
         }
-        let is_hushed = selector
-            .player()
-            .is_some_and(|player| player.is_hushed(index));
+        let is_hushed = is_hushed(selector, index);
         let was_hushed = std::mem::replace(&mut self.hushed, is_hushed);
         match (was_hushed, is_hushed) {
-            (false, true) => fade::fade_out(&mut self.block),
-            (true, true) => self.block.fill(0.0),
+            (false, true) if !self.silent => fade::fade_out(&mut self.block),
+            (_, true) => self.block.fill(0.0),
             (true, false) => fade::fade_in_5ms(&mut self.block),
             (false, false) => {}
         }
@@ -130,6 +131,12 @@ impl FrameDecoder {
         }
         output.write(&mut self.block, due);
     }
+}
+
+fn is_hushed(selector: &StationSelector, index: FrameIndex) -> bool {
+    selector
+        .player()
+        .is_some_and(|player| player.is_hushed(index))
 }
 
 /// When frame `index` is to be heard.

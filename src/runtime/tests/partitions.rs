@@ -287,3 +287,16 @@ fn stop_of_a_minority_loses_though_it_has_a_low_quorum() {
     house.world.run(UNITES_WITHIN_S);
     assert_eq!(house.listen(0.3), [true; 3]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn sender_on_the_same_laptop_does_not_end_the_hold() {
+    let mut house = House::new(3, flags);
+    house.split(&[1, 0, 0], true);
+    house.world.run(5.0);
+    assert!(house.stop(0));
+    house.split(&[1, 0, 0], false);
+    assert_eq!(house.listen(3.0), [false; 3]);
+    house.heal();
+    assert_eq!(house.listen(UNITES_WITHIN_S), [false; 3]);
+}

@@ -23,6 +23,7 @@ mod roll_call;
 #[cfg(test)]
 mod tests;
 mod unicast;
+mod waking;
 
 use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
@@ -118,6 +119,7 @@ pub struct Engine {
     askers: Askers,
     locked: locked::Locked,
     unicast: Unicast,
+    waking: waking::Waking,
     /// The last station that ended, with the term and number of the heartbeat that announced the end.
     ended: Option<(StationId, Term, u64)>,
     /// Counts of the datagrams that were rejected before they reached the node or the player.
@@ -153,6 +155,7 @@ impl Engine {
             askers: Askers::default(),
             locked: locked::Locked::default(),
             unicast: Unicast::new(random.bits()),
+            waking: waking::Waking::default(),
             refused: Statistics::default(),
             must_prepare: false,
             heard_plan: None,

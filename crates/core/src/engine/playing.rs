@@ -19,10 +19,6 @@ use lanradio_wire::{FrameIndex, StationId};
 
 /// The most packets that are held. A node decides within 200 ms, which is ten packets for each rival.
 const HELD_LIMIT: usize = 64;
-/// How long a room that wakes from sleep stays silent unless it hears the others: the time to rejoin a Wi-Fi network.
-const HOLD_AFTER_SLEEP: Duration = Duration::from_secs(5);
-/// A message that has waited in its socket for longer than this may date from before the sleep.
-const FRESH_FOR: Duration = Duration::from_secs(1);
 
 /// Packets of rival leaders, with their arrival times, oldest first.
 #[derive(Debug, Default)]
@@ -38,29 +34,6 @@ impl Held {
 }
 
 impl Engine {
-    /// Reports that the computer has woken from sleep. Its music is held back, because the others may have stopped or paused it.
-    pub fn handle_wake(&mut self, now: Instant) {
-        let has_others = !self.node.config().sends || self.node.roster().peers().next().is_some();
-        if let Some(player) = self.selector.player_mut() {
-            player.handle_wake(now);
-            player.hold_until(has_others.then_some(now + HOLD_AFTER_SLEEP));
-        }
-    }
-
-    /// Releases the music after sleep, if a message that the node has accepted shows that another node plays the station too.
-    pub(super) fn release_music(&mut self, message: &Message, arrived: Instant) {
-        let is_in_touch = match message {
-            Message::Heartbeat(beat) => beat.state == State::Playing,
-            message => matches!(message, Message::Confirm(_)),
-        };
-        if is_in_touch
-            && self.now.since(arrived) < FRESH_FOR
-            && let Some(player) = self.selector.player_mut()
-        {
-            player.hold_until(None);
-        }
-    }
-
     /// Holds a packet of a rival leader.
     pub(super) fn hold(&mut self, packet: &MediaPacket<'_>, arrived: Instant) {
         if self.is_tuned_in(packet.station) {

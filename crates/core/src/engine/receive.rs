@@ -244,8 +244,10 @@ impl Engine {
         {
             self.ended = Some((beat.station, beat.term, beat.number));
         }
-        if is_accepted {
-            self.release_music(message, arrived);
+        if let Message::Heartbeat(beat) = message
+            && is_accepted
+        {
+            self.release_music(beat, arrived);
         }
         if let Message::Hush(hush) = message
             && is_accepted
