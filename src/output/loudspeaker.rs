@@ -2,6 +2,7 @@
 //!
 //! The frames that the player schedules are decoded and passed to the output: a sound device, a file or a pipe.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -46,8 +47,8 @@ pub(crate) struct Loudspeaker {
     lister: Lister,
     /// Stores the volume for the next run.
     memory: Option<RoomMemory>,
-    /// The first frame of the last hush that was passed to the output.
-    hushed_from: Option<FrameIndex>,
+    /// The frames of the last hush that was passed to the output.
+    hushed: Range<FrameIndex>,
 }
 
 impl Loudspeaker {
@@ -72,7 +73,7 @@ impl Loudspeaker {
             has_chosen_device: false,
             lister: Lister::default(),
             memory,
-            hushed_from: None,
+            hushed: Range::default(),
         })
     }
 
@@ -134,9 +135,9 @@ impl Speaker for Loudspeaker {
 
     fn follow(&mut self, selector: &mut StationSelector) {
         if let Some(player) = selector.player()
-            && let Some(from) = player.hushed_from()
-            && self.hushed_from.replace(from) != Some(from)
-            && let Some(at) = player.sounds_at(from)
+            && !player.hushed().is_empty()
+            && std::mem::replace(&mut self.hushed, player.hushed()) != self.hushed
+            && let Some(at) = player.sounds_at(self.hushed.start)
         {
             self.output.hush(at);
         }
@@ -161,7 +162,7 @@ impl Speaker for Loudspeaker {
     fn restart(&mut self) -> Result<(), AppError> {
         self.decoder = FrameDecoder::new()?;
         self.external = None;
-        self.hushed_from = None;
+        self.hushed = Range::default();
         self.output.pause();
         Ok(())
     }

@@ -335,9 +335,9 @@ impl Player {
         self.held_until = until;
     }
 
-    /// The first muted frame, if any.
-    pub fn hushed_from(&self) -> Option<FrameIndex> {
-        (!self.hushed.is_empty()).then_some(self.hushed.start)
+    /// The frames that the last Hush has muted.
+    pub fn hushed(&self) -> Range<FrameIndex> {
+        self.hushed.clone()
     }
 
     /// The received frames, including those already played.

@@ -28,12 +28,20 @@ pub fn heard_song(
     if plan.timeline.is_live() {
         return Some((OnAir::Live, 0));
     }
-    let is_hushed = heard.plus(UNHUSHABLE_FRAMES) >= hushed.start && heard < hushed.end;
-    let heard = if is_hushed { hushed.end } else { heard };
+    let heard = if is_silenced(hushed, heard) {
+        hushed.end
+    } else {
+        heard
+    };
     let (song, frames) = plan
         .awaited(next.plus(CUSHION_FRAMES))
         .or_else(|| plan.music_at(heard))?;
     Some((OnAir::Song(song), frames))
+}
+
+/// Whether users hear the silence of a Hush at frame `heard`, or are about to.
+fn is_silenced(hushed: &Range<FrameIndex>, heard: FrameIndex) -> bool {
+    heard.plus(UNHUSHABLE_FRAMES) >= hushed.start && heard < hushed.end
 }
 
 impl Planning<'_> {
@@ -183,9 +191,10 @@ impl Planning<'_> {
         }
         let until = self.horizon();
         let hushed = &self.air.hushed;
-        let from = match self.air.heard.plus(UNHUSHABLE_FRAMES) {
-            from if hushed.contains(&from) => hushed.start,
-            from => from.min(until),
+        let from = if is_silenced(hushed, self.air.heard) {
+            hushed.start
+        } else {
+            self.air.heard.plus(UNHUSHABLE_FRAMES).min(until)
         };
         // Hushing would also silence an announcement that is mixed into these frames.
         if !self.air.is_idle && from != until && !self.speaks_in(from..until) {
@@ -289,8 +298,8 @@ impl Planning<'_> {
             .last_run()
             .map_or(FrameIndex(0), |run| run.first);
         let unheard = self.air.heard.plus(UNHUSHABLE_FRAMES).max(began);
-        let unheard = if hushed.contains(&unheard) {
-            hushed.end
+        let unheard = if is_silenced(hushed, self.air.heard) {
+            hushed.end.max(began)
         } else {
             unheard
         };

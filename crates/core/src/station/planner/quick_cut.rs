@@ -19,7 +19,7 @@ impl Planning<'_> {
         // Listeners fade out in the first hushed frame, so that one stays even with a short buffer.
         let cut = self.quick_cut()?.max(hushed.start.plus(1));
         let end = self.plan.timeline.closed_end()?;
-        let (next, from) = self.next_song()?;
+        let (next, from) = self.next_song().or_else(|| self.next_fallback())?;
         let is_ready =
             next.packets.is_some() && self.frames.held_from(next.encoding, from) >= PLANNED_FRAMES;
         if end > hushed.end || cut >= hushed.end || !is_ready {
