@@ -128,7 +128,7 @@ pub enum Refusal {
     NoAnswer,
     /// The cache cannot hold the song up to that position. Releases up to 0.1.3 refuse anything 15 minutes beyond what is encoded.
     #[error(
-        "the sender cannot encode that far ahead; seek in smaller steps, or give it a larger --cache"
+        "the sender cannot encode that far ahead; seek in smaller steps, or update it and give it a larger --cache"
     )]
     NotReady,
     /// Live sound is on air, and takes precedence over the queue.

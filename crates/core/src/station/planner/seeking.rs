@@ -51,8 +51,8 @@ impl Planning<'_> {
             self.skip(song);
         } else if !self.frames.can_hold(entry.encoding, frame + PLANNED_FRAMES) {
             return Err(Refusal::NotReady);
-        } else if self.frames.held_from(entry.encoding, played) == 0 {
-            self.jump(&entry, frame)?; // there is nothing to play meanwhile
+        } else if played == 0 || self.frames.held_from(entry.encoding, played) == 0 {
+            self.jump(&entry, frame)?; // the song has only just been chosen, or is waiting already
         } else {
             self.plan.seek = Some(Seek { song, frame });
         }

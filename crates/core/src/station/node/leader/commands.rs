@@ -50,7 +50,7 @@ impl Leader {
             .changes()
             .map(|(number, change)| (None, number, change));
         let to_do: Vec<_> = self.commands.to_do.drain(..).chain(own).collect();
-        let version = node.session.plan.version();
+        let before = (node.session.plan.version(), node.session.plan.seek);
         for (to, number, change) in to_do {
             if self.commands.owed.iter().any(|owed| owed.number == number) {
                 continue;
@@ -84,7 +84,7 @@ impl Leader {
             self.with_planner(node, frames, |planning| planning.finish_seek());
             node.publish();
         }
-        if node.session.plan.version() != version {
+        if (node.session.plan.version(), node.session.plan.seek) != before {
             self.send_heartbeat(node, None);
         }
     }
