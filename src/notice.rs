@@ -38,7 +38,7 @@ pub(crate) enum Notice {
     Warning(String),
     /// The network has recovered or changed. Scripts get this as a `warning`, like the trouble itself.
     Recovered(String),
-    /// This room has switched between multicast and unicast, which is normal on Wi-Fi. Released scripts expect a `warning`.
+    /// This room has switched between multicast and unicast, which is normal on Wi-Fi.
     Delivery(String),
     /// A station is on air. The stream of another program has no term.
     OnAir {
@@ -266,9 +266,8 @@ impl Notice {
     pub(crate) fn event(&self, wall: Clock) -> Option<(&'static str, Value)> {
         Some(match self {
             Notice::Note(_) | Notice::Detail(_) => return None,
-            Notice::Warning(text) | Notice::Recovered(text) | Notice::Delivery(text) => {
-                ("warning", json!({ "text": text }))
-            }
+            Notice::Delivery(text) => ("delivery", json!({ "text": text })),
+            Notice::Warning(text) | Notice::Recovered(text) => ("warning", json!({ "text": text })),
             Notice::OnAir { station, term } => (
                 "on_air",
                 json!({ "station": station.to_string(), "term": term.map(term_json) }),

@@ -46,3 +46,10 @@ pub(crate) fn wait_warning(node: &Process, words: &str) -> serde_json::Value {
         event["text"].as_str().unwrap().contains(words)
     })
 }
+
+/// Waits for a switch between multicast and unicast whose text contains `words`.
+pub(crate) fn wait_delivery(node: &Process, words: &str) -> serde_json::Value {
+    node.wait_event_that("delivery", |event| {
+        event["text"].as_str().unwrap().contains(words)
+    })
+}

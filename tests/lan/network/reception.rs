@@ -18,7 +18,8 @@ use testkit::{
 };
 
 use super::common::{
-    BUFFER, BUFFER_MS, PLAIN, STANDBY, listen, listener_name, song, wait_frames, wait_warning,
+    BUFFER, BUFFER_MS, PLAIN, STANDBY, listen, listener_name, song, wait_delivery, wait_frames,
+    wait_warning,
 };
 
 pub(super) const GROUP: &str = "239.255.77.77";
@@ -114,16 +115,23 @@ impl Bench {
     }
 
     /// The texts of the warnings on `host`.
+    /// The texts of a node's warnings, and of its changes of delivery.
     fn warnings(&self, host: usize) -> Vec<String> {
-        let warnings = self.node(host).events_named("warning").into_iter();
+        let events = ["warning", "delivery"].map(|name| self.node(host).events_named(name));
+        let warnings = events.into_iter().flatten();
         warnings
             .map(|event| event["text"].as_str().unwrap().to_owned())
             .collect()
     }
 
-    /// Waits for a warning that contains `words`, and returns when it was written.
+    /// Waits for a warning or a change of delivery that contains `words`, and returns when it was written.
     fn wait_warning(&self, host: usize, words: &str) -> i64 {
-        written_ns(self.host(host), &wait_warning(self.node(host), words))
+        let wait = if [NO_MULTICAST, HEALED].contains(&words) {
+            wait_delivery
+        } else {
+            wait_warning
+        };
+        written_ns(self.host(host), &wait(self.node(host), words))
     }
 
     /// Like [`Bench::wait_warning`], and measures the reaction to a change made at `since_ns`.

@@ -9,7 +9,7 @@ use testkit::wifi::{AccessPoint, DTIM_3};
 use testkit::{Host, Lan, now_ns, reference, seed, sleep_until, wait_until, wav};
 
 use super::station::{SENDER, Station, decode};
-use crate::network::common::{PLAIN, STANDBY, wait_warning};
+use crate::network::common::{PLAIN, STANDBY, wait_delivery};
 use crate::repair::growth::Growth;
 use crate::repair::tuning::first_frame;
 use crate::takeover::scene::in_parallel;
@@ -140,7 +140,7 @@ fn multicast_stops_and_returns() {
     station.wait_frames(300);
     hosts.iter().for_each(Host::let_group_in);
     for host in station.rooms() {
-        wait_warning(&station.nodes[host], "multicast works again");
+        wait_delivery(&station.nodes[host], "multicast works again");
     }
     station.end();
     Figure {
