@@ -74,3 +74,16 @@ fn seek_beyond_the_cache_is_refused_with_a_remedy() {
     let error = world.ask(room, request).unwrap_err().to_string();
     assert!(error.contains("--cache"), "{error}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn seek_is_cancelled_when_its_sender_dies() {
+    let (mut world, room) = recording(false, &flags());
+    world.change(room, Change::Seek(45 * MINUTE));
+    world.run(1.0);
+    world.kill(world.running()[1]);
+    world.run(6.0);
+    assert_eq!(world.queue(room)["seeking_to_ms"], Value::Null);
+    assert!(world[room].says("the seek was cancelled"));
+    assert!(matches!(world[room].runs()[..], [("hour", _, 300..)]));
+}

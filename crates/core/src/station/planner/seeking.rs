@@ -3,6 +3,7 @@
 use super::{Notice, PLANNED_FRAMES, Planning};
 use crate::station::plan::Seek;
 use crate::station::queue::Entry;
+use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Outcome, Refusal};
 
 impl Planning<'_> {
@@ -22,7 +23,7 @@ impl Planning<'_> {
         }
         self.plan.seek = None;
         let horizon = self.horizon();
-        let is_lost = !entry.is_whole() && entry.frames().is_some_and(|end| frame >= end);
+        let is_lost = !entry.is_whole() && self.frames.held_from(entry.encoding, frame) == 0;
         if is_lost || self.seek_now(&entry, frame).is_err() {
             let text = format!("the seek was cancelled: {}", Refusal::NotHeld);
             self.planner.notices.push_back(Notice::Warning(text));
@@ -44,11 +45,10 @@ impl Planning<'_> {
         let Some(expected) = entry.expected_frames() else {
             return self.jump(&entry, frame.min(encoded)); // a pipe cannot be read ahead
         };
-        if !self.is_encoding_towards(&entry, frame) {
-            return self.seek_now(&entry, frame);
-        }
-        if frame >= expected {
+        if entry.frames().is_none() && frame >= expected.max(encoded) {
             self.skip(song);
+        } else if !self.is_encoding_towards(&entry, frame) {
+            self.seek_now(&entry, frame)?;
         } else if !self.frames.can_hold(entry.encoding, frame + PLANNED_FRAMES) {
             return Err(Refusal::NotReady);
         } else if played == 0 || self.frames.held_from(entry.encoding, played) == 0 {
@@ -70,6 +70,9 @@ impl Planning<'_> {
     /// Whether the song is still being encoded, and less than a second from `frame` on is here.
     fn is_encoding_towards(&self, entry: &Entry, frame: u64) -> bool {
         let ready = self.frames.end(entry.encoding).saturating_sub(frame);
-        entry.frames().is_none() && ready < PLANNED_FRAMES
+
+        entry.frames().is_none()
+            && ready < PLANNED_FRAMES
+            && self.may_arrive(entry, Asset::Audio(entry.encoding))
     }
 }
