@@ -149,7 +149,6 @@ pub enum SiteCommand {
     /// Set how many wishes of one guest can wait in a queue.
     WishLimit,
     /// Send the music to each room separately, which suits Wi-Fi.
-    #[value(alias = "unicast")]
     SeparateStreams,
     /// Take a station that is not in use off the list.
     RemoveStation,

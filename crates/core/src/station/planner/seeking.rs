@@ -70,7 +70,6 @@ impl Planning<'_> {
     /// Whether the song is still being encoded, and less than a second from `frame` on is here.
     fn is_encoding_towards(&self, entry: &Entry, frame: u64) -> bool {
         let ready = self.frames.end(entry.encoding).saturating_sub(frame);
-
         entry.frames().is_none()
             && ready < PLANNED_FRAMES
             && self.may_arrive(entry, Asset::Audio(entry.encoding))
