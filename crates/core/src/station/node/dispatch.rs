@@ -221,11 +221,11 @@ impl Node {
             Continue(is_accepted) => is_accepted,
             // The heartbeat that makes a node give up its leader was rejected, so the node does not join with it.
             Break(transition @ Transition::Wait(_)) => {
-                self.change_role(transition);
+                self.become_next(transition);
                 false
             }
             Break(transition) => {
-                self.change_role(transition);
+                self.become_next(transition);
                 self.step(from, message, arrived);
                 !matches!(transition, Transition::Join { .. })
             }

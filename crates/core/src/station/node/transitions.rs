@@ -1,4 +1,4 @@
-//! Role transitions. Only this file changes the role.
+//! Role transitions. Only the `become_*` functions change the role.
 
 use std::ops::ControlFlow::Break;
 
@@ -22,13 +22,13 @@ impl Node {
     /// Carries out the transition that a handler has returned. Returns false if there is none.
     pub(super) fn apply(&mut self, flow: Flow) -> bool {
         if let Break(transition) = flow {
-            self.change_role(transition);
+            self.become_next(transition);
         }
         flow.is_break()
     }
 
     /// The transition table.
-    pub(super) fn change_role(&mut self, transition: Transition) {
+    pub(super) fn become_next(&mut self, transition: Transition) {
         let node = &mut self.common;
         match (&mut self.role, transition) {
             (Role::Founding(_), Transition::Found) if node.session.quorum > 1 => {
