@@ -90,25 +90,25 @@ fn stop_holds_through_any_three_partitions(quorum: Option<u16>) {
         let mut house = House::new(3, || Flags { quorum, ..flags() });
         let mut stopped = [false; 3];
         for (step, networks) in sequence.into_iter().chain([PARTITIONS[0]]).enumerate() {
+            let slept = [0, 1, 2].map(|room| house.world[house.rooms[room]].is_asleep);
             house.split(&networks, sleeps);
-            let at_first = house.listen(4.0);
-            let later = house.listen(0.3);
+            let heard = [4.0, 0.3, 1.0, 0.3].map(|seconds| house.listen(seconds));
+            let [_, during_hold, _, after_hold] = &heard;
             let majority = Vec::from_iter((0..3).filter(|room| networks[*room] == 0));
             // Two of the four nodes are on the first computer.
             let can_play = !majority.is_empty() && (quorum.is_none() || networks[0] == 0);
             let is_over = stopped.contains(&true);
-            let case =
-                format!("{sequence:?}, step {step}, sleep: {sleeps}: {at_first:?}, {later:?}");
-            assert!(
-                (0..3).all(|room| !(stopped[room] && at_first[room])),
-                "{case}"
-            );
-            assert!(
-                majority
-                    .iter()
-                    .all(|room| later[*room] == (can_play && !is_over)),
-                "{case}"
-            );
+            let case = format!("{sequence:?}, step {step}, sleep: {sleeps}: {heard:?}");
+            for room in (0..3).filter(|room| stopped[*room]) {
+                assert!(heard.iter().all(|sounds| !sounds[room]), "{case}");
+            }
+            let plays = can_play && !is_over;
+            for &room in &majority {
+                // A room that wakes may hold its music back for five seconds.
+                let is_held = slept[room] && !during_hold[room];
+                assert!(during_hold[room] == plays || is_held, "{case}");
+                assert_eq!(after_hold[room], plays, "{case}");
+            }
             if is_over || !can_play {
                 continue;
             }
