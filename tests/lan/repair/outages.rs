@@ -9,6 +9,8 @@ use crate::takeover::song::Song;
 use crate::takeover::wire::Wire;
 
 const SECOND: i64 = 1_000_000_000;
+/// The buffer of [`Scene::start`].
+const BUFFER_NS: i64 = 2 * SECOND;
 
 /// The listener that has no outage.
 pub(crate) const STEADY: usize = 1;
@@ -136,8 +138,20 @@ fn listener_that_was_cut_off_or_stopped_misses_only_frames_of_its_outage() {
         assert_heard_or_concealed(&scene, outage.host, &wire);
         // Frames may have been in flight when the outage began, and the link and the decoder need a moment to recover.
         let time_ns = outage.from_ns - SECOND / 2..outage.ended_ns + SECOND / 2;
-        let mut wrong = reference::different(&scene.heard(outage.host), &sent);
+        let heard = scene.heard(outage.host);
+        let mut wrong = reference::different(&heard, &sent);
         wrong.retain(|index| !time_ns.contains(&wire.frame(*index).at_ns));
+        if outage.way == Way::Asleep {
+            // The frames in its buffer were due during the sleep. They are muted, with a fade, unless it hears the leader first.
+            let buffered_ns = time_ns.start - BUFFER_NS..time_ns.start;
+            let is_muted = |index: usize| {
+                let mut around = heard[index.saturating_sub(1)..=index + 1].iter();
+                around.any(|block| block.iter().all(|sample| *sample == 0))
+            };
+            wrong.retain(|&index| {
+                !(buffered_ns.contains(&wire.frame(index).at_ns) && is_muted(index))
+            });
+        }
         assert!(wrong.is_empty(), "{:?}: blocks {wrong:?}", outage.way);
     }
 }
