@@ -20,7 +20,7 @@ licences() { # licences TRIPLE: ours, and those of all that is linked in; each t
     crates=$(cargo tree --locked --edges normal,no-proc-macro --target "$1" --prefix none --no-dedupe --format '{p}  {l}  {r}' | grep -v '^lanradio[ -]' | sort -u)
     printf 'lanradio is under the MIT licence or Apache-2.0, at your choice. It contains:\n\n%s\n\n' "$crates"
     {
-        sha256sum LICENSE-* src/server/web/page/*.LICENSE
+        sha256sum LICENSE-* web/*.LICENSE
         while read -r name number _; do
             find "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"$name-${number#v}" -maxdepth 2 -type f \
                 \( -iname 'licen[cs]e*' -o -iname 'copying*' -o -iname 'notice*' \) -exec sha256sum {} +
@@ -87,7 +87,7 @@ env -i "$(program_of amd64)" --generate "$work/share"
 gzip -9n "$work"/share/man/man1/*
 install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md CONTRIBUTING.md LICENSE-*
 # The manual, and the pictures and licences to which the README links.
-find docs assets/README.md assets/*.png src/server/web/page/*.LICENSE -type f -exec install -D -m 644 {} "$work/share/doc/lanradio/{}" \;
+find docs assets/README.md assets/*.png web/*.LICENSE -type f -exec install -D -m 644 {} "$work/share/doc/lanradio/{}" \;
 install -m 644 -t "$work/share/doc/lanradio" packaging/copyright
 licences x86_64-unknown-linux-gnu >"$work/share/doc/lanradio/LICENSES.txt"
 printf 'lanradio (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' \

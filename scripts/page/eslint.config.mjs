@@ -4,7 +4,7 @@ import js from '@eslint/js';
 export default [
   js.configs.recommended,
   {
-    files: ['src/**/*.js'],
+    files: ['web/**/*.js'],
     // The type check finds undefined names, and knows the browser's.
     rules: { 'no-undef': 'off', eqeqeq: 'error', 'prefer-const': 'error' },
   },

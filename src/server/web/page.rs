@@ -25,20 +25,27 @@ use crate::api::http::client::Client;
 use crate::api::http::response::{content, refused};
 use crate::server::qr_code;
 
+/// The path of one of the page's files, which are in `web/`.
+macro_rules! web_path {
+    ($name:literal) => {
+        concat!(env!("CARGO_MANIFEST_DIR"), "/web/", $name)
+    };
+}
+
 /// `connect-src http:` lets the page reach another node when its own is gone.
 const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; \
                       connect-src 'self' http:; manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; \
                       form-action 'none'";
 const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
 /// The name and the content of the icon for a phone's home screen. iOS takes no SVG for that.
-const ICON: (&str, &[u8]) = ("icon.png", include_bytes!("page/icon.png"));
+const ICON: (&str, &[u8]) = ("icon.png", include_bytes!(web_path!("icon.png")));
 /// The longest label of a domain name (RFC 1035, section 2.3.4).
 const MAX_LABEL_BYTES: usize = 63;
 /// zlib's default. The files are small, and a browser asks for each only once.
 const COMPRESSION_LEVEL: u8 = 6;
 
 macro_rules! files {
-    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("page/", $name)))),*] };
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(web_path!($name)))),*] };
 }
 
 /// The name and the source of each file that the page loads.
@@ -170,7 +177,7 @@ fn html(has_passphrase: bool) -> String {
     let preloads: Vec<String> = modules
         .map(|(name, _)| format!(r#"<link rel="modulepreload" href="{}/{name}">"#, *FOLDER))
         .collect();
-    include_str!("page/page.html")
+    include_str!(web_path!("page.html"))
         .replace("{{preloads}}", &preloads.join("\n"))
         .replace("{{folder}}", &FOLDER)
         .replace("{{key}}", if has_passphrase { "set" } else { "none" })
@@ -244,7 +251,7 @@ fn without_comments(source: &str) -> String {
 
 /// `GET /opus-decoder.js`: libopus as WebAssembly, which the page loads when the user starts to listen. Its licence is beside the file.
 async fn decoder() -> Response {
-    content(JAVASCRIPT, include_str!("page/opus-decoder.min.js"))
+    content(JAVASCRIPT, include_str!(web_path!("opus-decoder.min.js")))
 }
 
 #[derive(Deserialize)]
