@@ -2,10 +2,12 @@
 //
 // A command shows at once: until the node reports its effect, the page applies the command to the node's latest report.
 
+/** @import { ApiRequest, CommandRoute, ResponseOf } from './request-types.js' */
 /** @import { Change, Topic } from './store.js' */
 
-import { now, randomId } from './browser.js';
+import { now } from './browser.js';
 import { call, Refusal } from './node.js';
+import { withId } from './requests.js';
 import { readRole } from './session.js';
 import { notify, state, update } from './store.js';
 
@@ -21,28 +23,32 @@ export const commands = new EventTarget();
 /**
  * Sends a command, after the earlier ones of its lane. Resolves to the response, or shows the error and resolves to null.
  * `apply` makes the change in a shallow copy of the topic, and returns whether that made a difference.
- * @param {string} path The part after /api/v1/.
- * @param {Record<string, unknown>} body
+ * @template {CommandRoute} R
+ * @param {ApiRequest<R>} request
  * @param {Partial<Pick<Change, 'topic' | 'lane' | 'apply'>>} options
- * @returns {Promise<any>}
+ * @returns {Promise<ResponseOf<R> | null>}
  */
-export function command(path, body = {}, { topic = 'site', lane = topic, apply = () => false } = {}) {
+export function command(request, { topic = 'site', lane = topic, apply = () => false } = {}) {
+  const { route, path, body = {} } = request;
   /** @type {Change} */
-  const change = { path, body, topic, lane, apply, isSent: false, answeredAt: null };
+  const change = { route, path, body, topic, lane, apply, isSent: false, answeredAt: null };
   // A slider passes many values. Only the last one that is waiting matters.
   const isSuperseded = (/** @type {Change} */ other) => other.lane === lane && !other.isSent && 'percent' in other.body && 'percent' in body;
   update({ pending: [...state.pending.filter(other => !isSuperseded(other)), change] });
-  const turn = Promise.resolve(lanes.get(lane)).then(() => state.pending.includes(change) ? send(change) : null);
+  const turn = Promise.resolve(lanes.get(lane)).then(() => state.pending.includes(change) ? send(request, change) : null);
   lanes.set(lane, turn);
   return turn;
 }
 
-/** @param {Change} change */
-async function send(change) {
+/**
+ * @template {CommandRoute} R
+ * @param {ApiRequest<R>} request
+ * @param {Change} change
+ */
+async function send(request, change) {
   change.isSent = true;
   try {
-    // Every attempt has the same id, so the command is carried out once.
-    return await call(change.path, { ...change.body, id: randomId() });
+    return await call(withId(request));
   } catch (error) {
     update({ pending: state.pending.filter(other => other !== change) });
     notify(/** @type {Error} */ (error).message);

@@ -4,7 +4,8 @@
 
 /** @import { Entry } from './types.js' */
 
-import { Refusal, request } from './node.js';
+import { fetchOnce, Refusal } from './node.js';
+import { get, getArtwork } from './requests.js';
 import { showsOwnStation } from './stations.js';
 
 const MOST_LOADING = 3;
@@ -28,7 +29,7 @@ const loading = new Set();
  * The path of the artwork of a song in the shown queue. A queue's own paths work only on the nodes of its station.
  * @param {Entry | undefined} song
  */
-export const coverOf = song => showsOwnStation() && song?.cover || song?.library_id && `/api/v1/library/songs/${song.library_id}/cover` || null;
+export const coverOf = song => showsOwnStation() && song?.cover || song?.library_id && get('library/songs/{id}/cover', { id: song.library_id }).path || null;
 
 /** @param {string} path */
 export const cachedCover = path => cache.get(path)?.url;
@@ -76,7 +77,7 @@ async function load(path) {
  * @param {Picture} [known]
  */
 async function fetchPicture(path, known) {
-  const response = await request(path, { timeoutMs: TIMEOUT_MS, isCached: true });
+  const response = await fetchOnce(getArtwork(path), { timeoutMs: TIMEOUT_MS, isCached: true });
   const etag = response.headers.get('etag');
   const blob = await response.blob();
   if (etag && etag === known?.etag) return known;

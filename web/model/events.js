@@ -1,13 +1,15 @@
 // Keeps the state up to date: from the node's event stream, and by polling if another station is shown.
 
+/** @import { ResponseOf } from './request-types.js' */
 /** @import { Queue, QueueJson, Room, Site } from './types.js' */
 
 import { now } from './browser.js';
 import { commands, settle } from './commands.js';
 import { call, findNode, Refusal, searches, urlOf } from './node.js';
+import { get } from './requests.js';
 import { readRole } from './session.js';
 import { password, setPassword } from './signing.js';
-import { choiceOf, shownStation, showsOwnStation, stationPath } from './stations.js';
+import { choiceOf, shownStation, showsOwnStation, toStation } from './stations.js';
 import { choose, EMPTY_QUEUE, EMPTY_SITE, isStaff, state, update } from './store.js';
 
 /** A node sends an event at least every 5 s. After this long without one, the page checks on it. */
@@ -25,7 +27,7 @@ let attempts = 0;
 let polled = '';
 
 /** Two more than are listed, so that the last listed song can be moved down. */
-const windowQuery = () => `around=${state.listed + 2}`;
+const around = () => state.listed + 2;
 
 /** Opens the event stream again. A hidden page has none, because a browser's pages share a few connections to each node. */
 export async function connect() {
@@ -35,7 +37,7 @@ export async function connect() {
   if (document.hidden) return;
   try {
     await readRole();
-    const url = await urlOf('GET', `/api/v1/events?${windowQuery()}&site`);
+    const url = await urlOf(get('events', { around: around(), site: '' }));
     if (attempt === attempts) stream = open(url);
   } catch (error) {
     if (!(error instanceof Refusal && error.status === 401)) findNode();
@@ -45,7 +47,7 @@ export async function connect() {
 /** @param {string} url */
 function open(url) {
   const source = new EventSource(url);
-  /** @type {Record<string, (data: any) => void>} */
+  /** @type {{ [R in 'queue' | 'rooms' | 'site']: (data: ResponseOf<R>) => void } & { alive: () => void }} */
   const handlers = {
     queue: queue => update({ queue: received(queue) }),
     rooms: ({ rooms }) => update({ peers: rooms }),
@@ -85,9 +87,9 @@ function handleSite(site) {
  * @param {() => void} makeChange
  */
 function keepQueueCurrent(makeChange) {
-  const before = stationPath('');
+  const before = toStation(get('queue')).path;
   makeChange();
-  if (stationPath('') !== before) {
+  if (toStation(get('queue')).path !== before) {
     for (const change of state.pending) if (change.topic === 'otherQueue') change.apply = () => false;
     polled = '';
     update({ otherQueue: EMPTY_QUEUE });
@@ -96,10 +98,11 @@ function keepQueueCurrent(makeChange) {
 }
 
 async function poll() {
-  const path = stationPath(`queue?${windowQuery()}`);
+  const request = toStation(get('queue', { around: around() }));
+  const { path } = request;
   if (document.hidden || state.lock || showsOwnStation() || !shownStation() || polled === path) return;
   polled = path;
-  const queue = await call(path).then(received, error => error.status === 404 ? { ...EMPTY_QUEUE } : state.otherQueue);
+  const queue = await call(request).then(received, error => error.status === 404 ? { ...EMPTY_QUEUE } : state.otherQueue);
   if (polled !== path) return;
   polled = '';
   update({ otherQueue: queue });

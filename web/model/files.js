@@ -1,6 +1,8 @@
 // Files that travel between the device and the node in one request, such as backups, spreadsheets and sounds.
 
-import { Refusal, request } from './node.js';
+/** @import { ApiRequest, FileRoute, GetRoute } from './request-types.js' */
+
+import { fetchOnce, Refusal } from './node.js';
 import { notify } from './store.js';
 
 /** Long enough for a minute of uncompressed sound over a poor connection. */
@@ -8,12 +10,12 @@ const TRANSFER_MS = 300000;
 
 /**
  * Resolves to the node's response, or throws an error that can be shown.
- * @param {string} path The part after /api/v1/.
- * @param {File} file
+ * @template {FileRoute} R
+ * @param {ApiRequest<R>} request
  */
-export async function upload(path, file) {
+export async function upload(request) {
   try {
-    return await (await request(`/api/v1/${path}`, { body: file, timeoutMs: TRANSFER_MS })).json();
+    return await (await fetchOnce(request, { timeoutMs: TRANSFER_MS })).json();
   } catch (error) {
     throw error instanceof Refusal ? error : new Error('The file could not be sent. Choose it again.');
   }
@@ -21,12 +23,12 @@ export async function upload(path, file) {
 
 /**
  * Saves a response as a file. A link would not do, because a signature is good for one request only.
- * @param {string} path The part after /api/v1/.
+ * @param {ApiRequest<GetRoute>} request
  * @param {string} name
  */
-export async function download(path, name) {
+export async function download(request, name) {
   try {
-    const href = URL.createObjectURL(await (await request(`/api/v1/${path}`)).blob());
+    const href = URL.createObjectURL(await (await fetchOnce(request)).blob());
     Object.assign(document.createElement('a'), { href, download: name }).click();
     setTimeout(URL.revokeObjectURL, TRANSFER_MS, href);
     notify(`Downloaded ${name}`);

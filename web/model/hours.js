@@ -3,6 +3,7 @@
 /** @import { ScheduleJson } from './timetable/types.js' */
 
 import { call } from './node.js';
+import { get } from './requests.js';
 import { state } from './store.js';
 import { isSameName } from './text.js';
 
@@ -17,8 +18,7 @@ import { isSameName } from './text.js';
  */
 export async function readHours() {
   // A span that is running ends today or tomorrow.
-  /** @type {ScheduleJson | null} */
-  const schedule = state.site.timetable?.rules ? await call('schedule?days=2').catch(() => null) : null;
+  const schedule = state.site.timetable?.rules ? await call(get('schedule', { days: 2 })).catch(() => null) : null;
   return station => schedule ? hoursOf(schedule, station) : 'none';
 }
 

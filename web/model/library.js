@@ -1,11 +1,13 @@
 // Adding to the queue from the library, and editing playlists and radios.
 
-/** @import { Choice, Song } from './types.js' */
+/** @import { ApiRequest, CommandRoute } from './request-types.js' */
+/** @import { Choice, LibraryChoice, Song } from './types.js' */
 
 import { command } from './commands.js';
 import { call } from './node.js';
 import { upcoming } from './queue.js';
-import { queueTopic, shownStation, showsOwnStation, stationLabel, stationPath, usedStations } from './stations.js';
+import { get, post } from './requests.js';
+import { queueTopic, shownStation, showsOwnStation, stationLabel, toStation, usedStations } from './stations.js';
 import { notify } from './store.js';
 import { count, titleOf } from './text.js';
 
@@ -21,7 +23,7 @@ const MOST_SAVED = 1000;
 export async function enqueue(choice, name, when) {
   const where = usedStations().length > 1 ? ` in ${stationLabel(shownStation()?.name ?? null)}` : '';
   notify(`Adding “${name}”…`);
-  const response = await command(stationPath('enqueue'), { ...choice, when }, { topic: queueTopic() });
+  const response = await command(toStation(post('enqueue', { ...choice, when })), { topic: queueTopic() });
   if (!response) return;
   const what = response.added > 1 ? `“${name}” (${count(response.added, 'song')})` : `“${name}”`;
   const message = when === 'next' ? `${what} plays next` : `Added ${what} to the queue`;
@@ -30,38 +32,37 @@ export async function enqueue(choice, name, when) {
 
 /**
  * Sends a command, and confirms it with `message`. Resolves to whether it succeeded.
- * @param {string} path
- * @param {Record<string, unknown>} body
+ * @param {ApiRequest<CommandRoute>} request
  * @param {string} message
  * @param {() => unknown} [undo]
  */
-async function edit(path, body, message, undo) {
-  const isDone = Boolean(await command(path, body));
+async function edit(request, message, undo) {
+  const isDone = Boolean(await command(request));
   if (isDone) notify(message, undo && { label: 'Undo', run: undo });
   return isDone;
 }
 
-export const rescan = () => edit('library/rescan', {}, 'Checking the folders for changes');
+export const rescan = () => edit(post('library/rescan'), 'Checking the folders for changes');
 
-export const forgetFolders = () => edit('library/rescan', { forget: true }, 'Removed the unavailable folders from the library');
+export const forgetFolders = () => edit(post('library/rescan', { forget: true }), 'Removed the unavailable folders from the library');
 
 /** @param {string} name */
-export const createPlaylist = name => edit('playlists/save', { name, songs: [] }, `Created “${name}”`);
+export const createPlaylist = name => edit(post('playlists/save', { name, songs: [] }), `Created “${name}”`);
 
 /**
  * @param {string} name
- * @param {Choice} choice
+ * @param {LibraryChoice} choice
  */
-export const addToPlaylist = (name, choice) => edit('playlists/add', { name, ...choice }, `Added to “${name}”`);
+export const addToPlaylist = (name, choice) => edit(post('playlists/add', { name, ...choice }), `Added to “${name}”`);
 
 /** @param {string} name */
 export async function saveQueue(name) {
   const message = `Saved the queue as “${name}”`;
-  if (showsOwnStation()) return edit('playlists/save', { name, queue: true }, message);
-  const queue = await call(stationPath(`queue?around=${MOST_SAVED}`)).catch(error => notify(error.message));
+  if (showsOwnStation()) return edit(post('playlists/save', { name, queue: true }), message);
+  const queue = await call(toStation(get('queue', { around: MOST_SAVED }))).catch(error => notify(error.message));
   if (!queue) return false;
-  const songs = [...queue.songs.filter((/** @type {{ state: string }} */ song) => song.state === 'playing'), ...upcoming(queue)];
-  return edit('playlists/save', { name, songs: songs.flatMap(song => song.library_id ?? []) }, message);
+  const songs = [...queue.songs.filter(song => song.state === 'playing'), ...upcoming(queue)];
+  return edit(post('playlists/save', { name, songs: songs.flatMap(song => song.library_id ?? []) }), message);
 }
 
 /**
@@ -69,7 +70,7 @@ export async function saveQueue(name) {
  * @param {number} position
  * @param {number} to
  */
-export const moveInPlaylist = (name, position, to) => command('playlists/move', { name, position, to });
+export const moveInPlaylist = (name, position, to) => command(post('playlists/move', { name, position, to }));
 
 /**
  * @param {string} name
@@ -78,32 +79,33 @@ export const moveInPlaylist = (name, position, to) => command('playlists/move', 
  */
 export function removeFromPlaylist(name, position, song) {
   const undo = async () => {
-    const list = await call(`playlists?name=${encodeURIComponent(name)}&limit=1`).catch(error => notify(error.message));
-    if (list && await addToPlaylist(name, { songs: [song.id] }) && position < list.total) moveInPlaylist(name, list.total, position);
+    const list = await call(get('playlists', { name, limit: 1 })).catch(error => notify(error.message));
+    if (!list || !('songs' in list)) return;
+    if (await addToPlaylist(name, { songs: [song.id] }) && position < list.total) moveInPlaylist(name, list.total, position);
   };
-  return edit('playlists/remove', { name, position }, `Removed “${titleOf(song)}”`, song.title === undefined ? undefined : undo);
+  return edit(post('playlists/remove', { name, position }), `Removed “${titleOf(song)}”`, song.title === undefined ? undefined : undo);
 }
 
 /**
  * @param {string} name
  * @param {string} new_name
  */
-export const renamePlaylist = (name, new_name) => edit('playlists/rename', { name, new_name }, `Renamed to “${new_name}”`);
+export const renamePlaylist = (name, new_name) => edit(post('playlists/rename', { name, new_name }), `Renamed to “${new_name}”`);
 
 /** @param {string} name */
-export const deletePlaylist = name => edit('playlists/delete', { name }, `Deleted “${name}”`);
+export const deletePlaylist = name => edit(post('playlists/delete', { name }), `Deleted “${name}”`);
 
 /**
  * @param {string} name
  * @param {string} address
  */
-export const saveRadio = (name, address) => edit('radios/save', { name, address }, `Saved “${name}”`);
+export const saveRadio = (name, address) => edit(post('radios/save', { name, address }), `Saved “${name}”`);
 
 /**
  * @param {string} name
  * @param {string} address
  */
-export const deleteRadio = (name, address) => edit('radios/delete', { name }, `Deleted “${name}”`, () => saveRadio(name, address));
+export const deleteRadio = (name, address) => edit(post('radios/delete', { name }), `Deleted “${name}”`, () => saveRadio(name, address));
 
 /**
  * Saves a radio under another name.
@@ -111,4 +113,4 @@ export const deleteRadio = (name, address) => edit('radios/delete', { name }, `D
  * @param {string} newName
  * @param {string} address
  */
-export const renameRadio = async (name, newName, address) => await saveRadio(newName, address) && Boolean(await command('radios/delete', { name }));
+export const renameRadio = async (name, newName, address) => await saveRadio(newName, address) && Boolean(await command(post('radios/delete', { name })));

@@ -2,10 +2,11 @@
 
 /** @import { Decoder } from './player.js' */
 
-import { now, randomId, remember, sleep } from './browser.js';
+import { now, remember, sleep } from './browser.js';
 import { handOver } from './hand-over.js';
-import { findNode, isVisiting, nodeOrigin, PROBE_MS, Refusal, request } from './node.js';
+import { fetchOnce, findNode, isVisiting, nodeOrigin, PROBE_MS, Refusal } from './node.js';
 import { Player, RATE } from './player.js';
+import { get, withUniqueUrl } from './requests.js';
 import { notify, state, update } from './store.js';
 
 /** @typedef {{ context: AudioContext, decoder?: Decoder, player?: Player }} Session */
@@ -97,7 +98,7 @@ async function repeat(own, work, pauseMs) {
 async function readTime(own, decoder) {
   const began = now();
   performance.clearResourceTimings();
-  const response = await request(`/api/v1/time?${randomId()}`, { timeoutMs: PROBE_MS });
+  const response = await fetchOnce(withUniqueUrl(get('time')), { timeoutMs: PROBE_MS });
   const { station, heard_us } = await response.json();
   if (!own.player || own.player.station !== station) {
     own.player?.stop();
@@ -111,7 +112,7 @@ async function readTime(own, decoder) {
 
 /** @param {Player} player */
 async function fetchSound(player) {
-  const response = await request(`/api/v1/sound?station=${player.station}&from=${player.wanted}`, { timeoutMs: PROBE_MS });
+  const response = await fetchOnce(get('sound', { station: player.station, from: player.wanted }), { timeoutMs: PROBE_MS });
   if (player.handleSound(new DataView(await response.arrayBuffer()))) await fetchSound(player);
   if (player.lagMs !== state.listening?.lagMs) report();
 }

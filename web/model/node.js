@@ -4,8 +4,11 @@
 // would not let the new page play without another tap, though. So a page that plays stays open and visits the other node across origins,
 // which that node allows if the request has its id (see visitors.rs). Such requests have no custom headers, and so need no preflight.
 
+/** @import { ApiRequest, JsonRoute, ResponseOf, Route } from './request-types.js' */
+
 import { sleep } from './browser.js';
 import { handOver } from './hand-over.js';
+import { get } from './requests.js';
 import { password, sign } from './signing.js';
 import { notify, state, update } from './store.js';
 
@@ -42,29 +45,40 @@ export const nodeOrigin = () => current.origin;
 
 /**
  * The URL for one request, signed if the site has a passphrase.
- * @param {'GET' | 'POST'} method
- * @param {string} path
- * @param {{ body?: string, node?: Node, signal?: AbortSignal }} options
+ * @param {ApiRequest} request
+ * @param {{ node?: Node, signal?: AbortSignal }} options
  */
-export async function urlOf(method, path, { body, node = current, signal = AbortSignal.timeout(TIMEOUT_MS) } = {}) {
+export async function urlOf(request, { node = current, signal = AbortSignal.timeout(TIMEOUT_MS) } = {}) {
   const at = (/** @type {string} */ path) => new URL(node.id ? `${path}${path.includes('?') ? '&' : '?'}node=${node.id}` : path, node.origin);
-  if (!state.hasPassphrase || !password) return at(path).href;
-  const nonce = await (await fetch(at('/nonce'), { cache: 'no-store', signal })).text();
-  return sign(method, at(path), nonce, body);
+  if (!state.hasPassphrase || !password) return at(request.path).href;
+  const nonce = await (await fetch(at(get('/nonce').path), { cache: 'no-store', signal })).text();
+  return sign(request.method, at(request.path), nonce, textOf(request));
 }
 
 /**
- * Makes one request, a POST if it has a body. Throws a `Refusal` for an error status, and any other error if the node does not answer.
- * With `isCached`, the signature goes into a header, because a URL that is new each time would defeat the browser's cache.
- * @param {string} path
- * @param {{ body?: string | Blob, node?: Node, timeoutMs?: number, isCached?: boolean }} options
+ * The body of a POST, unless it is a file.
+ * @param {ApiRequest} request
  */
-export async function request(path, { body, node, timeoutMs = TIMEOUT_MS, isCached = false } = {}) {
-  const [method, signal] = /** @type {const} */ ([body === undefined ? 'GET' : 'POST', AbortSignal.timeout(timeoutMs)]);
+function textOf({ method, body, file }) {
+  if (method === 'GET' || file) return undefined;
+  return body ? JSON.stringify(body) : '';
+}
+
+/**
+ * Makes one request. Throws a `Refusal` for an error status, and any other error if the node does not answer.
+ * With `isCached`, the signature goes into a header, because a URL that is new each time would defeat the browser's cache.
+ * @template {Route} R
+ * @param {ApiRequest<R>} request
+ * @param {{ node?: Node, timeoutMs?: number, isCached?: boolean }} options
+ * @returns {Promise<Omit<Response, 'json'> & { json: () => Promise<ResponseOf<R>> }>}
+ */
+export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCached = false } = {}) {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const body = request.file ?? textOf(request);
   const send = async (isInHeader = false) => {
-    const url = await urlOf(method, path, { body: typeof body === 'string' ? body : undefined, node, signal });
+    const url = await urlOf(request, { node, signal });
     const [address, signature] = isInHeader ? url.split(/[?&]signature=/) : [url];
-    return fetch(address, { method, signal, headers: signature ? [['x-lanradio-signature', signature]] : [], body: body === undefined ? null : new Blob([body]) });
+    return fetch(address, { method: request.method, signal, headers: signature ? [['x-lanradio-signature', signature]] : [], body: body === undefined ? null : new Blob([body]) });
   };
   let response = await send(isCached && !isVisiting());
   // The site's name can pass to another node between the nonce and the request, and an older node does not know the header.
@@ -77,14 +91,14 @@ export async function request(path, { body, node, timeoutMs = TIMEOUT_MS, isCach
 
 /**
  * Makes a request to the API and returns its JSON. If the node does not answer, it tries twice more, each time after finding a node.
- * @param {string} path The part after /api/v1/.
- * @param {object} [body]
- * @returns {Promise<any>}
+ * @template {JsonRoute} R
+ * @param {ApiRequest<R>} request
+ * @returns {Promise<ResponseOf<R>>}
  */
-export async function call(path, body) {
+export async function call(request) {
   for (let attempt = 0; attempt < 3; attempt++) {
     try {
-      return await (await request(`/api/v1/${path}`, { body: body && JSON.stringify(body) })).json();
+      return await (await fetchOnce(request)).json();
     } catch (error) {
       if (error instanceof Refusal) throw error;
       await Promise.race([findNode(), sleep(TIMEOUT_MS / 2)]);
@@ -146,7 +160,7 @@ const firstOf = (nodes, probe) => Promise.any(nodes.map(node => probe(node).then
  * @param {Node} node
  */
 const answers = ({ origin }) =>
-  fetch(`${origin}/qr.svg?address=${new URL(origin).host}`, { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(PROBE_MS) });
+  fetch(origin + get('/qr.svg', { address: new URL(origin).host }).path, { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(PROBE_MS) });
 
 /** @param {Node} node */
-const admitsVisit = node => answers(node).then(() => request('/api/v1/rooms', { node }));
+const admitsVisit = node => answers(node).then(() => fetchOnce(get('rooms'), { node }));

@@ -3,15 +3,17 @@
 // The user never names a station. The page takes one that no other room would hear, or else starts one, which ends by itself once its
 // rooms have left.
 
+/** @import { BodyOf } from './request-types.js' */
 /** @import { Choice, QueueJson, Room } from './types.js' */
 
 import { command, expected } from './commands.js';
 import { chooseStation } from './events.js';
 import { readHours } from './hours.js';
 import { undo } from './queue.js';
+import { post } from './requests.js';
 import { lastingNote, sendBack, tune } from './rooms.js';
 import { readCurrent, reportStart } from './starting.js';
-import { findStation, isOn, roomsLabel, roomsOn, shownStation, stationPath } from './stations.js';
+import { findStation, isOn, roomsLabel, roomsOn, shownStation, toStation } from './stations.js';
 import { notify } from './store.js';
 import { count } from './text.js';
 
@@ -45,8 +47,10 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
   // The page may be showing another station's queue, or none yet.
   const before = isNew ? null : await readCurrent(station);
   const old = before?.songs.find(song => song.state === 'playing');
+  /** @type {BodyOf<'enqueue'>} */
   const placement = keepsQueue ? { when: 'now' } : { when: 'replace', keep_wishes: true, repeat: await shouldRepeat(target, before, moved, isLasting) };
-  const added = await command(stationPath('enqueue', station), { ...choice, ...placement, shuffle, start_at: startAt }, { lane: 'play' });
+  const enqueue = post('enqueue', { ...choice, ...placement, shuffle, start_at: startAt });
+  const added = await command(toStation(enqueue, station), { lane: 'play' });
   if (!added) return;
 
   const hasMoved = (await Promise.all(moved.map(room => tune(room, target ?? '', isLasting, isNew)))).every(Boolean);

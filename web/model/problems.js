@@ -2,7 +2,8 @@
 
 /** @import { Problem, Room } from './types.js' */
 
-import { Refusal, request } from './node.js';
+import { fetchOnce, Refusal } from './node.js';
+import { postEmpty } from './requests.js';
 import { notify, state } from './store.js';
 import { isSameName } from './text.js';
 
@@ -31,7 +32,7 @@ export async function dismissListener(name) {
   const leader = state.peers.find(peer => peer.role === 'leader');
   const node = leader?.page && !leader.is_here ? { origin: new URL(leader.page).origin, id: leader.id } : undefined;
   try {
-    await request(`/dismiss?name=${encodeURIComponent(name)}`, { body: '', node });
+    await fetchOnce(postEmpty('/dismiss', { name }), { node });
     notify(`Dismissed ${name}`);
   } catch (error) {
     notify(error instanceof Refusal && ![404, 409].includes(error.status) ? error.message : elsewhere);

@@ -1,11 +1,13 @@
 // Playback and queue commands for the shown station. They name songs by id, so two people who edit at once do not mix them up.
 
+/** @import { ApiRequest, CommandRoute, StationRoute } from './request-types.js' */
 /** @import { Entry, Queue } from './types.js' */
 
 import { now } from './browser.js';
 import { command, expected, pendingIf } from './commands.js';
+import { post } from './requests.js';
 import { reportStart } from './starting.js';
-import { queueTopic, shownStation, stationPath } from './stations.js';
+import { queueTopic, shownStation, toStation } from './stations.js';
 import { notify } from './store.js';
 import { count, titleOf } from './text.js';
 
@@ -22,32 +24,30 @@ export function positionOf(queue) {
 
 /**
  * The waiting songs in the order in which they play. In a loop, some of them are listed before the current song.
- * @param {Queue} queue
+ * @param {Pick<Queue, 'songs'>} queue
  */
 export function upcoming({ songs }) {
   const next = songs.findIndex(song => song.state === 'playing') + 1;
   return [...songs.slice(next), ...songs.slice(0, next)].filter(song => song.state === 'waiting');
 }
 
-/** @param {string[]} names */
-export const pendingFor = (...names) => pendingIf(({ path }) => names.some(name => path === stationPath(name)));
+/** @param {(StationRoute & CommandRoute)[]} routes */
+export const pendingFor = (...routes) => pendingIf(({ path }) => routes.some(route => path === toStation(post(route)).path));
 
 /**
- * @param {string} name
- * @param {Record<string, unknown>} [body]
+ * @param {ApiRequest<StationRoute & CommandRoute>} request
  * @param {(queue: Queue) => boolean} [apply]
  */
-const send = (name, body, apply) => command(stationPath(name), body, { topic: queueTopic(), apply });
+const send = (request, apply) => command(toStation(request), { topic: queueTopic(), apply });
 
 /**
  * Sends a command that ends the current song, and shows the song `to` until the node reports any other one.
- * @param {string} name
- * @param {Record<string, unknown>} body
+ * @param {ApiRequest<StationRoute & CommandRoute>} request
  * @param {string | undefined} to
  */
-function switchSong(name, body, to) {
+function switchSong(request, to) {
   const from = playingOf(shownQueue())?.id;
-  return send(name, body, queue => {
+  return send(request, queue => {
     const playing = playingOf(queue);
     const at = queue.songs.findIndex(song => song.id === to);
     if (playing && playing.id !== from || to && at < 0) return false;
@@ -60,12 +60,12 @@ function switchSong(name, body, to) {
 export function skip() {
   const queue = shownQueue();
   const next = upcoming(queue).find(song => !song.unavailable) ?? (queue.repeat === 'all' ? queue.songs[0] : undefined);
-  switchSong('next', { song: playingOf(queue)?.id }, next?.id);
+  switchSong(post('next', { song: playingOf(queue)?.id }), next?.id);
 }
 
 export function previous() {
   const { songs } = shownQueue();
-  switchSong('previous', {}, songs[Math.max(0, songs.findIndex(song => song.state === 'playing') - 1)].id);
+  switchSong(post('previous'), songs[Math.max(0, songs.findIndex(song => song.state === 'playing') - 1)].id);
 }
 
 /**
@@ -75,7 +75,7 @@ export function previous() {
 export async function playNow(song) {
   if (upcoming(shownQueue())[0]?.id !== song.id && playingOf(shownQueue())) move(song, 0);
   const report = reportStart(shownStation(), `“${titleOf(song)}”`);
-  if (await switchSong('play', { song: song.id }, song.id)) await report(({ id }) => id === song.id);
+  if (await switchSong(post('play', { song: song.id }), song.id)) await report(({ id }) => id === song.id);
 }
 
 /** @param {Entry} song */
@@ -86,13 +86,13 @@ export async function playNext(song) {
 export function togglePause() {
   const queue = shownQueue();
   const changes = { paused: !queue.paused, position_ms: positionOf(queue), at: now() };
-  send(changes.paused ? 'pause' : 'resume', {}, queue => queue.paused !== changes.paused && Boolean(Object.assign(queue, changes)));
+  send(post(changes.paused ? 'pause' : 'resume'), queue => queue.paused !== changes.paused && Boolean(Object.assign(queue, changes)));
 }
 
 /** @param {number} to_ms */
 export function seek(to_ms) {
   const since = now();
-  send('seek', { to_ms }, queue => {
+  send(post('seek', { to_ms }), queue => {
     if (Math.abs((queue.seeking_to_ms ?? Infinity) - to_ms) < 1000) return false;
     const position_ms = to_ms + (queue.paused ? 0 : now() - since);
     const differs = Math.abs(positionOf(queue) - position_ms) > 2000;
@@ -102,12 +102,12 @@ export function seek(to_ms) {
 }
 
 export async function shuffle() {
-  if (await send('shuffle')) notify('Shuffled the upcoming songs');
+  if (await send(post('shuffle'))) notify('Shuffled the upcoming songs');
 }
 
 export function cycleRepeat() {
   const repeat = /** @type {const} */ ({ off: 'all', all: 'one', one: 'off' })[shownQueue().repeat];
-  send('repeat', { mode: repeat }, queue => queue.repeat !== repeat && Boolean(Object.assign(queue, { repeat })));
+  send(post('repeat', { mode: repeat }), queue => queue.repeat !== repeat && Boolean(Object.assign(queue, { repeat })));
 }
 
 /**
@@ -121,7 +121,7 @@ export function move({ id }, place) {
   const playing = queue.songs.findIndex(song => song.state === 'playing');
   const hasWrapped = queue.songs.some((song, n) => song.state === 'waiting' && n < playing);
   const before = upcoming(queue).filter(song => song.id !== id)[place]?.id ?? (hasWrapped ? queue.songs[playing].id : undefined);
-  return send('move', { song: id, before }, queue => {
+  return send(post('move', { song: id, before }), queue => {
     const from = queue.songs.findIndex(song => song.id === id);
     const others = queue.songs.filter(song => song.id !== id);
     const to = before ? others.findIndex(song => song.id === before) : others.length;
@@ -132,20 +132,19 @@ export function move({ id }, place) {
 }
 
 /** @param {Entry} song */
-export const remove = song => discard('remove', { song: song.id }, [song], `Removed “${titleOf(song)}”`);
+export const remove = song => discard(post('remove', { song: song.id }), [song], `Removed “${titleOf(song)}”`);
 
-export const clear = () => discard('clear', {}, upcoming(shownQueue()), 'Cleared the queue');
+export const clear = () => discard(post('clear'), upcoming(shownQueue()), 'Cleared the queue');
 
 /**
  * Sends a command that removes songs, and offers to undo it.
- * @param {string} name
- * @param {Record<string, unknown>} body
+ * @param {ApiRequest<StationRoute & CommandRoute>} request
  * @param {Entry[]} songs
  * @param {string} message
  */
-async function discard(name, body, songs, message) {
+async function discard(request, songs, message) {
   const [station, ids] = [shownStation(), new Set(songs.map(song => song.id))];
-  const isDone = await send(name, body, queue => {
+  const isDone = await send(request, queue => {
     const before = queue.songs.length;
     queue.songs = queue.songs.filter(song => !ids.has(song.id));
     return queue.songs.length < before;
@@ -158,6 +157,6 @@ async function discard(name, body, songs, message) {
  * @param {{ name: string | null, is_here?: boolean } | undefined} station
  */
 export async function undo(station = shownStation()) {
-  const response = await command(stationPath('undo', station), {}, { topic: queueTopic() });
+  const response = await command(toStation(post('undo'), station), { topic: queueTopic() });
   if (response) notify(response.added ? `Put back ${count(response.added, 'song')}` : 'Stopped the music');
 }

@@ -4,7 +4,8 @@
 
 import { command } from './commands.js';
 import { call } from './node.js';
-import { findStation, isOn, roomsLabel, roomsOn, stationName, stationPath } from './stations.js';
+import { get, post } from './requests.js';
+import { findStation, isOn, roomsLabel, roomsOn, stationName, toStation } from './stations.js';
 import { notify, state } from './store.js';
 import { withNote } from './text.js';
 
@@ -13,6 +14,7 @@ import { withNote } from './text.js';
  * @typedef {{ name: string, lane: string, percent: number, limit: number, muted: boolean, setPercent: (percent: number) => void,
  *   setMuted: (muted: boolean) => void }} Volume
  */
+/** @typedef {{ percent?: number, muted?: boolean }} Level */
 
 /**
  * Returns a function that gives a room these fields, for `command`.
@@ -36,7 +38,7 @@ const setting = ({ id }, fields) => (/** @type {Site} */ site) => {
 export async function tune(room, station, isLasting, isNew = false) {
   const apply = setting(room, { off: station === null, station: station || null });
   const body = { room: room.id, ...station === null ? { off: true } : { station, temporary_station: isNew }, temporary: !isLasting };
-  return Boolean(await command('site/tune', body, { lane: room.id, apply }));
+  return Boolean(await command(post('site/tune', body), { lane: room.id, apply }));
 }
 
 /** @param {Room} room As it was before a move. */
@@ -51,8 +53,7 @@ export const mayGoBack = () => Boolean(state.site.timetable?.rules);
  */
 export async function lastingNote(moved) {
   if (!mayGoBack() || !moved.length) return '';
-  /** @type {Site | null} */
-  const site = await call('site').catch(() => null);
+  const site = await call(get('site')).catch(() => null);
   // A room that was away already keeps its home, or has just returned there.
   const staying = moved.filter(({ id, temporary }) => !temporary && site?.rooms.some(room => room.id === id && !room.temporary));
   return staying.length ? `${roomsLabel(staying)} will not go back automatically.` : '';
@@ -86,9 +87,9 @@ const limitOf = rooms => Math.max(...rooms.flatMap(room => room.speakers).map(sp
 export function volumeOfRoom(room) {
   // A room with an earlier release can be reached only through its station.
   const isOutdated = room.speakers.some(speaker => speaker.outdated);
-  const [path, target] = isOutdated ? [stationPath('volume', findStation(room.station)), room.name] : ['site/volume', room.id];
-  /** @type {(body: object, fields: Partial<Room>) => unknown} */
-  const send = (body, fields) => command(path, { room: target, ...body }, { lane: room.id, apply: setting(room, fields) });
+  const requestFor = (/** @type {Level} */ level) => isOutdated ? toStation(post('volume', { room: room.name, ...level }), findStation(room.station)) : post('site/volume', { room: room.id, ...level });
+  /** @type {(level: Level, fields: Partial<Room>) => unknown} */
+  const send = (level, fields) => command(requestFor(level), { lane: room.id, apply: setting(room, fields) });
   return {
     name: room.name,
     lane: room.id,
@@ -100,7 +101,7 @@ export function volumeOfRoom(room) {
   };
 }
 
-/** @typedef {Site & { levels?: Record<string, { percent?: number, muted?: boolean }> }} SiteWithLevels `levels` has pending changes. */
+/** @typedef {Site & { levels?: Record<string, Level> }} SiteWithLevels `levels` has pending changes. */
 
 /**
  * The rooms of a station as one, as loud as the loudest. The node keeps their balance, so their own sliders wait for its report.
@@ -114,8 +115,8 @@ export function volumeOfStation(site, station) {
   const levelOf = (/** @type {SiteWithLevels} */ site) => ({
     percent: Math.max(...roomsOf(site).map(room => room.volume_percent ?? 0)), muted: roomsOf(site).every(room => room.muted), ...site.levels?.[lane],
   });
-  const [path, target] = station.on_air ? [stationPath('volume', station), { all: true }] : ['site/volume', { station: station.name ?? '' }];
-  const send = (/** @type {{ percent?: number, muted?: boolean }} */ change) => command(path, { ...target, ...change }, {
+  const requestFor = (/** @type {Level} */ level) => station.on_air ? toStation(post('volume', { all: true, ...level }), station) : post('site/volume', { station: station.name ?? '', ...level });
+  const send = (/** @type {Level} */ change) => command(requestFor(change), {
     lane,
     apply: (/** @type {SiteWithLevels} */ site) => {
       const before = levelOf(site);

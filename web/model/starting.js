@@ -9,7 +9,8 @@ import { now, sleep } from './browser.js';
 import { expected } from './commands.js';
 import { call } from './node.js';
 import { problemsOfRoom, problemsOfStation } from './problems.js';
-import { roomsLabel, roomsOn, stationPath } from './stations.js';
+import { get } from './requests.js';
+import { roomsLabel, roomsOn, toStation } from './stations.js';
 import { notify, state } from './store.js';
 import { withNote } from './text.js';
 
@@ -33,7 +34,7 @@ const latest = new Map();
  * @param {Target | undefined} station
  * @returns {Promise<QueueJson | null>}
  */
-export const readCurrent = station => call(stationPath('queue?around=0', station)).catch(() => null);
+export const readCurrent = station => call(toStation(get('queue', { around: 0 }), station)).catch(() => null);
 
 /**
  * Shows that the music is on its way. Call the result once the node has taken the request, to report how that ends.

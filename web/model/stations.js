@@ -2,8 +2,10 @@
 //
 // People think in rooms, so the page calls a station after its rooms, and remembers the user's choice as a room.
 
+/** @import { ApiRequest, StationRoute } from './request-types.js' */
 /** @import { Room, Site, Station } from './types.js' */
 
+import { withStation } from './requests.js';
 import { EMPTY_SITE, state } from './store.js';
 import { isSameName } from './text.js';
 
@@ -76,9 +78,9 @@ export const showsOwnStation = () => shownStation()?.is_here ?? !(state.chosen &
 export const queueTopic = () => showsOwnStation() ? 'queue' : 'otherQueue';
 
 /**
- * The path of a request to a station, after /api/v1/.
- * @param {string} request
+ * Addresses a request to a station.
+ * @template {StationRoute} R
+ * @param {ApiRequest<R>} request
  * @param {{ name: string | null, is_here?: boolean } | undefined} station
  */
-export const stationPath = (request, station = shownStation()) =>
-  !station || station.is_here ? request : `stations/${encodeURIComponent(station.name || '-')}/${request}`;
+export const toStation = (request, station = shownStation()) => !station || station.is_here ? request : withStation(request, station.name);

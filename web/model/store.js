@@ -1,5 +1,6 @@
 // The page's state. Every change goes through `update`, which draws the page again.
 
+/** @import { CommandRoute } from './request-types.js' */
 /** @import { View } from '../vendor.js' */
 /** @import { Peer, Queue, Site } from './types.js' */
 
@@ -7,7 +8,7 @@ import { recall, recallJson, remember } from './browser.js';
 
 /**
  * @typedef {'queue' | 'otherQueue' | 'site'} Topic
- * @typedef {{ path: string, body: Record<string, unknown>, topic: Topic, lane: string, apply: (shown: any) => boolean,
+ * @typedef {{ route: CommandRoute, path: string, body: object, topic: Topic, lane: string, apply: (shown: any) => boolean,
  *   isSent: boolean, answeredAt: number | null }} Change A command whose effect the node has not reported yet.
  * @typedef {{ id: string, file: File, title: string, isQueued: boolean, stage: 'waiting' | 'sending' | 'added' | 'done' | 'failed',
  *   note: string, share: number | null, request?: XMLHttpRequest }} Upload Unless `isQueued`, it only joins the library.
@@ -64,7 +65,8 @@ export const state = {
 
 let draw = () => {};
 let isDrawDue = false;
-let toastTimer = 0;
+/** @type {ReturnType<typeof setTimeout> | undefined} */
+let toastTimer;
 
 /** @param {() => void} listener */
 export function subscribe(listener) {

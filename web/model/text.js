@@ -37,7 +37,7 @@ export const dotted = (...parts) => parts.filter(Boolean).join(' · ');
  */
 export const withNote = (message, note) => note ? `${message.replace(/\.$/, '')}. ${note}` : message;
 
-/** @param {{ title?: string }} song */
+/** @param {{ title?: string | null }} song */
 export const titleOf = song => song.title || 'Untitled';
 
 /**

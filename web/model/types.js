@@ -20,7 +20,8 @@
  * @typedef {Pick<Api.Site, 'name' | 'stations' | 'playlists' | 'radios' | 'library' | 'rooms' | 'problems' | 'key' | 'guests'
  *   | 'guest_uploads' | 'wish_limit' | 'unicast' | 'max_volume_percent' | 'host_name'> & Partial<Pick<Api.Site, 'timetable'>>} Site
  *
- * @typedef {Api.MissingSong & Partial<Api.Song>} Song A song that is not in the library has only `id`, `available` and perhaps `title`.
+ * @typedef {Api.MissingSong & Partial<Omit<Api.Song, keyof Api.MissingSong>>} Song
+ *   A song that is not in the library has only `id`, `available` and perhaps `title`.
  * @typedef {Api.Album} Album
  * @typedef {Api.Artist} Artist
  * @typedef {Api.Genre} Genre
@@ -28,7 +29,8 @@
  * @typedef {Api.Folder} Folder
  * @typedef {Api.LibrarySource} Source
  * @typedef {{ songs: string[] } | { album: string } | { artist: string } | { genre: string } | { year: string } | { folder: string }
- *   | { playlist: string } | { radio: string }} Choice
+ *   } LibraryChoice
+ * @typedef {LibraryChoice | { playlist: string } | { radio: string }} Choice
  */
 
 export {};

@@ -1,9 +1,11 @@
 // Uploads of music files to the node, one at a time: into the queue of its own station, or only into its library.
 
+/** @import { KeyOfAny, ResponseOf } from './request-types.js' */
 /** @import { Upload } from './store.js' */
 
 import { randomId } from './browser.js';
 import { findNode, isVisiting, urlOf } from './node.js';
+import { postFile } from './requests.js';
 import { state, update } from './store.js';
 import { duration } from './text.js';
 
@@ -56,8 +58,8 @@ async function sendNext() {
     await findNode();
     change(upload, { stage: 'failed', note: 'The connection was lost.' });
   };
-  const path = upload.isQueued ? 'songs' : 'library/uploads/add';
-  const url = await urlOf('POST', `/api/v1/${path}?name=${encodeURIComponent(upload.file.name)}`).catch(fail);
+  const route = upload.isQueued ? 'songs' : 'library/uploads/add';
+  const url = await urlOf(postFile(route, upload.file, { name: upload.file.name })).catch(fail);
   if (!url || !state.uploads.includes(upload)) return;
   // Progress events would make a visitor's request need a preflight.
   if (!isVisiting()) {
@@ -87,7 +89,15 @@ function readResponse(upload, text, status) {
   change(upload, { stage: status ? 'done' : 'added', title, note: `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}${warning ? `; ${warning}` : ''}` });
 }
 
-/** @param {string} lines One JSON object on each. */
+/**
+ * @typedef {ResponseOf<'songs' | 'library/uploads/add'>} Line
+ * @typedef {{ [Field in KeyOfAny<Line>]?: Extract<Line, Record<Field, unknown>>[Field] }} MergedLines
+ */
+
+/**
+ * @param {string} lines One JSON object on each.
+ * @returns {MergedLines}
+ */
 function merged(lines) {
   try {
     return Object.assign({}, ...lines.split('\n').filter(Boolean).map(line => JSON.parse(line)));

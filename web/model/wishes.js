@@ -4,7 +4,8 @@
 
 import { recallJson, remember } from './browser.js';
 import { command } from './commands.js';
-import { queueTopic, shownStation, stationPath } from './stations.js';
+import { post } from './requests.js';
+import { queueTopic, shownStation, toStation } from './stations.js';
 import { notify } from './store.js';
 
 /** A guest gets another tag with each new IP address. */
@@ -29,11 +30,12 @@ export const isOwnWish = song => song.wish && song.state === 'waiting' && tags.i
 export async function wish(choice, name) {
   const station = shownStation();
   notify(`Adding “${name}”…`);
-  const response = await command(stationPath('enqueue', station), { ...choice, when: 'wish' }, { topic: queueTopic() });
-  if (!response) return;
-  tags = [...new Set([...tags, tagOf(response.first)])].slice(-MOST_TAGS);
+  const response = await command(toStation(post('enqueue', { ...choice, when: 'wish' }), station), { topic: queueTopic() });
+  const song = response?.first;
+  if (!song) return;
+  tags = [...new Set([...tags, tagOf(song)])].slice(-MOST_TAGS);
   remember('wishes', JSON.stringify(tags));
-  notify(`Your wish “${name}” is in the queue`, { label: 'Undo', run: () => withdraw(response.first, name, station) });
+  notify(`Your wish “${name}” is in the queue`, { label: 'Undo', run: () => withdraw(song, name, station) });
 }
 
 /**
@@ -41,5 +43,5 @@ export async function wish(choice, name) {
  * @param {string} name
  */
 export async function withdraw(song, name, station = shownStation()) {
-  if (await command(stationPath('withdraw', station), { song }, { topic: queueTopic() })) notify(`Withdrew your wish “${name}”`);
+  if (await command(toStation(post('withdraw', { song }), station), { topic: queueTopic() })) notify(`Withdrew your wish “${name}”`);
 }

@@ -1,13 +1,14 @@
 // The banner that every tab shows while the emergency alarm is on.
 
 import { command } from '../model/commands.js';
+import { post } from '../model/requests.js';
 import { isStaff, notify, state } from '../model/store.js';
 import { html } from '../vendor.js';
 import { button } from './parts.js';
 import { item, openSheet } from './sheet.js';
 
 async function clear() {
-  const response = await command('alarm/clear', {}, { lane: 'alarm' });
+  const response = await command(post('alarm/clear'), { lane: 'alarm' });
   if (response) notify(['Ended the emergency alarm', ...response.warnings ?? []].join('. '));
 }
 

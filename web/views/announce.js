@@ -23,7 +23,8 @@ export function Announce() {
   const [outcome, setOutcome] = useState('Play a voice memo of up to one minute over the music.');
   const send = async (/** @type {File[]} */ [file]) => {
     setOutcome(`Sending ${file.name}…`);
-    setOutcome(await announce(file, [target, hasChime ? 'chime' : ''].filter(Boolean)));
+    const room = new URLSearchParams(target).getAll('room');
+    setOutcome(await announce(file, { room, everywhere: target === 'everywhere' ? '' : undefined, chime: hasChime ? '' : undefined }));
   };
   const { stations, rooms } = state.site;
   return html`<section id="announce" class="card stack" aria-labelledby="announce-title">

@@ -1,7 +1,9 @@
 // The views of the library's albums, artists, genres, years and folders, and of a search.
 
-/** @import { Album, Folder, Song, Year } from '../model/types.js' */
+/** @import { ApiRequest, KeyOfAny, PagedRoute, ResponseOf } from '../model/request-types.js' */
+/** @import { Folder, Song, Year } from '../model/types.js' */
 
+import { get } from '../model/requests.js';
 import { linkTo } from '../model/route.js';
 import { isGuest, state } from '../model/store.js';
 import { count, dotted } from '../model/text.js';
@@ -13,24 +15,26 @@ import { heading, menuButton } from './play-menu.js';
 
 /**
  * A list of the library, which is loaded again when the library changes.
- * @param {string} path
- * @param {string[]} fields
+ * @template {PagedRoute} R
+ * @template {KeyOfAny<ResponseOf<R>>} Field
+ * @param {ApiRequest<R>} request
+ * @param {Field[]} fields
  */
-const useLibrary = (path, ...fields) => useList(`library/${path}`, fields, state.site.library.revision);
+const useLibrary = (request, ...fields) => useList(request, fields, state.site.library.revision);
 
 const untagged = () => html`These songs have no such tags. You can find them
   ${isGuest() ? ' with the search' : html` under <a href=${linkTo('library', 'folders')}>Folders</a>`}.`;
 
 export function Albums() {
-  const { list, footer } = useLibrary('albums', 'albums');
+  const { list, footer } = useLibrary(get('library/albums'), 'albums');
   return [list && (list.total ? albumGrid(list.albums) : empty('album', 'No albums', untagged())), footer];
 }
 
 /** @param {{ name: string }} props `name` is the album's id. */
 export function AlbumView({ name: id }) {
-  const { list, footer } = useLibrary(`albums/${encodeURIComponent(id)}`, 'songs');
+  const { list, footer } = useLibrary(get('library/albums/{id}', { id }), 'songs');
   if (!list) return footer;
-  const { album, songs } = /** @type {{ album: Album, songs: Song[] }} */ (list);
+  const { album, songs } = list;
   const hasDiscs = songs.some(song => (song.disc ?? 1) > 1);
   const number = (/** @type {Song} */ { disc, track }) => html`<small class="track number">${hasDiscs && track ? `${disc ?? 1}.` : ''}${track}</small>`;
   const track = (/** @type {Song} */ song) =>
@@ -44,18 +48,18 @@ export function AlbumView({ name: id }) {
 }
 
 export function Artists() {
-  const { list, footer } = useLibrary('artists', 'artists');
+  const { list, footer } = useLibrary(get('library/artists'), 'artists');
   return [list && (list.total ? artistList(list.artists) : empty('artist', 'No artists', untagged())), footer];
 }
 
 export function Genres() {
-  const { list, footer } = useLibrary('genres', 'genres');
+  const { list, footer } = useLibrary(get('library/genres'), 'genres');
   return [list && (list.total ? genreList(list.genres) : empty('song', 'No genres', untagged())), footer];
 }
 
 /** Each decade, newest first, followed by its years. */
 export function Years() {
-  const { value, error } = useJson('library/years?limit=1000', state.site.library.revision);
+  const { value, error } = useJson(get('library/years', { limit: 1000 }), state.site.library.revision);
   if (!value) return html`<p class=${error ? 'hint' : 'hint pending'}>${error || 'Loading…'}</p>`;
   /** @type {Year[]} */
   const years = [...value.years].reverse();
@@ -75,12 +79,12 @@ export function Years() {
  * @param {'artist' | 'genre' | 'year'} kind
  */
 const groupView = kind => function GroupView(/** @type {{ name: string }} */ { name }) {
-  const [choice, query] = [choiceOf(kind, name), `${kind}=${encodeURIComponent(name)}`];
-  const albums = useLibrary(`albums?${query}`, 'albums');
-  const { list, footer } = useLibrary(`songs?${query}`, 'songs');
+  const choice = choiceOf(kind, name);
+  const albums = useLibrary(get('library/albums', choice), 'albums');
+  const { list, footer } = useLibrary(get('library/songs', choice), 'songs');
   return [
     heading({ choice, name, details: list ? count(list.total, 'song') : '', art: groupCover(kind, name) }),
-    albums.list?.total > 0 && html`<h2>Albums</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
+    albums.list && albums.list.total > 0 && html`<h2>Albums</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
     list && html`<h2>Songs</h2>${songList(list.songs, choice)}`,
     footer,
   ];
@@ -97,7 +101,7 @@ function folderRow({ name, path, songs }) {
 
 /** @param {{ name?: string }} props `name` is the folder's path. */
 export function FolderView({ name: path = '' }) {
-  const { list, footer } = useLibrary(`folders?path=${encodeURIComponent(path)}`, 'folders', 'songs');
+  const { list, footer } = useLibrary(get('library/folders', { path }), 'folders', 'songs');
   const parts = path.split('/');
   return [
     path && heading({ choice: { folder: path }, name: parts[parts.length - 1], details: parts.slice(0, -1).join(' / '), art: cover('folder', parts[parts.length - 1]) }),
@@ -108,7 +112,7 @@ export function FolderView({ name: path = '' }) {
 
 /** @param {{ text: string }} props */
 function Results({ text }) {
-  const { list, footer } = useLibrary(`search?q=${encodeURIComponent(text)}`, 'songs');
+  const { list, footer } = useLibrary(get('library/search', { q: text }), 'songs');
   if (!list) return footer;
   const { songs, albums = [], artists = [], genres = [] } = list;
   const groups = albums.length + artists.length + genres.length;

@@ -20,7 +20,7 @@ import { item } from './sheet.js';
  * In a list that can be played as a whole, which is `within`, a tap by staff plays on from the song, and a button opens its menu.
  * Elsewhere a tap opens the menu, and the button does the most common thing: staff play the song next, and guests wish for it.
  * @param {Song} song
- * @param {{ within?: Choice, key?: string, leading?: View, details?: string, trailing?: View, extras?: () => View }} options
+ * @param {{ within?: Choice, key?: string, leading?: View, details?: string | null, trailing?: View, extras?: () => View }} options
  */
 export function songRow(song, { within, key = song.id, leading, details = dotted(song.artist, song.album), trailing, extras } = {}) {
   const { id, artist, artists = artist ? [artist] : [], album_id, available: isAvailable } = song;
@@ -74,7 +74,7 @@ export function groupRow(kind, { name, albums, songs }) {
   return row({ key: name, open: linkTo('library', `${kind}s`, name), leading: groupCover(kind, name), title: name, details, trailing });
 }
 
-/** @type {(kind: 'artist' | 'genre' | 'year', name: string) => Choice} */
+/** @type {(kind: 'artist' | 'genre' | 'year', name: string) => { artist: string } | { genre: string } | { year: string }} */
 export const choiceOf = (kind, name) => ({ artist: { artist: name }, genre: { genre: name }, year: { year: name } })[kind];
 
 /** @type {(kind: 'artist' | 'genre' | 'year', name: string) => View} */

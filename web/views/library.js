@@ -2,6 +2,7 @@
 
 import { rescan } from '../model/library.js';
 import { play } from '../model/play.js';
+import { get } from '../model/requests.js';
 import { go, linkTo } from '../model/route.js';
 import { EMPTY_SITE, isGuest, isStaff, state } from '../model/store.js';
 import { count, digits } from '../model/text.js';
@@ -30,9 +31,11 @@ const addMusic = () => go('settings', 'music');
 /** @param {{ sections: typeof SECTIONS, current: string }} props */
 function Summary({ sections, current }) {
   const { songs, scanning, revision } = state.site.library;
-  const summary = useJson('library', revision).value;
-  const unavailable = summary?.unavailable;
-  const shown = sections.filter(({ id, needsTags }) => !needsTags || id === current || summary?.[id] > 0);
+  const summary = useJson(get('library'), revision).value;
+  const unavailable = summary?.unavailable ?? 0;
+  /** @type {Record<string, number | undefined>} */
+  const tagged = { genres: summary?.genres, years: summary?.years };
+  const shown = sections.filter(({ id, needsTags }) => !needsTags || id === current || tagged[id]);
   const [choice, name] = [{ folder: '' }, 'All songs'];
   const extras = () => item('repeat', 'Check the folders for changes', rescan);
   return html`<header class="title">

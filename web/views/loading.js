@@ -1,9 +1,11 @@
 // Hooks that load JSON for a view. Each has one request under way at a time, and keeps showing what it has while it loads again.
 
+/** @import { ApiRequest, GetRoute, JsonRoute, KeyOfAny, PagedRoute, ResponseOf } from '../model/request-types.js' */
 /** @import { View } from '../vendor.js' */
 
 import { sleep } from '../model/browser.js';
 import { call } from '../model/node.js';
+import { withRange } from '../model/requests.js';
 import { html, useLayoutEffect, useRef, useState } from '../vendor.js';
 import { button, More } from './parts.js';
 
@@ -18,12 +20,13 @@ const MOST_REMEMBERED = 20;
 const remembered = new Map();
 
 /**
+ * @template T
  * @param {string} key What to load; empty for nothing.
  * @param {unknown[]} versions It is loaded again when one of these changes.
- * @param {() => Promise<any>} load
+ * @param {() => Promise<T>} load
  */
 export function useLoad(key, versions, load) {
-  const [result, setResult] = useState({ key: '', value: /** @type {any} */ (null), error: '' });
+  const [result, setResult] = useState({ key: '', value: /** @type {T | null} */ (null), error: '' });
   const [attempt, setAttempt] = useState(0);
   const previous = useRef({ key: '', done: Promise.resolve() });
   useLayoutEffect(() => {
@@ -43,20 +46,27 @@ export function useLoad(key, versions, load) {
 }
 
 /**
- * @param {string} path The part after /api/v1/; empty for nothing.
+ * @template {GetRoute & JsonRoute} R
+ * @param {ApiRequest<R> | null} request
  * @param {unknown} version
  */
-export const useJson = (path, version) => useLoad(path, [version], () => call(path));
+export const useJson = (request, version) => useLoad(request?.path ?? '', [version], async () => request && call(request));
 
 /**
  * A list that grows as the user scrolls. `footer` goes below it, and loads the next page or shows an error.
- * @param {string} path The part after /api/v1/.
- * @param {string[]} fields The arrays that make up the list, in their order.
+ * @template {PagedRoute} R
+ * @template {KeyOfAny<ResponseOf<R>>} Field
+ * @param {ApiRequest<R>} request
+ * @param {Field[]} fields The arrays that make up the list, in their order.
  * @param {unknown} version
- * @returns {{ list: any, footer: View }} `list` is the first response with the arrays of all pages, or null.
+ * @returns {{ list: Extract<ResponseOf<R>, Record<Field, unknown[]>> | null, footer: View }}
+ *   `list` is the first response with the arrays of all pages, or null.
  */
-export function useList(path, fields, version) {
-  const lengthOf = (/** @type {any} */ list) => fields.reduce((sum, field) => sum + (list?.[field]?.length ?? 0), 0);
+export function useList(request, fields, version) {
+  const { path } = request;
+  /** @type {(list: any, field: Field) => unknown[]} */
+  const itemsOf = (list, field) => list?.[field] ?? [];
+  const lengthOf = (/** @type {unknown} */ list) => fields.reduce((sum, field) => sum + itemsOf(list, field).length, 0);
   const [grown, setGrown] = useState({ path, length: 0 });
   const loaded = useLoad(path, [version, grown], async () => {
     const known = remembered.get(path);
@@ -64,8 +74,9 @@ export function useList(path, fields, version) {
     let list = known?.version === version && lengthOf(known) < Math.min(wanted, known.total) ? known : null;
     do {
       const offset = lengthOf(list);
-      const page = await call(`${path}${path.includes('?') ? '&' : '?'}offset=${offset}&limit=${Math.min(wanted - offset, LARGEST_PAGE)}`);
-      const joined = Object.fromEntries(fields.map(field => [field, [...list?.[field] ?? [], ...page[field] ?? []]]));
+      /** @type {ResponseOf<PagedRoute>} */
+      const page = await call(withRange(request, offset, Math.min(wanted - offset, LARGEST_PAGE)));
+      const joined = Object.fromEntries(fields.map(field => [field, [...itemsOf(list, field), ...itemsOf(page, field)]]));
       list = { ...page, ...list, ...joined, total: lengthOf(page) ? page.total : offset, version };
     } while (lengthOf(list) < Math.min(wanted, list.total));
     remembered.delete(path);

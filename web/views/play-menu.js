@@ -1,7 +1,7 @@
 // The ways to play something from the library: its menu, and the buttons above an album, an artist, a folder or a playlist.
 
 /** @import { View } from '../vendor.js' */
-/** @import { Choice } from '../model/types.js' */
+/** @import { Choice, LibraryChoice } from '../model/types.js' */
 
 import { chooseStation } from '../model/events.js';
 import { addToPlaylist, enqueue } from '../model/library.js';
@@ -35,7 +35,7 @@ export const askPlaylistName = (title, verb, submit, value = '') => openForm(tit
 });
 
 /**
- * @param {Choice} choice
+ * @param {LibraryChoice} choice
  * @param {string} name
  */
 export const openPlaylists = (choice, name) => openSheet('Add to a playlist', name, () => [

@@ -4,6 +4,7 @@
 
 import { forgetFolders } from '../model/library.js';
 import { dismissListener, isLostListener } from '../model/problems.js';
+import { get } from '../model/requests.js';
 import { isStaff, state } from '../model/store.js';
 import { count, dotted } from '../model/text.js';
 import { html } from '../vendor.js';
@@ -18,7 +19,7 @@ const MOST_SHOWN = 3;
 
 /** The node forgets all folders that are away at once, so this lists them. One that only hangs is not among them. */
 function AwayFolders() {
-  const { value, error } = useJson('library', state.site.library.revision);
+  const { value, error } = useJson(get('library'), state.site.library.revision);
   if (!value) return html`<p class="inset">${error || 'Loading…'}</p>`;
   /** @type {Source[]} */
   const away = value.sources.filter((/** @type {Source} */ source) => !source.available);

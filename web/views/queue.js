@@ -7,7 +7,8 @@ import { coverOf } from '../model/covers.js';
 import { listMore, MOST_LISTED } from '../model/events.js';
 import { saveQueue } from '../model/library.js';
 import { clear, move, pendingFor, playingOf, playNext, playNow, remove, shownQueue, undo, upcoming } from '../model/queue.js';
-import { stationPath } from '../model/stations.js';
+import { get } from '../model/requests.js';
+import { toStation } from '../model/stations.js';
 import { isStaff, state } from '../model/store.js';
 import { digits, dotted, duration, titleOf } from '../model/text.js';
 import { isOwnWish, withdraw } from '../model/wishes.js';
@@ -55,7 +56,7 @@ function openMenu(song) {
  */
 const entryRow = (song, isMovable) => row({
   key: song.id,
-  class: `${song.unavailable ? 'unavailable' : ''} ${pendingIf(change => change.body.song === song.id)}`,
+  class: `${song.unavailable ? 'unavailable' : ''} ${pendingIf(change => 'song' in change.body && change.body.song === song.id)}`,
   open: () => openMenu(song),
   leading: artOf(song),
   title: titleOf(song),
@@ -89,7 +90,7 @@ export function QueueList({ queue }) {
   const [showsPlayed, setShowsPlayed] = useState(false);
   const [typed, setTyped] = useState('');
   const [find, coming] = [typed.trim(), upcoming(queue)];
-  const matches = useJson(find && stationPath(`queue?${new URLSearchParams({ find, limit: String(state.listed + 1) })}`), queue.at);
+  const matches = useJson(find ? toStation(get('queue', { find, limit: state.listed + 1 })) : null, queue.at);
   const played = queue.songs.filter(song => song.state === 'played').reverse();
   /** @type {Entry[]} */
   const songs = find ? matches.value?.songs ?? [] : showsPlayed ? played : coming;

@@ -6,9 +6,10 @@ import { command, expected, pendingIf } from '../model/commands.js';
 import { chooseStation } from '../model/events.js';
 import { play } from '../model/play.js';
 import { problemsOfRoom, problemsOfStation } from '../model/problems.js';
+import { post } from '../model/requests.js';
 import { keepRoom, moveRoom, volumeOfRoom, volumeOfStation } from '../model/rooms.js';
 import { go } from '../model/route.js';
-import { isOn, roomsOn, stationLabel, stationName, stationPath, usedStations } from '../model/stations.js';
+import { isOn, roomsOn, stationLabel, stationName, toStation, usedStations } from '../model/stations.js';
 import { isStaff } from '../model/store.js';
 import { dotted, isSameName } from '../model/text.js';
 import { html, useState } from '../vendor.js';
@@ -61,11 +62,11 @@ function roomRow(room) {
  * @param {string} rooms
  */
 function transport(station, rooms) {
-  /** @type {(name: 'play' | 'pause' | 'skip', label: string, request: string) => unknown} */
-  const control = (name, label, request) => {
-    const path = stationPath(request, station);
-    const send = () => command(path, {}, { lane: `transport ${station.name}` });
-    return iconButton(name, `${label}, ${rooms}`, send, { class: pendingIf(change => change.path === path) });
+  /** @type {(name: 'play' | 'pause' | 'skip', label: string, route: 'resume' | 'pause' | 'next') => unknown} */
+  const control = (name, label, route) => {
+    const request = toStation(post(route), station);
+    const send = () => command(request, { lane: `transport ${station.name}` });
+    return iconButton(name, `${label}, ${rooms}`, send, { class: pendingIf(change => change.path === request.path) });
   };
   return [station.paused ? control('play', 'Resume', 'resume') : control('pause', 'Pause', 'pause'), control('skip', 'Next song', 'next')];
 }

@@ -5,6 +5,7 @@
 import {
   createPlaylist, deletePlaylist, deleteRadio, moveInPlaylist, removeFromPlaylist, renamePlaylist, renameRadio, saveRadio,
 } from '../model/library.js';
+import { get } from '../model/requests.js';
 import { linkTo, replace } from '../model/route.js';
 import { isStaff, notify, state } from '../model/store.js';
 import { count, digits, dotted, isSameName, titleOf } from '../model/text.js';
@@ -42,8 +43,8 @@ function playlistRow({ name, songs, ...file }) {
 export function Playlists() {
   // The site's report has only the saved playlists, because a library can have thousands of files.
   const { playlists: saved, library } = state.site;
-  const { list, footer } = useList('playlists', ['playlists'], JSON.stringify([saved.map(({ name }) => name), library.revision]));
-  const files = list?.playlists.filter((/** @type {{ read_only?: boolean }} */ playlist) => playlist.read_only) ?? [];
+  const { list, footer } = useList(get('playlists'), ['playlists'], JSON.stringify([saved.map(({ name }) => name), library.revision]));
+  const files = list?.playlists.filter(playlist => playlist.read_only) ?? [];
   return [
     isStaff() && html`<div class="tools">${button('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', createPlaylist))}</div>`,
     html`<ul class="columns">${[...saved, ...files].map(playlistRow)}</ul>`,
@@ -55,11 +56,11 @@ export function Playlists() {
 /** @param {{ name: string }} props */
 export function PlaylistView({ name }) {
   const revision = state.site.playlists.find(playlist => isSameName(playlist.name, name))?.revision;
-  const { list, footer } = useList(`playlists?name=${encodeURIComponent(name)}`, ['songs'], `${revision} ${state.site.library.revision}`);
+  const { list, footer } = useList(get('playlists', { name }), ['songs'], `${revision} ${state.site.library.revision}`);
   // Edits name songs by position, so each one shows at once, and stays until the list has been loaded after the last of them.
   const [edited, setEdited] = useState(/** @type {{ of: unknown, songs: Song[] } | null} */ (null));
   if (!list) return footer;
-  const isEditing = state.pending.some(change => change.path.startsWith('playlists/'));
+  const isEditing = state.pending.some(change => change.route.startsWith('playlists/'));
   /** @type {Song[]} */
   const songs = edited && (isEditing || edited.of === list) ? edited.songs : list.songs;
   /** @type {(from: number, to: number | null) => Promise<void>} */
@@ -119,7 +120,7 @@ function radioRow(radio) {
 
 export function Radios() {
   // The site's report has no addresses, so a changed one shows only in the answer to a command.
-  const { value, error } = useJson('radios', JSON.stringify([state.site.radios, state.pending.length]));
+  const { value, error } = useJson(get('radios'), JSON.stringify([state.site.radios, state.pending.length]));
   /** @type {Radio[]} */
   const radios = value?.radios ?? [];
   return [

@@ -71,6 +71,7 @@ const FILES: &[(&str, &str)] = files![
     "model/player.js",
     "model/problems.js",
     "model/queue.js",
+    "model/requests.js",
     "model/rooms.js",
     "model/route.js",
     "model/session.js",

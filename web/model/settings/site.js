@@ -2,42 +2,42 @@
 //
 // The commands of forms throw, so that the form can show the error beside what was typed. The others show it as a message.
 
+/** @import { ApiRequest, BodyOf, CommandRoute } from '../request-types.js' */
 /** @import { Room, Site, Song, Speaker } from '../types.js' */
 
-import { randomId } from '../browser.js';
 import { command } from '../commands.js';
 import { download, upload } from '../files.js';
 import { call } from '../node.js';
+import { get, post, postFile, withId } from '../requests.js';
 import { notify } from '../store.js';
 import { titleOf } from '../text.js';
 
 /**
  * Sends the command of a form.
- * @param {string} name
- * @param {object} body
+ * @param {ApiRequest<CommandRoute>} request
  * @param {string} message
  */
-async function submit(name, body, message) {
-  await call(`site/${name}`, { ...body, id: randomId() });
+async function submit(request, message) {
+  await call(withId(request));
   notify(message);
   return true;
 }
 
 /** @param {string} name Empty for none. */
-export const setName = name => submit('name', name ? { name } : {}, name ? `The building is called ${name}` : 'Removed the name');
+export const setName = name => submit(post('site/name', name ? { name } : {}), name ? `The building is called ${name}` : 'Removed the name');
 
 /** @param {number | null} percent */
 export const setVolumeLimit = percent => percent === null
-  ? submit('max-volume', {}, 'Removed the volume limit') : submit('max-volume', { percent }, `The volume limit is ${percent} %`);
+  ? submit(post('site/max-volume'), 'Removed the volume limit') : submit(post('site/max-volume', { percent }), `The volume limit is ${percent} %`);
 
 /** @param {number} limit */
-export const setWishLimit = limit => submit('wish-limit', { limit }, 'Saved the wish limit');
+export const setWishLimit = limit => submit(post('site/wish-limit', { limit }), 'Saved the wish limit');
 
 /**
  * @param {boolean} on
  * @param {boolean} uploads
  */
-export const setGuests = (on, uploads) => command('site/guests', on ? { on, uploads } : { on }, {
+export const setGuests = (on, uploads) => command(post('site/guests', on ? { on, uploads } : { on }), {
   apply: (/** @type {Site} */ site) => {
     const differs = site.guests !== on || on && site.guest_uploads !== uploads;
     Object.assign(site, { guests: on, guest_uploads: uploads });
@@ -46,7 +46,7 @@ export const setGuests = (on, uploads) => command('site/guests', on ? { on, uplo
 });
 
 /** @param {boolean} on */
-export const setUnicast = on => command('site/unicast', { on }, {
+export const setUnicast = on => command(post('site/unicast', { on }), {
   apply: (/** @type {Site} */ site) => {
     const differs = site.unicast !== on;
     site.unicast = on;
@@ -64,21 +64,21 @@ const wholeRoom = room => room.speakers.length > 1 ? room.name : room.id;
  * @param {Room} room
  * @param {string} name
  */
-export const renameRoom = (room, name) => submit('rename', { room: wholeRoom(room), name }, `Renamed to ${name}`);
+export const renameRoom = (room, name) => submit(post('site/rename', { room: wholeRoom(room), name }), `Renamed to ${name}`);
 
 /**
  * Takes a speaker out of its room, by naming it after its computer again.
  * @param {Speaker} speaker
  */
 export async function separate({ id }) {
-  if (await command('site/rename', { room: id })) notify('The loudspeaker is now a room of its own');
+  if (await command(post('site/rename', { room: id }))) notify('The loudspeaker is now a room of its own');
 }
 
 /**
  * @param {Speaker} speaker
  * @param {number} delay_ms
  */
-export const setDelay = ({ id }, delay_ms) => submit('delay', { room: id, delay_ms }, `The delay is ${delay_ms} ms`);
+export const setDelay = ({ id }, delay_ms) => submit(post('site/delay', { room: id, delay_ms }), `The delay is ${delay_ms} ms`);
 
 /**
  * The expected effect of a command that sets a field of some speakers.
@@ -98,28 +98,31 @@ const withField = (ids, field, value) => (/** @type {Site} */ site) => {
  * @param {'bass' | 'treble'} setting
  * @param {number} db
  */
-export const setTone = (room, setting, db) => command(`site/${setting}`, { room: wholeRoom(room), [`${setting}_db`]: db }, {
-  lane: room.id,
-  apply: withField(room.speakers.map(({ id }) => id), `${setting}_db`, db),
-});
+export function setTone(room, setting, db) {
+  const target = { room: wholeRoom(room) };
+  const request = setting === 'bass' ? post('site/bass', { ...target, bass_db: db }) : post('site/treble', { ...target, treble_db: db });
+  const ids = room.speakers.map(({ id }) => id);
+  return command(request, { lane: room.id, apply: withField(ids, `${setting}_db`, db) });
+}
 
 /**
- * Sets a speaker's channel or device. A device of null is the default one.
  * @param {Speaker} speaker
- * @param {'channel' | 'device'} setting
- * @param {string | null} value
+ * @param {BodyOf<'site/channel'>['channel']} channel
  */
-export const setOutput = ({ id }, setting, value) => command(`site/${setting}`, { room: id, [setting]: value ?? undefined }, {
-  lane: id,
-  apply: withField([id], setting, value),
-});
+export const setChannel = ({ id }, channel) => command(post('site/channel', { room: id, channel }), { lane: id, apply: withField([id], 'channel', channel) });
+
+/**
+ * @param {Speaker} speaker
+ * @param {string | null} device Null for the default one.
+ */
+export const setDevice = ({ id }, device) => command(post('site/device', { room: id, device: device ?? undefined }), { lane: id, apply: withField([id], 'device', device) });
 
 /**
  * It shares a lane with the choice of the device, and so plays on the new one.
  * @param {Speaker} speaker
  */
 export async function testSound({ id }) {
-  if (await command('site/test-sound', { room: id }, { lane: id })) notify('Sent a chime. If you did not hear it, choose another device or turn the room up.');
+  if (await command(post('site/test-sound', { room: id }), { lane: id })) notify('Sent a chime. If you did not hear it, choose another device or turn the room up.');
 }
 
 /**
@@ -127,21 +130,21 @@ export async function testSound({ id }) {
  * @param {string} name
  */
 export async function removeSpeaker({ id }, name) {
-  const isDone = Boolean(await command('site/remove', { room: id }));
+  const isDone = Boolean(await command(post('site/remove', { room: id })));
   if (isDone) notify(`Removed ${name}`);
   return isDone;
 }
 
 /** @param {Song} song */
 export async function deleteUpload(song) {
-  if (await command('library/uploads/remove', { song: song.id })) notify(`Deleted “${titleOf(song)}”`);
+  if (await command(post('library/uploads/remove', { song: song.id }))) notify(`Deleted “${titleOf(song)}”`);
 }
 
-export const backUp = () => download('site/export', `lanradio-${new Date().toISOString().slice(0, 10)}.json`);
+export const backUp = () => download(get('site/export'), `lanradio-${new Date().toISOString().slice(0, 10)}.json`);
 
 /** @param {File} file */
 export async function restore(file) {
-  await upload('site/import', file);
+  await upload(postFile('site/import', file));
   notify('Restored the backup');
   return true;
 }

@@ -2,9 +2,11 @@
 
 /** @import { CalendarImport, SheetImport } from './types.js' */
 
+import { upload } from '../files.js';
+import { postFile } from '../requests.js';
 import { count } from '../text.js';
 import { deviceZone } from './dates.js';
-import { confirmChange, sendFile } from './schedule.js';
+import { confirmChange } from './schedule.js';
 
 /**
  * `days` and `announce` are for rows that have none. `replace` is the parameter that removes other rules, or empty.
@@ -19,31 +21,34 @@ import { confirmChange, sendFile } from './schedule.js';
 export const IGNORE = 'ignore';
 
 /**
- * @param {string} path
+ * @param {'schedule/import' | 'schedule/import/preview'} route
  * @param {Sheet} sheet
  * @returns {Promise<SheetImport>}
  */
-const sendSheet = (path, { file, replace, ...defaults }) => sendFile(path, { ...defaults, zone: deviceZone(), ...replace && { [replace]: '' } }, file);
+function sendSheet(route, { file, replace, days, announce }) {
+  const replacing = { replace: replace === 'replace', replace_types: replace === 'replace_types' };
+  return upload(postFile(route, file, { days, announce, zone: deviceZone(), ...replacing }));
+}
 
 /**
- * @param {string} path
+ * @param {'schedule/holidays' | 'schedule/holidays/preview'} route
  * @param {Calendar} calendar
  * @returns {Promise<CalendarImport>}
  */
-function sendCalendar(path, { file, type, name, choices }) {
+function sendCalendar(route, { file, type, name, choices }) {
   const map = [...choices].filter(([, choice]) => choice).map(([title, choice]) => `${title}=${choice}`);
-  return sendFile(path, { type, calendar: name.trim(), file: file.name, zone: deviceZone(), map }, file);
+  return upload(postFile(route, file, { type, calendar: name.trim(), file: file.name, zone: deviceZone(), map }));
 }
 
 /** @param {Sheet} sheet */
-export const previewRules = sheet => sendSheet('import/preview', sheet);
+export const previewRules = sheet => sendSheet('schedule/import/preview', sheet);
 
 /** @param {Calendar} calendar */
-export const previewCalendar = calendar => sendCalendar('holidays/preview', calendar);
+export const previewCalendar = calendar => sendCalendar('schedule/holidays/preview', calendar);
 
 /** @param {Sheet} sheet */
 export async function importRules(sheet) {
-  const response = await sendSheet('import', sheet);
+  const response = await sendSheet('schedule/import', sheet);
   const existing = response.rules.length - response.added;
   const parts = [`Added ${count(response.added, 'rule')}`, existing > 0 && `${existing} already there`, response.removed > 0 && `${response.removed} removed`];
   return confirmChange(parts.filter(Boolean).join(', '), response);
@@ -51,6 +56,6 @@ export async function importRules(sheet) {
 
 /** @param {Calendar} calendar */
 export async function importCalendar(calendar) {
-  const response = await sendCalendar('holidays', calendar);
+  const response = await sendCalendar('schedule/holidays', calendar);
   return confirmChange(`Added ${count(response.added, 'special day')}${response.removed ? `, ${response.removed} removed` : ''}`, response);
 }

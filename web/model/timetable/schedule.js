@@ -2,16 +2,19 @@
 //
 // The commands of forms throw, so that the form can show the error beside what was typed. The others show it as a message.
 
-/** @import { Rule, RuleFields, Schedule, ScheduleJson, SpecialDay } from './types.js' */
+/** @import { ApiRequest, CommandRoute, ParametersOf } from '../request-types.js' */
+/** @import { Rule, RuleFields, Schedule, SpecialDay } from './types.js' */
 
-import { randomId } from '../browser.js';
 import { command } from '../commands.js';
 import { download, upload } from '../files.js';
-import { call, Refusal, request } from '../node.js';
+import { call, fetchOnce, Refusal } from '../node.js';
+import { get, post, postFile, withId } from '../requests.js';
 import { notify } from '../store.js';
 import { dayName, deviceZone } from './dates.js';
 import { daysInWords } from './when.js';
 import { wordsFor } from './words.js';
+
+/** @typedef {Exclude<Extract<CommandRoute, `schedule/${string}`>, 'schedule/time' | 'schedule/try'>} EditRoute */
 
 /** The music of a rule that plays the whole library: its top folder. */
 export const ALL_SONGS = '/';
@@ -23,12 +26,11 @@ export const ALL_SONGS = '/';
 const shownWarnings = new Set();
 
 /**
- * @param {string} query
+ * @param {ParametersOf<'schedule'>} range
  * @returns {Promise<Schedule>}
  */
-export async function readSchedule(query = '') {
-  /** @type {ScheduleJson} */
-  const json = await call(`schedule${query}`);
+export async function readSchedule(range = {}) {
+  const json = await call(get('schedule', range));
   const byId = new Map(json.rules.map(rule => [rule.id, rule]));
   return { ...json, aheadMs: json.clock.unix_ms - Date.now(), byId, words: wordsFor(json.rules) };
 }
@@ -62,33 +64,20 @@ const withNewWarnings = ({ warnings = [] }) => ({ warnings: warnings.filter(warn
 
 /**
  * Sends the command of a button. Resolves to whether it succeeded.
- * @param {string} name
- * @param {Record<string, unknown>} body
+ * @param {ApiRequest<EditRoute>} request
  * @param {string} message
  * @param {() => unknown} [undo]
  */
-async function press(name, body, message, undo) {
-  const response = await command(`schedule/${name}`, body, { lane: 'timetable' });
-  return Boolean(response) && confirmChange(message, withNewWarnings(response), undo);
+async function press(request, message, undo) {
+  const response = await command(request, { lane: 'timetable' });
+  return response !== null && confirmChange(message, withNewWarnings(response), undo);
 }
 
 /**
  * Sends the command of a form.
- * @param {string} name
- * @param {object} body
+ * @param {ApiRequest<EditRoute>} request
  */
-const submit = (name, body) => call(`schedule/${name}`, { ...body, id: randomId() });
-
-/**
- * @param {string} name
- * @param {Record<string, string | string[]>} parameters The name of a list is repeated for each of its items.
- * @param {File} file
- */
-export function sendFile(name, parameters, file) {
-  const pairs = Object.entries(parameters).flatMap(([key, values]) => [values].flat().map(value => value ? `${key}=${encodeURIComponent(value)}` : key));
-  const query = pairs.join('&');
-  return upload(`schedule/${name}?${query}`, file);
-}
+const submit = request => call(withId(request));
 
 /**
  * What a rule plays or sets.
@@ -108,7 +97,7 @@ export const fieldsOf = ({ when, announce, play, play_kind, volume, shuffle, roo
 
 /** @param {RuleFields} fields */
 export async function addRule(fields) {
-  const response = await submit('add', { ...fields, zone: deviceZone() });
+  const response = await submit(post('schedule/add', { ...fields, zone: deviceZone() }));
   return confirmChange(response.added ? 'Added the rule' : 'The timetable already has this rule', withNewWarnings(response));
 }
 
@@ -116,20 +105,20 @@ export async function addRule(fields) {
  * @param {Rule} rule
  * @param {RuleFields} fields
  */
-export const changeRule = async (rule, fields) => confirmChange('Saved the rule', withNewWarnings(await submit('change', { ...fields, rule: rule.id })));
+export const changeRule = async (rule, fields) => confirmChange('Saved the rule', withNewWarnings(await submit(post('schedule/change', { ...fields, rule: rule.id }))));
 
 /** @param {Rule} rule */
 export const removeRule = rule =>
-  press('remove', { rules: [rule.id] }, `Removed “${nameOf(rule)}”`, () => press('add', fieldsOf(rule), `Put back “${nameOf(rule)}”`));
+  press(post('schedule/remove', { rules: [rule.id] }), `Removed “${nameOf(rule)}”`, () => press(post('schedule/add', fieldsOf(rule)), `Put back “${nameOf(rule)}”`));
 
 /** @param {Rule} rule */
 export const toggleRule = rule =>
-  press(rule.enabled ? 'disable' : 'enable', { rules: [rule.id] }, `${rule.enabled ? 'Disabled' : 'Enabled'} “${nameOf(rule)}”`);
+  press(post(rule.enabled ? 'schedule/disable' : 'schedule/enable', { rules: [rule.id] }), `${rule.enabled ? 'Disabled' : 'Enabled'} “${nameOf(rule)}”`);
 
 /** @param {Rule} rule */
 export async function tryRule(rule) {
-  const response = await command('schedule/try', { rule: rule.id }, { lane: 'timetable' });
-  return Boolean(response) && confirmChange(`Trying “${nameOf(rule)}”`, response);
+  const response = await command(post('schedule/try', { rule: rule.id }), { lane: 'timetable' });
+  return response !== null && confirmChange(`Trying “${nameOf(rule)}”`, 'warnings' in response ? response : {});
 }
 
 /**
@@ -141,7 +130,7 @@ export async function tryRule(rule) {
 export function silence(schedule, date, on) {
   const { none, one } = schedule.words;
   const message = on ? `${none} on ${dayName(date)}` : `The ${one}s are back on for ${dayName(date)}`;
-  return press('silence', { date, on }, message, on ? () => silence(schedule, date, false) : undefined);
+  return press(post('schedule/silence', { date, on }), message, on ? () => silence(schedule, date, false) : undefined);
 }
 
 /**
@@ -151,23 +140,23 @@ export function silence(schedule, date, on) {
  * @param {SpecialDay} [replaced]
  */
 export async function saveDays(days, type, label, replaced) {
-  const response = await submit('day', { days, type, label });
-  if (replaced && !days.includes(replaced.days)) await submit('remove-day', { days: [replaced.days] });
+  const response = await submit(post('schedule/day', { days, type, label }));
+  if (replaced && !days.includes(replaced.days)) await submit(post('schedule/remove-day', { days: [replaced.days] }));
   // The form has already said that another type may have no rules. A holiday's warnings name the days that it takes or leaves.
   return confirmChange('Saved the special day', type === 'holiday' ? withNewWarnings(response) : {});
 }
 
 /** @param {SpecialDay} special */
-export const removeDays = ({ days, type, label }) => press('remove-day', { days: [days] }, `Removed ${label || daysInWords(days)}`,
-  () => press('day', { days: [days], type, label: label ?? '' }, `Put back ${label || daysInWords(days)}`));
+export const removeDays = ({ days, type, label }) => press(post('schedule/remove-day', { days: [days] }), `Removed ${label || daysInWords(days)}`,
+  () => press(post('schedule/day', { days: [days], type, label: label ?? '' }), `Put back ${label || daysInWords(days)}`));
 
 /** @param {string} zone */
-export const setZone = async zone => confirmChange(`The time zone is ${zone}`, await submit('zone', { zone }));
+export const setZone = async zone => confirmChange(`The time zone is ${zone}`, await submit(post('schedule/zone', { zone })));
 
 /** The time is read for each attempt, and never sent again later: it would be wrong by then. */
 export async function setTime() {
   try {
-    const response = await request('/api/v1/schedule/time', { body: JSON.stringify({ unix_ms: Date.now() }) });
+    const response = await fetchOnce(post('schedule/time', { unix_ms: Date.now() }));
     confirmChange('The site now has this device’s time', await response.json());
   } catch (error) {
     notify(error instanceof Refusal ? error.message : 'The connection was lost. Try again.');
@@ -180,15 +169,15 @@ export async function setTime() {
  * @param {string} [replaced] The name of a sound.
  * @returns {Promise<string>}
  */
-export const addSound = async (file, replaced) => (await sendFile('sounds', replaced ? { name: replaced, replace: '' } : { name: file.name }, file)).name;
+export const addSound = async (file, replaced) => (await upload(postFile('schedule/sounds', file, replaced ? { name: replaced, replace: '' } : { name: file.name }))).name;
 
 /** @param {string} name */
-export const removeSound = name => press('remove-sound', { name }, `Removed “${name}”`);
+export const removeSound = name => press(post('schedule/remove-sound', { name }), `Removed “${name}”`);
 
-export const exportRules = () => download('schedule/export', 'timetable.csv');
+export const exportRules = () => download(get('schedule/export'), 'timetable.csv');
 
 /**
  * @param {string} sound
  * @param {number} volume
  */
-export const startAlarm = async (sound, volume) => confirmChange('Started the emergency alarm', await call('alarm', { sound, volume, id: randomId() }));
+export const startAlarm = async (sound, volume) => confirmChange('Started the emergency alarm', await call(withId(post('alarm', { sound, volume }))));

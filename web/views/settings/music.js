@@ -1,7 +1,9 @@
 // The music that staff have added from a phone: its space on the box, adding more, and deleting songs.
 
+/** @import { ResponseOf } from '../../model/request-types.js' */
 /** @import { Song } from '../../model/types.js' */
 
+import { get } from '../../model/requests.js';
 import { deleteUpload } from '../../model/settings/site.js';
 import { state } from '../../model/store.js';
 import { count, dotted, size, titleOf } from '../../model/text.js';
@@ -21,7 +23,7 @@ function songLine(song) {
   </li>`;
 }
 
-/** @param {{ computer: string, lasting: boolean, warning?: string, quota_bytes: number, used_bytes: number, free_bytes: number }} store */
+/** @param {ResponseOf<'library/uploads'>} store */
 function space({ computer, lasting, warning, quota_bytes: quota, used_bytes: used, free_bytes: free }) {
   if (!lasting) return html`<p class="note">Songs cannot be added on ${computer}${warning && `: ${warning}`}.</p>`;
   return html`<div class="card stack">
@@ -33,10 +35,10 @@ function space({ computer, lasting, warning, quota_bytes: quota, used_bytes: use
 }
 
 export function Music() {
-  const { list, footer } = useList('library/uploads', ['songs'], state.site.library.revision);
+  const { list, footer } = useList(get('library/uploads'), ['songs'], state.site.library.revision);
   return html`<header class="title"><h1>Music from the phone</h1></header>
     ${list && space(list)}
     ${uploadList(false)}
-    ${list?.total > 0 && group(count(list.total, 'song'), html`<ul id="uploaded">${list.songs.map(songLine)}</ul>`)}
+    ${list && list.total > 0 && group(count(list.total, 'song'), html`<ul id="uploaded">${list.songs.map(songLine)}</ul>`)}
     ${footer}`;
 }

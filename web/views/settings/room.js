@@ -1,11 +1,13 @@
 // The settings of one room: its name and its tone, and the device, channel and delay of each of its loudspeakers.
 
+/** @import { BodyOf } from '../../model/request-types.js' */
 /** @import { Room, Speaker } from '../../model/types.js' */
 
 import { expected } from '../../model/commands.js';
 import { problemsOfRoom } from '../../model/problems.js';
+import { get } from '../../model/requests.js';
 import { replace } from '../../model/route.js';
-import { removeSpeaker, renameRoom, separate, setDelay, setOutput, setTone, testSound } from '../../model/settings/site.js';
+import { removeSpeaker, renameRoom, separate, setChannel, setDelay, setDevice, setTone, testSound } from '../../model/settings/site.js';
 import { state } from '../../model/store.js';
 import { dotted } from '../../model/text.js';
 import { html } from '../../vendor.js';
@@ -16,6 +18,7 @@ import { problemNotes } from '../problems.js';
 import { item, openSheet } from '../sheet.js';
 import { ask, group, setting } from './rows.js';
 
+/** @type {[BodyOf<'site/channel'>['channel'], string][]} */
 const CHANNELS = [['stereo', 'Stereo'], ['mono', 'Mono'], ['left', 'Left side only'], ['right', 'Right side only']];
 
 /** @param {number} db */
@@ -51,18 +54,26 @@ const toneGroup = room => group('Tone', [
     && html`<p class="note">A boost makes the rest of the sound quieter, so that nothing distorts.</p>`,
 ]);
 
+/**
+ * @param {Speaker} speaker
+ * @param {string} chosen
+ */
+function chooseChannel(speaker, chosen) {
+  const option = CHANNELS.find(([channel]) => channel === chosen);
+  if (option) setChannel(speaker, option[0]);
+}
+
 /** @param {{ speaker: Speaker }} props */
 function Device({ speaker }) {
-  const { value, error, reload } = useJson(`site/devices?room=${speaker.id}`, speaker.device);
+  const { value, error, reload } = useJson(get('site/devices', { room: speaker.id }), speaker.device);
   const isFixed = value?.fixed ?? speaker.fixed.includes('device');
-  /** @type {{ id: string, name: string }[]} */
   const devices = value?.devices ?? [];
   const options = [['', 'The computer’s default'], ...devices.map(({ id, name }) => [id, name])];
   const chosen = speaker.device ?? '';
   if (!options.some(([id]) => id === chosen)) options.push([chosen, value ? `${chosen} (not plugged in)` : chosen]);
   const name = options.find(([id]) => id && id === value?.chosen)?.[1];
   return html`${isFixed ? setting('Sound device', fixedAt(name ?? value?.chosen))
-      : select('Sound device', chosen, device => setOutput(speaker, 'device', device || null), 'device', options)}
+      : select('Sound device', chosen, device => setDevice(speaker, device || null), 'device', options)}
     ${error && html`<p class="problem" role="alert">${error}</p>`}
     <div class="tools">
       ${button('loud', 'Play a test sound', () => testSound(speaker))}${!isFixed && iconButton('repeat', 'Look for devices again', reload)}
@@ -100,7 +111,7 @@ function speakerGroup(room, speaker, index) {
     speaker.outdated ? html`<p class="note">Update lanradio on this room’s computer to change its settings here.</p>` : [
       speaker.online && html`<${Device} key=${speaker.id} speaker=${speaker} />`,
       fixed.includes('channel') ? setting('Stereo or mono', fixedAt(CHANNELS.find(([id]) => id === channel)?.[1]))
-        : select('Stereo or mono', channel ?? 'stereo', channel => setOutput(speaker, 'channel', channel), 'channel', CHANNELS),
+        : select('Stereo or mono', channel ?? 'stereo', channel => chooseChannel(speaker, channel), 'channel', CHANNELS),
       fixed.includes('delay') ? setting('Delay', fixedAt(`${delayMs} ms`)) : setting('Delay', `${delayMs} ms`, askDelay),
     ],
     setting('Computer', computer),

@@ -107,7 +107,7 @@ export function Today({ schedule }) {
   const [blocks, { one, none }] = [blocksOf(day), schedule.words];
   const hidden = new Set(showsPast ? [] : blocks.filter(block => isOver(schedule, block)).slice(0, -MOST_PAST));
   const hasSounds = schedule.rules.some(rule => rule.announce !== null);
-  const toggle = { id: 'silence', class: pendingIf(change => change.path === 'schedule/silence') };
+  const toggle = { id: 'silence', class: pendingIf(change => change.route === 'schedule/silence') };
   return html`${isStaff() && hasSounds && html`<${MissedToday} schedule=${schedule} />`}
     <div class="card next">
       <${Next} schedule=${schedule} />
@@ -154,10 +154,8 @@ function DayCard({ schedule, day }) {
 export function Week({ schedule }) {
   const current = mondayOf(schedule.today ?? deviceDate());
   const monday = isDate(state.route[2]) ? mondayOf(state.route[2]) : current;
-  const { key, value, error } = useLoad(monday, [schedule], () => readSchedule(`?from=${monday}&days=7`));
+  const { key, value: week, error } = useLoad(monday, [schedule], () => readSchedule({ from: monday, days: 7 }));
   const show = (/** @type {string} */ date) => replace('timetable', 'week', date);
-  /** @type {Schedule | null} */
-  const week = value;
   return html`<div class="pager">
       ${iconButton('back', 'Previous week', () => show(addDays(monday, -7)))}
       <h2 aria-live="polite">${fullDate(monday).slice(0, -5)} – ${fullDate(addDays(monday, 6))}</h2>

@@ -34,11 +34,11 @@ const MOST_TITLE_DAYS = 3;
  */
 function usePreview(file, fields, load) {
   const { value, reload } = useLoad(file ? 'preview' : '', [file, ...fields],
-    async () => file && load(file).then(preview => ({ file, preview }), error => ({ file, error: error.message })));
+    async () => file && load(file).then(preview => ({ file, preview, error: '' }), error => ({ file, preview: null, error: String(error.message) })));
   const last = useRef(value);
   if (value?.preview) last.current = value;
   const isCurrent = Boolean(file) && value?.file === file;
-  const error = isCurrent && value.error;
+  const error = isCurrent && value?.error;
   return {
     preview: file && last.current?.file === file ? last.current.preview : null,
     status: error ? html`<p class="note alert" role="alert">${error}</p>` : file && !isCurrent && html`<p class="hint pending">Reading the file…</p>`,

@@ -3,6 +3,7 @@
 /** @import { Bell, Outcome, Schedule } from '../../model/timetable/types.js' */
 /** @import { Words } from '../../model/timetable/words.js' */
 
+import { get } from '../../model/requests.js';
 import { linkTo } from '../../model/route.js';
 import { count, dotted } from '../../model/text.js';
 import { dateOf, dayName, timeOf } from '../../model/timetable/dates.js';
@@ -51,7 +52,7 @@ const row = (bell, index, words) => entry({
 export function Log({ schedule }) {
   const [limit, setLimit] = useState(FEWEST);
   const [onlyMissed, setOnlyMissed] = useState(false);
-  const { value, error } = useJson(`schedule/log?limit=${limit}`, schedule);
+  const { value, error } = useJson(get('schedule/log', { limit }), schedule);
   if (!value) return error ? html`<p class="hint" role="alert">${error}</p>` : html`<p class="hint pending">Asking the rooms…</p>`;
   const { bells, warnings } = /** @type {{ bells: Bell[], warnings: string[] }} */ (value);
   const [missed, { words }] = [bells.filter(isMissed), schedule];
@@ -71,7 +72,7 @@ export function Log({ schedule }) {
 /** @param {{ schedule: Schedule }} props */
 export function MissedToday({ schedule }) {
   /** @type {Bell[]} */
-  const bells = useJson(`schedule/log?limit=${FEWEST}`, schedule).value?.bells ?? [];
+  const bells = useJson(get('schedule/log', { limit: FEWEST }), schedule).value?.bells ?? [];
   const today = bells.filter(bell => dateOf(bell.at) === schedule.today);
   const missed = today.filter(isMissed).length;
   const unreported = new Set(today.flatMap(bell => bell.rooms).filter(room => room.outcome === 'unknown').map(room => room.name)).size;

@@ -2,6 +2,7 @@
 
 /** @import { Folder } from '../../model/types.js' */
 
+import { get } from '../../model/requests.js';
 import { state } from '../../model/store.js';
 import { isSameName } from '../../model/text.js';
 import { ALL_SONGS } from '../../model/timetable/schedule.js';
@@ -33,9 +34,9 @@ const musicOf = ({ path }) => isSaved(path) ? `${path}/` : path;
  * @returns {Folder[]}
  */
 function useFolders(path) {
-  const request = `library/folders?path=${encodeURIComponent(path)}&limit=${MOST_LISTED}`;
+  const request = get('library/folders', { path, limit: MOST_LISTED });
   const { key, value } = useJson(request, state.site.library.revision);
-  return key === request && value?.folders || [];
+  return key === request.path && value?.folders || [];
 }
 
 /**
@@ -92,11 +93,12 @@ const withDecades = years => [...new Set(years.flatMap(({ year }) => [`${year - 
 function useGroups(folders, words) {
   const { playlists: saved, radios, library } = state.site;
   const version = JSON.stringify([saved.map(({ name }) => name), library.revision]);
-  const playlists = useJson(`playlists?limit=${MOST_LISTED}`, version).value?.playlists ?? saved;
-  const found = useJson(words && `library/search?q=${encodeURIComponent(words)}&limit=${MOST_SONGS}`, library.revision).value;
-  const useAll = (/** @type {string} */ field) => useJson(`library/${field}?limit=${MOST_LISTED}`, library.revision).value?.[field];
-  const all = { albums: useAll('albums'), artists: useAll('artists'), genres: useAll('genres') };
-  const years = useAll('years') ?? [];
+  const range = { limit: MOST_LISTED };
+  const listed = useJson(get('playlists', range), version).value;
+  const playlists = listed && 'playlists' in listed ? listed.playlists : saved;
+  const found = useJson(words ? get('library/search', { q: words, limit: MOST_SONGS }) : null, library.revision).value;
+  const all = { albums: useJson(get('library/albums', range), library.revision).value?.albums, artists: useJson(get('library/artists', range), library.revision).value?.artists, genres: useJson(get('library/genres', range), library.revision).value?.genres, songs: [] };
+  const years = useJson(get('library/years', range), library.revision).value?.years ?? [];
   const { albums = [], artists = [], genres = [], songs = [] } = words && found ? found : all;
   const byName = (/** @type {string} */ kind, /** @type {{ name: string }[]} */ items) => items.map(({ name }) => option(kind, name));
   const byTitle = (/** @type {string} */ kind, /** @type {{ title: string, artist: string }[]} */ items) =>

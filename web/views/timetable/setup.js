@@ -2,6 +2,7 @@
 
 /** @import { Schedule, Sound } from '../../model/timetable/types.js' */
 
+import { get } from '../../model/requests.js';
 import { notify, state } from '../../model/store.js';
 import { duration } from '../../model/text.js';
 import { deviceZone } from '../../model/timetable/dates.js';
@@ -37,7 +38,7 @@ function sendSound(file, replaced) {
 /** @param {{ schedule: Schedule }} props */
 function Sounds({ schedule }) {
   /** @type {Sound[]} */
-  const sounds = (useJson('schedule', state.site.timetable?.revision).value ?? schedule).sounds;
+  const sounds = (useJson(get('schedule'), state.site.timetable?.revision).value ?? schedule).sounds;
   const askToRemove = (/** @type {string} */ name) => openSheet(`Remove “${name}”?`, '', () => item('remove', 'Remove the sound', () => removeSound(name)));
   return html`<div class="stack inset">
     <ul id="sounds">${sounds.map(({ name, built_in, duration_ms }) => html`<li key=${name} class="line">
