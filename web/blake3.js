@@ -1,7 +1,7 @@
 // BLAKE3, written from its specification. Browsers offer their own cryptography only to HTTPS pages.
 
 /** 32 bytes of `bytes`; with `key` (32 bytes), the keyed hash. */
-function blake3(bytes, key) {
+export function blake3(bytes, key) {
   const IV = [0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19];
   const PERMUTATION = [2, 6, 3, 10, 7, 0, 4, 13, 1, 11, 12, 5, 9, 14, 15, 8];
   const LANES = [[0, 4, 8, 12], [1, 5, 9, 13], [2, 6, 10, 14], [3, 7, 11, 15], [0, 5, 10, 15], [1, 6, 11, 12], [2, 7, 8, 13], [3, 4, 9, 14]];

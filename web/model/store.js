@@ -97,7 +97,7 @@ export function choose(chosen) {
  */
 export function notify(text, action) {
   clearTimeout(toastTimer);
-  toastTimer = setTimeout(update, Math.max(TOAST_MS, text.length * LETTER_MS), { toast: null });
+  toastTimer = setTimeout(() => update({ toast: null }), Math.max(TOAST_MS, text.length * LETTER_MS));
   update({ toast: { text, action } });
 }
 

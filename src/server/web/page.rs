@@ -230,7 +230,6 @@ fn accepts_deflate(headers: &HeaderMap) -> bool {
 /// A file as the browser gets it. Vendored files are kept unchanged in the repository, and are adapted to the other modules here.
 fn served(name: &str, source: &str) -> String {
     match name {
-        "blake3.js" => without_comments(source) + "export { blake3 };\n",
         "preact-hooks.min.js" => source.replace(r#"from"preact""#, r#"from"./preact.min.js""#),
         _ if name.ends_with(".min.js") => source.into(),
         _ => without_comments(source),

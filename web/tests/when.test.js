@@ -1,0 +1,32 @@
+// The times of a rule, as a form and in words.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { formatWhen, parseWeekdays, parseWhen, whenInWords } from '../model/timetable/when.js';
+
+test('a range of weekdays may cross the weekend', () => {
+  assert.deepEqual(parseWeekdays('sat-mon,wed'), ['mon', 'wed', 'sat', 'sun']);
+  assert.equal(parseWeekdays('mon-tue-wed'), null);
+});
+
+test('a rule passes through the form unchanged', () => {
+  for (const text of ['daily 08:00', 'exam mon,fri 08:00:30', '2027-03-01 22:00-02:00', '2027-03-01..2027-03-05 08:00-12:00 every 45m']) {
+    const when = parseWhen(text);
+    assert.equal(when && formatWhen(when), text);
+  }
+});
+
+test('an interval is given in minutes', () => {
+  assert.equal(parseWhen('08:00-18:00 every 1h30m')?.every, '90');
+});
+
+test('a rule that the form cannot express is not parsed', () => {
+  for (const text of ['', 'mon', '08:00-09:00 every 30s', 'exam 2027-03-01 08:00']) assert.equal(parseWhen(text), null, text);
+});
+
+test('the words name the kind of day', () => {
+  assert.deepEqual(whenInWords('mon-fri 08:00-12:00 every 1h'), { start: '08:00', rest: 'every 1h until 12:00', days: 'Normal days, Mon–Fri' });
+  assert.equal(whenInWords('holiday 08:00').days, 'Holidays');
+  assert.equal(whenInWords('any daily 08:00').days, 'Every day, special days too');
+});
