@@ -28,7 +28,8 @@ export async function announce(file, parameters) {
 }
 
 /** Stops the announcements to the node's station, and those to chosen rooms. */
-export const stopAnnouncements = () => command(post('announce/cancel'), {
-  topic: 'queue',
-  apply: (/** @type {Queue} */ queue) => queue.announcements > 0 && Boolean(Object.assign(queue, { announcements: 0 })),
-});
+export const stopAnnouncements = () =>
+  command(post('announce/cancel'), {
+    topic: 'queue',
+    apply: (/** @type {Queue} */ queue) => queue.announcements > 0 && Boolean(Object.assign(queue, { announcements: 0 })),
+  });

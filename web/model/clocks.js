@@ -24,7 +24,7 @@ export class StationClock {
 
   /** How far the station's clock is ahead of the page's. It needs at least one reading. */
   get offsetMs() {
-    return this.readings.reduce((best, reading) => reading.tripMs < best.tripMs ? reading : best).offsetMs;
+    return this.readings.reduce((best, reading) => (reading.tripMs < best.tripMs ? reading : best)).offsetMs;
   }
 }
 

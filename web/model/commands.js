@@ -33,9 +33,10 @@ export function command(request, { topic = 'site', lane = topic, apply = () => f
   /** @type {Change} */
   const change = { route, path, body, topic, lane, apply, isSent: false, answeredAt: null };
   // A slider passes many values. Only the last one that is waiting matters.
-  const isSuperseded = (/** @type {Change} */ other) => other.lane === lane && !other.isSent && 'percent' in other.body && 'percent' in body;
+  const isSuperseded = (/** @type {Change} */ other) =>
+    other.lane === lane && !other.isSent && 'percent' in other.body && 'percent' in body;
   update({ pending: [...state.pending.filter(other => !isSuperseded(other)), change] });
-  const turn = Promise.resolve(lanes.get(lane)).then(() => state.pending.includes(change) ? send(request, change) : null);
+  const turn = Promise.resolve(lanes.get(lane)).then(() => (state.pending.includes(change) ? send(request, change) : null));
   lanes.set(lane, turn);
   return turn;
 }
@@ -77,7 +78,7 @@ export function expected(topic) {
 export function settle() {
   const shown = { queue: { ...state.queue }, otherQueue: { ...state.otherQueue }, site: { ...state.site } };
   const isOpen = (/** @type {Change} */ { topic, apply, answeredAt }) =>
-    answeredAt === null || now() - answeredAt < CONFIRM_MS && apply(shown[topic]);
+    answeredAt === null || (now() - answeredAt < CONFIRM_MS && apply(shown[topic]));
   update({ pending: state.pending.filter(isOpen) });
 }
 
@@ -85,4 +86,4 @@ export function settle() {
  * The class of a control that pulses while a matching command is pending.
  * @param {(change: Change) => boolean} matches
  */
-export const pendingIf = matches => state.pending.some(matches) ? 'pending' : '';
+export const pendingIf = matches => (state.pending.some(matches) ? 'pending' : '');

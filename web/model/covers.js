@@ -29,7 +29,8 @@ const loading = new Set();
  * The path of the artwork of a song in the shown queue. A queue's own paths work only on the nodes of its station.
  * @param {Entry | undefined} song
  */
-export const coverOf = song => showsOwnStation() && song?.cover || song?.library_id && get('library/songs/{id}/cover', { id: song.library_id }).path || null;
+export const coverOf = song =>
+  (showsOwnStation() && song?.cover) || (song?.library_id && get('library/songs/{id}/cover', { id: song.library_id }).path) || null;
 
 /** @param {string} path */
 export const cachedCover = path => cache.get(path)?.url;

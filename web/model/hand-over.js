@@ -23,8 +23,10 @@ export const followLink = origin => location.assign(`${origin}/#${passedOn()}`);
 
 function passedOn() {
   const station = shownStation();
-  const fields = { key: password, ...station && choiceOf(station.name), view: location.hash };
-  return Object.entries(fields).map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join();
+  const fields = { key: password, ...(station && choiceOf(station.name)), view: location.hash };
+  return Object.entries(fields)
+    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+    .join();
 }
 
 /** Applies what the address passes on, and removes it from there. Returns null if there is nothing. */

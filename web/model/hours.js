@@ -19,7 +19,7 @@ import { isSameName } from './text.js';
 export async function readHours() {
   // A span that is running ends today or tomorrow.
   const schedule = state.site.timetable?.rules ? await call(get('schedule', { days: 2 })).catch(() => null) : null;
-  return station => schedule ? hoursOf(schedule, station) : 'none';
+  return station => (schedule ? hoursOf(schedule, station) : 'none');
 }
 
 /**

@@ -81,7 +81,7 @@ export function removeFromPlaylist(name, position, song) {
   const undo = async () => {
     const list = await call(get('playlists', { name, limit: 1 })).catch(error => notify(error.message));
     if (!list || !('songs' in list)) return;
-    if (await addToPlaylist(name, { songs: [song.id] }) && position < list.total) moveInPlaylist(name, list.total, position);
+    if ((await addToPlaylist(name, { songs: [song.id] })) && position < list.total) moveInPlaylist(name, list.total, position);
   };
   return edit(post('playlists/remove', { name, position }), `Removed “${titleOf(song)}”`, song.title === undefined ? undefined : undo);
 }
@@ -113,4 +113,5 @@ export const deleteRadio = (name, address) => edit(post('radios/delete', { name 
  * @param {string} newName
  * @param {string} address
  */
-export const renameRadio = async (name, newName, address) => await saveRadio(newName, address) && Boolean(await command(post('radios/delete', { name })));
+export const renameRadio = async (name, newName, address) =>
+  (await saveRadio(newName, address)) && Boolean(await command(post('radios/delete', { name })));

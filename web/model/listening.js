@@ -12,7 +12,7 @@ import { notify, state, update } from './store.js';
 /** @typedef {{ context: AudioContext, decoder?: Decoder, player?: Player }} Session */
 
 /** Little is scheduled ahead, so that a skip is heard at once. The timers of a hidden page are slow, so it needs more. */
-const aheadMs = () => document.hidden ? 8000 : 400;
+const aheadMs = () => (document.hidden ? 8000 : 400);
 
 /** @type {Session | null} */
 let session = null;
@@ -36,20 +36,32 @@ export async function startListening() {
   // Otherwise an iPhone's mute switch silences it.
   if ('audioSession' in navigator) Object.assign(/** @type {object} */ (navigator.audioSession), { type: 'playback' });
   /** @type {Session} */
-  const own = session = { context: new AudioContext({ sampleRate: RATE, latencyHint: 'playback' }) };
+  const own = (session = { context: new AudioContext({ sampleRate: RATE, latencyHint: 'playback' }) });
   own.context.onstatechange = report;
   report();
-  const decoder = own.decoder = await loadDecoder().catch(() => undefined);
+  const decoder = (own.decoder = await loadDecoder().catch(() => undefined));
   // Listening was stopped while the decoder was loading.
   if (session !== own) return decoder?.free();
   if (!decoder) {
     stopListening();
     return notify(`This browser cannot play in sync. To listen in any media player, open ${nodeOrigin()}/stream.opus`);
   }
-  repeat(own, () => readTime(own, decoder), () => (own.player?.clock.readings.length ?? 0) < 4 ? 200 : 1000);
+  repeat(
+    own,
+    () => readTime(own, decoder),
+    () => ((own.player?.clock.readings.length ?? 0) < 4 ? 200 : 1000),
+  );
   // Live sound is never far ahead.
-  repeat(own, () => own.player && fetchSound(own.player), () => (own.player?.packets.size ?? 0) < 50 ? 50 : 250);
-  repeat(own, () => own.player?.schedule(aheadMs(), state.earlierMs), () => 40);
+  repeat(
+    own,
+    () => own.player && fetchSound(own.player),
+    () => ((own.player?.packets.size ?? 0) < 50 ? 50 : 250),
+  );
+  repeat(
+    own,
+    () => own.player?.schedule(aheadMs(), state.earlierMs),
+    () => 40,
+  );
 }
 
 function stopListening() {
@@ -66,7 +78,9 @@ function report() {
 /** @returns {Promise<Decoder>} */
 async function loadDecoder() {
   if (!('opus-decoder' in window)) {
-    await new Promise((onload, onerror) => document.head.append(Object.assign(document.createElement('script'), { src: '/opus-decoder.js', onload, onerror })));
+    await new Promise((onload, onerror) =>
+      document.head.append(Object.assign(document.createElement('script'), { src: '/opus-decoder.js', onload, onerror })),
+    );
   }
   const decoder = new (Reflect.get(window, 'opus-decoder').OpusDecoder)({ preSkip: 0 });
   await decoder.ready;

@@ -49,7 +49,8 @@ export const nodeOrigin = () => current.origin;
  * @param {{ node?: Node, signal?: AbortSignal }} options
  */
 export async function urlOf(request, { node = current, signal = AbortSignal.timeout(TIMEOUT_MS) } = {}) {
-  const at = (/** @type {string} */ path) => new URL(node.id ? `${path}${path.includes('?') ? '&' : '?'}node=${node.id}` : path, node.origin);
+  const at = (/** @type {string} */ path) =>
+    new URL(node.id ? `${path}${path.includes('?') ? '&' : '?'}node=${node.id}` : path, node.origin);
   if (!state.hasPassphrase || !password) return at(request.path).href;
   const nonce = await (await fetch(at(get('/nonce').path), { cache: 'no-store', signal })).text();
   return sign(request.method, at(request.path), nonce, textOf(request));
@@ -78,14 +79,22 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
   const send = async (isInHeader = false) => {
     const url = await urlOf(request, { node, signal });
     const [address, signature] = isInHeader ? url.split(/[?&]signature=/) : [url];
-    return fetch(address, { method: request.method, signal, headers: signature ? [['x-lanradio-signature', signature]] : [], body: body === undefined ? null : new Blob([body]) });
+    return fetch(address, {
+      method: request.method,
+      signal,
+      headers: signature ? [['x-lanradio-signature', signature]] : [],
+      body: body === undefined ? null : new Blob([body]),
+    });
   };
   let response = await send(isCached && !isVisiting());
   // The site's name can pass to another node between the nonce and the request, and an older node does not know the header.
   if (response.status === 401 && (isCached || location.hostname === state.site.host_name)) response = await send();
   if (response.ok) return response;
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
-  const reason = await response.json().then(({ error }) => error, () => null);
+  const reason = await response.json().then(
+    ({ error }) => error,
+    () => null,
+  );
   throw new Refusal(response.status, reason ?? `the request failed (HTTP ${response.status})`);
 }
 
@@ -119,17 +128,17 @@ export function findNode() {
 
 async function failOver() {
   const name = state.peers.find(peer => peer.is_here)?.name ?? location.host;
-  const peers = state.peers.flatMap(({ page, id, is_here }) => page && !is_here ? { origin: new URL(page).origin, id } : []);
+  const peers = state.peers.flatMap(({ page, id, is_here }) => (page && !is_here ? { origin: new URL(page).origin, id } : []));
   const elsewhere = otherPages().map(page => ({ origin: new URL(page).origin }));
   const hope = peers.length ? 'The music keeps playing. Looking for another computer…' : 'Waiting for it to come back…';
-  while (!await firstOf([current], isVisiting() ? admitsVisit : answers)) {
+  while (!(await firstOf([current], isVisiting() ? admitsVisit : answers))) {
     update({ outage: `${name} is not responding. ${hope}` });
-    const host = state.listening?.isRunning && await firstOf(peers, admitsVisit);
+    const host = state.listening?.isRunning && (await firstOf(peers, admitsVisit));
     if (host) {
       current = host;
       return notify(`${name} went offline. Switched to another computer.`);
     }
-    const other = await firstOf(peers, answers) ?? await firstOf(isVisiting() ? [current, ...elsewhere] : elsewhere, answers);
+    const other = (await firstOf(peers, answers)) ?? (await firstOf(isVisiting() ? [current, ...elsewhere] : elsewhere, answers));
     if (other) {
       handOver(other.origin);
       await new Promise(() => {});
@@ -141,9 +150,11 @@ async function failOver() {
 /** The pages of other stations, and of rooms that are on none. The site gives only the address of a room, so its port is a guess. */
 function otherPages() {
   const { stations, rooms } = state.site;
-  const addresses = rooms.flatMap(room => room.speakers).flatMap(({ address }) => address && !/^127\.|^::1$|^fe80/.test(address) ? address : []);
+  const addresses = rooms
+    .flatMap(room => room.speakers)
+    .flatMap(({ address }) => (address && !/^127\.|^::1$|^fe80/.test(address) ? address : []));
   return [
-    ...stations.flatMap(({ page, is_here }) => page && !is_here ? page : []),
+    ...stations.flatMap(({ page, is_here }) => (page && !is_here ? page : [])),
     ...addresses.map(address => `http://${address.includes(':') ? `[${address}]` : address}:${USUAL_PORT}`),
   ];
 }
@@ -160,7 +171,11 @@ const firstOf = (nodes, probe) => Promise.any(nodes.map(node => probe(node).then
  * @param {Node} node
  */
 const answers = ({ origin }) =>
-  fetch(origin + get('/qr.svg', { address: new URL(origin).host }).path, { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(PROBE_MS) });
+  fetch(origin + get('/qr.svg', { address: new URL(origin).host }).path, {
+    mode: 'no-cors',
+    cache: 'no-store',
+    signal: AbortSignal.timeout(PROBE_MS),
+  });
 
 /** @param {Node} node */
 const admitsVisit = node => answers(node).then(() => fetchOnce(get('rooms'), { node }));

@@ -29,7 +29,8 @@ const NAME_BYTES = 48;
 export const isSingle = choice => 'songs' in choice || 'radio' in choice;
 
 /**
- * Replaces the queue, except for guests' wishes. A single song or a radio only interrupts it, so that the old music continues after the song,
+ * Replaces the queue, except for guests' wishes.
+ * A single song or a radio only interrupts it, so that the old music continues after the song,
  * or if the radio fails. Rooms that move lose their old music instead, so they go back if the new one does not start.
  * @param {Choice} choice
  * @param {string} name What the user calls the choice.
@@ -42,13 +43,15 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
   const keepsQueue = isSingle(choice);
   const isNew = target !== null && !findStation(target);
   const isUndoable = !keepsQueue && !isNew;
-  const moved = rooms?.filter(room => !isOn(room, target) || isLasting && room.temporary) ?? [];
+  const moved = rooms?.filter(room => !isOn(room, target) || (isLasting && room.temporary)) ?? [];
   const report = reportStart(station, `“${name}”`);
   // The page may be showing another station's queue, or none yet.
   const before = isNew ? null : await readCurrent(station);
   const old = before?.songs.find(song => song.state === 'playing');
   /** @type {BodyOf<'enqueue'>} */
-  const placement = keepsQueue ? { when: 'now' } : { when: 'replace', keep_wishes: true, repeat: await shouldRepeat(target, before, moved, isLasting) };
+  const placement = keepsQueue
+    ? { when: 'now' }
+    : { when: 'replace', keep_wishes: true, repeat: await shouldRepeat(target, before, moved, isLasting) };
   const enqueue = post('enqueue', { ...choice, ...placement, shuffle, start_at: startAt });
   const added = await command(toStation(enqueue, station), { lane: 'play' });
   if (!added) return;
@@ -60,15 +63,16 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
 
   const run = async () => {
     await Promise.all(moved.map(sendBack));
-    if (isUndoable) await undo(station); else notify(`Moved ${roomsLabel(moved)} back`);
+    if (isUndoable) await undo(station);
+    else notify(`Moved ${roomsLabel(moved)} back`);
   };
   const notes = [
     added.skipped > 0 && `Left out ${count(added.skipped, 'unavailable song')}.`,
     'songs' in choice && !old && moved.length > 0 && `${roomsLabel(moved)} will be silent after this song.`,
-    !isLasting && await lastingNote(moved),
+    !isLasting && (await lastingNote(moved)),
   ];
   // If the first new song cannot be read, the next one plays.
-  await report(song => song.id === added.first || !keepsQueue && !song.wish && song.id !== old?.id, {
+  await report(song => song.id === added.first || (!keepsQueue && !song.wish && song.id !== old?.id), {
     note: notes.filter(Boolean).join(' '),
     undo: isUndoable || moved.length ? { label: 'Undo', run } : undefined,
     giveUp: () => recall(moved, target),
@@ -86,8 +90,9 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
 async function shouldRepeat(target, queue, moved, isLasting) {
   const hoursOf = await readHours();
   if (hoursOf(target) !== 'none' || !moved.length) return queue?.repeat === 'all' && hoursOf(target) !== 'closed';
-  // Only the rooms' return ends this music. The site does not report the home of a room that is away already, which is usually the unnamed station.
-  return !isLasting && moved.every(room => room.temporary ? hoursOf(null) === 'open' : !room.off && hoursOf(room.station) === 'open');
+  // Only the rooms' return ends this music.
+  // The site does not report the home of a room that is away already, which is usually the unnamed station.
+  return !isLasting && moved.every(room => (room.temporary ? hoursOf(null) === 'open' : !room.off && hoursOf(room.station) === 'open'));
 }
 
 /**
@@ -115,7 +120,7 @@ function stationFor(rooms) {
   if (site.rooms.every(room => isTicked(room) || !room.online || room.off)) return null;
   // A station without any of these rooms may be about to end, or may be somebody else's.
   const own = rooms.filter(room => !room.off && isFree(room.station)).map(room => room.station);
-  return own.includes(null) ? null : own[0] ?? unusedName(rooms[0]);
+  return own.includes(null) ? null : (own[0] ?? unusedName(rooms[0]));
 }
 
 /**

@@ -88,8 +88,8 @@ export class Player {
     const [soonest, isRunning] = [this.#soonest, this.context.state === 'running'];
     this.#scheduled = this.#scheduled.filter(({ start }) => start > soonest);
     for (const [slot, packet] of this.packets) {
-      const due = Math.round((slot * SLOT_MS + this.lagMs - this.#zeroMs) * RATE / 1000);
-      if (isRunning && due > soonest + aheadMs * RATE / 1000) break;
+      const due = Math.round(((slot * SLOT_MS + this.lagMs - this.#zeroMs) * RATE) / 1000);
+      if (isRunning && due > soonest + (aheadMs * RATE) / 1000) break;
       this.packets.delete(slot);
       if (slot < this.#next || !isRunning) continue;
       this.#next = slot + 1;
@@ -109,7 +109,9 @@ export class Player {
 
   /** Stops the scheduled sound that the new plan replaces. A hidden page would otherwise miss a whole announcement. */
   #cancelOutdated() {
-    const from = this.#scheduled.findIndex(({ slot, packet, start }) => start > this.#soonest && packet.join() !== this.packets.get(slot)?.join());
+    const from = this.#scheduled.findIndex(
+      ({ slot, packet, start }) => start > this.#soonest && packet.join() !== this.packets.get(slot)?.join(),
+    );
     if (from < 0) return;
     const outdated = this.#scheduled.splice(from);
     for (const { source } of outdated) source.stop();
@@ -118,7 +120,7 @@ export class Player {
 
   /** Live sound is known only one buffer ahead. If the card needs more notice than that, late is better than silent. */
   #adjustLag() {
-    const lackingMs = LEAST_AHEAD_MS - (this.wanted * SLOT_MS - this.#zeroMs - this.#soonest * 1000 / RATE);
+    const lackingMs = LEAST_AHEAD_MS - (this.wanted * SLOT_MS - this.#zeroMs - (this.#soonest * 1000) / RATE);
     this.#lateResponses = lackingMs > this.lagMs && this.#card.isSettled ? this.#lateResponses + 1 : 0;
     if (this.#lateResponses >= 10) this.lagMs = 100 * Math.ceil(lackingMs / 100 + 0.5);
     else if (lackingMs < -LEAST_AHEAD_MS) this.lagMs = 0;
@@ -132,7 +134,12 @@ export class Player {
    */
   #play(channels, start, length) {
     const buffer = this.context.createBuffer(2, length, RATE);
-    channels.forEach((samples, n) => buffer.getChannelData(n).fill(samples[samples.length - 1]).set(samples.subarray(0, length)));
+    channels.forEach((samples, n) =>
+      buffer
+        .getChannelData(n)
+        .fill(samples[samples.length - 1])
+        .set(samples.subarray(0, length)),
+    );
     const source = new AudioBufferSourceNode(this.context, { buffer });
     source.connect(this.context.destination);
     source.start(start / RATE);

@@ -1,4 +1,5 @@
-// The site's problems, by the room or station that has them. The nodes find the problems; the page shows them, and clears those that would last.
+// The site's problems, by the room or station that has them.
+// The nodes find the problems; the page shows them, and clears those that would last.
 
 /** @import { Problem, Room } from './types.js' */
 
@@ -24,7 +25,8 @@ export const problemsOfStation = name =>
 export const isLostListener = ({ code, room }) => code === 'room_offline' && !state.site.rooms.some(({ name }) => name === room);
 
 /**
- * Takes a listener off the list of missing ones. Only its station's leader has that list, and the page can reach only that of the node's station.
+ * Takes a listener off the list of missing ones.
+ * Only its station's leader has that list, and the page can reach only that of the node's station.
  * @param {string} name
  */
 export async function dismissListener(name) {

@@ -50,7 +50,7 @@ function switchSong(request, to) {
   return send(request, queue => {
     const playing = playingOf(queue);
     const at = queue.songs.findIndex(song => song.id === to);
-    if (playing && playing.id !== from || to && at < 0) return false;
+    if ((playing && playing.id !== from) || (to && at < 0)) return false;
     queue.songs = queue.songs.map((song, n) => ({ ...song, state: n === at ? 'playing' : n < at || at < 0 ? 'played' : 'waiting' }));
     Object.assign(queue, { position_ms: 0, at: now() });
     return true;
@@ -125,7 +125,7 @@ export function move({ id }, place) {
     const from = queue.songs.findIndex(song => song.id === id);
     const others = queue.songs.filter(song => song.id !== id);
     const to = before ? others.findIndex(song => song.id === before) : others.length;
-    if (from < 0 || to < 0 || queue.songs[from].state === 'playing' || from === to && queue.songs[from].state === 'waiting') return false;
+    if (from < 0 || to < 0 || queue.songs[from].state === 'playing' || (from === to && queue.songs[from].state === 'waiting')) return false;
     queue.songs = [...others.slice(0, to), { ...queue.songs[from], state: 'waiting' }, ...others.slice(to)];
     return true;
   });

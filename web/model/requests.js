@@ -80,7 +80,10 @@ export const withRange = (request, offset, limit) => ({ ...request, path: withQu
  * @param {string | null} name
  * @returns {ApiRequest<R>}
  */
-export const withStation = (request, name) => ({ ...request, path: `${API}stations/${encodeURIComponent(name || '-')}/${request.path.slice(API.length)}` });
+export const withStation = (request, name) => ({
+  ...request,
+  path: `${API}stations/${encodeURIComponent(name || '-')}/${request.path.slice(API.length)}`,
+});
 
 /**
  * Makes the URL unique, so that the browser's timing of this one request can be looked up. The node ignores the added parameter.

@@ -21,12 +21,14 @@ import { withNote } from './text.js';
  * @param {Room} room
  * @param {Partial<Room>} fields
  */
-const setting = ({ id }, fields) => (/** @type {Site} */ site) => {
-  const differs = (/** @type {Room} */ room) => room.id === id && JSON.stringify(room) !== JSON.stringify({ ...room, ...fields });
-  const isChange = site.rooms.some(differs);
-  site.rooms = site.rooms.map(room => room.id === id ? { ...room, ...fields } : room);
-  return isChange;
-};
+const setting =
+  ({ id }, fields) =>
+  (/** @type {Site} */ site) => {
+    const differs = (/** @type {Room} */ room) => room.id === id && JSON.stringify(room) !== JSON.stringify({ ...room, ...fields });
+    const isChange = site.rooms.some(differs);
+    site.rooms = site.rooms.map(room => (room.id === id ? { ...room, ...fields } : room));
+    return isChange;
+  };
 
 /**
  * Resolves to whether it succeeded.
@@ -37,12 +39,12 @@ const setting = ({ id }, fields) => (/** @type {Site} */ site) => {
  */
 export async function tune(room, station, isLasting, isNew = false) {
   const apply = setting(room, { off: station === null, station: station || null });
-  const body = { room: room.id, ...station === null ? { off: true } : { station, temporary_station: isNew }, temporary: !isLasting };
+  const body = { room: room.id, ...(station === null ? { off: true } : { station, temporary_station: isNew }), temporary: !isLasting };
   return Boolean(await command(post('site/tune', body), { lane: room.id, apply }));
 }
 
 /** @param {Room} room As it was before a move. */
-export const sendBack = room => tune(room, room.off ? null : room.station ?? '', !room.temporary);
+export const sendBack = room => tune(room, room.off ? null : (room.station ?? ''), !room.temporary);
 
 /** Whether the page offers temporary moves. Without a timetable, every move lasts. */
 export const mayGoBack = () => Boolean(state.site.timetable?.rules);
@@ -68,13 +70,13 @@ export async function lastingNote(moved) {
 export async function moveRoom(room, station, isLasting) {
   const others = station === null ? [] : roomsOn(station).filter(other => other.id !== room.id);
   const outcome = station === null ? 'is off' : others.length ? `plays with ${roomsLabel(others)}` : `plays ${stationName(station)}`;
-  if (!await tune(room, station, isLasting)) return;
+  if (!(await tune(room, station, isLasting))) return;
   notify(withNote(`${room.name} ${outcome}`, isLasting ? '' : await lastingNote([room])), { label: 'Undo', run: () => sendBack(room) });
 }
 
 /** @param {Room} room */
 export async function keepRoom(room) {
-  if (await tune(room, room.off ? null : room.station ?? '', true)) notify(`${room.name} stays as it is`);
+  if (await tune(room, room.off ? null : (room.station ?? ''), true)) notify(`${room.name} stays as it is`);
 }
 
 /** @param {Room[]} rooms */
@@ -87,7 +89,10 @@ const limitOf = rooms => Math.max(...rooms.flatMap(room => room.speakers).map(sp
 export function volumeOfRoom(room) {
   // A room with an earlier release can be reached only through its station.
   const isOutdated = room.speakers.some(speaker => speaker.outdated);
-  const requestFor = (/** @type {Level} */ level) => isOutdated ? toStation(post('volume', { room: room.name, ...level }), findStation(room.station)) : post('site/volume', { room: room.id, ...level });
+  const requestFor = (/** @type {Level} */ level) =>
+    isOutdated
+      ? toStation(post('volume', { room: room.name, ...level }), findStation(room.station))
+      : post('site/volume', { room: room.id, ...level });
   /** @type {(level: Level, fields: Partial<Room>) => unknown} */
   const send = (level, fields) => command(requestFor(level), { lane: room.id, apply: setting(room, fields) });
   return {
@@ -111,19 +116,26 @@ export function volumeOfRoom(room) {
  */
 export function volumeOfStation(site, station) {
   const lane = `station ${station.name ?? ''}`;
-  const roomsOf = (/** @type {Site} */ site) => site.rooms.filter(room => room.online && room.volume_percent !== null && isOn(room, station.name));
+  const roomsOf = (/** @type {Site} */ site) =>
+    site.rooms.filter(room => room.online && room.volume_percent !== null && isOn(room, station.name));
   const levelOf = (/** @type {SiteWithLevels} */ site) => ({
-    percent: Math.max(...roomsOf(site).map(room => room.volume_percent ?? 0)), muted: roomsOf(site).every(room => room.muted), ...site.levels?.[lane],
+    percent: Math.max(...roomsOf(site).map(room => room.volume_percent ?? 0)),
+    muted: roomsOf(site).every(room => room.muted),
+    ...site.levels?.[lane],
   });
-  const requestFor = (/** @type {Level} */ level) => station.on_air ? toStation(post('volume', { all: true, ...level }), station) : post('site/volume', { station: station.name ?? '', ...level });
-  const send = (/** @type {Level} */ change) => command(requestFor(change), {
-    lane,
-    apply: (/** @type {SiteWithLevels} */ site) => {
-      const before = levelOf(site);
-      site.levels = { ...site.levels, [lane]: { ...site.levels?.[lane], ...change } };
-      return JSON.stringify(before) !== JSON.stringify(levelOf(site));
-    },
-  });
+  const requestFor = (/** @type {Level} */ level) =>
+    station.on_air
+      ? toStation(post('volume', { all: true, ...level }), station)
+      : post('site/volume', { station: station.name ?? '', ...level });
+  const send = (/** @type {Level} */ change) =>
+    command(requestFor(change), {
+      lane,
+      apply: (/** @type {SiteWithLevels} */ site) => {
+        const before = levelOf(site);
+        site.levels = { ...site.levels, [lane]: { ...site.levels?.[lane], ...change } };
+        return JSON.stringify(before) !== JSON.stringify(levelOf(site));
+      },
+    });
   if (!roomsOf(site).length) return null;
   const { percent, muted } = levelOf(site);
   /** Moving the slider unmutes it. Rooms that were muted on their own stay muted. @param {number} percent */

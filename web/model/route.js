@@ -26,7 +26,8 @@ export function replace(...route) {
 
 /** Goes back, but never out of the page. */
 export function goBack() {
-  if (history.state?.isFirst) replace(state.route[0] === 'settings' ? 'settings' : 'library'); else history.back();
+  if (history.state?.isFirst) replace(state.route[0] === 'settings' ? 'settings' : 'library');
+  else history.back();
 }
 
 /** Shows the view that the address names. A view that the user comes back to gets its scroll position again. */
@@ -37,7 +38,7 @@ export function followAddress() {
     return update({ sheet: null });
   }
   const route = parse(location.hash);
-  const top = history.state ? scrolled.get(linkTo(...route)) ?? 0 : 0;
+  const top = history.state ? (scrolled.get(linkTo(...route)) ?? 0) : 0;
   scrolled.set(linkTo(...state.route), scrollY);
   history.replaceState(history.state ?? { isFirst: state.route.length === 0 }, '');
   update({ route, sheet: null });

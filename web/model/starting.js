@@ -41,7 +41,8 @@ export const readCurrent = station => call(toStation(get('queue', { around: 0 })
  * `note` is added if the music starts. Otherwise `giveUp` is called, and resolves to what is added.
  * @param {Target | undefined} station
  * @param {string} what The music, in quotes.
- * @returns {(isAwaited: (song: Entry) => boolean, more?: { note?: string, undo?: Action, giveUp?: () => Promise<string> }) => Promise<void>}
+ * @returns {(isAwaited: (song: Entry) => boolean, more?: { note?: string, undo?: Action,
+ *   giveUp?: () => Promise<string> }) => Promise<void>}
  */
 export function reportStart(station, what) {
   const request = ++requests;
@@ -66,7 +67,9 @@ export function reportStart(station, what) {
         return;
       }
       const isOverdue = now() > until;
-      const problem = problemsOfStation(name).find(problem => DELAYING.includes(problem.code) && (isOverdue || !earlier.includes(identify(problem))));
+      const problem = problemsOfStation(name).find(
+        problem => DELAYING.includes(problem.code) && (isOverdue || !earlier.includes(identify(problem))),
+      );
       if (problem || isOverdue) {
         const reason = problem ? `${problem.text} ${problem.remedy}` : `${what} has not started. Try again, or choose other music.`;
         return notify(withNote(reason, await giveUp?.()), undo);
@@ -99,5 +102,7 @@ function outcome(station, what) {
  */
 function silenceOf(room) {
   const problem = problemsOfRoom(room).find(({ code }) => SILENCING.includes(code));
-  return problem?.text ?? (!room.online ? `${room.name} is offline.` : room.muted || room.volume_percent === 0 ? `${room.name} is muted.` : '');
+  return (
+    problem?.text ?? (!room.online ? `${room.name} is offline.` : room.muted || room.volume_percent === 0 ? `${room.name} is muted.` : '')
+  );
 }

@@ -50,7 +50,8 @@ export const stationLabel = (name, site = state.site) => roomsLabel(roomsOn(name
  * The stations that have a room or are on air.
  * @param {Site} site
  */
-export const usedStations = (site = state.site) => site.stations.filter(station => station.on_air || roomsOn(station.name, site).length > 0);
+export const usedStations = (site = state.site) =>
+  site.stations.filter(station => station.on_air || roomsOn(station.name, site).length > 0);
 
 /**
  * The choice that shows this station.
@@ -75,7 +76,7 @@ export function shownStation() {
 /** Whether the shown station is the node's own, whose queue arrives as events. After a reload, only the site's report can tell. */
 export const showsOwnStation = () => shownStation()?.is_here ?? !(state.chosen && state.site === EMPTY_SITE);
 
-export const queueTopic = () => showsOwnStation() ? 'queue' : 'otherQueue';
+export const queueTopic = () => (showsOwnStation() ? 'queue' : 'otherQueue');
 
 /**
  * Addresses a request to a station.
@@ -83,4 +84,5 @@ export const queueTopic = () => showsOwnStation() ? 'queue' : 'otherQueue';
  * @param {ApiRequest<R>} request
  * @param {{ name: string | null, is_here?: boolean } | undefined} station
  */
-export const toStation = (request, station = shownStation()) => !station || station.is_here ? request : withStation(request, station.name);
+export const toStation = (request, station = shownStation()) =>
+  !station || station.is_here ? request : withStation(request, station.name);

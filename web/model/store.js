@@ -24,12 +24,34 @@ const LETTER_MS = 70;
 
 /** @type {Queue} */
 export const EMPTY_QUEUE = {
-  songs: [], position_ms: null, seeking_to_ms: null, paused: false, repeat: 'off', announcements: 0, unavailable: {}, total: 0, waiting: 0, beyond: 0, at: 0,
+  songs: [],
+  position_ms: null,
+  seeking_to_ms: null,
+  paused: false,
+  repeat: 'off',
+  announcements: 0,
+  unavailable: {},
+  total: 0,
+  waiting: 0,
+  beyond: 0,
+  at: 0,
 };
 /** @type {Site} */
 export const EMPTY_SITE = {
-  name: null, rooms: [], stations: [], playlists: [], radios: [], library: { songs: 0, scanning: false, revision: 0 }, problems: [],
-  key: false, guests: false, guest_uploads: false, wish_limit: 0, unicast: false, max_volume_percent: null, host_name: null,
+  name: null,
+  rooms: [],
+  stations: [],
+  playlists: [],
+  radios: [],
+  library: { songs: 0, scanning: false, revision: 0 },
+  problems: [],
+  key: false,
+  guests: false,
+  guest_uploads: false,
+  wish_limit: 0,
+  unicast: false,
+  max_volume_percent: null,
+  host_name: null,
 };
 
 export const state = {

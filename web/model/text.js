@@ -22,7 +22,7 @@ export const count = (number, noun) => `${digits(number)} ${noun}${number === 1 
  * "340 MB" or "1.2 GB".
  * @param {number} bytes
  */
-export const size = bytes => bytes < 1e9 ? `${Math.ceil(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
+export const size = bytes => (bytes < 1e9 ? `${Math.ceil(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`);
 
 /**
  * Joins the parts that are not empty.
@@ -35,7 +35,7 @@ export const dotted = (...parts) => parts.filter(Boolean).join(' · ');
  * @param {string} message
  * @param {string} [note]
  */
-export const withNote = (message, note) => note ? `${message.replace(/\.$/, '')}. ${note}` : message;
+export const withNote = (message, note) => (note ? `${message.replace(/\.$/, '')}. ${note}` : message);
 
 /** @param {{ title?: string | null }} song */
 export const titleOf = song => song.title || 'Untitled';

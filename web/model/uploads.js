@@ -64,7 +64,12 @@ async function sendNext() {
   // Progress events would make a visitor's request need a preflight.
   if (!isVisiting()) {
     request.upload.onprogress = ({ loaded, total }) =>
-      change(upload, loaded < total ? { share: loaded / total, note: `${Math.floor(loaded / total * 100)} %` } : { share: null, note: 'uploaded; processing…' });
+      change(
+        upload,
+        loaded < total
+          ? { share: loaded / total, note: `${Math.floor((loaded / total) * 100)} %` }
+          : { share: null, note: 'uploaded; processing…' },
+      );
   }
   request.onprogress = () => readResponse(upload, request.responseText.replace(/[^\n]*$/, ''));
   request.onload = () => readResponse(upload, request.responseText, request.status);
@@ -82,11 +87,15 @@ async function sendNext() {
 function readResponse(upload, text, status) {
   const { id, title, duration_ms: length, safe_on: others, warning, error } = merged(text);
   if (!upload.isQueued && status === 200 && !error) return change(upload, { stage: 'done', note: 'in the library' });
-  if (error || status && !id) return change(upload, { stage: 'failed', note: error ?? `The upload was rejected (HTTP ${status}).` });
+  if (error || (status && !id)) return change(upload, { stage: 'failed', note: error ?? `The upload was rejected (HTTP ${status}).` });
   if (!id || !upload.isQueued) return;
   const copies = others === 1 ? 'copied to one other computer' : `copied to ${others} other computers`;
   const safety = others === undefined ? 'copying to other computers…' : others ? copies : 'not copied to another computer yet';
-  change(upload, { stage: status ? 'done' : 'added', title, note: `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}${warning ? `; ${warning}` : ''}` });
+  change(upload, {
+    stage: status ? 'done' : 'added',
+    title,
+    note: `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}${warning ? `; ${warning}` : ''}`,
+  });
 }
 
 /**
@@ -100,7 +109,13 @@ function readResponse(upload, text, status) {
  */
 function merged(lines) {
   try {
-    return Object.assign({}, ...lines.split('\n').filter(Boolean).map(line => JSON.parse(line)));
+    return Object.assign(
+      {},
+      ...lines
+        .split('\n')
+        .filter(Boolean)
+        .map(line => JSON.parse(line)),
+    );
   } catch {
     return {};
   }
@@ -118,6 +133,6 @@ async function filesOf(entry) {
   const [entries, files] = [/** @type {FileSystemEntry[]} */ ([]), /** @type {File[]} */ ([])];
   for (let batch = await read(); batch.length; batch = await read()) entries.push(...batch);
   entries.sort((one, other) => one.name.localeCompare(other.name, undefined, { numeric: true }));
-  for (const inner of entries) files.push(...await filesOf(inner));
+  for (const inner of entries) files.push(...(await filesOf(inner)));
   return files.filter(({ type }) => !/^(image|text)\/|pdf$/.test(type));
 }

@@ -7,7 +7,10 @@ import { command } from '../model/commands.js';
 import { get, post, postEmpty, postFile, withRange, withStation } from '../model/requests.js';
 
 test('parameters are escaped in the path and in the query', () => {
-  assert.equal(withRange(get('library/albums/{id}', { id: 'a/$&?' }), 0, 60).path, '/api/v1/library/albums/a%2F%24%26%3F?offset=0&limit=60');
+  assert.equal(
+    withRange(get('library/albums/{id}', { id: 'a/$&?' }), 0, 60).path,
+    '/api/v1/library/albums/a%2F%24%26%3F?offset=0&limit=60',
+  );
   assert.equal(postEmpty('/dismiss', { name: 'R&B +1' }).path, '/dismiss?name=R%26B%20%2B1');
 });
 

@@ -26,7 +26,11 @@ test('a rule that the form cannot express is not parsed', () => {
 });
 
 test('the words name the kind of day', () => {
-  assert.deepEqual(whenInWords('mon-fri 08:00-12:00 every 1h'), { start: '08:00', rest: 'every 1h until 12:00', days: 'Normal days, Mon–Fri' });
+  assert.deepEqual(whenInWords('mon-fri 08:00-12:00 every 1h'), {
+    start: '08:00',
+    rest: 'every 1h until 12:00',
+    days: 'Normal days, Mon–Fri',
+  });
   assert.equal(whenInWords('holiday 08:00').days, 'Holidays');
   assert.equal(whenInWords('any daily 08:00').days, 'Every day, special days too');
 });

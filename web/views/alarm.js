@@ -9,11 +9,14 @@ import { item, openSheet } from './sheet.js';
 
 async function clear() {
   const response = await command(post('alarm/clear'), { lane: 'alarm' });
-  if (response) notify(['Ended the emergency alarm', ...response.warnings ?? []].join('. '));
+  if (response) notify(['Ended the emergency alarm', ...(response.warnings ?? [])].join('. '));
 }
 
-export const askToClear = () => openSheet('End the emergency alarm?', 'It stops in every room.', () => item('check', 'Yes, end the alarm', clear));
+export const askToClear = () =>
+  openSheet('End the emergency alarm?', 'It stops in every room.', () => item('check', 'Yes, end the alarm', clear));
 
-export const alarmBanner = () => state.site.timetable?.alarm && html`<p id="alarm" class="note banner danger" role="alert">
-  <b>The emergency alarm is on.</b>${isStaff() && button(null, 'End the alarm', askToClear, { 'aria-haspopup': 'dialog' })}
-</p>`;
+export const alarmBanner = () =>
+  state.site.timetable?.alarm &&
+  html`<p id="alarm" class="note banner danger" role="alert">
+    <b>The emergency alarm is on.</b>${isStaff() && button(null, 'End the alarm', askToClear, { 'aria-haspopup': 'dialog' })}
+  </p>`;

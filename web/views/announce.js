@@ -7,14 +7,17 @@ import { isStaff, notify, state } from '../model/store.js';
 import { html, useState } from '../vendor.js';
 import { button, fileButton, withValue } from './parts.js';
 
-const stop = async () => await stopAnnouncements() && notify('Stopped the announcement');
+const stop = async () => (await stopAnnouncements()) && notify('Stopped the announcement');
 
 export function announcementBanner() {
   const { announcements } = expected('queue');
-  return announcements > 0 && html`<p class="note banner" role="status">
-    <span>${announcements > 1 ? `${announcements} announcements are playing or waiting.` : 'An announcement is playing.'}</span>
-    ${isStaff() && button(null, 'Stop', stop, { id: 'cancel', class: 'filled' })}
-  </p>`;
+  return (
+    announcements > 0 &&
+    html`<p class="note banner" role="status">
+      <span>${announcements > 1 ? `${announcements} announcements are playing or waiting.` : 'An announcement is playing.'}</span>
+      ${isStaff() && button(null, 'Stop', stop, { id: 'cancel', class: 'filled' })}
+    </p>`
+  );
 }
 
 export function Announce() {
@@ -33,7 +36,9 @@ export function Announce() {
       <select aria-label="Where to announce" value=${target} onChange=${withValue(setTarget)}>
         <option value="">In ${stationLabel(stations.find(station => station.is_here)?.name ?? null)}</option>
         <option value="everywhere">Everywhere</option>
-        ${rooms.filter(room => room.online).map(room => html`<option key=${room.id} value="room=${encodeURIComponent(room.name)}">Only in ${room.name}</option>`)}
+        ${rooms
+          .filter(room => room.online)
+          .map(room => html`<option key=${room.id} value="room=${encodeURIComponent(room.name)}">Only in ${room.name}</option>`)}
       </select>
       <label class="pill plain"><input type="checkbox" checked=${hasChime} onChange=${() => setChime(!hasChime)} />Chime</label>
     </div>

@@ -44,21 +44,30 @@ function Lock() {
   };
   return html`<main class="lock"><form id="lock" class="card" onSubmit=${onSubmit}>
     <h1>Enter the password</h1>
-    <p>On one of the building's computers, run <code>sudo lanradio qr</code> for a QR code to scan, or <code>sudo lanradio key page</code> for the password.
+    <p>
+      On one of the building's computers, run <code>sudo lanradio qr</code> for a QR code to scan, or <code>sudo lanradio key page
+    </code> for the password.
       If you started lanradio by hand, leave out <code>sudo</code>.</p>
-    <input id="password" ref=${field} type="password" autocomplete="current-password" placeholder="Password" aria-label="Web page password" required />
-    ${state.lock === 'wrong' && html`<p id="wrong" class="note" role="alert">
-      The password is wrong or has changed. It has 16 letters and digits, and is not the six-word passphrase that the computers use.
-    </p>`}
+    <input id="password" ref=${field} type="password" autocomplete="current-password" placeholder="Password"
+      aria-label="Web page password" required />
+    ${
+      state.lock === 'wrong' &&
+      html`<p id="wrong" class="note" role="alert">
+        The password is wrong or has changed. It has 16 letters and digits, and is not the six-word passphrase that the computers use.
+      </p>`
+    }
     <button class="pill filled">Open</button>
     ${state.role && button(null, 'Continue without it', () => signIn(''), { class: 'plain' })}
   </form></main>`;
 }
 
-const openStations = () => openSheet('Rooms', 'Choose the rooms to show and to add music to.', () => usedStations().map(station => {
-  const label = dotted(stationLabel(station.name), station.on_air ? station.title : 'nothing is playing');
-  return item(station === shownStation() ? 'check' : 'room', label, () => chooseStation(station.name));
-}));
+const openStations = () =>
+  openSheet('Rooms', 'Choose the rooms to show and to add music to.', () =>
+    usedStations().map(station => {
+      const label = dotted(stationLabel(station.name), station.on_air ? station.title : 'nothing is playing');
+      return item(station === shownStation() ? 'check' : 'room', label, () => chooseStation(station.name));
+    }),
+  );
 
 function topBar() {
   const [place, text = '', name] = state.route;
@@ -71,11 +80,15 @@ function topBar() {
     focusMain();
   };
   return html`<header id="top">
-    ${(isSearching || place === 'library' && name || place === 'settings' && text) && iconButton('back', 'Back', goBack, { id: 'back' })}
+    ${
+      (isSearching || (place === 'library' && name) || (place === 'settings' && text)) && iconButton('back', 'Back', goBack, { id: 'back' })
+    }
     <form role="search" onSubmit=${onSubmit}>
       ${icon('search')}
-      <input id="search" type="search" placeholder="Search music" aria-label="Search the library" autocomplete="off" autocapitalize="off" spellcheck=${false}
-        enterkeyhint="search" value=${isSearching ? text : ''} onInput=${withValue(text => (state.route[0] === 'search' ? replace : go)('search', text))} />
+      <input id="search" type="search" placeholder="Search music" aria-label="Search the library" autocomplete="off" autocapitalize="off"
+        spellcheck=${false}
+        enterkeyhint="search" value=${isSearching ? text : ''}
+        onInput=${withValue(text => (state.route[0] === 'search' ? replace : go)('search', text))} />
     </form>
     ${hasOthers && button('room', rooms, openStations, { id: 'station', 'aria-label': `Rooms: ${rooms}`, 'aria-haspopup': 'dialog' })}
   </header>`;
@@ -113,21 +126,31 @@ function handleKey(event) {
 }
 
 export function App() {
-  useEffect(() => { document.onkeydown = handleKey; }, []);
+  useEffect(() => {
+    document.onkeydown = handleKey;
+  }, []);
   // Uploads to the queue show on the Playing tab.
   const lastUpload = state.uploads[state.uploads.length - 1];
-  useEffect(() => { if (lastUpload?.isQueued && lastUpload.stage.match(/waiting|sending/) && state.route[0] !== 'playing') go('playing'); }, [lastUpload]);
+  useEffect(() => {
+    if (lastUpload?.isQueued && lastUpload.stage.match(/waiting|sending/) && state.route[0] !== 'playing') go('playing');
+  }, [lastUpload]);
   // A keyboard keeps its place in the page when the focused link or row disappears.
-  useEffect(() => { if (state.role && document.activeElement === document.body) focusMain(); }, [state.route, state.sheet]);
+  useEffect(() => {
+    if (state.role && document.activeElement === document.body) focusMain();
+  }, [state.route, state.sheet]);
   // A page that plays stays open when its node is gone, and can load no modules after that.
-  useEffect(() => { if (state.listening) for (const tab of [timetable, settings]) tab.load(); }, [Boolean(state.listening)]);
+  useEffect(() => {
+    if (state.listening) for (const tab of [timetable, settings]) tab.load();
+  }, [Boolean(state.listening)]);
   if (state.lock) return html`<${Lock} />`;
   const tabs = TABS.filter(tab => state.role && (tab.isOffered?.() ?? true));
-  const current = state.route[0] === 'search' ? null : tabs.find(tab => tab.id === state.route[0]) ?? tabs[0];
+  const current = state.route[0] === 'search' ? null : (tabs.find(tab => tab.id === state.route[0]) ?? tabs[0]);
   return html`${topBar()}
     <nav id="tabs" aria-label="Tabs">
       <span class="brand">${icon('radio')}<span>${state.site.name ?? 'lanradio'}</span></span>
-      ${tabs.map(tab => html`<a href=${linkTo(tab.id)} aria-current=${tab === current ? 'page' : null}>${icon(tab.symbol)}${tab.label}</a>`)}
+      ${tabs.map(
+        tab => html`<a href=${linkTo(tab.id)} aria-current=${tab === current ? 'page' : null}>${icon(tab.symbol)}${tab.label}</a>`,
+      )}
     </nav>
     <main tabindex="-1">
       <div class="banners">

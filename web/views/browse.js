@@ -36,12 +36,19 @@ export function AlbumView({ name: id }) {
   if (!list) return footer;
   const { album, songs } = list;
   const hasDiscs = songs.some(song => (song.disc ?? 1) > 1);
-  const number = (/** @type {Song} */ { disc, track }) => html`<small class="track number">${hasDiscs && track ? `${disc ?? 1}.` : ''}${track}</small>`;
+  const number = (/** @type {Song} */ { disc, track }) =>
+    html`<small class="track number">${hasDiscs && track ? `${disc ?? 1}.` : ''}${track}</small>`;
   const track = (/** @type {Song} */ song) =>
     songRow(song, { within: { album: id }, leading: number(song), details: song.artist === album.artist ? '' : song.artist });
   const details = dotted(album.artist, album.date.slice(0, 4), count(album.songs, 'song'), !album.available && 'Unavailable');
   return [
-    heading({ choice: { album: id }, name: album.title, details, art: cover('album', album.title, album.cover), isAvailable: album.available }),
+    heading({
+      choice: { album: id },
+      name: album.title,
+      details,
+      art: cover('album', album.title, album.cover),
+      isAvailable: album.available,
+    }),
     html`<ol class="songs">${songs.map(track)}</ol>`,
     footer,
   ];
@@ -63,7 +70,7 @@ export function Years() {
   if (!value) return html`<p class=${error ? 'hint' : 'hint pending'}>${error || 'Loading…'}</p>`;
   /** @type {Year[]} */
   const years = [...value.years].reverse();
-  const decadeOf = (/** @type {Year} */ { year }) => `${year - year % 10}s`;
+  const decadeOf = (/** @type {Year} */ { year }) => `${year - (year % 10)}s`;
   const section = (/** @type {string} */ name) => {
     const own = years.filter(year => decadeOf(year) === name);
     return html`<h2>${name}</h2><ul class="columns">
@@ -78,17 +85,18 @@ export function Years() {
  * The view of the albums and songs of one artist, genre, year or decade.
  * @param {'artist' | 'genre' | 'year'} kind
  */
-const groupView = kind => function GroupView(/** @type {{ name: string }} */ { name }) {
-  const choice = choiceOf(kind, name);
-  const albums = useLibrary(get('library/albums', choice), 'albums');
-  const { list, footer } = useLibrary(get('library/songs', choice), 'songs');
-  return [
-    heading({ choice, name, details: list ? count(list.total, 'song') : '', art: groupCover(kind, name) }),
-    albums.list && albums.list.total > 0 && html`<h2>Albums</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
-    list && html`<h2>Songs</h2>${songList(list.songs, choice)}`,
-    footer,
-  ];
-};
+const groupView = kind =>
+  function GroupView(/** @type {{ name: string }} */ { name }) {
+    const choice = choiceOf(kind, name);
+    const albums = useLibrary(get('library/albums', choice), 'albums');
+    const { list, footer } = useLibrary(get('library/songs', choice), 'songs');
+    return [
+      heading({ choice, name, details: list ? count(list.total, 'song') : '', art: groupCover(kind, name) }),
+      albums.list && albums.list.total > 0 && html`<h2>Albums</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
+      list && html`<h2>Songs</h2>${songList(list.songs, choice)}`,
+      footer,
+    ];
+  };
 
 export const [ArtistView, GenreView, YearView] = [groupView('artist'), groupView('genre'), groupView('year')];
 
@@ -104,7 +112,13 @@ export function FolderView({ name: path = '' }) {
   const { list, footer } = useLibrary(get('library/folders', { path }), 'folders', 'songs');
   const parts = path.split('/');
   return [
-    path && heading({ choice: { folder: path }, name: parts[parts.length - 1], details: parts.slice(0, -1).join(' / '), art: cover('folder', parts[parts.length - 1]) }),
+    path &&
+      heading({
+        choice: { folder: path },
+        name: parts[parts.length - 1],
+        details: parts.slice(0, -1).join(' / '),
+        art: cover('folder', parts[parts.length - 1]),
+      }),
     list && html`<ul class="columns">${list.folders.map(folderRow)}</ul>${songList(list.songs, { folder: path })}`,
     footer,
   ];
@@ -117,7 +131,11 @@ function Results({ text }) {
   const { songs, albums = [], artists = [], genres = [] } = list;
   const groups = albums.length + artists.length + genres.length;
   if (!songs.length && !groups) {
-    return empty('search', 'No songs found', state.site.library.scanning ? 'The library is still being scanned.' : 'Try fewer or shorter words.');
+    return empty(
+      'search',
+      'No songs found',
+      state.site.library.scanning ? 'The library is still being scanned.' : 'Try fewer or shorter words.',
+    );
   }
   // The best songs come first, but the endless rest of them must not bury the other results.
   const best = groups ? 5 : Infinity;
@@ -134,5 +152,9 @@ function Results({ text }) {
 export function Search() {
   const text = state.route[1]?.trim();
   return html`<h1 class="unseen">Search</h1>
-    ${text ? html`<${Results} text=${text} />` : empty('search', 'Search the library', 'Type a title, an artist, an album, a genre or a year.')}`;
+    ${
+      text
+        ? html`<${Results} text=${text} />`
+        : empty('search', 'Search the library', 'Type a title, an artist, an album, a genre or a year.')
+    }`;
 }

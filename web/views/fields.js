@@ -23,7 +23,9 @@ export function useFields(initial) {
  * @param {{ name: string } & Record<string, unknown>} attributes
  */
 export const input = (label, value, set, attributes) =>
-  html`<label key=${attributes.name}>${label}<input type="text" autocomplete="off" value=${value} onInput=${withValue(set)} ...${attributes} /></label>`;
+  html`<label key=${attributes.name}>
+    ${label}<input type="text" autocomplete="off" value=${value} onInput=${withValue(set)} ...${attributes} />
+  </label>`;
 
 /**
  * A list to choose from. It includes `value` even if `options` does not, so that a form never changes a value silently.

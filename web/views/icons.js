@@ -52,4 +52,5 @@ const SOLID = ['play', 'pause', 'previous', 'skip'];
 /** @typedef {keyof typeof PATHS} Icon */
 
 /** @param {Icon} name */
-export const icon = name => html`<svg viewBox="0 0 24 24" aria-hidden="true" class=${SOLID.includes(name) ? 'solid' : ''}><path d=${PATHS[name]} /></svg>`;
+export const icon = name =>
+  html`<svg viewBox="0 0 24 24" aria-hidden="true" class=${SOLID.includes(name) ? 'solid' : ''}><path d=${PATHS[name]} /></svg>`;

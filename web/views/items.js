@@ -34,8 +34,10 @@ export function songRow(song, { within, key = song.id, leading, details = dotted
   ];
   const playable = { choice, name, details: dotted(artist, song.album), art: art(), isAvailable, extras: links };
   const playOn = within && isStaff() && isAvailable && (() => play(within, name, { startAt: id }));
-  const shortcut = playOn ? menuButton(playable)
-    : isStaff() ? iconButton('next', `Play next: ${name}`, () => enqueue(choice, name, 'next'))
+  const shortcut = playOn
+    ? menuButton(playable)
+    : isStaff()
+      ? iconButton('next', `Play next: ${name}`, () => enqueue(choice, name, 'next'))
       : isGuest() && button(null, 'Wish', () => wish(choice, name), { 'aria-label': `Wish for ${name}` });
   const isPlaying = playingOf(state[queueTopic()])?.library_id === id;
   return row({
@@ -46,7 +48,11 @@ export function songRow(song, { within, key = song.id, leading, details = dotted
     leading: leading ?? art(),
     title: name,
     details: [isPlaying && html`<mark>Current song</mark>`, dotted(!isAvailable && 'Unavailable', details)],
-    trailing: [song.duration_ms ? html`<small class="number">${duration(song.duration_ms)}</small>` : null, isAvailable && shortcut, trailing],
+    trailing: [
+      song.duration_ms ? html`<small class="number">${duration(song.duration_ms)}</small>` : null,
+      isAvailable && shortcut,
+      trailing,
+    ],
   });
 }
 
@@ -57,11 +63,14 @@ export function songRow(song, { within, key = song.id, leading, details = dotted
 export const songList = (songs, within) => html`<ul class="songs">${songs.map(song => songRow(song, { within }))}</ul>`;
 
 /** @param {Album[]} albums */
-export const albumGrid = albums => html`<ul class="albums">${albums.map(album => html`<li key=${album.id} class=${album.available ? '' : 'unavailable'}>
-  <a href=${linkTo('library', 'albums', album.id)}>
-    ${cover('album', album.title, album.cover)}${words(album.title, dotted(!album.available && 'Unavailable', album.artist))}
-  </a>
-</li>`)}</ul>`;
+export const albumGrid = albums =>
+  html`<ul class="albums">${albums.map(
+    album => html`<li key=${album.id} class=${album.available ? '' : 'unavailable'}>
+      <a href=${linkTo('library', 'albums', album.id)}>
+        ${cover('album', album.title, album.cover)}${words(album.title, dotted(!album.available && 'Unavailable', album.artist))}
+      </a>
+    </li>`,
+  )}</ul>`;
 
 /**
  * The row of an artist, a genre or some years.

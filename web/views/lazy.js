@@ -10,18 +10,23 @@ import { button } from './parts.js';
 
 /** A browser does not try a failed import again, and the node may have another release by now. */
 const Failure = () => html`<p class="hint" role="alert">This tab could not be loaded.</p>
-  ${button(null, 'Reload the page', () => isVisiting() ? handOver(nodeOrigin()) : location.reload(), { class: 'more' })}`;
+  ${button(null, 'Reload the page', () => (isVisiting() ? handOver(nodeOrigin()) : location.reload()), { class: 'more' })}`;
 
 /** @param {() => Promise<{ Tab: () => View }>} importModule */
 function lazyTab(importModule) {
   /** @type {() => View} */
   let Tab = () => html`<p class="hint pending">Loading…</p>`;
   const load = async () => {
-    Tab = await importModule().then(module => module.Tab, () => Failure);
+    Tab = await importModule().then(
+      module => module.Tab,
+      () => Failure,
+    );
     update();
   };
   const View = () => {
-    useEffect(() => { load(); }, []);
+    useEffect(() => {
+      load();
+    }, []);
     return html`<${Tab} />`;
   };
   return { load, View };

@@ -40,22 +40,36 @@ function Summary({ sections, current }) {
   const extras = () => item('repeat', 'Check the folders for changes', rescan);
   return html`<header class="title">
       <h1>Library</h1><small>${songs > 0 && count(songs, 'song')}</small>
-      ${songs > 0 && isStaff() && [iconButton('add', 'Add music', addMusic), iconButton('shuffle', 'Shuffle the whole library', () => play(choice, name, { shuffle: true }))]}
+      ${
+        songs > 0 &&
+        isStaff() && [
+          iconButton('add', 'Add music', addMusic),
+          iconButton('shuffle', 'Shuffle the whole library', () => play(choice, name, { shuffle: true })),
+        ]
+      }
       ${songs > 0 && menuButton({ choice, name, details: count(songs, 'song'), extras })}
     </header>
     ${scanning && html`<p class="note" role="status">Scanning the folders. More songs may appear.</p>`}
     ${unavailable > 0 && html`<p class="note">${digits(unavailable)} of these songs cannot play while their computer or disk is away.</p>`}
     <nav class="switch sections" aria-label="Library">
-      ${shown.map(({ id, label }) => html`<a key=${id} href=${linkTo('library', id)} aria-current=${id === current ? 'page' : null}>${label}</a>`)}
+      ${shown.map(
+        ({ id, label }) => html`<a key=${id} href=${linkTo('library', id)} aria-current=${id === current ? 'page' : null}>${label}</a>`,
+      )}
     </nav>`;
 }
 
 const noSongs = () => [
-  empty('library', 'The library is empty', isStaff()
-    ? html`Add files from this device. Or name your music folder: with <code>sudo lanradio setup</code> on a computer with the Debian package, and
-      with <code>lanradio listen --library FOLDER</code> on any other computer.`
-    : 'Nobody has added any music yet.'),
-  html`<div class="tools centred">${isStaff() ? button('add', 'Add music', addMusic, { class: 'filled' }) : state.mayUpload && uploadButton(true)}</div>`,
+  empty(
+    'library',
+    'The library is empty',
+    isStaff()
+      ? html`Add files from this device. Or name your music folder: with <code>sudo lanradio setup</code> on a computer with the Debian package, and
+        with <code>lanradio listen --library FOLDER</code> on any other computer.`
+      : 'Nobody has added any music yet.',
+  ),
+  html`<div class="tools centred">
+    ${isStaff() ? button('add', 'Add music', addMusic, { class: 'filled' }) : state.mayUpload && uploadButton(true)}
+  </div>`,
 ];
 
 export function Library() {

@@ -36,11 +36,14 @@ export function useLoad(key, versions, load) {
       if (!isWanted) return;
       await load().then(
         value => setResult({ key, value, error: '' }),
-        error => setResult({ key, value: null, error: error.status === 404 ? 'This is not there any more.' : error.message }));
+        error => setResult({ key, value: null, error: error.status === 404 ? 'This is not there any more.' : error.message }),
+      );
       if (isRepeat) await sleep(RELOAD_MS);
     });
     previous.current = { key, done };
-    return () => { isWanted = false; };
+    return () => {
+      isWanted = false;
+    };
   }, [key, attempt, ...versions]);
   return { ...result, reload: () => setAttempt(attempt => attempt + 1) };
 }
@@ -84,10 +87,13 @@ export function useList(request, fields, version) {
     if (remembered.size > MOST_REMEMBERED) remembered.delete([...remembered.keys()][0]);
     return list;
   });
-  const list = loaded.key === path ? loaded.value : remembered.get(path) ?? loaded.value;
+  const list = loaded.key === path ? loaded.value : (remembered.get(path) ?? loaded.value);
   const length = lengthOf(list);
-  const footer = loaded.error && loaded.key === path ? html`<p class="hint" role="alert">${loaded.error}</p>${button(null, 'Try again', loaded.reload, { class: 'more' })}`
-    : !list ? html`<p class="hint pending">Loading…</p>`
-      : length < list.total && html`<${More} load=${() => setGrown({ path, length: length + PAGE })} length=${length} />`;
+  const footer =
+    loaded.error && loaded.key === path
+      ? html`<p class="hint" role="alert">${loaded.error}</p>${button(null, 'Try again', loaded.reload, { class: 'more' })}`
+      : !list
+        ? html`<p class="hint pending">Loading…</p>`
+        : length < list.total && html`<${More} load=${() => setGrown({ path, length: length + PAGE })} length=${length} />`;
   return { list, footer };
 }

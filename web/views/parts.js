@@ -15,7 +15,9 @@ import { icon } from './icons.js';
  * @param {Record<string, unknown>} attributes
  */
 export const iconButton = (name, label, run, { class: more = '', ...attributes } = {}) =>
-  html`<button type="button" class="round ${more}" aria-label=${label} title=${label} onClick=${() => run()} ...${attributes}>${icon(name)}</button>`;
+  html`<button type="button" class="round ${more}" aria-label=${label} title=${label} onClick=${() => run()} ...${attributes}>
+    ${icon(name)}
+  </button>`;
 
 /**
  * A button with a label, and perhaps an icon.
@@ -25,7 +27,9 @@ export const iconButton = (name, label, run, { class: more = '', ...attributes }
  * @param {Record<string, unknown>} attributes
  */
 export const button = (name, label, run, { class: more = '', ...attributes } = {}) =>
-  html`<button type="button" class="pill ${more}" onClick=${() => run()} ...${attributes}>${name && icon(name)}<span>${label}</span></button>`;
+  html`<button type="button" class="pill ${more}" onClick=${() => run()} ...${attributes}>
+    ${name && icon(name)}<span>${label}</span>
+  </button>`;
 
 /**
  * A button that opens the file picker.
@@ -35,11 +39,13 @@ export const button = (name, label, run, { class: more = '', ...attributes } = {
  */
 export function fileButton(label, take, attributes) {
   const onChange = (/** @type {{ currentTarget: HTMLInputElement }} */ { currentTarget: input }) => {
-    const files = [...input.files ?? []];
+    const files = [...(input.files ?? [])];
     input.value = '';
     if (files.length) take(files);
   };
-  return html`<label class="pill">${icon('upload')}<span>${label}</span><input class="unseen" type="file" onChange=${onChange} ...${attributes} /></label>`;
+  return html`<label class="pill">
+    ${icon('upload')}<span>${label}</span><input class="unseen" type="file" onChange=${onChange} ...${attributes} />
+  </label>`;
 }
 
 /**
@@ -58,10 +64,13 @@ export function useNearScreen(enter, inputs) {
   useEffect(() => {
     /** @type {void | (() => void)} */
     let leave;
-    const observer = new IntersectionObserver(entries => {
-      leave?.();
-      leave = entries[entries.length - 1].isIntersecting ? enter() : undefined;
-    }, { rootMargin: '200px' });
+    const observer = new IntersectionObserver(
+      entries => {
+        leave?.();
+        leave = entries[entries.length - 1].isIntersecting ? enter() : undefined;
+      },
+      { rootMargin: '200px' },
+    );
     if (element.current) observer.observe(element.current);
     return () => {
       observer.disconnect();
@@ -74,7 +83,7 @@ export function useNearScreen(enter, inputs) {
 /** @param {{ path?: string | null, name: string, kind: Icon }} props */
 function Cover({ path, name, kind }) {
   const [loaded, setLoaded] = useState({ path: '', url: '' });
-  const element = useNearScreen(() => path ? wantCover(path, url => setLoaded({ path, url })) : undefined, [path]);
+  const element = useNearScreen(() => (path ? wantCover(path, url => setLoaded({ path, url })) : undefined), [path]);
   const url = path && (loaded.path === path ? loaded.url : cachedCover(path));
   const hue = [...name].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 360, 24);
   return html`<span class="cover ${kind}" ref=${element} style=${{ '--hue': String(hue) }}>
@@ -98,14 +107,19 @@ export const cover = (kind, name, path) => html`<${Cover} kind=${kind} name=${na
 export const words = (title, details) => html`<span class="words"><b>${title}</b><small>${details}</small></span>`;
 
 /**
- * A row of a list. Its body is a link or a button, and `trailing` holds further controls. The button opens a sheet unless it `acts` at once.
- * @param {{ key: string | number, open: string | (() => unknown), acts?: boolean, leading: View, title: string, details: View, trailing?: View,
- *   class?: string }} row
+ * A row of a list.
+ * Its body is a link or a button, and `trailing` holds further controls. The button opens a sheet unless it `acts` at once.
+ * @param {{ key: string | number, open: string | (() => unknown), acts?: boolean, leading: View, title: string, details: View,
+ *   trailing?: View, class?: string }} row
  */
 export const row = ({ key, open, acts, leading, title, details, trailing, class: more = '' }) => html`<li key=${key} class="row ${more}">
-  ${typeof open === 'string'
-    ? html`<a class="body" href=${open}>${leading}${words(title, details)}</a>`
-    : html`<button class="body" type="button" aria-haspopup=${acts ? null : 'dialog'} onClick=${open}>${leading}${words(title, details)}</button>`}
+  ${
+    typeof open === 'string'
+      ? html`<a class="body" href=${open}>${leading}${words(title, details)}</a>`
+      : html`<button class="body" type="button" aria-haspopup=${acts ? null : 'dialog'} onClick=${open}>
+        ${leading}${words(title, details)}
+      </button>`
+  }
   ${trailing}
 </li>`;
 

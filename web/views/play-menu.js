@@ -27,45 +27,60 @@ import { hasChoiceOfRooms, openWhere } from './where.js';
  * @param {(name: string) => unknown} submit
  * @param {string} value The current name.
  */
-export const askPlaylistName = (title, verb, submit, value = '') => openForm(title, {
-  fields: [{ label: 'Name of the playlist', value }],
-  verb,
-  submit: name => !isSameName(name, value) && state.site.playlists.some(other => isSameName(other.name, name))
-    ? notify(`There is already a playlist “${name}”. Choose another name.`) : submit(name),
-});
+export const askPlaylistName = (title, verb, submit, value = '') =>
+  openForm(title, {
+    fields: [{ label: 'Name of the playlist', value }],
+    verb,
+    submit: name =>
+      !isSameName(name, value) && state.site.playlists.some(other => isSameName(other.name, name))
+        ? notify(`There is already a playlist “${name}”. Choose another name.`)
+        : submit(name),
+  });
 
 /**
  * @param {LibraryChoice} choice
  * @param {string} name
  */
-export const openPlaylists = (choice, name) => openSheet('Add to a playlist', name, () => [
-  item('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', playlist => addToPlaylist(playlist, choice))),
-  state.site.playlists.map(playlist => item('playlist', playlist.name, () => addToPlaylist(playlist.name, choice))),
-]);
+export const openPlaylists = (choice, name) =>
+  openSheet('Add to a playlist', name, () => [
+    item('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', playlist => addToPlaylist(playlist, choice))),
+    state.site.playlists.map(playlist => item('playlist', playlist.name, () => addToPlaylist(playlist.name, choice))),
+  ]);
 
-const stationChoice = () => usedStations().length > 1 && html`<div class="chips" role="group" aria-label="Rooms">
-  <small>In</small>
-  ${usedStations().map(station =>
-    button(null, stationLabel(station.name), () => chooseStation(station.name), { 'aria-pressed': String(station === shownStation()) }))}
-</div>`;
-
-/** @param {Playable} playable */
-export const openPlayMenu = ({ choice, name, details = '', art, isAvailable = true, extras }) => openSheet(name, details, () => [
-  !isAvailable && html`<p class="note">This is unavailable while its computer or disk is away.</p>`,
-  isAvailable && isGuest() && 'songs' in choice && [stationChoice(), item('wish', 'Wish for this song', () => wish(choice, name))],
-  isAvailable && isStaff() && [
-    stationChoice(),
-    item('play', 'Play now', () => play(choice, name)),
-    hasChoiceOfRooms() && item('room', 'Play in…', () => openWhere(choice, name)),
-    item('next', 'Play next', () => enqueue(choice, name, 'next')),
-    item('end', 'Add to the end of the queue', () => enqueue(choice, name, 'end')),
-  ],
-  isStaff() && !('radio' in choice || 'playlist' in choice) && item('playlist', 'Add to a playlist', () => openPlaylists(choice, name)),
-  extras?.(),
-], art);
+const stationChoice = () =>
+  usedStations().length > 1 &&
+  html`<div class="chips" role="group" aria-label="Rooms">
+    <small>In</small>
+    ${usedStations().map(station =>
+      button(null, stationLabel(station.name), () => chooseStation(station.name), { 'aria-pressed': String(station === shownStation()) }),
+    )}
+  </div>`;
 
 /** @param {Playable} playable */
-export const menuButton = playable => isStaff() && iconButton('more', `More for ${playable.name}`, () => openPlayMenu(playable), { 'aria-haspopup': 'dialog' });
+export const openPlayMenu = ({ choice, name, details = '', art, isAvailable = true, extras }) =>
+  openSheet(
+    name,
+    details,
+    () => [
+      !isAvailable && html`<p class="note">This is unavailable while its computer or disk is away.</p>`,
+      isAvailable && isGuest() && 'songs' in choice && [stationChoice(), item('wish', 'Wish for this song', () => wish(choice, name))],
+      isAvailable &&
+        isStaff() && [
+          stationChoice(),
+          item('play', 'Play now', () => play(choice, name)),
+          hasChoiceOfRooms() && item('room', 'Play in…', () => openWhere(choice, name)),
+          item('next', 'Play next', () => enqueue(choice, name, 'next')),
+          item('end', 'Add to the end of the queue', () => enqueue(choice, name, 'end')),
+        ],
+      isStaff() && !('radio' in choice || 'playlist' in choice) && item('playlist', 'Add to a playlist', () => openPlaylists(choice, name)),
+      extras?.(),
+    ],
+    art,
+  );
+
+/** @param {Playable} playable */
+export const menuButton = playable =>
+  isStaff() && iconButton('more', `More for ${playable.name}`, () => openPlayMenu(playable), { 'aria-haspopup': 'dialog' });
 
 /**
  * The top of a view of several songs.
@@ -75,11 +90,17 @@ export function heading(playable) {
   const { choice, name, details, art, isAvailable = true } = playable;
   return html`<header class="heading">
     <div class="hero">${art}<div><h1>${name}</h1><p>${details}</p></div></div>
-    ${isStaff() && html`<div class="tools">
-      ${button('play', 'Play', () => play(choice, name), { id: 'play', class: 'filled', disabled: !isAvailable })}
-      ${hasChoiceOfRooms() && button(null, 'Play in…', () => openWhere(choice, name), { disabled: !isAvailable, 'aria-haspopup': 'dialog' })}
-      ${iconButton('shuffle', 'Shuffle', () => play(choice, name, { shuffle: true }), { disabled: !isAvailable })}
-      ${menuButton(playable)}
-    </div>`}
+    ${
+      isStaff() &&
+      html`<div class="tools">
+        ${button('play', 'Play', () => play(choice, name), { id: 'play', class: 'filled', disabled: !isAvailable })}
+        ${
+          hasChoiceOfRooms() &&
+          button(null, 'Play in…', () => openWhere(choice, name), { disabled: !isAvailable, 'aria-haspopup': 'dialog' })
+        }
+        ${iconButton('shuffle', 'Shuffle', () => play(choice, name, { shuffle: true }), { disabled: !isAvailable })}
+        ${menuButton(playable)}
+      </div>`
+    }
   </header>`;
 }

@@ -4,7 +4,19 @@
 
 import { expected } from '../model/commands.js';
 import { coverOf } from '../model/covers.js';
-import { cycleRepeat, pendingFor, playingOf, positionOf, previous, seek, shownQueue, shuffle, skip, togglePause, upcoming } from '../model/queue.js';
+import {
+  cycleRepeat,
+  pendingFor,
+  playingOf,
+  positionOf,
+  previous,
+  seek,
+  shownQueue,
+  shuffle,
+  skip,
+  togglePause,
+  upcoming,
+} from '../model/queue.js';
 import { volumeOfStation } from '../model/rooms.js';
 import { linkTo } from '../model/route.js';
 import { shownStation, stationLabel } from '../model/stations.js';
@@ -24,7 +36,13 @@ function describe(queue) {
   const idle = queue.at === EMPTY_QUEUE.at ? ['Loading…', ''] : ['Nothing is playing', isStaff() ? 'Pick from the library.' : ''];
   const [title, details] = song ? [titleOf(song), dotted(queue.paused && !isStaff() && 'Paused', song.artist, song.album)] : idle;
   const station = shownStation();
-  return { song, title, details, rooms: station && stationLabel(station.name, expected('site')), art: cover(song?.duration_ms ? 'song' : 'radio', song ? song.album ?? title : '', coverOf(song)) };
+  return {
+    song,
+    title,
+    details,
+    rooms: station && stationLabel(station.name, expected('site')),
+    art: cover(song?.duration_ms ? 'song' : 'radio', song ? (song.album ?? title) : '', coverOf(song)),
+  };
 }
 
 /**
@@ -57,11 +75,18 @@ function Position({ queue }) {
   const style = { '--share': String(length ? position / length : 0) };
   return html`<div class="position number ${pendingFor('seek')}">
     <small>${duration(position)}</small>
-    ${isStaff() && length ? html`<input id="seek" type="range" min="0" max=${Math.floor(length / 1000)} value=${Math.floor(position / 1000)} style=${style}
-      aria-label="Position in the song" aria-valuetext="${duration(position)} of ${duration(length)}"
-      onInput=${withValue(seconds => setHeld(Number(seconds) * 1000))} onChange=${withValue(release)} />` : html`<span class="bar" style=${style} />`}
+    ${
+      isStaff() && length
+        ? html`<input id="seek" type="range" min="0" max=${Math.floor(length / 1000)} value=${Math.floor(position / 1000)} style=${style}
+          aria-label="Position in the song" aria-valuetext="${duration(position)} of ${duration(length)}"
+          onInput=${withValue(seconds => setHeld(Number(seconds) * 1000))} onChange=${withValue(release)} />`
+        : html`<span class="bar" style=${style} />`
+    }
     <small>${length ? duration(length) : playingOf(queue) ? 'live' : '0:00'}</small>
-    ${typeof queue.seeking_to_ms === 'number' && html`<small class="seeking" role="status">Jumping to ${duration(queue.seeking_to_ms)} as soon as it is ready…</small>`}
+    ${
+      typeof queue.seeking_to_ms === 'number' &&
+      html`<small class="seeking" role="status">Jumping to ${duration(queue.seeking_to_ms)} as soon as it is ready…</small>`
+    }
   </div>`;
 }
 
@@ -76,7 +101,10 @@ function transport(queue) {
   const isStill = queue.paused || disabled;
   return [
     iconButton('previous', 'Previous song', previous, { class: 'previous', disabled }),
-    iconButton(isStill ? 'play' : 'pause', isStill ? 'Play' : 'Pause', togglePause, { class: `toggle filled ${pendingFor('pause', 'resume')}`, disabled }),
+    iconButton(isStill ? 'play' : 'pause', isStill ? 'Play' : 'Pause', togglePause, {
+      class: `toggle filled ${pendingFor('pause', 'resume')}`,
+      disabled,
+    }),
     iconButton('skip', 'Next song', skip, { class: 'skip', disabled }),
   ];
 }
@@ -95,11 +123,21 @@ export function nowPlaying(queue) {
     ${rooms && html`<p class="where">${icon('room')}<span>${rooms}</span></p>`}
     <div class="hero ${pendingFor('next', 'previous', 'play')}">${art}<div><h1 id="title">${title}</h1><p>${details}</p></div></div>
     <${Position} queue=${queue} />
-    ${isStaff() && html`<div class="controls">
-      ${iconButton('shuffle', 'Shuffle the upcoming songs', shuffle, { class: pendingFor('shuffle'), disabled: upcoming(queue).length < 2 })}
-      ${transport(queue)}
-      ${iconButton('repeat', repeatLabel, cycleRepeat, { class: `repeat-${queue.repeat} ${pendingFor('repeat')}`, 'aria-pressed': String(queue.repeat !== 'off'), disabled: !queue.total })}
-    </div>`}
+    ${
+      isStaff() &&
+      html`<div class="controls">
+        ${iconButton('shuffle', 'Shuffle the upcoming songs', shuffle, {
+          class: pendingFor('shuffle'),
+          disabled: upcoming(queue).length < 2,
+        })}
+        ${transport(queue)}
+        ${iconButton('repeat', repeatLabel, cycleRepeat, {
+          class: `repeat-${queue.repeat} ${pendingFor('repeat')}`,
+          'aria-pressed': String(queue.repeat !== 'off'),
+          disabled: !queue.total,
+        })}
+      </div>`
+    }
     ${stationVolume()}
   </section>`;
 }
@@ -107,10 +145,14 @@ export function nowPlaying(queue) {
 export function MiniPlayer() {
   const queue = shownQueue();
   const { song, title, details, rooms, art } = describe(queue);
-  useEffect(() => { document.title = `${song ? `${title} – ` : ''}${state.site.name ?? 'lanradio'}`; }, [song && title, state.site.name]);
+  useEffect(() => {
+    document.title = `${song ? `${title} – ` : ''}${state.site.name ?? 'lanradio'}`;
+  }, [song && title, state.site.name]);
   return html`<section id="mini" aria-label="Mini player">
     <${Progress} queue=${queue} />
-    <a class="body" href=${linkTo('playing')} aria-live="polite">${art}${words(title, [rooms && html`<span class="where">${rooms}</span>`, rooms && details && ' · ', details])}</a>
+    <a class="body" href=${linkTo('playing')} aria-live="polite">
+      ${art}${words(title, [rooms && html`<span class="where">${rooms}</span>`, rooms && details && ' · ', details])}
+    </a>
     ${isStaff() && html`<div class="controls">${transport(queue)}</div>`}
     ${stationVolume()}
   </section>`;

@@ -19,9 +19,15 @@ const [LEAST_EARLIER_MS, MOST_EARLIER_MS] = [-200, 500];
 function tools() {
   const page = shownStation()?.page;
   return html`<div class="tools">
-    ${showsOwnStation() || state.listening
-      ? button('headphones', state.listening?.isRunning ? 'Stop listening' : 'Listen here', toggleListening, { id: 'here', class: state.listening ? 'filled' : '' })
-      : page && pageLink(new URL(page).origin, [icon('headphones'), `Listen ${state.mayUpload ? 'or upload ' : ''}on its own page`], 'pill')}
+    ${
+      showsOwnStation() || state.listening
+        ? button('headphones', state.listening?.isRunning ? 'Stop listening' : 'Listen here', toggleListening, {
+            id: 'here',
+            class: state.listening ? 'filled' : '',
+          })
+        : page &&
+          pageLink(new URL(page).origin, [icon('headphones'), `Listen ${state.mayUpload ? 'or upload ' : ''}on its own page`], 'pill')
+    }
     ${showsOwnStation() && state.mayUpload && uploadButton(true)}
     ${iconButton('code', 'Open on another phone', openShare, { id: 'share' })}
   </div>`;
@@ -30,11 +36,17 @@ function tools() {
 /** @param {number} lagMs */
 function timing(lagMs) {
   const { earlierMs } = state;
-  const setting = earlierMs ? `${Math.abs(earlierMs)} ms ${earlierMs > 0 ? 'earlier' : 'later'}` : 'If the sound is late, for example over Bluetooth, move the slider to the right.';
+  const setting = earlierMs
+    ? `${Math.abs(earlierMs)} ms ${earlierMs > 0 ? 'earlier' : 'later'}`
+    : 'If the sound is late, for example over Bluetooth, move the slider to the right.';
   return html`<div class="card">
-    <input id="earlier" type="range" min=${LEAST_EARLIER_MS} max=${MOST_EARLIER_MS} step="5" value=${earlierMs} aria-label="Play earlier, in milliseconds"
-      style=${{ '--share': String((earlierMs - LEAST_EARLIER_MS) / (MOST_EARLIER_MS - LEAST_EARLIER_MS)) }} onInput=${withValue(ms => setEarlier(Number(ms)))} />
-    <small id="how-early">${lagMs ? `The live audio arrives too late to play in sync. It plays ${lagMs} ms behind the rooms.` : setting}</small>
+    <input id="earlier" type="range" min=${LEAST_EARLIER_MS} max=${MOST_EARLIER_MS} step="5" value=${earlierMs}
+      aria-label="Play earlier, in milliseconds"
+      style=${{ '--share': String((earlierMs - LEAST_EARLIER_MS) / (MOST_EARLIER_MS - LEAST_EARLIER_MS)) }}
+      onInput=${withValue(ms => setEarlier(Number(ms)))} />
+    <small id="how-early">
+      ${lagMs ? `The live audio arrives too late to play in sync. It plays ${lagMs} ms behind the rooms.` : setting}
+    </small>
   </div>`;
 }
 
@@ -56,7 +68,11 @@ export function Playing() {
     </div>
     <div>
       <${QueueList} queue=${queue} />
-      ${!isStaff() && state.hasPassphrase && button('key', 'Staff sign-in', () => update({ lock: 'wanted' }), { id: 'sign-in', class: 'plain more' })}
+      ${
+        !isStaff() &&
+        state.hasPassphrase &&
+        button('key', 'Staff sign-in', () => update({ lock: 'wanted' }), { id: 'sign-in', class: 'plain more' })
+      }
     </div>
   </div>`;
 }

@@ -25,12 +25,19 @@ function AwayFolders() {
   const away = value.sources.filter((/** @type {Source} */ source) => !source.available);
   if (!away.length) return html`<p class="inset">No folder is away. One that does not respond cannot be removed here.</p>`;
   return [
-    html`<ul id="away" class="stack inset">${away.map(({ folder, computer, songs }) => html`<li>${words(folder || 'Files', dotted(computer, count(songs, 'song')))}</li>`)}</ul>`,
+    html`<ul id="away" class="stack inset">
+      ${away.map(({ folder, computer, songs }) => html`<li>${words(folder || 'Files', dotted(computer, count(songs, 'song')))}</li>`)}
+    </ul>`,
     item('remove', away.length > 1 ? 'Remove all of them' : 'Remove it', forgetFolders),
   ];
 }
 
-const askToForget = () => openSheet('Remove from the library?', 'No file is deleted, and a folder that comes back is listed again.', () => html`<${AwayFolders} />`);
+const askToForget = () =>
+  openSheet(
+    'Remove from the library?',
+    'No file is deleted, and a folder that comes back is listed again.',
+    () => html`<${AwayFolders} />`,
+  );
 
 /**
  * The button of a problem that would otherwise last until somebody uses a terminal.
@@ -55,18 +62,29 @@ function details(problem) {
   </li>`;
 }
 
-const openProblems = () => openSheet('Problems', '', () => state.site.problems.length
-  ? html`<ul id="problem-list" class="stack inset">${state.site.problems.map(details)}</ul>` : html`<p class="inset">All of them are solved.</p>`);
+const openProblems = () =>
+  openSheet('Problems', '', () =>
+    state.site.problems.length
+      ? html`<ul id="problem-list" class="stack inset">${state.site.problems.map(details)}</ul>`
+      : html`<p class="inset">All of them are solved.</p>`,
+  );
 
 export function problemBanner() {
   const { problems } = state.site;
   const label = problems.length > MOST_SHOWN ? `All ${count(problems.length, 'problem')}` : 'Details';
   // Screen readers announce only changes within a region that is already there.
-  return html`<div role="status">${problems.length > 0 && html`<div id="problems" class="note alert">
-    ${icon('alarm')}
-    <ul>${problems.slice(0, MOST_SHOWN).map(({ text, remedy }) => html`<li><b>${text}</b> ${isStaff() && problems.length === 1 && remedy}</li>`)}</ul>
-    ${button(null, label, openProblems, { class: 'plain', 'aria-haspopup': 'dialog' })}
-  </div>`}</div>`;
+  return html`<div role="status">${
+    problems.length > 0 &&
+    html`<div id="problems" class="note alert">
+      ${icon('alarm')}
+      <ul>
+        ${problems
+          .slice(0, MOST_SHOWN)
+          .map(({ text, remedy }) => html`<li><b>${text}</b> ${isStaff() && problems.length === 1 && remedy}</li>`)}
+      </ul>
+      ${button(null, label, openProblems, { class: 'plain', 'aria-haspopup': 'dialog' })}
+    </div>`
+  }</div>`;
 }
 
 /** @param {Problem[]} problems Those of one room or station. */

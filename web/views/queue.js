@@ -33,57 +33,72 @@ const artOf = song => cover('song', song.album ?? song.title, coverOf(song));
 
 /** @param {Entry} song */
 function openMenu(song) {
-  openSheet(titleOf(song), dotted(song.artist, song.album), () => {
-    if (!isStaff()) return null;
-    const [queue, { library_id }] = [shownQueue(), song];
-    // A search result from beyond the listed songs has no known neighbours.
-    const known = upcoming(queue);
-    const place = known.findIndex(({ id }) => id === song.id);
-    return [
-      item('play', 'Play now', () => playNow(song)),
-      item('next', 'Play next', () => playNext(song)),
-      place > 0 && item('up', 'Move up', () => move(song, place - 1)),
-      place >= 0 && place < known.length - (queue.beyond ? 2 : 1) && item('down', 'Move down', () => move(song, place + 1)),
-      library_id && item('playlist', 'Add to a playlist', () => openPlaylists({ songs: [library_id] }, titleOf(song))),
-      song.state === 'waiting' && item('remove', 'Remove', () => remove(song)),
-    ];
-  }, artOf(song));
+  openSheet(
+    titleOf(song),
+    dotted(song.artist, song.album),
+    () => {
+      if (!isStaff()) return null;
+      const [queue, { library_id }] = [shownQueue(), song];
+      // A search result from beyond the listed songs has no known neighbours.
+      const known = upcoming(queue);
+      const place = known.findIndex(({ id }) => id === song.id);
+      return [
+        item('play', 'Play now', () => playNow(song)),
+        item('next', 'Play next', () => playNext(song)),
+        place > 0 && item('up', 'Move up', () => move(song, place - 1)),
+        place >= 0 && place < known.length - (queue.beyond ? 2 : 1) && item('down', 'Move down', () => move(song, place + 1)),
+        library_id && item('playlist', 'Add to a playlist', () => openPlaylists({ songs: [library_id] }, titleOf(song))),
+        song.state === 'waiting' && item('remove', 'Remove', () => remove(song)),
+      ];
+    },
+    artOf(song),
+  );
 }
 
 /**
  * @param {Entry} song
  * @param {boolean} isMovable
  */
-const entryRow = (song, isMovable) => row({
-  key: song.id,
-  class: `${song.unavailable ? 'unavailable' : ''} ${pendingIf(change => 'song' in change.body && change.body.song === song.id)}`,
-  open: () => openMenu(song),
-  leading: artOf(song),
-  title: titleOf(song),
-  details: [
-    song.guest_upload ? html`<mark>Guest’s upload</mark>` : song.wish && html`<mark>Wish</mark>`,
-    dotted(song.unavailable && `Unavailable: ${REASONS[song.unavailable]?.[0]}`, song.artist),
-  ],
-  trailing: [
-    song.duration_ms !== null && html`<small class="number">${duration(song.duration_ms)}</small>`,
-    !isStaff() && isOwnWish(song) && button(null, 'Withdraw', () => withdraw(song.id, titleOf(song)), { 'aria-label': `Withdraw ${titleOf(song)}` }),
-    isMovable && handle(titleOf(song), place => move(song, place)),
-  ],
-});
+const entryRow = (song, isMovable) =>
+  row({
+    key: song.id,
+    class: `${song.unavailable ? 'unavailable' : ''} ${pendingIf(change => 'song' in change.body && change.body.song === song.id)}`,
+    open: () => openMenu(song),
+    leading: artOf(song),
+    title: titleOf(song),
+    details: [
+      song.guest_upload ? html`<mark>Guest’s upload</mark>` : song.wish && html`<mark>Wish</mark>`,
+      dotted(song.unavailable && `Unavailable: ${REASONS[song.unavailable]?.[0]}`, song.artist),
+    ],
+    trailing: [
+      song.duration_ms !== null && html`<small class="number">${duration(song.duration_ms)}</small>`,
+      !isStaff() &&
+        isOwnWish(song) &&
+        button(null, 'Withdraw', () => withdraw(song.id, titleOf(song)), { 'aria-label': `Withdraw ${titleOf(song)}` }),
+      isMovable && handle(titleOf(song), place => move(song, place)),
+    ],
+  });
 
 /** @param {Queue['unavailable']} counts */
 function unavailableNote({ songs = 0, ...counts }) {
-  const reasons = Object.entries(counts).flatMap(([reason, number]) => number ? `${digits(number)} ${REASONS[/** @type {Reason} */ (reason)]?.[1]}` : []);
-  return songs > 0 && html`<p id="unavailable" class="note" role="status">
-    ${digits(songs)} ${songs === 1 ? 'song is' : 'songs are'} unavailable: ${reasons.join(', ')}.
-  </p>`;
+  const reasons = Object.entries(counts).flatMap(([reason, number]) =>
+    number ? `${digits(number)} ${REASONS[/** @type {Reason} */ (reason)]?.[1]}` : [],
+  );
+  return (
+    songs > 0 &&
+    html`<p id="unavailable" class="note" role="status">
+      ${digits(songs)} ${songs === 1 ? 'song is' : 'songs are'} unavailable: ${reasons.join(', ')}.
+    </p>`
+  );
 }
 
 /** @param {Queue} queue */
-const openQueueMenu = queue => openSheet('Queue', '', () => [
-  (playingOf(queue) || queue.waiting > 0) && item('playlist', 'Save as a playlist', () => askPlaylistName('Save the queue', 'Save', saveQueue)),
-  queue.can_undo && item('undo', 'Put back the songs removed last', () => undo()),
-]);
+const openQueueMenu = queue =>
+  openSheet('Queue', '', () => [
+    (playingOf(queue) || queue.waiting > 0) &&
+      item('playlist', 'Save as a playlist', () => askPlaylistName('Save the queue', 'Save', saveQueue)),
+    queue.can_undo && item('undo', 'Put back the songs removed last', () => undo()),
+  ]);
 
 /** @param {{ queue: Queue }} props */
 export function QueueList({ queue }) {
@@ -93,14 +108,20 @@ export function QueueList({ queue }) {
   const matches = useJson(find ? toStation(get('queue', { find, limit: state.listed + 1 })) : null, queue.at);
   const played = queue.songs.filter(song => song.state === 'played').reverse();
   /** @type {Entry[]} */
-  const songs = find ? matches.value?.songs ?? [] : showsPlayed ? played : coming;
+  const songs = find ? (matches.value?.songs ?? []) : showsPlayed ? played : coming;
   const waiting = coming.length && coming.length + queue.beyond;
   const isCut = songs.length > state.listed;
-  const ending = find ? matches.error || matches.value && !songs.length && 'No songs found in the queue.'
-    : showsPlayed ? !songs.length && 'Nothing has been played yet.'
-      : queue.repeat === 'all' ? 'Then the queue repeats.' : !songs.length && 'No more songs in the queue.';
+  const ending = find
+    ? matches.error || (matches.value && !songs.length && 'No songs found in the queue.')
+    : showsPlayed
+      ? !songs.length && 'Nothing has been played yet.'
+      : queue.repeat === 'all'
+        ? 'Then the queue repeats.'
+        : !songs.length && 'No more songs in the queue.';
   const switchTo = (/** @type {boolean} */ isPlayed, /** @type {unknown} */ label) =>
-    html`<button type="button" aria-pressed=${String(showsPlayed === isPlayed)} onClick=${() => setShowsPlayed(isPlayed)}>${label}</button>`;
+    html`<button type="button" aria-pressed=${String(showsPlayed === isPlayed)} onClick=${() => setShowsPlayed(isPlayed)}>
+      ${label}
+    </button>`;
 
   return html`<section id="queue" aria-label="Queue">
     <header>
@@ -108,13 +129,25 @@ export function QueueList({ queue }) {
         ${switchTo(false, html`Next <small id="count" class="number">${waiting ? digits(waiting) : ''}</small>`)}${switchTo(true, 'Played')}
       </div>
       ${isStaff() && waiting > 0 && button(null, 'Clear', clear, { id: 'clear', class: `plain ${pendingFor('clear')}` })}
-      ${isStaff() && (playingOf(queue) || waiting > 0 || queue.can_undo) && iconButton('more', 'More for the queue', () => openQueueMenu(queue))}
+      ${
+        isStaff() &&
+        (playingOf(queue) || waiting > 0 || queue.can_undo) &&
+        iconButton('more', 'More for the queue', () => openQueueMenu(queue))
+      }
     </header>
     ${unavailableNote(queue.unavailable)}
-    ${(queue.total > MANY || typed) && html`<input id="find" type="search" placeholder="Find in the queue" aria-label="Find in the queue"
-      value=${typed} onInput=${withValue(setTyped)} />`}
+    ${
+      (queue.total > MANY || typed) &&
+      html`<input id="find" type="search" placeholder="Find in the queue" aria-label="Find in the queue"
+        value=${typed} onInput=${withValue(setTyped)} />`
+    }
     <ol id="songs">${songs.slice(0, state.listed).map(song => entryRow(song, isStaff() && songs === coming && coming.length > 1))}</ol>
-    ${!isCut ? ending && html`<p class="hint">${ending}</p>`
-      : state.listed < MOST_LISTED ? html`<${More} load=${listMore} length=${state.listed} />` : html`<p class="hint">Use the search to find later songs.</p>`}
+    ${
+      !isCut
+        ? ending && html`<p class="hint">${ending}</p>`
+        : state.listed < MOST_LISTED
+          ? html`<${More} load=${listMore} length=${state.listed} />`
+          : html`<p class="hint">Use the search to find later songs.</p>`
+    }
   </section>`;
 }

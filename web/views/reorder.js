@@ -10,17 +10,18 @@ const EDGE = 150;
  * @param {string} title
  * @param {(place: number) => unknown} moveTo
  */
-export const handle = (title, moveTo) => iconButton('grip', `Reorder ${title}, with the up and down arrow keys`, () => {}, {
-  class: 'handle',
-  onPointerDown: (/** @type {PointerEvent} */ event) => drag(event, moveTo),
-  onKeyDown: (/** @type {KeyboardEvent} */ event) => step(event, moveTo),
-});
+export const handle = (title, moveTo) =>
+  iconButton('grip', `Reorder ${title}, with the up and down arrow keys`, () => {}, {
+    class: 'handle',
+    onPointerDown: (/** @type {PointerEvent} */ event) => drag(event, moveTo),
+    onKeyDown: (/** @type {KeyboardEvent} */ event) => step(event, moveTo),
+  });
 
 /** @param {Event} event */
 function locate(event) {
   const grip = /** @type {HTMLElement} */ (event.currentTarget);
   const row = /** @type {HTMLElement} */ (grip.closest('li'));
-  return { grip, row, siblings: () => /** @type {HTMLElement[]} */ ([...row.parentElement?.children ?? []]) };
+  return { grip, row, siblings: () => /** @type {HTMLElement[]} */ ([...(row.parentElement?.children ?? [])]) };
 }
 
 /**
@@ -53,7 +54,10 @@ function drag(start, moveTo) {
   const arrange = () => {
     const [rows, height] = [siblings(), row.offsetHeight];
     const from = rows.indexOf(row);
-    const top = Math.max(0, Math.min(pointerY - grabbedAt - (row.parentElement?.getBoundingClientRect().top ?? 0), (rows.length - 1) * height));
+    const top = Math.max(
+      0,
+      Math.min(pointerY - grabbedAt - (row.parentElement?.getBoundingClientRect().top ?? 0), (rows.length - 1) * height),
+    );
     const to = Math.round(top / height);
     rows.forEach((other, n) => {
       const shift = n === from ? top - from * height : n > from && n <= to ? -height : n < from && n >= to ? height : 0;
@@ -64,7 +68,8 @@ function drag(start, moveTo) {
   const animate = () => {
     if (ended.signal.aborted) return;
     // Only towards the edge that the pointer has moved to, or a row that is picked up there would run away.
-    const beyond = pointerY < start.clientY ? Math.min(0, pointerY - EDGE) : pointerY > start.clientY ? Math.max(0, pointerY - innerHeight + EDGE) : 0;
+    const beyond =
+      pointerY < start.clientY ? Math.min(0, pointerY - EDGE) : pointerY > start.clientY ? Math.max(0, pointerY - innerHeight + EDGE) : 0;
     scrollBy(0, beyond / 6);
     arrange();
     requestAnimationFrame(animate);
@@ -79,7 +84,8 @@ function drag(start, moveTo) {
     for (const other of siblings()) other.style.translate = '';
     if (event.type === 'pointerup' && from >= 0 && from !== to) moveTo(to);
   };
-  for (const name of /** @type {const} */ (['pointermove', 'pointerup', 'pointercancel'])) addEventListener(name, follow, { signal: ended.signal });
+  for (const name of /** @type {const} */ (['pointermove', 'pointerup', 'pointercancel']))
+    addEventListener(name, follow, { signal: ended.signal });
   row.dataset.dragged = '';
   animate();
 }

@@ -25,8 +25,11 @@ function Tuner({ room }) {
   const [isLasting, setLasting] = useState(false);
   const site = expected('site');
   // The unnamed station is always on offer, because opening hours usually play there.
-  const others = site.stations.filter(station => !isOn(room, station.name) && (station.name === null || usedStations(site).includes(station)));
-  const label = (/** @type {Station} */ { name }) => roomsOn(name, site).length ? `Join ${stationLabel(name, site)}` : `Play the station ${stationName(name)}`;
+  const others = site.stations.filter(
+    station => !isOn(room, station.name) && (station.name === null || usedStations(site).includes(station)),
+  );
+  const label = (/** @type {Station} */ { name }) =>
+    roomsOn(name, site).length ? `Join ${stationLabel(name, site)}` : `Play the station ${stationName(name)}`;
   return [
     others.map(station => item('room', label(station), () => moveRoom(room, station.name ?? '', isLasting))),
     site.radios.map(({ name }) => item('radio', name, () => play({ radio: name }, name, { rooms: [room], isLasting }))),
@@ -49,8 +52,12 @@ function roomRow(room) {
     <div class="line">
       <b>${room.name}</b>
       <small class="state">${dotted(!room.online && 'offline', room.temporary && 'goes back later', level)}</small>
-      ${isStaff() && (room.movable ? button(null, 'Change', change, { class: 'plain', 'aria-label': `Change what ${room.name} plays`, 'aria-haspopup': 'dialog' })
-        : html`<small class="fixed" title=${fixed}>cannot be moved</small>`)}
+      ${
+        isStaff() &&
+        (room.movable
+          ? button(null, 'Change', change, { class: 'plain', 'aria-label': `Change what ${room.name} plays`, 'aria-haspopup': 'dialog' })
+          : html`<small class="fixed" title=${fixed}>cannot be moved</small>`)
+      }
     </div>
     ${problemNotes(problemsOfRoom(room))}
     ${hasSlider && html`<${VolumeSlider} volume=${volumeOfRoom(room)} />`}
@@ -110,11 +117,20 @@ export function Rooms() {
     stations.push({ name, on_air: false, paused: false, now_playing: null, title: '', artist: '', page: null, is_here: false });
   }
   return html`<header class="title"><h1>Rooms</h1></header>
-    ${!site.rooms.length && empty('room', 'No room is listening yet',
-      html`On a computer with the Debian package, run <code>sudo lanradio setup</code>. On any other computer with a loudspeaker, run <code>lanradio listen</code>.`)}
+    ${
+      !site.rooms.length &&
+      empty(
+        'room',
+        'No room is listening yet',
+        html`On a computer with the Debian package, run <code>sudo lanradio setup</code>. On any other computer with a loudspeaker, run <code>lanradio listen</code>.`,
+      )
+    }
     <div class="cards">
       ${stations.map(station => stationCard(site, station))}
-      ${off.length > 0 && html`<section class="card station" aria-label="Rooms that are off"><h2>Off</h2><ul>${off.map(roomRow)}</ul></section>`}
+      ${
+        off.length > 0 &&
+        html`<section class="card station" aria-label="Rooms that are off"><h2>Off</h2><ul>${off.map(roomRow)}</ul></section>`
+      }
       ${isStaff() && html`<${Announce} key="announce" />`}
     </div>`;
 }

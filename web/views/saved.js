@@ -3,7 +3,14 @@
 /** @import { Radio, Song } from '../model/types.js' */
 
 import {
-  createPlaylist, deletePlaylist, deleteRadio, moveInPlaylist, removeFromPlaylist, renamePlaylist, renameRadio, saveRadio,
+  createPlaylist,
+  deletePlaylist,
+  deleteRadio,
+  moveInPlaylist,
+  removeFromPlaylist,
+  renamePlaylist,
+  renameRadio,
+  saveRadio,
 } from '../model/library.js';
 import { get } from '../model/requests.js';
 import { linkTo, replace } from '../model/route.js';
@@ -24,12 +31,15 @@ import { item, openForm, openSheet } from './sheet.js';
  */
 function playablePlaylist(name, songs, { read_only: isFile, missing }) {
   const leave = (/** @type {string[]} */ ...to) => state.route[2] === name && replace('library', 'playlists', ...to);
-  const rename = async (/** @type {string} */ newName) => await renamePlaylist(name, newName) && (leave(newName), true);
-  const discard = async () => await deletePlaylist(name) && leave();
-  const extras = () => !isFile && [
-    item('edit', 'Rename', () => askPlaylistName('Rename the playlist', 'Rename', rename, name)),
-    item('remove', 'Delete', () => openSheet(`Delete “${name}”?`, 'Its songs stay in the library.', () => item('remove', 'Delete the playlist', discard))),
-  ];
+  const rename = async (/** @type {string} */ newName) => (await renamePlaylist(name, newName)) && (leave(newName), true);
+  const discard = async () => (await deletePlaylist(name)) && leave();
+  const extras = () =>
+    !isFile && [
+      item('edit', 'Rename', () => askPlaylistName('Rename the playlist', 'Rename', rename, name)),
+      item('remove', 'Delete', () =>
+        openSheet(`Delete “${name}”?`, 'Its songs stay in the library.', () => item('remove', 'Delete the playlist', discard)),
+      ),
+    ];
   const details = dotted(count(songs, 'song'), isFile && 'File', missing && `${digits(missing)} missing`);
   return { choice: { playlist: name }, name, details, art: cover('playlist', name), extras };
 }
@@ -37,7 +47,14 @@ function playablePlaylist(name, songs, { read_only: isFile, missing }) {
 /** @param {{ name: string, songs: number, read_only?: boolean, missing?: number }} playlist */
 function playlistRow({ name, songs, ...file }) {
   const playable = playablePlaylist(name, songs, file);
-  return row({ key: name, open: linkTo('library', 'playlists', name), leading: playable.art, title: name, details: playable.details, trailing: menuButton(playable) });
+  return row({
+    key: name,
+    open: linkTo('library', 'playlists', name),
+    leading: playable.art,
+    title: name,
+    details: playable.details,
+    trailing: menuButton(playable),
+  });
 }
 
 export function Playlists() {
@@ -46,9 +63,13 @@ export function Playlists() {
   const { list, footer } = useList(get('playlists'), ['playlists'], JSON.stringify([saved.map(({ name }) => name), library.revision]));
   const files = list?.playlists.filter(playlist => playlist.read_only) ?? [];
   return [
-    isStaff() && html`<div class="tools">${button('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', createPlaylist))}</div>`,
+    isStaff() &&
+      html`<div class="tools">${button('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', createPlaylist))}</div>`,
     html`<ul class="columns">${[...saved, ...files].map(playlistRow)}</ul>`,
-    list && !saved.length && !files.length && empty('playlist', 'No playlists yet', isStaff() && 'Add songs or albums from their menus, or save the queue.'),
+    list &&
+      !saved.length &&
+      !files.length &&
+      empty('playlist', 'No playlists yet', isStaff() && 'Add songs or albums from their menus, or save the queue.'),
     footer,
   ];
 }
@@ -67,27 +88,29 @@ export function PlaylistView({ name }) {
   const edit = async (from, to) => {
     const others = songs.filter((_, n) => n !== from);
     setEdited({ of: list, songs: to === null ? others : [...others.slice(0, to), songs[from], ...others.slice(to)] });
-    if (!await (to === null ? removeFromPlaylist(name, from, songs[from]) : moveInPlaylist(name, from, to))) setEdited(null);
+    if (!(await (to === null ? removeFromPlaylist(name, from, songs[from]) : moveInPlaylist(name, from, to)))) setEdited(null);
   };
   const isEditable = isStaff() && !list.read_only;
   /** A song can be in a playlist twice. @type {Record<string, number>} */
   const seen = {};
-  const editableRow = (/** @type {Song} */ song, /** @type {number} */ at) => songRow(song, {
-    within: { playlist: name },
-    key: `${song.id} ${seen[song.id] = (seen[song.id] ?? 0) + 1}`,
-    ...isEditable && {
-      trailing: handle(titleOf(song), to => edit(at, to)),
-      extras: () => [
-        at > 0 && item('up', 'Move up', () => edit(at, at - 1)),
-        at < songs.length - 1 && item('down', 'Move down', () => edit(at, at + 1)),
-        item('remove', 'Remove from the playlist', () => edit(at, null)),
-      ],
-    },
-  });
+  const editableRow = (/** @type {Song} */ song, /** @type {number} */ at) =>
+    songRow(song, {
+      within: { playlist: name },
+      key: `${song.id} ${(seen[song.id] = (seen[song.id] ?? 0) + 1)}`,
+      ...(isEditable && {
+        trailing: handle(titleOf(song), to => edit(at, to)),
+        extras: () => [
+          at > 0 && item('up', 'Move up', () => edit(at, at - 1)),
+          at < songs.length - 1 && item('down', 'Move down', () => edit(at, at + 1)),
+          item('remove', 'Remove from the playlist', () => edit(at, null)),
+        ],
+      }),
+    });
   return [
     heading({ ...playablePlaylist(name, list.total, list), isAvailable: list.total > 0 }),
     html`<ol class="songs">${songs.map(editableRow)}</ol>`,
-    !songs.length && empty('playlist', 'This playlist is empty', isEditable && 'Choose “Add to a playlist” in the menu of a song or an album.'),
+    !songs.length &&
+      empty('playlist', 'This playlist is empty', isEditable && 'Choose “Add to a playlist” in the menu of a song or an album.'),
     footer,
   ];
 }
@@ -100,21 +123,23 @@ function editRadio(radio) {
   /** @type {(name: string, address: string) => unknown} */
   const submit = (name, address) => {
     if (radio && isSameName(radio.name, name)) return saveRadio(name, address);
-    if (state.site.radios.some(other => isSameName(other.name, name))) return notify(`There is already a radio “${name}”. Choose another name.`);
+    if (state.site.radios.some(other => isSameName(other.name, name)))
+      return notify(`There is already a radio “${name}”. Choose another name.`);
     return radio ? renameRadio(radio.name, name, address) : saveRadio(name, address);
   };
-  const fields = [{ label: 'Name', value: radio?.name }, { label: 'Address of the stream', value: radio?.address ?? '', type: /** @type {const} */ ('url') }];
+  const fields = [
+    { label: 'Name', value: radio?.name },
+    { label: 'Address of the stream', value: radio?.address ?? '', type: /** @type {const} */ ('url') },
+  ];
   openForm(radio ? 'Edit the radio' : 'New radio', { fields, verb: 'Save', submit });
 }
 
 /** @param {Radio} radio */
 function radioRow(radio) {
   const [{ name }, address] = [radio, radio.address ?? ''];
-  const extras = () => [
-    item('edit', 'Edit', () => editRadio(radio)),
-    item('remove', 'Delete', () => deleteRadio(name, address)),
-  ];
-  const open = () => openPlayMenu({ choice: { radio: name }, name, details: address, art: cover('radio', name), extras: () => isStaff() && extras() });
+  const extras = () => [item('edit', 'Edit', () => editRadio(radio)), item('remove', 'Delete', () => deleteRadio(name, address))];
+  const open = () =>
+    openPlayMenu({ choice: { radio: name }, name, details: address, art: cover('radio', name), extras: () => isStaff() && extras() });
   return row({ key: name, open, leading: cover('radio', name), title: name, details: address });
 }
 

@@ -24,15 +24,19 @@ export function pageLink(origin, content = origin, kind) {
 /** @param {{ origin: string }} props */
 export function QrCode({ origin }) {
   const [hasPicture, setHasPicture] = useState(true);
-  return hasPicture && html`<img src="/qr.svg?address=${new URL(origin).host}" alt="${origin} as a QR code" width="200" height="200"
-    onError=${() => setHasPicture(false)} />`;
+  return (
+    hasPicture &&
+    html`<img src="/qr.svg?address=${new URL(origin).host}" alt="${origin} as a QR code" width="200" height="200"
+      onError=${() => setHasPicture(false)} />`
+  );
 }
 
-export const openShare = () => openSheet('Open on another phone', '', () => {
-  const named = namedOrigin();
-  return html`<div class="share">
-    <${QrCode} origin=${numericOrigin()} />
-    ${pageLink(numericOrigin())}
-    ${named && html`<small>For a bookmark that works whichever computer is on:</small>${pageLink(named)}`}
-  </div>`;
-});
+export const openShare = () =>
+  openSheet('Open on another phone', '', () => {
+    const named = namedOrigin();
+    return html`<div class="share">
+      <${QrCode} origin=${numericOrigin()} />
+      ${pageLink(numericOrigin())}
+      ${named && html`<small>For a bookmark that works whichever computer is on:</small>${pageLink(named)}`}
+    </div>`;
+  });

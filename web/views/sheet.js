@@ -20,7 +20,11 @@ export function openSheet(title, details, content, leading) {
   update({
     toast: null,
     sheet: () => html`<div key=${title + details}>
-      <header>${leading}<div class="words"><h2 id="sheet-title">${title}</h2><small>${details}</small></div>${iconButton('close', 'Close', closeSheet)}</header>
+      <header>
+        ${leading}
+        <div class="words"><h2 id="sheet-title">${title}</h2><small>${details}</small></div>
+        ${iconButton('close', 'Close', closeSheet)}
+      </header>
       ${content()}
     </div>`,
   });
@@ -52,16 +56,19 @@ export function Form({ verb, submit, class: more, children }) {
     setStatus({ isBusy: true, error: '' });
     try {
       // The user may have closed the sheet by then, and opened another.
-      if (await submit() && state.sheet === sheet) closeSheet();
+      if ((await submit()) && state.sheet === sheet) closeSheet();
       setStatus({ isBusy: false, error: '' });
     } catch (error) {
       const { message } = /** @type {Error} */ (error);
-      if (state.sheet === sheet) setStatus({ isBusy: false, error: message }); else notify(message);
+      if (state.sheet === sheet) setStatus({ isBusy: false, error: message });
+      else notify(message);
     }
   };
   return html`<form class=${more} onSubmit=${onSubmit}>
     ${children}
-    <footer>${error && html`<p class="note alert" role="alert">${error}</p>`}<button class="pill filled" disabled=${isBusy}>${verb}</button></footer>
+    <footer>
+      ${error && html`<p class="note alert" role="alert">${error}</p>`}<button class="pill filled" disabled=${isBusy}>${verb}</button>
+    </footer>
   </form>`;
 }
 
@@ -72,15 +79,21 @@ export function Form({ verb, submit, class: more, children }) {
 
 /** @param {FormProps} props */
 function TextForm({ fields, verb, submit }) {
-  const inputs = () => [...document.querySelector('dialog')?.querySelectorAll('input') ?? []];
+  const inputs = () => [...(document.querySelector('dialog')?.querySelectorAll('input') ?? [])];
   // The sheet opens after this effect, and would take the focus back.
-  useLayoutEffect(() => queueMicrotask(() => {
-    inputs()[0]?.focus();
-    inputs()[0]?.select();
-  }), []);
+  useLayoutEffect(
+    () =>
+      queueMicrotask(() => {
+        inputs()[0]?.focus();
+        inputs()[0]?.select();
+      }),
+    [],
+  );
   return html`<${Form} verb=${verb} submit=${() => submit(...inputs().map(input => input.value.trim()))}>
-    ${fields.map(({ label, value = '', type = 'text' }) =>
-      html`<label>${label}<input type=${type} defaultValue=${value} required pattern=".*\\S.*" autocomplete="off" /></label>`)}
+    ${fields.map(
+      ({ label, value = '', type = 'text' }) =>
+        html`<label>${label}<input type=${type} defaultValue=${value} required pattern=".*\\S.*" autocomplete="off" /></label>`,
+    )}
   <//>`;
 }
 
@@ -98,9 +111,12 @@ export function toast(isInSheet = false) {
     update({ toast: null });
     message?.action?.run();
   };
-  return html`<div class="toast" role="status">${message && html`<p>
-    <span>${message.text}</span>${message.action && html`<button type="button" onClick=${act}>${message.action.label}</button>`}
-  </p>`}</div>`;
+  return html`<div class="toast" role="status">${
+    message &&
+    html`<p>
+      <span>${message.text}</span>${message.action && html`<button type="button" onClick=${act}>${message.action.label}</button>`}
+    </p>`
+  }</div>`;
 }
 
 export function Sheet() {
@@ -112,9 +128,13 @@ export function Sheet() {
   }, [state.sheet]);
   // Selecting a field's text and letting go outside the sheet is a click on the backdrop too, and must not discard the form.
   const pressed = useRef(/** @type {EventTarget | null} */ (null));
-  const onPointerDown = (/** @type {Event} */ event) => { pressed.current = event.target; };
+  const onPointerDown = (/** @type {Event} */ event) => {
+    pressed.current = event.target;
+  };
   const onClick = (/** @type {Event} */ event) => event.target === dialog.current && pressed.current === dialog.current && closeSheet();
   // The event comes late, perhaps after the next sheet has opened.
   const onClose = () => dialog.current?.open || closeSheet();
-  return html`<dialog ref=${dialog} aria-labelledby="sheet-title" ...${{ onClose, onPointerDown, onClick }}>${state.sheet?.()}${toast(true)}</dialog>`;
+  return html`<dialog ref=${dialog} aria-labelledby="sheet-title" ...${{ onClose, onPointerDown, onClick }}>
+    ${state.sheet?.()}${toast(true)}
+  </dialog>`;
 }

@@ -7,7 +7,8 @@ import { addFiles, dismiss, retry } from '../model/uploads.js';
 import { html } from '../vendor.js';
 import { fileButton, iconButton } from './parts.js';
 
-const AUDIO = '.mp3,.m4a,.m4b,.aac,.flac,.ogg,.oga,.opus,.wav,.aif,.aiff,.wma,.ape,.wv,.mka,.webm,.mp4,audio/mpeg,audio/mp4,audio/flac,audio/ogg,audio/wav';
+const AUDIO =
+  '.mp3,.m4a,.m4b,.aac,.flac,.ogg,.oga,.opus,.wav,.aif,.aiff,.wma,.ape,.wv,.mka,.webm,.mp4,audio/mpeg,audio/mp4,audio/flac,audio/ogg,audio/wav';
 
 /** @param {boolean} isQueued */
 export const uploadButton = isQueued =>
@@ -29,6 +30,9 @@ function uploadRow(upload) {
       ${stage === 'sending' && html`<span class="bar ${share === null ? 'pending' : ''}" style=${{ '--share': String(share ?? 1) }} />`}
     </div>
     ${stage === 'failed' && iconButton('repeat', `Try again: ${title}`, () => retry(upload))}
-    ${stage !== 'added' && iconButton('close', `${stage === 'waiting' || stage === 'sending' ? 'Cancel' : 'Dismiss'}: ${title}`, () => dismiss(upload))}
+    ${
+      stage !== 'added' &&
+      iconButton('close', `${stage === 'waiting' || stage === 'sending' ? 'Cancel' : 'Dismiss'}: ${title}`, () => dismiss(upload))
+    }
   </li>`;
 }

@@ -33,25 +33,30 @@ export function VolumeSlider({ volume: { name, lane, percent, limit, muted, setP
   };
   const onPointerMove = (/** @type {SliderEvent} */ { clientX, currentTarget }) => {
     const held = hold.current;
-    if (!held || !held.hasMoved && Math.abs(clientX - held.x) < STILL) return;
+    if (!held || (!held.hasMoved && Math.abs(clientX - held.x) < STILL)) return;
     held.hasMoved = true;
-    turnTo(held.percent + (clientX - held.x) / (currentTarget.clientWidth - THUMB) * most);
+    turnTo(held.percent + ((clientX - held.x) / (currentTarget.clientWidth - THUMB)) * most);
   };
   const onPointerUp = (/** @type {SliderEvent} */ { clientX, currentTarget }) => {
     const { left, width } = currentTarget.getBoundingClientRect();
-    const away = clientX - (left + THUMB / 2 + percent / most * (width - THUMB));
+    const away = clientX - (left + THUMB / 2 + (percent / most) * (width - THUMB));
     if (hold.current && !hold.current.hasMoved && Math.abs(away) > THUMB / 2) turnTo(percent + Math.sign(away) * TAP_PERCENT);
     hold.current = null;
   };
-  const onPointerCancel = () => { hold.current = null; };
+  const onPointerCancel = () => {
+    hold.current = null;
+  };
 
   return html`<div class="volume ${muted ? 'muted' : ''}">
     ${iconButton(muted ? 'muted' : 'loud', `${muted ? 'Unmute' : 'Mute'}, ${name}`, () => setMuted(!muted))}
     <span class="slider" ...${{ onPointerDown, onPointerMove, onPointerUp, onPointerCancel }}>
       <input type="range" min="0" max=${most} value=${percent} style=${{ '--share': String(percent / most) }} aria-label="Volume, ${name}"
-        aria-valuetext="${percent} %${isAtLimit ? ', the limit' : ''}${muted ? ', muted' : ''}" onInput=${withValue(value => turnTo(Number(value)))} />
+        aria-valuetext="${percent} %${isAtLimit ? ', the limit' : ''}${muted ? ', muted' : ''}"
+        onInput=${withValue(value => turnTo(Number(value)))} />
       ${limit < most && html`<span class="limit" style=${{ '--share': String(limit / most) }} />`}
     </span>
-    <small class="number ${pendingIf(change => change.lane === lane)}">${muted ? 'muted' : `${percent} %`}${isAtLimit && html`<br />limit`}</small>
+    <small class="number ${pendingIf(change => change.lane === lane)}">
+      ${muted ? 'muted' : `${percent} %`}${isAtLimit && html`<br />limit`}
+    </small>
   </div>`;
 }

@@ -21,8 +21,13 @@ export const hasChoiceOfRooms = () => state.site.rooms.filter(room => room.onlin
  * @param {boolean} isLasting
  * @param {(isLasting: boolean) => unknown} set
  */
-export const lastingField = (isLasting, set) => mayGoBack()
-  && checkbox(words('Make the move permanent', 'Otherwise, a room that has opening hours goes back when they next start or end.'), isLasting, set);
+export const lastingField = (isLasting, set) =>
+  mayGoBack() &&
+  checkbox(
+    words('Make the move permanent', 'Otherwise, a room that has opening hours goes back when they next start or end.'),
+    isLasting,
+    set,
+  );
 
 /** @param {Room} room */
 function nowIn(room) {
@@ -37,24 +42,37 @@ function RoomsForm({ choice, name }) {
   // A room that cannot move decides the station. The rooms that share it hear the music too, and rooms that are fixed elsewhere cannot.
   const anchor = offered.find(room => !room.movable && ticked.includes(room.id));
   const isTied = (/** @type {Room} */ room) => anchor !== undefined && room !== anchor && (!room.movable || isOn(room, anchor.station));
-  const rooms = offered.filter(room => anchor && isTied(room) ? isOn(room, anchor.station) : ticked.includes(room.id));
-  const tick = (/** @type {Room} */ room) => checkbox(
-    words(room.name, !isTied(room) ? nowIn(room) : rooms.includes(room) ? `Plays with ${anchor?.name}, which cannot be moved` : 'Cannot be moved'),
-    rooms.includes(room),
-    isOn => set({ ticked: isOn ? [...ticked, room.id] : ticked.filter(id => id !== room.id) }),
-    { disabled: isTied(room), 'aria-label': room.name });
+  const rooms = offered.filter(room => (anchor && isTied(room) ? isOn(room, anchor.station) : ticked.includes(room.id)));
+  const tick = (/** @type {Room} */ room) =>
+    checkbox(
+      words(
+        room.name,
+        !isTied(room) ? nowIn(room) : rooms.includes(room) ? `Plays with ${anchor?.name}, which cannot be moved` : 'Cannot be moved',
+      ),
+      rooms.includes(room),
+      isOn => set({ ticked: isOn ? [...ticked, room.id] : ticked.filter(id => id !== room.id) }),
+      { disabled: isTied(room), 'aria-label': room.name },
+    );
   const start = () => {
     closeSheet();
     play(choice, name, { rooms, shuffle, isLasting });
   };
   return html`<div id="where" class="inset">
-    ${offered.length > 2 && offered.every(room => room.movable)
-      && checkbox('All rooms', rooms.length === offered.length, isOn => set({ ticked: isOn ? offered.map(room => room.id) : [] }))}
+    ${
+      offered.length > 2 &&
+      offered.every(room => room.movable) &&
+      checkbox('All rooms', rooms.length === offered.length, isOn => set({ ticked: isOn ? offered.map(room => room.id) : [] }))
+    }
     ${offered.map(tick)}
     <hr />
     ${!isSingle(choice) && checkbox('Shuffle', shuffle, shuffle => set({ shuffle }))}
     ${lastingField(isLasting, isLasting => set({ isLasting }))}
-    <footer>${button('play', rooms.length ? `Play in ${roomsLabel(rooms)}` : 'Tick the rooms', start, { class: 'filled', disabled: !rooms.length })}</footer>
+    <footer>
+      ${button('play', rooms.length ? `Play in ${roomsLabel(rooms)}` : 'Tick the rooms', start, {
+        class: 'filled',
+        disabled: !rooms.length,
+      })}
+    </footer>
   </div>`;
 }
 
@@ -62,4 +80,5 @@ function RoomsForm({ choice, name }) {
  * @param {Choice} choice
  * @param {string} name
  */
-export const openWhere = (choice, name) => openSheet(name, 'Where should it play?', () => html`<${RoomsForm} choice=${choice} name=${name} />`);
+export const openWhere = (choice, name) =>
+  openSheet(name, 'Where should it play?', () => html`<${RoomsForm} choice=${choice} name=${name} />`);

@@ -24,11 +24,14 @@ async function submit(request, message) {
 }
 
 /** @param {string} name Empty for none. */
-export const setName = name => submit(post('site/name', name ? { name } : {}), name ? `The building is called ${name}` : 'Removed the name');
+export const setName = name =>
+  submit(post('site/name', name ? { name } : {}), name ? `The building is called ${name}` : 'Removed the name');
 
 /** @param {number | null} percent */
-export const setVolumeLimit = percent => percent === null
-  ? submit(post('site/max-volume'), 'Removed the volume limit') : submit(post('site/max-volume', { percent }), `The volume limit is ${percent} %`);
+export const setVolumeLimit = percent =>
+  percent === null
+    ? submit(post('site/max-volume'), 'Removed the volume limit')
+    : submit(post('site/max-volume', { percent }), `The volume limit is ${percent} %`);
 
 /** @param {number} limit */
 export const setWishLimit = limit => submit(post('site/wish-limit', { limit }), 'Saved the wish limit');
@@ -37,28 +40,30 @@ export const setWishLimit = limit => submit(post('site/wish-limit', { limit }), 
  * @param {boolean} on
  * @param {boolean} uploads
  */
-export const setGuests = (on, uploads) => command(post('site/guests', on ? { on, uploads } : { on }), {
-  apply: (/** @type {Site} */ site) => {
-    const differs = site.guests !== on || on && site.guest_uploads !== uploads;
-    Object.assign(site, { guests: on, guest_uploads: uploads });
-    return differs;
-  },
-});
+export const setGuests = (on, uploads) =>
+  command(post('site/guests', on ? { on, uploads } : { on }), {
+    apply: (/** @type {Site} */ site) => {
+      const differs = site.guests !== on || (on && site.guest_uploads !== uploads);
+      Object.assign(site, { guests: on, guest_uploads: uploads });
+      return differs;
+    },
+  });
 
 /** @param {boolean} on */
-export const setUnicast = on => command(post('site/unicast', { on }), {
-  apply: (/** @type {Site} */ site) => {
-    const differs = site.unicast !== on;
-    site.unicast = on;
-    return differs;
-  },
-});
+export const setUnicast = on =>
+  command(post('site/unicast', { on }), {
+    apply: (/** @type {Site} */ site) => {
+      const differs = site.unicast !== on;
+      site.unicast = on;
+      return differs;
+    },
+  });
 
 /**
  * What a command calls a room. An id would mean only one speaker of a pair.
  * @param {Room} room
  */
-const wholeRoom = room => room.speakers.length > 1 ? room.name : room.id;
+const wholeRoom = room => (room.speakers.length > 1 ? room.name : room.id);
 
 /**
  * @param {Room} room
@@ -88,7 +93,10 @@ export const setDelay = ({ id }, delay_ms) => submit(post('site/delay', { room: 
  */
 const withField = (ids, field, value) => (/** @type {Site} */ site) => {
   const differs = site.rooms.some(room => room.speakers.some(speaker => ids.includes(speaker.id) && speaker[field] !== value));
-  site.rooms = site.rooms.map(room => ({ ...room, speakers: room.speakers.map(speaker => ids.includes(speaker.id) ? { ...speaker, [field]: value } : speaker) }));
+  site.rooms = site.rooms.map(room => ({
+    ...room,
+    speakers: room.speakers.map(speaker => (ids.includes(speaker.id) ? { ...speaker, [field]: value } : speaker)),
+  }));
   return differs;
 };
 
@@ -109,20 +117,23 @@ export function setTone(room, setting, db) {
  * @param {Speaker} speaker
  * @param {BodyOf<'site/channel'>['channel']} channel
  */
-export const setChannel = ({ id }, channel) => command(post('site/channel', { room: id, channel }), { lane: id, apply: withField([id], 'channel', channel) });
+export const setChannel = ({ id }, channel) =>
+  command(post('site/channel', { room: id, channel }), { lane: id, apply: withField([id], 'channel', channel) });
 
 /**
  * @param {Speaker} speaker
  * @param {string | null} device Null for the default one.
  */
-export const setDevice = ({ id }, device) => command(post('site/device', { room: id, device: device ?? undefined }), { lane: id, apply: withField([id], 'device', device) });
+export const setDevice = ({ id }, device) =>
+  command(post('site/device', { room: id, device: device ?? undefined }), { lane: id, apply: withField([id], 'device', device) });
 
 /**
  * It shares a lane with the choice of the device, and so plays on the new one.
  * @param {Speaker} speaker
  */
 export async function testSound({ id }) {
-  if (await command(post('site/test-sound', { room: id }), { lane: id })) notify('Sent a chime. If you did not hear it, choose another device or turn the room up.');
+  if (await command(post('site/test-sound', { room: id }), { lane: id }))
+    notify('Sent a chime. If you did not hear it, choose another device or turn the room up.');
 }
 
 /**

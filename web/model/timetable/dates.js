@@ -26,7 +26,7 @@ export const isDate = text => /^\d{4}-\d\d-\d\d$/.test(text ?? '') && !isNaN(Dat
 /** @param {Intl.DateTimeFormatOptions} options */
 function formatter(options) {
   const format = new Intl.DateTimeFormat('en-GB', { timeZone: 'UTC', ...options });
-  return (/** @type {string} */ date) => isDate(date) ? format.format(Date.parse(date)) : date;
+  return (/** @type {string} */ date) => (isDate(date) ? format.format(Date.parse(date)) : date);
 }
 
 /** "Monday 1 March". */
@@ -41,7 +41,12 @@ export const fullDate = formatter({ day: 'numeric', month: 'short', year: 'numer
  * @param {number} ms
  */
 export function roughly(ms) {
-  const units = /** @type {const} */ ([['day', DAY_MS], ['hour', 3600000], ['minute', 60000], ['second', 1000]]);
+  const units = /** @type {const} */ ([
+    ['day', DAY_MS],
+    ['hour', 3600000],
+    ['minute', 60000],
+    ['second', 1000],
+  ]);
   const [unit, size] = units.find(([, size]) => ms >= 1.5 * size) ?? units[3];
   return Math.round(ms / size).toLocaleString('en', { style: 'unit', unit, unitDisplay: 'long' });
 }

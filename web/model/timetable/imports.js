@@ -50,7 +50,11 @@ export const previewCalendar = calendar => sendCalendar('schedule/holidays/previ
 export async function importRules(sheet) {
   const response = await sendSheet('schedule/import', sheet);
   const existing = response.rules.length - response.added;
-  const parts = [`Added ${count(response.added, 'rule')}`, existing > 0 && `${existing} already there`, response.removed > 0 && `${response.removed} removed`];
+  const parts = [
+    `Added ${count(response.added, 'rule')}`,
+    existing > 0 && `${existing} already there`,
+    response.removed > 0 && `${response.removed} removed`,
+  ];
   return confirmChange(parts.filter(Boolean).join(', '), response);
 }
 

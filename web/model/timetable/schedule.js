@@ -60,7 +60,9 @@ export function confirmChange(message, { warnings = [] }, undo) {
 }
 
 /** @param {{ warnings?: string[] }} response */
-const withNewWarnings = ({ warnings = [] }) => ({ warnings: warnings.filter(warning => !shownWarnings.has(warning) && shownWarnings.add(warning)) });
+const withNewWarnings = ({ warnings = [] }) => ({
+  warnings: warnings.filter(warning => !shownWarnings.has(warning) && shownWarnings.add(warning)),
+});
 
 /**
  * Sends the command of a button. Resolves to whether it succeeded.
@@ -92,8 +94,18 @@ export const nameOf = rule => rule.label || actionOf(rule);
  * @param {Rule} rule
  * @returns {RuleFields}
  */
-export const fieldsOf = ({ when, announce, play, play_kind, volume, shuffle, rooms, station, label, enabled }) =>
-  ({ when, announce, play, play_kind, volume, shuffle, rooms, station, label, enabled });
+export const fieldsOf = ({ when, announce, play, play_kind, volume, shuffle, rooms, station, label, enabled }) => ({
+  when,
+  announce,
+  play,
+  play_kind,
+  volume,
+  shuffle,
+  rooms,
+  station,
+  label,
+  enabled,
+});
 
 /** @param {RuleFields} fields */
 export async function addRule(fields) {
@@ -105,15 +117,21 @@ export async function addRule(fields) {
  * @param {Rule} rule
  * @param {RuleFields} fields
  */
-export const changeRule = async (rule, fields) => confirmChange('Saved the rule', withNewWarnings(await submit(post('schedule/change', { ...fields, rule: rule.id }))));
+export const changeRule = async (rule, fields) =>
+  confirmChange('Saved the rule', withNewWarnings(await submit(post('schedule/change', { ...fields, rule: rule.id }))));
 
 /** @param {Rule} rule */
 export const removeRule = rule =>
-  press(post('schedule/remove', { rules: [rule.id] }), `Removed “${nameOf(rule)}”`, () => press(post('schedule/add', fieldsOf(rule)), `Put back “${nameOf(rule)}”`));
+  press(post('schedule/remove', { rules: [rule.id] }), `Removed “${nameOf(rule)}”`, () =>
+    press(post('schedule/add', fieldsOf(rule)), `Put back “${nameOf(rule)}”`),
+  );
 
 /** @param {Rule} rule */
 export const toggleRule = rule =>
-  press(post(rule.enabled ? 'schedule/disable' : 'schedule/enable', { rules: [rule.id] }), `${rule.enabled ? 'Disabled' : 'Enabled'} “${nameOf(rule)}”`);
+  press(
+    post(rule.enabled ? 'schedule/disable' : 'schedule/enable', { rules: [rule.id] }),
+    `${rule.enabled ? 'Disabled' : 'Enabled'} “${nameOf(rule)}”`,
+  );
 
 /** @param {Rule} rule */
 export async function tryRule(rule) {
@@ -147,8 +165,10 @@ export async function saveDays(days, type, label, replaced) {
 }
 
 /** @param {SpecialDay} special */
-export const removeDays = ({ days, type, label }) => press(post('schedule/remove-day', { days: [days] }), `Removed ${label || daysInWords(days)}`,
-  () => press(post('schedule/day', { days: [days], type, label: label ?? '' }), `Put back ${label || daysInWords(days)}`));
+export const removeDays = ({ days, type, label }) =>
+  press(post('schedule/remove-day', { days: [days] }), `Removed ${label || daysInWords(days)}`, () =>
+    press(post('schedule/day', { days: [days], type, label: label ?? '' }), `Put back ${label || daysInWords(days)}`),
+  );
 
 /** @param {string} zone */
 export const setZone = async zone => confirmChange(`The time zone is ${zone}`, await submit(post('schedule/zone', { zone })));
@@ -169,7 +189,8 @@ export async function setTime() {
  * @param {string} [replaced] The name of a sound.
  * @returns {Promise<string>}
  */
-export const addSound = async (file, replaced) => (await upload(postFile('schedule/sounds', file, replaced ? { name: replaced, replace: '' } : { name: file.name }))).name;
+export const addSound = async (file, replaced) =>
+  (await upload(postFile('schedule/sounds', file, replaced ? { name: replaced, replace: '' } : { name: file.name }))).name;
 
 /** @param {string} name */
 export const removeSound = name => press(post('schedule/remove-sound', { name }), `Removed “${name}”`);
@@ -180,4 +201,5 @@ export const exportRules = () => download(get('schedule/export'), 'timetable.csv
  * @param {string} sound
  * @param {number} volume
  */
-export const startAlarm = async (sound, volume) => confirmChange('Started the emergency alarm', await call(withId(post('alarm', { sound, volume }))));
+export const startAlarm = async (sound, volume) =>
+  confirmChange('Started the emergency alarm', await call(withId(post('alarm', { sound, volume }))));

@@ -6,7 +6,8 @@ import { fullDate } from './dates.js';
 
 /**
  * `from` and `to` count if `hasDates`, and otherwise `type` and `weekdays`. `every` is in minutes. Unused times are empty.
- * @typedef {{ hasDates: boolean, type: string, weekdays: string[], from: string, to: string, start: string, end: string, every: string }} When
+ * @typedef {{ hasDates: boolean, type: string, weekdays: string[], from: string, to: string, start: string, end: string,
+ *   every: string }} When
  */
 
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
@@ -20,7 +21,7 @@ const WHEN = new RegExp(`^(?:(.+) )?(${TIME})(?:-(${TIME})(?: every (.+))?)?$`);
 export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** @param {string} type */
-export const typeName = type => type === 'holiday' ? 'Holiday' : `${capital(type)} day`;
+export const typeName = type => (type === 'holiday' ? 'Holiday' : `${capital(type)} day`);
 
 /**
  * The days of `mon-wed,fri`, or null if it is something else.
@@ -43,7 +44,7 @@ export function parseDates(text) {
 }
 
 /** @param {{ from: string, to: string }} dates */
-export const formatDates = ({ from, to }) => to && to !== from ? `${from}..${to}` : from;
+export const formatDates = ({ from, to }) => (to && to !== from ? `${from}..${to}` : from);
 
 /** @param {string} text */
 function split(text) {
@@ -62,7 +63,7 @@ export function parseWhen(text) {
   const { type, days = 'daily', start, end, interval } = split(text);
   const dates = parseDates(days);
   const [isInMinutes, hours = 0, minutes = 0] = interval.match(/^(?:(\d+)h)?(?:(\d+)m)?$/) ?? [];
-  if (!start || type.includes(' ') || dates && type || isInMinutes === undefined) return null;
+  if (!start || type.includes(' ') || (dates && type) || isInMinutes === undefined) return null;
   const every = String(Number(hours) * 60 + Number(minutes) || '');
   return { hasDates: Boolean(dates), type, weekdays: parseWeekdays(days) ?? WEEKDAYS, from: '', to: '', ...dates, start, end, every };
 }
@@ -80,7 +81,12 @@ export function formatWhen(when) {
  */
 export function daysInWords(days) {
   if (parseDates(days)) return days.split('..').map(fullDate).join(' – ');
-  return days === 'daily' ? 'Every day' : days.replace(/[a-z]+/g, capital).replaceAll('-', '–').replaceAll(',', ', ');
+  return days === 'daily'
+    ? 'Every day'
+    : days
+        .replace(/[a-z]+/g, capital)
+        .replaceAll('-', '–')
+        .replaceAll(',', ', ');
 }
 
 /**

@@ -12,7 +12,18 @@ import { EMPTY_QUEUE, EMPTY_SITE, update } from '../../model/store.js';
 export const partial = fields => /** @type {T} */ (fields);
 
 /** @type {(name: string, fields?: Partial<Room>) => Room} */
-export const room = (name, fields) => partial({ id: name.toLowerCase(), name, station: null, online: true, off: false, muted: false, volume_percent: 50, speakers: [], ...fields });
+export const room = (name, fields) =>
+  partial({
+    id: name.toLowerCase(),
+    name,
+    station: null,
+    online: true,
+    off: false,
+    muted: false,
+    volume_percent: 50,
+    speakers: [],
+    ...fields,
+  });
 
 /** @type {(name: string | null, fields?: Partial<Station>) => Station} */
 export const station = (name, fields) => partial({ name, on_air: true, is_here: name === null, ...fields });

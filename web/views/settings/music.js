@@ -16,7 +16,10 @@ import { group } from './rows.js';
 
 /** @param {Song} song */
 function songLine(song) {
-  const ask = () => openSheet(`Delete “${titleOf(song)}”?`, 'Its file is deleted from its computer.', () => item('remove', 'Delete the song', () => deleteUpload(song)));
+  const ask = () =>
+    openSheet(`Delete “${titleOf(song)}”?`, 'Its file is deleted from its computer.', () =>
+      item('remove', 'Delete the song', () => deleteUpload(song)),
+    );
   return html`<li key=${song.id} class="setting">
     ${words(titleOf(song), dotted(!song.available && 'Unavailable', song.artist, song.album))}
     ${iconButton('remove', `Delete ${titleOf(song)}`, ask, { 'aria-haspopup': 'dialog' })}
@@ -27,7 +30,9 @@ function songLine(song) {
 function space({ computer, lasting, warning, quota_bytes: quota, used_bytes: used, free_bytes: free }) {
   if (!lasting) return html`<p class="note">Songs cannot be added on ${computer}${warning && `: ${warning}`}.</p>`;
   return html`<div class="card stack">
-    <div id="space">${words(`${size(free)} free on ${computer}`, `Uploads take ${size(used)} of the ${size(quota)} that they may use.`)}</div>
+    <div id="space">
+      ${words(`${size(free)} free on ${computer}`, `Uploads take ${size(used)} of the ${size(quota)} that they may use.`)}
+    </div>
     <span class="bar" style=${{ '--share': String(used / (used + free || 1)) }} />
     <div class="tools">${uploadButton(false)}</div>
     <small>The songs join the library without playing, and stay after a restart. Keep the phone’s screen on until they have arrived.</small>

@@ -19,7 +19,12 @@ import { item, openSheet } from '../sheet.js';
 import { ask, group, setting } from './rows.js';
 
 /** @type {[BodyOf<'site/channel'>['channel'], string][]} */
-const CHANNELS = [['stereo', 'Stereo'], ['mono', 'Mono'], ['left', 'Left side only'], ['right', 'Right side only']];
+const CHANNELS = [
+  ['stereo', 'Stereo'],
+  ['mono', 'Mono'],
+  ['left', 'Left side only'],
+  ['right', 'Right side only'],
+];
 
 /** @param {number} db */
 const decibels = db => `${db > 0 ? '+' : db < 0 ? '−' : ''}${Math.abs(db)} dB`;
@@ -47,12 +52,13 @@ function tone(room, name, title) {
 }
 
 /** @param {Room} room */
-const toneGroup = room => group('Tone', [
-  tone(room, 'bass', 'Bass'),
-  tone(room, 'treble', 'Treble'),
-  room.speakers.some(speaker => speaker.bass_db > 0 || speaker.treble_db > 0)
-    && html`<p class="note">A boost makes the rest of the sound quieter, so that nothing distorts.</p>`,
-]);
+const toneGroup = room =>
+  group('Tone', [
+    tone(room, 'bass', 'Bass'),
+    tone(room, 'treble', 'Treble'),
+    room.speakers.some(speaker => speaker.bass_db > 0 || speaker.treble_db > 0) &&
+      html`<p class="note">A boost makes the rest of the sound quieter, so that nothing distorts.</p>`,
+  ]);
 
 /**
  * @param {Speaker} speaker
@@ -72,8 +78,11 @@ function Device({ speaker }) {
   const chosen = speaker.device ?? '';
   if (!options.some(([id]) => id === chosen)) options.push([chosen, value ? `${chosen} (not plugged in)` : chosen]);
   const name = options.find(([id]) => id && id === value?.chosen)?.[1];
-  return html`${isFixed ? setting('Sound device', fixedAt(name ?? value?.chosen))
-      : select('Sound device', chosen, device => setDevice(speaker, device || null), 'device', options)}
+  return html`${
+    isFixed
+      ? setting('Sound device', fixedAt(name ?? value?.chosen))
+      : select('Sound device', chosen, device => setDevice(speaker, device || null), 'device', options)
+  }
     ${error && html`<p class="problem" role="alert">${error}</p>`}
     <div class="tools">
       ${button('loud', 'Play a test sound', () => testSound(speaker))}${!isFixed && iconButton('repeat', 'Look for devices again', reload)}
@@ -88,8 +97,10 @@ function removal(room, speaker) {
   const isPair = room.speakers.length > 1;
   const [title, name] = isPair ? ['Remove this loudspeaker', `a loudspeaker of ${room.name}`] : ['Remove this room', room.name];
   if (speaker.online) return setting(title, 'To remove it, first switch its computer off.');
-  const remove = async () => await removeSpeaker(speaker, name) && replace('settings');
-  return setting(title, '', () => openSheet(`Remove ${name}?`, 'It comes back if its computer is switched on again.', () => item('remove', 'Remove it', remove)));
+  const remove = async () => (await removeSpeaker(speaker, name)) && replace('settings');
+  return setting(title, '', () =>
+    openSheet(`Remove ${name}?`, 'It comes back if its computer is switched on again.', () => item('remove', 'Remove it', remove)),
+  );
 }
 
 /**
@@ -100,20 +111,28 @@ function removal(room, speaker) {
 function speakerGroup(room, speaker, index) {
   const { channel, delay_ms: delayMs, fixed } = speaker;
   const isPair = room.speakers.length > 1;
-  const askDelay = () => ask('Delay', {
-    label: 'Delay, in milliseconds', value: delayMs ?? 0, field: { type: 'number', min: -5000, max: 5000, step: 'any', required: true },
-    help: 'If this room is ahead of the others, raise the number. If it lags behind them, lower it, also below zero.',
-    save: text => setDelay(speaker, Number(text)),
-  });
+  const askDelay = () =>
+    ask('Delay', {
+      label: 'Delay, in milliseconds',
+      value: delayMs ?? 0,
+      field: { type: 'number', min: -5000, max: 5000, step: 'any', required: true },
+      help: 'If this room is ahead of the others, raise the number. If it lags behind them, lower it, also below zero.',
+      save: text => setDelay(speaker, Number(text)),
+    });
   const delivery = state.peers.find(peer => peer.name === room.name)?.delivery;
-  const computer = speaker.online ? dotted(`lanradio ${speaker.version}`, speaker.address, !isPair && DELIVERIES[delivery ?? '']) : 'Offline';
+  const computer = speaker.online
+    ? dotted(`lanradio ${speaker.version}`, speaker.address, !isPair && DELIVERIES[delivery ?? ''])
+    : 'Offline';
   return group(isPair ? `Loudspeaker ${index + 1}` : 'Loudspeaker', [
-    speaker.outdated ? html`<p class="note">Update lanradio on this room’s computer to change its settings here.</p>` : [
-      speaker.online && html`<${Device} key=${speaker.id} speaker=${speaker} />`,
-      fixed.includes('channel') ? setting('Stereo or mono', fixedAt(CHANNELS.find(([id]) => id === channel)?.[1]))
-        : select('Stereo or mono', channel ?? 'stereo', channel => chooseChannel(speaker, channel), 'channel', CHANNELS),
-      fixed.includes('delay') ? setting('Delay', fixedAt(`${delayMs} ms`)) : setting('Delay', `${delayMs} ms`, askDelay),
-    ],
+    speaker.outdated
+      ? html`<p class="note">Update lanradio on this room’s computer to change its settings here.</p>`
+      : [
+          speaker.online && html`<${Device} key=${speaker.id} speaker=${speaker} />`,
+          fixed.includes('channel')
+            ? setting('Stereo or mono', fixedAt(CHANNELS.find(([id]) => id === channel)?.[1]))
+            : select('Stereo or mono', channel ?? 'stereo', channel => chooseChannel(speaker, channel), 'channel', CHANNELS),
+          fixed.includes('delay') ? setting('Delay', fixedAt(`${delayMs} ms`)) : setting('Delay', `${delayMs} ms`, askDelay),
+        ],
     setting('Computer', computer),
     isPair && !fixed.includes('name') && setting('Make it a room of its own', '', () => separate(speaker)),
     removal(room, speaker),
@@ -123,10 +142,14 @@ function speakerGroup(room, speaker, index) {
 export function RoomSettings() {
   const room = expected('site').rooms.find(room => room.speakers.some(speaker => speaker.id === state.route[2]));
   if (!room) return html`<h1 class="unseen">Room</h1>${empty('room', 'This room is gone', 'It has been removed, or its computer is off.')}`;
-  const askName = () => ask('Name', {
-    label: 'Name of the room', value: room.name, field: { required: true, pattern: '.*\\S.*' },
-    help: 'Two computers with the same name form one room, such as a stereo pair.', save: name => renameRoom(room, name),
-  });
+  const askName = () =>
+    ask('Name', {
+      label: 'Name of the room',
+      value: room.name,
+      field: { required: true, pattern: '.*\\S.*' },
+      help: 'Two computers with the same name form one room, such as a stereo pair.',
+      save: name => renameRoom(room, name),
+    });
   const isNameFixed = room.speakers.some(speaker => speaker.outdated || speaker.fixed.includes('name'));
   return html`<header class="title"><h1>${room.name}</h1></header>
     ${problemNotes(problemsOfRoom(room))}

@@ -23,7 +23,8 @@ export const group = (title, content) => html`<section key=${title} class="card 
 export function setting(title, value, open) {
   if (!open) return html`<div class="setting">${words(title, value)}</div>`;
   const content = [words(title, value), icon('forward')];
-  return typeof open === 'string' ? html`<a class="setting" href=${open}>${content}</a>`
+  return typeof open === 'string'
+    ? html`<a class="setting" href=${open}>${content}</a>`
     : html`<button type="button" class="setting" onClick=${() => open()}>${content}</button>`;
 }
 
@@ -39,7 +40,8 @@ export const toggle = (title, details, isOn, set) => html`<label class="setting"
 
 /**
  * `field` has the attributes of the input.
- * @typedef {{ label: string, value: string | number | null, help?: string, field?: Record<string, unknown>, save: (text: string) => unknown }} Question
+ * @typedef {{ label: string, value: string | number | null, help?: string, field?: Record<string, unknown>,
+ *   save: (text: string) => unknown }} Question
  */
 
 /** @param {Question} props */

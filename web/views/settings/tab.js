@@ -23,12 +23,16 @@ const VIEWS = { rooms: RoomSettings, music: Music, card: GuestCard };
 
 /** @param {Site} site */
 function building({ name, max_volume_percent: limit }) {
-  const askName = () => ask('Name', { label: 'Name of the building', value: name, help: 'Guests see it on the page and on their card.', save: setName });
-  const askLimit = () => ask('Volume limit', {
-    label: 'Highest volume, in per cent', value: limit, field: { type: 'number', min: 0, max: 200 },
-    help: 'No room gets louder than this, except for the emergency alarm. Leave it empty for no limit.',
-    save: text => setVolumeLimit(text ? Number(text) : null),
-  });
+  const askName = () =>
+    ask('Name', { label: 'Name of the building', value: name, help: 'Guests see it on the page and on their card.', save: setName });
+  const askLimit = () =>
+    ask('Volume limit', {
+      label: 'Highest volume, in per cent',
+      value: limit,
+      field: { type: 'number', min: 0, max: 200 },
+      help: 'No room gets louder than this, except for the emergency alarm. Leave it empty for no limit.',
+      save: text => setVolumeLimit(text ? Number(text) : null),
+    });
   return group('Building', [
     setting('Name', name ?? 'None', askName),
     setting('Volume limit', limit === null ? 'None' : `${limit} %`, askLimit),
@@ -47,16 +51,24 @@ function confirmGuests() {
 
 /** @param {Site} site */
 function guests({ key: hasKey, guests: isOn, guest_uploads: mayUpload, wish_limit: limit }) {
-  const others = isOn ? 'They need no password, and cannot skip or change the volume'
-    : hasKey ? 'Only people with the password can open the page' : 'Everybody on the network can change everything';
-  const askLimit = () => ask('Wish limit', {
-    label: 'Songs that each guest can have waiting', value: limit, field: { type: 'number', min: 1, max: 100, required: true },
-    save: text => setWishLimit(Number(text)),
-  });
+  const others = isOn
+    ? 'They need no password, and cannot skip or change the volume'
+    : hasKey
+      ? 'Only people with the password can open the page'
+      : 'Everybody on the network can change everything';
+  const askLimit = () =>
+    ask('Wish limit', {
+      label: 'Songs that each guest can have waiting',
+      value: limit,
+      field: { type: 'number', min: 1, max: 100, required: true },
+      save: text => setWishLimit(Number(text)),
+    });
   return group('Guests', [
-    toggle('Guests can wish for songs', others, isOn, on => on && !hasKey ? confirmGuests() : setGuests(on, false)),
+    toggle('Guests can wish for songs', others, isOn, on => (on && !hasKey ? confirmGuests() : setGuests(on, false))),
     isOn && [
-      toggle('Guests can upload songs', 'Their files play unchecked, and do not stay in the library', mayUpload, uploads => setGuests(true, uploads)),
+      toggle('Guests can upload songs', 'Their files play unchecked, and do not stay in the library', mayUpload, uploads =>
+        setGuests(true, uploads),
+      ),
       setting('Wish limit', `${count(limit, 'song')} for each guest`, askLimit),
       setting('Card for guests', 'A QR code to print', linkTo('settings', 'card')),
     ],
@@ -65,7 +77,7 @@ function guests({ key: hasKey, guests: isOn, guest_uploads: mayUpload, wish_limi
 
 /** @param {Room} room */
 function roomRow(room) {
-  const versions = new Set(room.speakers.map(speaker => speaker.version ? `lanradio ${speaker.version}` : 'offline'));
+  const versions = new Set(room.speakers.map(speaker => (speaker.version ? `lanradio ${speaker.version}` : 'offline')));
   const [problem] = problemsOfRoom(room);
   const details = [problem && html`<span class="problem">${problem.text}</span>`, dotted(...versions)];
   return setting(room.name, details, linkTo('settings', 'rooms', room.id));
@@ -73,7 +85,8 @@ function roomRow(room) {
 
 /** @param {Site} site */
 function network({ unicast }) {
-  const help = 'Unicast saves airtime on Wi-Fi, but players such as VLC cannot tune in. A station that is on air changes after it is stopped';
+  const help =
+    'Unicast saves airtime on Wi-Fi, but players such as VLC cannot tune in. A station that is on air changes after it is stopped';
   return group('Network', [toggle('Send to each room separately', help, unicast, setUnicast)]);
 }
 
@@ -89,19 +102,27 @@ function RestoreForm() {
   const [file, setFile] = useState(/** @type {File | null} */ (null));
   return html`<${Form} verb="Restore" submit=${() => file && restore(file)}>
     ${fileField('Backup file', '.json,application/json', setFile)}
-    <small>The settings in the backup replace the current ones. Rooms, playlists, radios and rules that it does not have stay as they are.</small>
+    <small>
+      The settings in the backup replace the current ones. Rooms, playlists, radios and rules that it does not have stay as they are.
+    </small>
   <//>`;
 }
 
-const backup = () => group('Backup', [
-  setting('Download a backup', 'Settings, rooms, playlists, radios and the timetable, but no songs or sounds', backUp),
-  setting('Restore a backup', '', () => openSheet('Restore a backup', '', () => html`<${RestoreForm} />`)),
-]);
+const backup = () =>
+  group('Backup', [
+    setting('Download a backup', 'Settings, rooms, playlists, radios and the timetable, but no songs or sounds', backUp),
+    setting('Restore a backup', '', () => openSheet('Restore a backup', '', () => html`<${RestoreForm} />`)),
+  ]);
 
 function Overview() {
   const site = expected('site');
   return html`<header class="title"><h1>Settings</h1></header>
-    ${building(site)}${guests(site)}${site.rooms.length > 0 && group('Rooms', site.rooms.map(roomRow))}${network(site)}${addresses()}${backup()}`;
+    ${building(site)}
+    ${guests(site)}
+    ${site.rooms.length > 0 && group('Rooms', site.rooms.map(roomRow))}
+    ${network(site)}
+    ${addresses()}
+    ${backup()}`;
 }
 
 export function Tab() {

@@ -6,7 +6,18 @@ import { pendingIf } from '../../model/commands.js';
 import { replace } from '../../model/route.js';
 import { isStaff, state } from '../../model/store.js';
 import { count, digits, dotted } from '../../model/text.js';
-import { addDays, dateOf, dayName, deviceDate, fullDate, isDate, mondayOf, roughly, shortDayName, timeOf } from '../../model/timetable/dates.js';
+import {
+  addDays,
+  dateOf,
+  dayName,
+  deviceDate,
+  fullDate,
+  isDate,
+  mondayOf,
+  roughly,
+  shortDayName,
+  timeOf,
+} from '../../model/timetable/dates.js';
 import { nameOf, readSchedule, silence, siteNow } from '../../model/timetable/schedule.js';
 import { typeName } from '../../model/timetable/when.js';
 import { html, useEffect, useState } from '../../vendor.js';
@@ -29,7 +40,7 @@ const MOST_PAST = 2;
  * @param {Rule} rule
  * @param {Occurrence} event
  */
-const titleOf = (rule, { edge }) => edge === 'end' ? `End of ${nameOf(rule)}` : nameOf(rule);
+const titleOf = (rule, { edge }) => (edge === 'end' ? `End of ${nameOf(rule)}` : nameOf(rule));
 
 /**
  * @param {Schedule} schedule
@@ -74,13 +85,20 @@ const isOver = (schedule, { at, until = at }) => Date.parse(until) <= siteNow(sc
 function eventList(schedule, day, blocks) {
   const row = (/** @type {Block} */ block) => {
     const rule = schedule.byId.get(block.rule);
-    return rule && entry({
-      key: `${block.at} ${block.rule} ${block.edge}`, time: timeOf(block.at), title: titleOf(rule, block),
-      details: dotted(block.until && `until ${timeOf(block.until)}`, detailsOf(rule)),
-      open: () => openRuleMenu(schedule, rule), class: isOver(schedule, block) ? 'over' : '',
-    });
+    return (
+      rule &&
+      entry({
+        key: `${block.at} ${block.rule} ${block.edge}`,
+        time: timeOf(block.at),
+        title: titleOf(rule, block),
+        details: dotted(block.until && `until ${timeOf(block.until)}`, detailsOf(rule)),
+        open: () => openRuleMenu(schedule, rule),
+        class: isOver(schedule, block) ? 'over' : '',
+      })
+    );
   };
-  return html`<${LongList} items=${blocks} row=${row} />${day.more > 0 && html`<p class="hint">${digits(day.more)} later events are not listed.</p>`}`;
+  return html`<${LongList} items=${blocks} row=${row} />
+    ${day.more > 0 && html`<p class="hint">${digits(day.more)} later events are not listed.</p>`}`;
 }
 
 /** @param {{ schedule: Schedule }} props */
@@ -94,8 +112,19 @@ function Next({ schedule }) {
   const rule = next && schedule.byId.get(next.rule);
   if (!next || !rule) return html`<div id="next" class="words"><small>Next</small><b>Nothing is planned</b></div>`;
   const [date, leftMs] = [dateOf(next.at), Date.parse(next.at) - siteNow(schedule)];
-  const when = date === today ? leftMs > 0 ? `in ${roughly(leftMs)}` : 'now' : today && date === addDays(today, 1) ? 'tomorrow' : `on ${dayName(date)}`;
-  return html`<div id="next" class="words"><small>Next, ${when}</small><b><span class="number">${timeOf(next.at)}</span> ${titleOf(rule, next)}</b><small>${detailsOf(rule)}</small></div>`;
+  const when =
+    date === today
+      ? leftMs > 0
+        ? `in ${roughly(leftMs)}`
+        : 'now'
+      : today && date === addDays(today, 1)
+        ? 'tomorrow'
+        : `on ${dayName(date)}`;
+  return html`<div id="next" class="words">
+    <small>Next, ${when}</small>
+    <b><span class="number">${timeOf(next.at)}</span> ${titleOf(rule, next)}</b>
+    <small>${detailsOf(rule)}</small>
+  </div>`;
 }
 
 /** @param {{ schedule: Schedule }} props */
@@ -112,13 +141,25 @@ export function Today({ schedule }) {
     <div class="card next">
       <${Next} schedule=${schedule} />
       ${day.silent && html`<p class="note">The ${one}s are off for today.</p>`}
-      ${isStaff() && (hasSounds || day.silent)
-        && button(day.silent ? 'loud' : 'muted', day.silent ? `Turn the ${one}s back on` : `${none} today`, () => silence(schedule, day.date, !day.silent), toggle)}
+      ${
+        isStaff() &&
+        (hasSounds || day.silent) &&
+        button(
+          day.silent ? 'loud' : 'muted',
+          day.silent ? `Turn the ${one}s back on` : `${none} today`,
+          () => silence(schedule, day.date, !day.silent),
+          toggle,
+        )
+      }
     </div>
     <section id="today">
       <h2>${dayName(day.date)} ${kindOf(schedule, day) && html`<mark>${kindOf(schedule, day)}</mark>`}</h2>
       ${hidden.size > 0 && button(null, `Show ${count(hidden.size, 'earlier event')}`, () => setShowsPast(true), { class: 'plain' })}
-      ${eventList(schedule, day, blocks.filter(block => !hidden.has(block)))}
+      ${eventList(
+        schedule,
+        day,
+        blocks.filter(block => !hidden.has(block)),
+      )}
       ${!day.events.length && html`<p class="hint">Nothing ${day.silent && 'else '}is planned for today.</p>`}
     </section>`;
 }
@@ -127,24 +168,33 @@ export function Today({ schedule }) {
  * @param {Schedule} schedule
  * @param {Day} day
  */
-const openDayMenu = (schedule, day) => openSheet(dayName(day.date), kindOf(schedule, day), () => [
-  item(day.silent ? 'loud' : 'muted', day.silent ? schedule.words.playAgain : `${schedule.words.none} on this day`, () => silence(schedule, day.date, !day.silent)),
-  item('calendar', 'Change the kind of day', () => openDay(schedule, day.date)),
-]);
+const openDayMenu = (schedule, day) =>
+  openSheet(dayName(day.date), kindOf(schedule, day), () => [
+    item(day.silent ? 'loud' : 'muted', day.silent ? schedule.words.playAgain : `${schedule.words.none} on this day`, () =>
+      silence(schedule, day.date, !day.silent),
+    ),
+    item('calendar', 'Change the kind of day', () => openDay(schedule, day.date)),
+  ]);
 
 /** @param {{ schedule: Schedule, day: Day }} props */
 function DayCard({ schedule, day }) {
   const [isOpen, setOpen] = useState(matchMedia(WIDE).matches);
   const [{ date, events, more }, blocks] = [day, blocksOf(day)];
-  const times = [...new Set([events[0], !more && events[events.length - 1]].flatMap(event => event ? timeOf(event.at) : []))];
+  const times = [...new Set([events[0], !more && events[events.length - 1]].flatMap(event => (event ? timeOf(event.at) : [])))];
   const summary = events.length ? `${count(blocks.length + more, 'event')}, ${more ? 'from ' : ''}${times.join('–')}` : 'Nothing planned';
   return html`<li class="card day" aria-current=${date === schedule.today ? 'date' : null}>
     <header>
       <button type="button" aria-expanded=${String(isOpen)} onClick=${() => setOpen(!isOpen)}>
-        <span class="words"><b>${shortDayName(date)} ${kindOf(schedule, day) && html`<mark>${kindOf(schedule, day)}</mark>`}</b><small>${summary}</small></span>
+        <span class="words">
+          <b>${shortDayName(date)} ${kindOf(schedule, day) && html`<mark>${kindOf(schedule, day)}</mark>`}</b><small>${summary}</small>
+        </span>
         ${events.length > 0 && icon(isOpen ? 'up' : 'down')}
       </button>
-      ${isStaff() && date >= (schedule.today ?? '') && iconButton('more', `More for ${dayName(date)}`, () => openDayMenu(schedule, day), { 'aria-haspopup': 'dialog' })}
+      ${
+        isStaff() &&
+        date >= (schedule.today ?? '') &&
+        iconButton('more', `More for ${dayName(date)}`, () => openDayMenu(schedule, day), { 'aria-haspopup': 'dialog' })
+      }
     </header>
     ${isOpen && eventList(schedule, day, blocks)}
   </li>`;
@@ -163,5 +213,7 @@ export function Week({ schedule }) {
       ${monday !== current && button(null, 'Today', () => show(current), { class: 'plain', 'aria-label': 'Today’s week' })}
     </div>
     ${error && html`<p class="hint" role="alert">${error}</p>`}
-    <ol id="week" class=${key === monday ? '' : 'pending'}>${week?.days.map(day => html`<${DayCard} key=${day.date} schedule=${week} day=${day} />`)}</ol>`;
+    <ol id="week" class=${key === monday ? '' : 'pending'}>
+      ${week?.days.map(day => html`<${DayCard} key=${day.date} schedule=${week} day=${day} />`)}
+    </ol>`;
 }

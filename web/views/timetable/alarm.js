@@ -19,7 +19,13 @@ function AlarmForm() {
     ${schedule?.alarm_warnings.map(warning => html`<p class="note alert">${capital(warning)}</p>`)}
     <div class="pair">
       ${select('Sound', sound, sound => set({ sound }), 'sound', schedule?.sounds.map(({ name }) => [name]) ?? [])}
-      ${input('Volume, in per cent', volume, volume => set({ volume }), { name: 'volume', type: 'number', min: 1, max: 100, required: true })}
+      ${input('Volume, in per cent', volume, volume => set({ volume }), {
+        name: 'volume',
+        type: 'number',
+        min: 1,
+        max: 100,
+        required: true,
+      })}
     </div>
     <small>lanradio is not a certified safety system.</small>
   <//>`;

@@ -26,14 +26,22 @@ const typeOptions = schedule => dayTypesOf(schedule).map(type => [type, typeName
 function effectOf(schedule, type) {
   if (type === 'normal') return 'The normal rules apply, even within a holiday.';
   const hasRules = schedule.rules.some(rule => rule.enabled && rule.when.startsWith(`${type} `));
-  return hasRules ? 'The rules for this kind of day apply instead of the normal ones.' : 'The normal rules do not apply, and this kind of day has none of its own.';
+  return hasRules
+    ? 'The rules for this kind of day apply instead of the normal ones.'
+    : 'The normal rules do not apply, and this kind of day has none of its own.';
 }
 
 /** @param {{ schedule: Schedule, days: string, special?: SpecialDay }} props */
 function DayForm({ schedule, days, special }) {
   const [draft, set] = useFields({
-    isWeekly: !parseDates(days), from: '', to: '', ...parseDates(days), weekdays: parseWeekdays(days) ?? [],
-    type: special?.type ?? 'holiday', newType: '', label: special?.label ?? '',
+    isWeekly: !parseDates(days),
+    from: '',
+    to: '',
+    ...parseDates(days),
+    weekdays: parseWeekdays(days) ?? [],
+    type: special?.type ?? 'holiday',
+    newType: '',
+    label: special?.label ?? '',
   });
   const { isWeekly, weekdays, type, newType, label } = draft;
   const submit = () => {
@@ -41,10 +49,21 @@ function DayForm({ schedule, days, special }) {
     return saveDays(isWeekly ? weekdays : [formatDates(draft)], type === NEW_TYPE ? newType.trim() : type, label.trim(), special);
   };
   return html`<${Form} class="long" verb="Save" submit=${submit}>
-    ${chipGroup('When', [chip('On dates', !isWeekly, () => set({ isWeekly: false })), chip('Every week', isWeekly, () => set({ isWeekly: true }))], 'even')}
+    ${chipGroup(
+      'When',
+      [chip('On dates', !isWeekly, () => set({ isWeekly: false })), chip('Every week', isWeekly, () => set({ isWeekly: true }))],
+      'even',
+    )}
     ${isWeekly ? weekdayChips(weekdays, weekdays => set({ weekdays })) : dateRange(draft, set)}
     ${select('Kind of day', type, type => set({ type }), 'type', [...typeOptions(schedule), [NEW_TYPE, 'Another kind…']])}
-    ${type === NEW_TYPE && input('One word for it, such as “sports”', newType, newType => set({ newType }), { name: 'new-type', required: true, autocapitalize: 'off' })}
+    ${
+      type === NEW_TYPE &&
+      input('One word for it, such as “sports”', newType, newType => set({ newType }), {
+        name: 'new-type',
+        required: true,
+        autocapitalize: 'off',
+      })
+    }
     <small>${effectOf(schedule, type)}</small>
     ${input('Name (optional)', label, label => set({ label }), { name: 'label', placeholder: schedule.words.dayExample })}
   <//>`;
@@ -56,11 +75,16 @@ function DayForm({ schedule, days, special }) {
  */
 export function openDay(schedule, days) {
   const special = schedule.special_days.find(special => special.days === days);
-  openSheet(special ? 'Edit the special day' : 'New special day', '', () => html`<${DayForm} schedule=${schedule} days=${days} special=${special} />`);
+  openSheet(
+    special ? 'Edit the special day' : 'New special day',
+    '',
+    () => html`<${DayForm} schedule=${schedule} days=${days} special=${special} />`,
+  );
 }
 
 /** @param {Schedule} schedule */
-const openNewDay = schedule => openSheet('New special day', '', () => html`<${DayForm} schedule=${schedule} days=${schedule.today ?? deviceDate()} />`);
+const openNewDay = schedule =>
+  openSheet('New special day', '', () => html`<${DayForm} schedule=${schedule} days=${schedule.today ?? deviceDate()} />`);
 
 /** @param {{ schedule: Schedule }} props */
 export function SpecialDays({ schedule }) {
@@ -68,20 +92,39 @@ export function SpecialDays({ schedule }) {
   const isPast = (/** @type {SpecialDay} */ { days }) => Boolean(parseDates(days)) && days.slice(-10) < today;
   const row = (/** @type {SpecialDay} */ special) => {
     const { days, type, label } = special;
-    const [title, details] = [label || typeName(type), dotted(parseDates(days) ? daysInWords(days) : `Every ${daysInWords(days)}`, label && typeName(type))];
-    const open = () => openSheet(title, details, () => [item('edit', 'Edit', () => openDay(schedule, days)), item('remove', 'Remove', () => removeDays(special))]);
+    const [title, details] = [
+      label || typeName(type),
+      dotted(parseDates(days) ? daysInWords(days) : `Every ${daysInWords(days)}`, label && typeName(type)),
+    ];
+    const open = () =>
+      openSheet(title, details, () => [
+        item('edit', 'Edit', () => openDay(schedule, days)),
+        item('remove', 'Remove', () => removeDays(special)),
+      ]);
     return entry({ key: days, title, details, open });
   };
-  const silentRow = (/** @type {string} */ date) => entry({
-    key: date, title: schedule.words.none, details: fullDate(date),
-    open: () => openSheet(schedule.words.none, dayName(date), () => item('loud', schedule.words.playAgain, () => silence(schedule, date, false))),
-  });
+  const silentRow = (/** @type {string} */ date) =>
+    entry({
+      key: date,
+      title: schedule.words.none,
+      details: fullDate(date),
+      open: () =>
+        openSheet(schedule.words.none, dayName(date), () => item('loud', schedule.words.playAgain, () => silence(schedule, date, false))),
+    });
   const [past, silent] = [schedule.special_days.filter(isPast).reverse(), schedule.silent_days.filter(date => date >= today)];
-  return html`${isStaff() && html`<div class="tools">
-      ${button('add', 'Add a special day', () => openNewDay(schedule))}${button('upload', 'Import', () => openCalendarImport(schedule), { 'aria-label': 'Import holidays' })}
-    </div>`}
+  return html`${
+    isStaff() &&
+    html`<div class="tools">
+      ${button('add', 'Add a special day', () => openNewDay(schedule))}
+      ${button('upload', 'Import', () => openCalendarImport(schedule), { 'aria-label': 'Import holidays' })}
+    </div>`
+  }
     <ul class="entries">${silent.map(silentRow)}</ul>
     <${LongList} id="special-days" items=${schedule.special_days.filter(special => !isPast(special))} row=${row} />
     ${past.length > 0 && html`<h2>Past</h2><${LongList} items=${past} row=${row} />`}
-    ${!schedule.special_days.length && !silent.length && empty('calendar', 'No special days', 'On a holiday or another special day, the normal rules do not apply.')}`;
+    ${
+      !schedule.special_days.length &&
+      !silent.length &&
+      empty('calendar', 'No special days', 'On a holiday or another special day, the normal rules do not apply.')
+    }`;
 }

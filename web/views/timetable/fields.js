@@ -25,14 +25,21 @@ export const chip = (label, isOn, run) => button(null, label, run, { 'aria-press
  * @param {View} chips
  * @param {string} kind `even` gives all chips the same width.
  */
-export const chipGroup = (label, chips, kind = '') => html`<fieldset><legend>${label}</legend><div class="chips ${kind}">${chips}</div></fieldset>`;
+export const chipGroup = (label, chips, kind = '') =>
+  html`<fieldset><legend>${label}</legend><div class="chips ${kind}">${chips}</div></fieldset>`;
 
 /**
  * @param {string[]} chosen
  * @param {(chosen: string[]) => unknown} set
  */
-export const weekdayChips = (chosen, set) => chipGroup('Weekdays', WEEKDAYS.map(day =>
-  chip(capital(day), chosen.includes(day), () => set(WEEKDAYS.filter(other => chosen.includes(other) !== (other === day))))), 'even');
+export const weekdayChips = (chosen, set) =>
+  chipGroup(
+    'Weekdays',
+    WEEKDAYS.map(day =>
+      chip(capital(day), chosen.includes(day), () => set(WEEKDAYS.filter(other => chosen.includes(other) !== (other === day)))),
+    ),
+    'even',
+  );
 
 /**
  * @param {{ from: string, to: string }} dates
@@ -63,9 +70,16 @@ export function SoundField({ label = 'Sound', sounds, value, set }) {
   };
   const names = [...new Set([...sounds.map(sound => sound.name), ...added])];
   // The form cannot be sent with the previous sound while the new one is on its way.
-  const ref = (/** @type {HTMLElement | null} */ field) => field?.querySelector('select')?.setCustomValidity(isBusy ? 'Wait for the upload to finish.' : '');
+  const ref = (/** @type {HTMLElement | null} */ field) =>
+    field?.querySelector('select')?.setCustomValidity(isBusy ? 'Wait for the upload to finish.' : '');
   return html`<div ref=${ref}>
-    <div class="beside">${select(label, value, set, 'sound', names.map(name => [name]))}${fileButton('Upload', send, { name: 'upload', accept: SOUND_FILES })}</div>
+    <div class="beside">${select(
+      label,
+      value,
+      set,
+      'sound',
+      names.map(name => [name]),
+    )}${fileButton('Upload', send, { name: 'upload', accept: SOUND_FILES })}</div>
     <small role="status">${note}</small>
   </div>`;
 }

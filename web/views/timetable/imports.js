@@ -20,12 +20,17 @@ import { describe, entry, LongList } from './rules.js';
 const SHEET_FILES = '.xlsx,.csv,.tsv,.txt,text/csv,application/vnd.openxmlformats-officedocument.spreadsheetml.sheet';
 /** The node's own defaults. They are not sent, because a node that is given defaults accepts more empty cells. */
 const DEFAULTS = { weekdays: WEEKDAYS.slice(0, 5), announce: 'bell' };
-const REPLACING = [['', 'Keep them all'], ['replace_types', 'Replace those for the kinds of day in the file'], ['replace', 'Replace them all']];
+const REPLACING = [
+  ['', 'Keep them all'],
+  ['replace_types', 'Replace those for the kinds of day in the file'],
+  ['replace', 'Replace them all'],
+];
 /** The most dates and ranges that are shown beside a title. */
 const MOST_TITLE_DAYS = 3;
 
 /**
- * Loads a preview, and again whenever the form changes. A file's last preview stays after an error, because it may hold the field to correct.
+ * Loads a preview, and again whenever the form changes.
+ * A file's last preview stays after an error, because it may hold the field to correct.
  * @template T
  * @param {File | null} file
  * @param {unknown[]} fields
@@ -33,15 +38,25 @@ const MOST_TITLE_DAYS = 3;
  * @returns {{ preview: T | null, status: View, isRefused: boolean, reload: () => void }}
  */
 function usePreview(file, fields, load) {
-  const { value, reload } = useLoad(file ? 'preview' : '', [file, ...fields],
-    async () => file && load(file).then(preview => ({ file, preview, error: '' }), error => ({ file, preview: null, error: String(error.message) })));
+  const { value, reload } = useLoad(
+    file ? 'preview' : '',
+    [file, ...fields],
+    async () =>
+      file &&
+      load(file).then(
+        preview => ({ file, preview, error: '' }),
+        error => ({ file, preview: null, error: String(error.message) }),
+      ),
+  );
   const last = useRef(value);
   if (value?.preview) last.current = value;
   const isCurrent = Boolean(file) && value?.file === file;
   const error = isCurrent && value?.error;
   return {
     preview: file && last.current?.file === file ? last.current.preview : null,
-    status: error ? html`<p class="note alert" role="alert">${error}</p>` : file && !isCurrent && html`<p class="hint pending">Reading the file…</p>`,
+    status: error
+      ? html`<p class="note alert" role="alert">${error}</p>`
+      : file && !isCurrent && html`<p class="hint pending">Reading the file…</p>`,
     isRefused: Boolean(error),
     reload,
   };
@@ -53,9 +68,11 @@ function usePreview(file, fields, load) {
  * @param {string[]} lines
  * @param {string} kind
  */
-const note = (id, heading, lines, kind = '') => lines.length > 0 && html`<div id=${id} class="note stack ${kind}">
-  <b>${heading}</b>${lines.map(line => html`<span class="words">${line}</span>`)}
-</div>`;
+const note = (id, heading, lines, kind = '') =>
+  lines.length > 0 &&
+  html`<div id=${id} class="note stack ${kind}">
+    <b>${heading}</b>${lines.map(line => html`<span class="words">${line}</span>`)}
+  </div>`;
 
 /** @param {{ warnings: string[] }} preview */
 const warningsOf = ({ warnings }) => note('import-warnings', 'Please check', warnings.map(capital));
@@ -65,14 +82,19 @@ const warningsOf = ({ warnings }) => note('import-warnings', 'Please check', war
  * @param {string} verb
  * @param {Rule[]} rules
  */
-const ruleList = (id, verb, rules) => rules.length > 0 && html`<b>${count(rules.length, 'rule')} to ${verb}</b>
-  <${LongList} id=${id} items=${rules} row=${(/** @type {Rule} */ rule) => entry({ key: JSON.stringify(rule), ...describe(rule) })} />`;
+const ruleList = (id, verb, rules) =>
+  rules.length > 0 &&
+  html`<b>${count(rules.length, 'rule')} to ${verb}</b>
+    <${LongList} id=${id} items=${rules} row=${(/** @type {Rule} */ rule) => entry({ key: JSON.stringify(rule), ...describe(rule) })} />`;
 
 /** @param {SheetImport} preview */
 const sheetPreview = preview => html`
-  <p id="import-summary" class="note" role="status">${dotted(count(preview.added, 'new rule'),
-    preview.rules.length > 0 && `${preview.rules.length} already there`, preview.removed > 0 && `${preview.removed} to remove`,
-    preview.others > 0 && `${count(preview.others, 'other')} kept`)}</p>
+  <p id="import-summary" class="note" role="status">${dotted(
+    count(preview.added, 'new rule'),
+    preview.rules.length > 0 && `${preview.rules.length} already there`,
+    preview.removed > 0 && `${preview.removed} to remove`,
+    preview.others > 0 && `${count(preview.others, 'other')} kept`,
+  )}</p>
   ${warningsOf(preview)}
   ${ruleList('removed-rules', 'remove', preview.removed_rules)}
   ${ruleList('added-rules', 'add', preview.added_rules)}`;
@@ -85,10 +107,14 @@ async function importOrAsk(sheet) {
   const removed = sheet.replace === 'replace' ? (await previewRules(sheet)).removed_rules : [];
   if (!removed.length) return importRules(sheet);
   const rules = count(removed.length, 'rule');
-  openSheet(`Remove ${rules}?`, 'This cannot be undone.', () => html`<${Form} class="long" verb="Yes, remove ${rules} and import" submit=${() => importRules(sheet)}>
-    ${button(null, 'No, change nothing', closeSheet)}
-    ${ruleList('removed-rules', 'remove', removed)}
-  <//>`);
+  openSheet(
+    `Remove ${rules}?`,
+    'This cannot be undone.',
+    () => html`<${Form} class="long" verb="Yes, remove ${rules} and import" submit=${() => importRules(sheet)}>
+      ${button(null, 'No, change nothing', closeSheet)}
+      ${ruleList('removed-rules', 'remove', removed)}
+    <//>`,
+  );
   return false;
 }
 
@@ -98,16 +124,19 @@ function SheetForm({ schedule }) {
   const days = weekdays.join();
   const sheetOf = (/** @type {File} */ file) => {
     if (!days) throw new Error('Choose at least one weekday.');
-    return { file, replace, ...days !== DEFAULTS.weekdays.join() && { days }, ...announce !== DEFAULTS.announce && { announce } };
+    return { file, replace, ...(days !== DEFAULTS.weekdays.join() && { days }), ...(announce !== DEFAULTS.announce && { announce }) };
   };
   const { preview, status, isRefused, reload } = usePreview(file, [days, announce, replace], async file => previewRules(sheetOf(file)));
-  return html`<${Form} class="long" verb="Import" submit=${() => isRefused ? reload() : file && importOrAsk(sheetOf(file))}>
+  return html`<${Form} class="long" verb="Import" submit=${() => (isRefused ? reload() : file && importOrAsk(sheetOf(file)))}>
     ${fileField('Spreadsheet (.xlsx or CSV)', SHEET_FILES, file => set({ file }))}
     <small>A column of times is enough. Rows that name no days or no sound get these:</small>
     ${weekdayChips(weekdays, weekdays => set({ weekdays }))}
     <${SoundField} sounds=${schedule.sounds} value=${announce} set=${(/** @type {string} */ announce) => set({ announce })} />
-    ${schedule.rules.length > 0 && select(`The ${count(schedule.rules.length, 'existing rule')}`, replace, replace => set({ replace }), 'replace', REPLACING)}
-    ${status || preview && sheetPreview(preview)}
+    ${
+      schedule.rules.length > 0 &&
+      select(`The ${count(schedule.rules.length, 'existing rule')}`, replace, replace => set({ replace }), 'replace', REPLACING)
+    }
+    ${status || (preview && sheetPreview(preview))}
   <//>`;
 }
 
@@ -126,44 +155,83 @@ const titled = title => title || 'No title';
  * @param {CalendarImport} preview
  */
 const changedDays = (schedule, preview) => [
-  note('silenced-days', `These days lose their ${schedule.words.one}s`,
-    preview.silenced.map(({ label, dates }) => `${titled(label)}: ${dates.map(fullDate).join(', ')}`), 'alert'),
-  note('removed-days', 'These days of the last import are removed', preview.removed_days.map(({ label, days }) => `${titled(label)}: ${daysInWords(days)}`)),
+  note(
+    'silenced-days',
+    `These days lose their ${schedule.words.one}s`,
+    preview.silenced.map(({ label, dates }) => `${titled(label)}: ${dates.map(fullDate).join(', ')}`),
+    'alert',
+  ),
+  note(
+    'removed-days',
+    'These days of the last import are removed',
+    preview.removed_days.map(({ label, days }) => `${titled(label)}: ${daysInWords(days)}`),
+  ),
 ];
 
 /** @param {{ schedule: Schedule }} props */
 function CalendarForm({ schedule }) {
   const unchosen = { choices: /** @type {Map<string, string>} */ (new Map()), typed: /** @type {string[]} */ ([]) };
-  const [{ file, type, name, choices, typed }, set] = useFields({ file: /** @type {File | null} */ (null), type: '', name: '', ...unchosen });
-  const { preview, status, isRefused, reload } = usePreview(file, [type, name, choices], file => previewCalendar({ file, type, name, choices }));
-  const types = new Set([...dayTypesOf(schedule), ...preview?.titles.map(title => title.type) ?? []]);
+  const [{ file, type, name, choices, typed }, set] = useFields({
+    file: /** @type {File | null} */ (null),
+    type: '',
+    name: '',
+    ...unchosen,
+  });
+  const { preview, status, isRefused, reload } = usePreview(file, [type, name, choices], file =>
+    previewCalendar({ file, type, name, choices }),
+  );
+  const types = new Set([...dayTypesOf(schedule), ...(preview?.titles.map(title => title.type) ?? [])]);
   const options = [...[...types].filter(type => type !== IGNORE).map(type => [type, typeName(type)]), [IGNORE, 'Ignore']];
   const row = (/** @type {CalendarTitle} */ { title, type, days }) => {
     if (!days.length) return entry({ key: title, title: titled(title), details: 'Left out' });
     const isTyped = typed.includes(title);
     const withChoice = (/** @type {string} */ choice) => new Map(choices).set(title, choice);
-    const choose = (/** @type {string} */ choice) => set(choice === NEW_TYPE
-      ? { choices: withChoice(''), typed: [...typed, title] }
-      : { choices: withChoice(choice), typed: typed.filter(other => other !== title) });
+    const choose = (/** @type {string} */ choice) =>
+      set(
+        choice === NEW_TYPE
+          ? { choices: withChoice(''), typed: [...typed, title] }
+          : { choices: withChoice(choice), typed: typed.filter(other => other !== title) },
+      );
     return html`<li key=${title}>
-      ${select(titled(title), isTyped ? NEW_TYPE : choices.get(title) ?? type, choose, `title:${title}`, [...options, [NEW_TYPE, 'Another kind…']])}
-      ${isTyped && input('One word for it, such as “a-day”', choices.get(title) ?? '', word => set({ choices: withChoice(word) }),
-        { name: `new-type:${title}`, required: true, autocapitalize: 'off' })}
+      ${select(titled(title), isTyped ? NEW_TYPE : (choices.get(title) ?? type), choose, `title:${title}`, [
+        ...options,
+        [NEW_TYPE, 'Another kind…'],
+      ])}
+      ${
+        isTyped &&
+        input('One word for it, such as “a-day”', choices.get(title) ?? '', word => set({ choices: withChoice(word) }), {
+          name: `new-type:${title}`,
+          required: true,
+          autocapitalize: 'off',
+        })
+      }
       <p><small>${someDays(days)}</small></p>
     </li>`;
   };
-  return html`<${Form} class="long" verb="Import" submit=${() => isRefused ? reload() : file && importCalendar({ file, type, name, choices })}>
+  return html`<${Form} class="long" verb="Import"
+    submit=${() => (isRefused ? reload() : file && importCalendar({ file, type, name, choices }))}>
     ${fileField('Calendar file (ICS)', '.ics,text/calendar', file => set({ file, ...unchosen }))}
-    ${select('Unless you choose otherwise, its events become', type || (preview?.type ?? 'holiday'), type => set({ type }), 'type', options)}
+    ${select(
+      'Unless you choose otherwise, its events become',
+      type || (preview?.type ?? 'holiday'),
+      type => set({ type }),
+      'type',
+      options,
+    )}
     ${status}
-    ${preview && html`${changedDays(schedule, preview)}
-      <small>Choose what each title stands for. The site remembers your choices.</small>
-      <${LongList} id="titles" items=${preview.titles} row=${row} />
-      ${warningsOf(preview)}
-      ${input('Name of the calendar (optional)', name, name => set({ name }), { name: 'calendar', placeholder: preview.calendar })}
-      <small id="earlier-import">${preview.known
-        ? `This replaces the last import of “${preview.calendar}”. To keep both, enter another name.`
-        : 'The site has not imported this calendar before. To replace another one, enter its name.'}</small>`}
+    ${
+      preview &&
+      html`${changedDays(schedule, preview)}
+        <small>Choose what each title stands for. The site remembers your choices.</small>
+        <${LongList} id="titles" items=${preview.titles} row=${row} />
+        ${warningsOf(preview)}
+        ${input('Name of the calendar (optional)', name, name => set({ name }), { name: 'calendar', placeholder: preview.calendar })}
+        <small id="earlier-import">${
+          preview.known
+            ? `This replaces the last import of “${preview.calendar}”. To keep both, enter another name.`
+            : 'The site has not imported this calendar before. To replace another one, enter its name.'
+        }</small>`
+    }
   <//>`;
 }
 

@@ -27,23 +27,29 @@ const isMissed = bell => bell.rooms.some(room => room.outcome === 'missed');
  * @param {Outcome[]} rooms
  * @param {Words} words
  */
-const outcomeLines = (rooms, words) => Object.entries({ ...OUTCOMES, rang: words.played }).flatMap(([outcome, verb]) => {
-  const alike = rooms.filter(room => room.outcome === outcome);
-  return [...new Set(alike.map(room => room.reason))].map(reason => {
-    const names = alike.filter(room => room.reason === reason).map(room => room.name);
-    const where = outcome === 'rang' && names.length > MOST_NAMED ? count(names.length, 'room') : names.join(', ');
-    return html`<span class="outcome ${outcome}">${verb} ${where}${reason && `: ${reason}`}</span>`;
+const outcomeLines = (rooms, words) =>
+  Object.entries({ ...OUTCOMES, rang: words.played }).flatMap(([outcome, verb]) => {
+    const alike = rooms.filter(room => room.outcome === outcome);
+    return [...new Set(alike.map(room => room.reason))].map(reason => {
+      const names = alike.filter(room => room.reason === reason).map(room => room.name);
+      const where = outcome === 'rang' && names.length > MOST_NAMED ? count(names.length, 'room') : names.join(', ');
+      return html`<span class="outcome ${outcome}">${verb} ${where}${reason && `: ${reason}`}</span>`;
+    });
   });
-});
 
 /**
  * @param {Bell} bell
  * @param {number} index
  * @param {Words} words
  */
-const row = (bell, index, words) => entry({
-  key: `${bell.at} ${index}`, time: timeOf(bell.at), title: dotted(bell.label, bell.sound), details: outcomeLines(bell.rooms, words), class: isMissed(bell) ? 'alert' : '',
-});
+const row = (bell, index, words) =>
+  entry({
+    key: `${bell.at} ${index}`,
+    time: timeOf(bell.at),
+    title: dotted(bell.label, bell.sound),
+    details: outcomeLines(bell.rooms, words),
+    class: isMissed(bell) ? 'alert' : '',
+  });
 
 /**
  * The schedule is loaded again after every bell, and the log with it.
@@ -60,11 +66,16 @@ export function Log({ schedule }) {
   return html`<div id="log">
     ${warnings.map(warning => html`<p class="note">${capital(warning)}</p>`)}
     ${missed.length > 0 && checkbox(`Only missed ${words.one}s (${missed.length})`, onlyMissed, setOnlyMissed)}
-    ${[...new Set(shown.map(bell => dateOf(bell.at)))].map(date => html`<section key=${date}>
-      <h2>${dayName(date)}</h2>
-      <ul class="entries">${shown.filter(bell => dateOf(bell.at) === date).map((bell, index) => row(bell, index, words))}</ul>
-    </section>`)}
-    ${!bells.length && empty('clock', `${words.none} yet`, `The log shows in which rooms each ${words.one} was heard, and where it was missed.`)}
+    ${[...new Set(shown.map(bell => dateOf(bell.at)))].map(
+      date => html`<section key=${date}>
+        <h2>${dayName(date)}</h2>
+        <ul class="entries">${shown.filter(bell => dateOf(bell.at) === date).map((bell, index) => row(bell, index, words))}</ul>
+      </section>`,
+    )}
+    ${
+      !bells.length &&
+      empty('clock', `${words.none} yet`, `The log shows in which rooms each ${words.one} was heard, and where it was missed.`)
+    }
     ${bells.length >= limit && limit < MOST && button(null, `Show older ${words.one}s`, () => setLimit(MOST), { class: 'more' })}
   </div>`;
 }
@@ -75,12 +86,20 @@ export function MissedToday({ schedule }) {
   const bells = useJson(get('schedule/log', { limit: FEWEST }), schedule).value?.bells ?? [];
   const today = bells.filter(bell => dateOf(bell.at) === schedule.today);
   const missed = today.filter(isMissed).length;
-  const unreported = new Set(today.flatMap(bell => bell.rooms).filter(room => room.outcome === 'unknown').map(room => room.name)).size;
+  const unreported = new Set(
+    today
+      .flatMap(bell => bell.rooms)
+      .filter(room => room.outcome === 'unknown')
+      .map(room => room.name),
+  ).size;
   const warnings = [
     missed > 0 && `${count(missed, schedule.words.one)} ${missed === 1 ? 'was' : 'were'} missed today.`,
     unreported > 0 && `${count(unreported, 'room')} did not report all of today’s ${schedule.words.one}s.`,
   ].filter(Boolean);
-  return warnings.length > 0 && html`<p id="missed" class="note alert">
-    ${warnings.join(' ')} <a href=${linkTo('timetable', 'log')}>See the log</a>
-  </p>`;
+  return (
+    warnings.length > 0 &&
+    html`<p id="missed" class="note alert">
+      ${warnings.join(' ')} <a href=${linkTo('timetable', 'log')}>See the log</a>
+    </p>`
+  );
 }

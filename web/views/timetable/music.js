@@ -27,7 +27,7 @@ const isSaved = name => [...state.site.playlists, ...state.site.radios].some(sav
  * What a rule calls a folder. An older node takes a name as that of a playlist or radio first, and a slash makes it a folder's.
  * @param {Folder} folder
  */
-const musicOf = ({ path }) => isSaved(path) ? `${path}/` : path;
+const musicOf = ({ path }) => (isSaved(path) ? `${path}/` : path);
 
 /**
  * @param {string} path
@@ -36,7 +36,7 @@ const musicOf = ({ path }) => isSaved(path) ? `${path}/` : path;
 function useFolders(path) {
   const request = get('library/folders', { path, limit: MOST_LISTED });
   const { key, value } = useJson(request, state.site.library.revision);
-  return key === request.path && value?.folders || [];
+  return (key === request.path && value?.folders) || [];
 }
 
 /**
@@ -51,10 +51,12 @@ function Subfolders({ folder, value, set }) {
   const folders = useFolders(folder.path);
   const inner = folderWith(folders, value);
   const options = [[musicOf(folder), 'Everything'], ...folders.map(child => [musicOf(child), child.name])];
-  return folders.length > 0 && [
-    select(`In ${folder.name}`, inner ? musicOf(inner) : value, set, 'subfolder', options),
-    inner && html`<${Subfolders} folder=${inner} value=${value} set=${set} />`,
-  ];
+  return (
+    folders.length > 0 && [
+      select(`In ${folder.name}`, inner ? musicOf(inner) : value, set, 'subfolder', options),
+      inner && html`<${Subfolders} folder=${inner} value=${value} set=${set} />`,
+    ]
+  );
 }
 
 /**
@@ -76,13 +78,13 @@ const folderOption = (name, text) => ({ value: name, text, music: { name, kind: 
  * Albums and songs often share a title.
  * @param {{ title: string, artist: string }} item
  */
-const credited = ({ title, artist }) => artist ? `${title} by ${artist}` : title;
+const credited = ({ title, artist }) => (artist ? `${title} by ${artist}` : title);
 
 /**
  * Each decade that has songs, followed by its years.
  * @param {{ year: number }[]} years
  */
-const withDecades = years => [...new Set(years.flatMap(({ year }) => [`${year - year % 10}s`, String(year)]))];
+const withDecades = years => [...new Set(years.flatMap(({ year }) => [`${year - (year % 10)}s`, String(year)]))];
 
 /**
  * The options by heading. With `words`, the albums, artists, genres and songs are those that a search finds.
@@ -97,20 +99,30 @@ function useGroups(folders, words) {
   const listed = useJson(get('playlists', range), version).value;
   const playlists = listed && 'playlists' in listed ? listed.playlists : saved;
   const found = useJson(words ? get('library/search', { q: words, limit: MOST_SONGS }) : null, library.revision).value;
-  const all = { albums: useJson(get('library/albums', range), library.revision).value?.albums, artists: useJson(get('library/artists', range), library.revision).value?.artists, genres: useJson(get('library/genres', range), library.revision).value?.genres, songs: [] };
+  const all = {
+    albums: useJson(get('library/albums', range), library.revision).value?.albums,
+    artists: useJson(get('library/artists', range), library.revision).value?.artists,
+    genres: useJson(get('library/genres', range), library.revision).value?.genres,
+    songs: [],
+  };
   const years = useJson(get('library/years', range), library.revision).value?.years ?? [];
   const { albums = [], artists = [], genres = [], songs = [] } = words && found ? found : all;
   const byName = (/** @type {string} */ kind, /** @type {{ name: string }[]} */ items) => items.map(({ name }) => option(kind, name));
   const byTitle = (/** @type {string} */ kind, /** @type {{ title: string, artist: string }[]} */ items) =>
     [...new Set(items.map(credited))].map(name => option(kind, name));
   const searched = { Albums: byTitle('album', albums), Artists: byName('artist', artists), Genres: byName('genre', genres) };
-  return words ? { ...searched, Songs: byTitle('song', songs) } : {
-    Folders: [...library.songs ? [folderOption(ALL_SONGS, 'All songs')] : [], ...folders.map(folder => folderOption(musicOf(folder), folder.name))],
-    Playlists: byName('playlist', playlists),
-    Radios: byName('radio', radios),
-    Years: withDecades(years).map(name => option('year', name)),
-    ...searched,
-  };
+  return words
+    ? { ...searched, Songs: byTitle('song', songs) }
+    : {
+        Folders: [
+          ...(library.songs ? [folderOption(ALL_SONGS, 'All songs')] : []),
+          ...folders.map(folder => folderOption(musicOf(folder), folder.name)),
+        ],
+        Playlists: byName('playlist', playlists),
+        Radios: byName('radio', radios),
+        Years: withDecades(years).map(name => option('year', name)),
+        ...searched,
+      };
 }
 
 /** @param {{ value: Music, set: (music: Music) => unknown }} props */
@@ -125,13 +137,27 @@ export function MusicField({ value: { name, kind }, set }) {
   const choose = (/** @type {string} */ value) => set(options.find(known => known.value === value)?.music ?? { name, kind });
   const chooseFolder = (/** @type {string} */ name) => set({ name, kind: 'folder' });
   return html`<label>Music<select name="music" required value=${chosen} onChange=${withValue(choose)}>
-      ${!options.some(({ value }) => value === chosen) && html`<option value=${chosen}>${kind ? `${name} (${kind})` : name || 'Choose…'}</option>`}
-      ${Object.entries(groups).map(([label, options]) => options.length > 0 && html`<optgroup key=${label} label=${label}>
-        ${options.map(({ value, text }) => html`<option key=${value} value=${value}>${text}</option>`)}
-      </optgroup>`)}
+      ${
+        !options.some(({ value }) => value === chosen) &&
+        html`<option value=${chosen}>${kind ? `${name} (${kind})` : name || 'Choose…'}</option>`
+      }
+      ${Object.entries(groups).map(
+        ([label, options]) =>
+          options.length > 0 &&
+          html`<optgroup key=${label} label=${label}>
+            ${options.map(({ value, text }) => html`<option key=${value} value=${value}>${text}</option>`)}
+          </optgroup>`,
+      )}
     </select></label>
     ${top && html`<${Subfolders} folder=${top} value=${name} set=${chooseFolder} />`}
-    ${state.site.library.songs > 0 && input('Search for an album, artist, genre or song to choose above', words, setWords, { name: 'words', type: 'search', onKeyDown: ignoreEnter })}`;
+    ${
+      state.site.library.songs > 0 &&
+      input('Search for an album, artist, genre or song to choose above', words, setWords, {
+        name: 'words',
+        type: 'search',
+        onKeyDown: ignoreEnter,
+      })
+    }`;
 }
 
 /**

@@ -30,7 +30,10 @@ const KINDS = ['play', 'volume', 'announce'];
 /** Choices in lists that are not names. No name has a control character. */
 const [DATES, NO_STATION] = ['\tdates', '\tnone'];
 
-/** A new rule starts as the last one that was added, because a school enters many that differ only in their time. @type {RuleFields | null} */
+/**
+ * A new rule starts as the last one that was added, because a school enters many that differ only in their time.
+ * @type {RuleFields | null}
+ */
 let template = null;
 
 /**
@@ -39,8 +42,15 @@ let template = null;
  * @returns {RuleFields}
  */
 const firstTemplate = ({ words }) => ({
-  volume: null, shuffle: false, rooms: [], station: null, label: '', enabled: true,
-  ...words.hasBells ? { when: 'mon-fri 08:00', announce: words.sound, play: null } : { when: 'daily 08:00-17:00', announce: null, play: '' },
+  volume: null,
+  shuffle: false,
+  rooms: [],
+  station: null,
+  label: '',
+  enabled: true,
+  ...(words.hasBells
+    ? { when: 'mon-fri 08:00', announce: words.sound, play: null }
+    : { when: 'daily 08:00-17:00', announce: null, play: '' }),
 });
 
 /**
@@ -51,10 +61,17 @@ const firstTemplate = ({ words }) => ({
 function draftOf({ words }, { when, announce, play, play_kind, volume, shuffle, rooms, station, label }) {
   const fields = parseWhen(when);
   return {
-    .../** @type {When} */ (fields ?? parseWhen('daily 08:00')), text: fields ? null : when, repeats: Boolean(fields?.every),
+    .../** @type {When} */ (fields ?? parseWhen('daily 08:00')),
+    text: fields ? null : when,
+    repeats: Boolean(fields?.every),
     kind: announce !== null ? 'announce' : play !== null ? 'play' : 'volume',
-    sound: announce ?? words.sound, music: { name: play ?? '', kind: play_kind ?? undefined },
-    shuffle, percent: String(volume ?? 50), rooms, station, label,
+    sound: announce ?? words.sound,
+    music: { name: play ?? '', kind: play_kind ?? undefined },
+    shuffle,
+    percent: String(volume ?? 50),
+    rooms,
+    station,
+    label,
   };
 }
 
@@ -64,7 +81,9 @@ function draftOf({ words }, { when, announce, play, play_kind, volume, shuffle, 
  */
 function whenOf(draft) {
   const repeats = draft.kind === 'announce' && draft.repeats;
-  return draft.text ?? formatWhen({ ...draft, end: draft.kind === 'announce' && !repeats ? '' : draft.end, every: repeats ? draft.every : '' });
+  return (
+    draft.text ?? formatWhen({ ...draft, end: draft.kind === 'announce' && !repeats ? '' : draft.end, every: repeats ? draft.every : '' })
+  );
 }
 
 /**
@@ -76,7 +95,10 @@ function ruleOf(draft, enabled) {
   const { kind, station } = draft;
   if (draft.text === null && !draft.hasDates && !draft.weekdays.length) throw new Error('Choose at least one weekday.');
   return {
-    when: whenOf(draft), station, label: draft.label.trim(), enabled,
+    when: whenOf(draft),
+    station,
+    label: draft.label.trim(),
+    enabled,
     announce: kind === 'announce' ? draft.sound : null,
     play: kind === 'play' ? draft.music.name : null,
     play_kind: kind === 'play' ? draft.music.kind : undefined,
@@ -96,12 +118,20 @@ function timeFields({ kind, start, end, every, repeats }, set, hasSeconds) {
   const isBell = kind === 'announce';
   return html`<div class="pair">
       ${input(isBell && !repeats ? 'Time' : 'From', start, start => set({ start }), { ...time, name: 'start', required: true })}
-      ${isBell ? checkbox('At intervals', repeats, repeats => set({ repeats })) : input('Until (optional)', end, end => set({ end }), { ...time, name: 'end' })}
+      ${
+        isBell
+          ? checkbox('At intervals', repeats, repeats => set({ repeats }))
+          : input('Until (optional)', end, end => set({ end }), { ...time, name: 'end' })
+      }
     </div>
-    ${isBell && repeats && html`<div class="pair">
-      ${input('Until', end, end => set({ end }), { ...time, name: 'end', required: true })}
-      ${input('Minutes between', every, every => set({ every }), { name: 'every', type: 'number', min: 1, max: 1440, required: true })}
-    </div>`}`;
+    ${
+      isBell &&
+      repeats &&
+      html`<div class="pair">
+        ${input('Until', end, end => set({ end }), { ...time, name: 'end', required: true })}
+        ${input('Minutes between', every, every => set({ every }), { name: 'every', type: 'number', min: 1, max: 1440, required: true })}
+      </div>`
+    }`;
 }
 
 /**
@@ -127,18 +157,22 @@ function dayFields(draft, set, types) {
 function placeFields({ kind, rooms, station }, set, initialRooms) {
   const known = state.site.rooms;
   const offered = [...initialRooms, ...known.map(room => room.name).filter(name => !initialRooms.some(other => isSameName(other, name)))];
-  const roomChip = (/** @type {string} */ room) => chip(roomName(room), rooms.includes(room), () =>
-    set({ rooms: rooms.includes(room) ? rooms.filter(other => other !== room) : [...rooms, room], station: null }));
+  const roomChip = (/** @type {string} */ room) =>
+    chip(roomName(room), rooms.includes(room), () =>
+      set({ rooms: rooms.includes(room) ? rooms.filter(other => other !== room) : [...rooms, room], station: null }),
+    );
   // A station whose rooms all go back later is no place for a rule.
   const isPassing = (/** @type {string} */ name) => roomsOn(name).length > 0 && roomsOn(name).every(room => room.temporary);
-  const lasting = state.site.stations.flatMap(({ name }) => name && !isPassing(name) ? name : []);
+  const lasting = state.site.stations.flatMap(({ name }) => (name && !isPassing(name) ? name : []));
   const names = ['', ...lasting].map(name => [name, stationName(name)]);
   const hasChoice = names.length > 1 || station !== null;
   if (kind === 'play') return hasChoice && select('Station', station ?? '', station => set({ station }), 'station', names);
   const choose = (/** @type {string} */ name) => set({ station: name === NO_STATION ? null : name });
   return [
     chipGroup('Rooms', [chip('All', !rooms.length, () => set({ rooms: [] })), [...new Set([...offered, ...rooms])].map(roomChip)]),
-    hasChoice && !rooms.length && select('Only rooms on the station', station ?? NO_STATION, choose, 'station', [[NO_STATION, 'Any station'], ...names]),
+    hasChoice &&
+      !rooms.length &&
+      select('Only rooms on the station', station ?? NO_STATION, choose, 'station', [[NO_STATION, 'Any station'], ...names]),
   ];
 }
 
@@ -156,16 +190,44 @@ function RuleForm({ schedule, initial, save }) {
   // An end that was meant for the music must not carry over to a volume unnoticed.
   const choose = (/** @type {Kind} */ other) => other === kind || set({ kind: other, end: '' });
   return html`<${Form} class="long" verb="Save" submit=${() => save(ruleOf(draft, initial.enabled))}>
-    ${chipGroup('What', KINDS.map(other => chip(labels[other], kind === other, () => choose(other))), 'even')}
-    ${text === null ? [timeFields(draft, set, /:\d\d:/.test(initial.when)), dayFields(draft, set, dayTypesOf(schedule))]
-      : input('Days and times, such as “sat 10:00-18:00 every 90s”', text, text => set({ text }), { name: 'when', required: true, autocapitalize: 'off' })}
-    ${kind === 'announce' && html`<${SoundField} sounds=${schedule.sounds} value=${draft.sound} set=${(/** @type {string} */ sound) => set({ sound })} />`}
-    ${kind === 'play' && html`<${MusicField} value=${draft.music} set=${(/** @type {Music} */ music) => set({ music })} />
-      ${checkbox('Shuffle', draft.shuffle, shuffle => set({ shuffle }))}`}
-    ${kind === 'volume' && input('Volume, in per cent', draft.percent, percent => set({ percent }),
-      { name: 'volume', type: 'number', min: 0, max: Math.max(100, initial.volume ?? 0), required: true })}
+    ${chipGroup(
+      'What',
+      KINDS.map(other => chip(labels[other], kind === other, () => choose(other))),
+      'even',
+    )}
+    ${
+      text === null
+        ? [timeFields(draft, set, /:\d\d:/.test(initial.when)), dayFields(draft, set, dayTypesOf(schedule))]
+        : input('Days and times, such as “sat 10:00-18:00 every 90s”', text, text => set({ text }), {
+            name: 'when',
+            required: true,
+            autocapitalize: 'off',
+          })
+    }
+    ${
+      kind === 'announce' &&
+      html`<${SoundField} sounds=${schedule.sounds} value=${draft.sound} set=${(/** @type {string} */ sound) => set({ sound })} />`
+    }
+    ${
+      kind === 'play' &&
+      html`<${MusicField} value=${draft.music} set=${(/** @type {Music} */ music) => set({ music })} />
+        ${checkbox('Shuffle', draft.shuffle, shuffle => set({ shuffle }))}`
+    }
+    ${
+      kind === 'volume' &&
+      input('Volume, in per cent', draft.percent, percent => set({ percent }), {
+        name: 'volume',
+        type: 'number',
+        min: 0,
+        max: Math.max(100, initial.volume ?? 0),
+        required: true,
+      })
+    }
     ${placeFields(draft, set, initial.rooms)}
-    ${input('Name (optional)', draft.label, label => set({ label }), { name: 'label', placeholder: kind === 'announce' ? schedule.words.ruleExample : '' })}
+    ${input('Name (optional)', draft.label, label => set({ label }), {
+      name: 'label',
+      placeholder: kind === 'announce' ? schedule.words.ruleExample : '',
+    })}
     ${text === null && button(null, 'Type the days and times instead', () => set({ text: whenOf(draft) }), { class: 'plain' })}
   <//>`;
 }
@@ -175,7 +237,7 @@ function RuleForm({ schedule, initial, save }) {
  * @param {Rule} [original] A rule to copy.
  */
 export function openNewRule(schedule, original) {
-  const initial = original ? { ...fieldsOf(original), enabled: true } : template ?? firstTemplate(schedule);
+  const initial = original ? { ...fieldsOf(original), enabled: true } : (template ?? firstTemplate(schedule));
   const save = async (/** @type {RuleFields} */ fields) => {
     await addRule(fields);
     template = { ...fields, label: '' };
@@ -188,5 +250,9 @@ export function openNewRule(schedule, original) {
  * @param {Schedule} schedule
  * @param {Rule} rule
  */
-export const openRule = (schedule, rule) => openSheet('Edit the rule', '', () =>
-  html`<${RuleForm} schedule=${schedule} initial=${rule} save=${(/** @type {RuleFields} */ fields) => changeRule(rule, fields)} />`);
+export const openRule = (schedule, rule) =>
+  openSheet(
+    'Edit the rule',
+    '',
+    () => html`<${RuleForm} schedule=${schedule} initial=${rule} save=${(/** @type {RuleFields} */ fields) => changeRule(rule, fields)} />`,
+  );

@@ -24,7 +24,12 @@ const MANY = 12;
 export function detailsOf(rule) {
   const { label, play, play_kind, shuffle, rooms, station } = rule;
   const action = label ? actionOf(rule) : play !== null && 'Music';
-  return dotted(action, play_kind, shuffle && 'shuffled', rooms.map(roomName).join(', ') || station !== null && `on ${stationName(station)}`);
+  return dotted(
+    action,
+    play_kind,
+    shuffle && 'shuffled',
+    rooms.map(roomName).join(', ') || (station !== null && `on ${stationName(station)}`),
+  );
 }
 
 /**
@@ -49,7 +54,11 @@ export function openRuleMenu(schedule, rule) {
 export function entry({ key, time, title, details, open, class: more = '' }) {
   const content = [time !== undefined && html`<span class="time number">${time}</span>`, words(title, details)];
   return html`<li key=${key} class="entry ${more}">
-    ${open && isStaff() ? html`<button type="button" aria-haspopup="dialog" onClick=${open}>${content}</button>` : html`<div>${content}</div>`}
+    ${
+      open && isStaff()
+        ? html`<button type="button" aria-haspopup="dialog" onClick=${open}>${content}</button>`
+        : html`<div>${content}</div>`
+    }
   </li>`;
 }
 
@@ -79,13 +88,22 @@ export function Rules({ schedule }) {
     return wanted.every(word => text.includes(word));
   };
   const rules = wanted.length ? schedule.rules.filter(matches) : schedule.rules;
-  const row = (/** @type {Rule} */ rule) => entry({ key: rule.id, ...describe(rule), open: () => openRuleMenu(schedule, rule), class: rule.enabled ? '' : 'struck' });
+  const row = (/** @type {Rule} */ rule) =>
+    entry({ key: rule.id, ...describe(rule), open: () => openRuleMenu(schedule, rule), class: rule.enabled ? '' : 'struck' });
   if (!schedule.rules.length) return noRules();
-  return html`${(schedule.rules.length > MANY || typed) && html`<input id="find" type="search" placeholder="Find among ${count(schedule.rules.length, 'rule')}"
-      aria-label="Find a rule" value=${typed} onInput=${withValue(setTyped)} />`}
+  return html`${
+    (schedule.rules.length > MANY || typed) &&
+    html`<input id="find" type="search" placeholder="Find among ${count(schedule.rules.length, 'rule')}"
+      aria-label="Find a rule" value=${typed} onInput=${withValue(setTyped)} />`
+  }
     <${LongList} key=${typed} id="rules" items=${rules} row=${row} />
     ${!rules.length && html`<p class="hint">No rules found.</p>`}`;
 }
 
-export const noRules = () => empty('calendar', 'No rules yet',
-  isStaff() && 'A rule plays music or an announcement, or sets the volume, at certain times. Add one, or import a spreadsheet from the ⋯ menu.');
+export const noRules = () =>
+  empty(
+    'calendar',
+    'No rules yet',
+    isStaff() &&
+      'A rule plays music or an announcement, or sets the volume, at certain times. Add one, or import a spreadsheet from the ⋯ menu.',
+  );

@@ -21,7 +21,13 @@ function ZoneForm({ schedule }) {
   const [zone, choose] = useState(schedule.zone ?? deviceZone());
   const zones = [...new Set([deviceZone(), ...Intl.supportedValuesOf('timeZone'), 'UTC'])];
   return html`<${Form} verb="Save" submit=${() => setZone(zone)}>
-    ${select('Time zone of the site', zone, choose, 'zone', zones.map(name => [name, name.replaceAll('_', ' ')]))}
+    ${select(
+      'Time zone of the site',
+      zone,
+      choose,
+      'zone',
+      zones.map(name => [name, name.replaceAll('_', ' ')]),
+    )}
     <small>The rules keep their times of day. This device is set to ${deviceZone()}.</small>
   <//>`;
 }
@@ -32,29 +38,38 @@ function ZoneForm({ schedule }) {
  */
 function sendSound(file, replaced) {
   notify(`Uploading ${file.name}…`);
-  addSound(file, replaced).then(name => notify(`${replaced ? 'Replaced' : 'Added'} “${name}”`), error => notify(error.message));
+  addSound(file, replaced).then(
+    name => notify(`${replaced ? 'Replaced' : 'Added'} “${name}”`),
+    error => notify(error.message),
+  );
 }
 
 /** @param {{ schedule: Schedule }} props */
 function Sounds({ schedule }) {
   /** @type {Sound[]} */
   const sounds = (useJson(get('schedule'), state.site.timetable?.revision).value ?? schedule).sounds;
-  const askToRemove = (/** @type {string} */ name) => openSheet(`Remove “${name}”?`, '', () => item('remove', 'Remove the sound', () => removeSound(name)));
+  const askToRemove = (/** @type {string} */ name) =>
+    openSheet(`Remove “${name}”?`, '', () => item('remove', 'Remove the sound', () => removeSound(name)));
   return html`<div class="stack inset">
-    <ul id="sounds">${sounds.map(({ name, built_in, duration_ms }) => html`<li key=${name} class="line">
-      ${words(name, built_in ? 'Built in' : duration(Math.max(1000, duration_ms ?? 0)))}
-      ${!built_in && [
-        fileButton('Replace', ([file]) => sendSound(file, name), { accept: SOUND_FILES, 'aria-label': `Replace ${name}` }),
-        iconButton('remove', `Remove ${name}`, () => askToRemove(name)),
-      ]}
-    </li>`)}</ul>
+    <ul id="sounds">${sounds.map(
+      ({ name, built_in, duration_ms }) => html`<li key=${name} class="line">
+        ${words(name, built_in ? 'Built in' : duration(Math.max(1000, duration_ms ?? 0)))}
+        ${
+          !built_in && [
+            fileButton('Replace', ([file]) => sendSound(file, name), { accept: SOUND_FILES, 'aria-label': `Replace ${name}` }),
+            iconButton('remove', `Remove ${name}`, () => askToRemove(name)),
+          ]
+        }
+      </li>`,
+    )}</ul>
     ${fileButton('Upload a sound', ([file]) => sendSound(file), { name: 'upload', accept: SOUND_FILES })}
   </div>`;
 }
 
 /** @param {Schedule | null} schedule Null while it is loading, for which the alarm does not wait. */
 export function openSetup(schedule) {
-  const opener = (/** @type {string} */ title, /** @type {unknown} */ view) => () => openSheet(title, '', () => html`<${view} schedule=${schedule} />`);
+  const opener = (/** @type {string} */ title, /** @type {unknown} */ view) => () =>
+    openSheet(title, '', () => html`<${view} schedule=${schedule} />`);
   openSheet('Timetable', '', () => [
     schedule && [
       item('upload', 'Import rules from a spreadsheet', () => openSheetImport(schedule)),

@@ -34,7 +34,11 @@ const MOST_APART_MS = 20000;
 /** Loads the timetable, and again whenever it may have changed. */
 function useSchedule() {
   const key = state.site === EMPTY_SITE ? '' : 'schedule';
-  const { value, error, reload } = useLoad(key, [JSON.stringify([state.site.timetable, state.site.rooms.map(room => room.online)])], readSchedule);
+  const { value, error, reload } = useLoad(
+    key,
+    [JSON.stringify([state.site.timetable, state.site.rooms.map(room => room.online)])],
+    readSchedule,
+  );
   /** @type {Schedule | null} */
   const schedule = value;
   useEffect(() => {
@@ -63,14 +67,20 @@ function clockNote({ clock, aheadMs }, reload) {
   return html`<div id="clock" class="note alert stack" role="alert">
     ${!state.site.problems.some(({ code }) => code === 'clock_untrusted') && html`<b>${trouble}</b>`}
     ${clock.source === 'ntp' && html`<span>The site got its time from a time server, so check this device first.</span>`}
-    ${isStaff() && html`<span>This device says ${here}.</span>${button('clock', 'Use this device’s time', () => setTime().then(reload), { class: 'filled' })}`}
+    ${
+      isStaff() &&
+      html`<span>This device says ${here}.</span>
+        ${button('clock', 'Use this device’s time', () => setTime().then(reload), { class: 'filled' })}`
+    }
   </div>`;
 }
 
 /** @param {Schedule} schedule */
 function zoneNote({ zone, clock }) {
-  const text = dotted(zone && `Times are in ${zone.replaceAll('_', ' ')}${hasDeviceOffset(clock.now) ? '' : ', which is not this device’s zone'}`,
-    zone && clock.trusted && `the site’s clock says ${clock.now.slice(11, 16)} on ${fullDate(dateOf(clock.now))}`);
+  const text = dotted(
+    zone && `Times are in ${zone.replaceAll('_', ' ')}${hasDeviceOffset(clock.now) ? '' : ', which is not this device’s zone'}`,
+    zone && clock.trusted && `the site’s clock says ${clock.now.slice(11, 16)} on ${fullDate(dateOf(clock.now))}`,
+  );
   return text && html`<p id="zone" class="hint"><small>${text}</small></p>`;
 }
 
@@ -83,13 +93,23 @@ export function Tab() {
       ${isStaff() && iconButton('more', 'More for the timetable', () => openSetup(schedule), { 'aria-haspopup': 'dialog' })}
     </header>
     <nav class="switch sections" aria-label="Timetable">
-      ${SECTIONS.map(({ id, label }) => html`<a href=${linkTo('timetable', id)} aria-current=${id === section.id ? 'page' : null}>${label}</a>`)}
+      ${SECTIONS.map(
+        ({ id, label }) => html`<a href=${linkTo('timetable', id)} aria-current=${id === section.id ? 'page' : null}>${label}</a>`,
+      )}
     </nav>
-    ${schedule ? html`${clockNote(schedule, reload)}
-        ${isStaff() && (section.id === 'rules' || section.id === 'today' && !schedule.rules.length)
-          && html`<div class="tools">${button('add', 'Add a rule', () => openNewRule(schedule), { class: 'filled' })}</div>`}
-        <${section.view} schedule=${schedule} />
-        ${zoneNote(schedule)}`
-      : error ? html`<p class="hint" role="alert">${error}</p>${button(null, 'Try again', reload, { class: 'more' })}` : html`<p class="hint pending">Loading…</p>`}
+    ${
+      schedule
+        ? html`${clockNote(schedule, reload)}
+          ${
+            isStaff() &&
+            (section.id === 'rules' || (section.id === 'today' && !schedule.rules.length)) &&
+            html`<div class="tools">${button('add', 'Add a rule', () => openNewRule(schedule), { class: 'filled' })}</div>`
+          }
+          <${section.view} schedule=${schedule} />
+          ${zoneNote(schedule)}`
+        : error
+          ? html`<p class="hint" role="alert">${error}</p>${button(null, 'Try again', reload, { class: 'more' })}`
+          : html`<p class="hint pending">Loading…</p>`
+    }
   </div>`;
 }
