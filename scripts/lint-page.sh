@@ -16,6 +16,7 @@ strict=(--noEmit --allowJs --checkJs --strict --target es2022 --module es2022 --
 
 set -x
 [ "$tools/node_modules" -nt "$tools/package-lock.json" ] || npm ci --prefix "$tools" --ignore-scripts --no-audit --no-fund
+"$tools/node_modules/.bin/prettier" --ignore-path web/.prettierignore --check web
 "$tools/node_modules/.bin/openapi-typescript" docs/openapi.json --root-types --root-types-no-schema-prefix \
     --output web/model/api.d.ts
 "$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" --max-warnings 0 "${scripts[@]}" "${tests[@]}" scripts/page/eslint.config.mjs
