@@ -2,7 +2,7 @@
 //!
 //! `services` wires the features' state machines together, and `driver` connects them to the operating system.
 
-pub mod commands;
+pub(crate) mod commands;
 pub(crate) mod config;
 mod driver;
 mod services;

@@ -10,7 +10,6 @@ use std::time::Duration;
 use super::outgoing::Outgoing;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::sources::voice::{Speech, Voice};
@@ -39,9 +38,7 @@ pub(crate) fn run(
 ) -> Result<(), AppError> {
     // Encoding a file would hold up the site's messages, and a microphone must not record while the rooms are being found.
     let recording = matches!(speech, Speech::File(_)).then(&open).transpose()?;
-    let Some(mut session) =
-        Session::await_network(config, target, peers::configured(), None, console)?
-    else {
+    let Some(mut session) = Session::await_network(config, target, None, console)? else {
         return Ok(());
     };
     let mut link = Link::new(&mut session)?;

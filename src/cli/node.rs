@@ -18,16 +18,17 @@ use crate::error::AppError;
 use crate::library::offer::{LibraryOptions, Offer};
 use crate::network::session::CommonConfig;
 use crate::network::target::Target;
-use crate::runtime::commands::listen::{self, ListenConfig, Room};
-use crate::runtime::commands::send::{self, Extras, Input, Options, Place, SendConfig, Speech};
-use crate::runtime::config::SiteOptions;
+use crate::output::room::VolumeSettings;
+use crate::runtime::commands::listen;
+use crate::runtime::commands::send::{self, Live, Place, Task};
+use crate::runtime::config::{DEFAULT_BUFFER, SiteOptions};
 use crate::sources::encoder::Encoding;
-use crate::sources::voice::Voice;
+use crate::sources::live::capture::Input;
+use crate::sources::song_list::Songs;
+use crate::sources::voice::{Speech, Voice};
 use lanradio_core::playout::player::BufferChoice;
 use lanradio_media::opus::EncoderConfig;
 
-/// The station's buffer, unless the first sender chooses another.
-const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
 /// The limits of `--buffer auto`, unless the listener chooses others.
 const MIN_BUFFER: Duration = Duration::from_millis(60);
 const MAX_BUFFER: Duration = Duration::from_secs(2);
@@ -49,25 +50,28 @@ pub(super) fn send(
         .clone()
         .filter(|_| source("input") > source("live"))
         .map(Input::Device);
-    let options = Options {
-        replaces: args.replace,
-        live: device.or(pipe),
-        room: room(&args.remotes, false),
-        remotes: remotes(&args.remotes, &args.encoder.loudness),
-        ..options(&args.encoder)
-    };
     let fallback = fallback(args, console)?;
     let (items, awaited) = music::to_send(args, console)?;
     let offer = music::offer(args, items.iter().chain(&fallback), console)?;
-    let extras = Extras {
-        fallback,
-        items,
-        awaited,
-        folders: music::watched_folders(&args.files),
-        fallback_folders: music::watched_folders(order.fallback.as_slice()),
-        is_shuffled: args.shuffle,
-        live_format: order.live_format,
-        live_idle: order.live_idle,
+    let settings = send::Settings {
+        songs: Songs {
+            files: items,
+            awaited,
+            fallback,
+            folders: music::watched_folders(&args.files),
+            fallback_folders: music::watched_folders(order.fallback.as_slice()),
+            is_looped: args.r#loop,
+            is_shuffled: args.shuffle,
+            ..Songs::default()
+        },
+        live: device.or(pipe).map(|input| Live {
+            input,
+            format: order.live_format,
+            idle: order.live_idle,
+        }),
+        replaces: args.replace,
+        listen: args.listen.then(|| volume(&args.remotes)),
+        remotes: remotes(&args.remotes, &args.encoder.loudness),
         is_unicast_only: args.unicast,
         amplifier: args.amplifier.config(),
         site: SiteOptions {
@@ -75,13 +79,9 @@ pub(super) fn send(
             allows_private_addresses: args.offer.allow_private_addresses,
             ..site_options(&args.remotes, &args.residence, source)
         },
+        ..send_settings(Task::Send, &args.encoder, &args.common)
     };
-    let config = SendConfig {
-        looped: args.r#loop,
-        listens: args.listen,
-        ..send_config(&args.encoder, &args.common)
-    };
-    send::run_with_extras(&config, &target()?, &options, extras, console)
+    send::run(settings, &target()?, console)
 }
 
 /// Runs `add` with files.
@@ -91,18 +91,9 @@ pub(super) fn add(
     target: impl FnOnce() -> Result<Target, AppError>,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let extras = Extras {
-        items: find_music(&args.files, console)?,
-        ..Extras::default()
-    };
-    send::add_with_extras(
-        &send_config(&args.encoder, &args.common),
-        &target()?,
-        &options(&args.encoder),
-        place,
-        extras,
-        console,
-    )
+    let mut settings = send_settings(Task::Add(place), &args.encoder, &args.common);
+    settings.songs.files = find_music(&args.files, console)?;
+    send::run(settings, &target()?, console)
 }
 
 /// Runs `announce`.
@@ -116,24 +107,15 @@ pub(super) fn announce(
         || Speech::Microphone(args.input.clone().unwrap_or_default()),
         Speech::File,
     );
-    let config = send_config(&args.encoder, &args.common);
+    let chimes = args.chime;
     if let Some(address) = args.address(source("everywhere") > source("room")) {
-        let encoding = Encoding {
-            config: config.encoder,
-            levels: options(&args.encoder).levels,
-            has_fallback: false,
-        };
-        let open = || Voice::open(&speech, args.chime, encoding);
-        let voice = (&speech, open);
-        return announce::run(&config.common, &target()?, &address, voice, console);
+        let network = common_config(&args.common);
+        let open = || Voice::open(&speech, chimes, encoding(&args.encoder));
+        return announce::run(&network, &target()?, &address, (&speech, open), console);
     }
-    send::announce(
-        &config,
-        &target()?,
-        &options(&args.encoder),
-        (&speech, args.chime),
-        console,
-    )
+    let task = Task::Announce { speech, chimes };
+    let settings = send_settings(task, &args.encoder, &args.common);
+    send::run(settings, &target()?, console)
 }
 
 /// Runs `listen`.
@@ -143,7 +125,6 @@ pub(super) fn listen(
     source: &dyn Fn(&str) -> Source,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let room = room(&args.remotes, source("volume") > Source::Default);
     let mut flags = args.room.0.clone();
     if source("output") > Source::Default {
         flags = listen::with_fixed_output(flags, &args.output);
@@ -158,15 +139,33 @@ pub(super) fn listen(
         allows_private_addresses: args.offer.allow_private_addresses,
         ..site_options(&args.remotes, &args.residence, source)
     };
-    listen::in_site(
-        &listen_config(args),
-        &target()?,
-        room,
+    let settings = listen::Settings {
+        network: common_config(&args.common),
+        output: args.output.clone(),
+        volume: VolumeSettings {
+            percent: args.volume,
+            ignores_stored: source("volume") > Source::Default,
+            ..volume(&args.remotes)
+        },
+        once: args.once,
+        timeout: args.timeout,
+        buffer: match args.common.buffer {
+            None => BufferChoice::Station,
+            Some(Buffer::Fixed(buffer)) => BufferChoice::Fixed(buffer),
+            Some(Buffer::Auto) => {
+                let (min, max) = buffer_limits(args);
+                BufferChoice::Auto { min, max }
+            }
+        },
+        delay_us: args.room.0.delay_us(),
+        standby: !args.no_standby,
+        priority: args.priority,
+        cache_bytes: args.cache,
+        amplifier: args.amplifier.config(),
+        remotes: remotes(&args.remotes, &args.loudness),
         site,
-        args.amplifier.config(),
-        &remotes(&args.remotes, &args.loudness),
-        console,
-    )
+    };
+    listen::run(settings, &target()?, console)
 }
 
 /// The configuration that all commands share.
@@ -179,6 +178,7 @@ pub(super) fn common_config(args: &CommonArgs) -> CommonConfig {
         events: args.events.clone(),
         http: args.http,
         quorum: args.quorum,
+        peers: args.peer.clone(),
     }
 }
 
@@ -190,11 +190,13 @@ pub(super) fn buffer_limits(args: &ListenArgs) -> (Duration, Duration) {
     )
 }
 
-fn room(args: &RemoteArgs, ignores_stored: bool) -> Room {
-    Room {
-        most: args.max_volume,
+/// The volume of a room without `--volume`.
+fn volume(args: &RemoteArgs) -> VolumeSettings {
+    VolumeSettings {
+        percent: 100,
+        max_percent: args.max_volume,
         remembers: true,
-        ignores_stored,
+        ignores_stored: false,
     }
 }
 
@@ -212,10 +214,14 @@ fn site_options(
     }
 }
 
-fn options(args: &EncoderArgs) -> Options {
-    Options {
+fn encoding(args: &EncoderArgs) -> Encoding {
+    Encoding {
+        config: EncoderConfig {
+            bitrate_kbps: args.bitrate,
+            complexity: args.complexity,
+        },
         levels: !args.loudness.no_loudness,
-        ..Options::default()
+        has_fallback: false,
     }
 }
 
@@ -233,42 +239,23 @@ fn remotes(args: &RemoteArgs, loudness: &LoudnessArgs) -> Remotes {
     }
 }
 
-/// The settings that `send`, `add` and `announce` share. The music goes into [`Extras`].
-fn send_config(encoder: &EncoderArgs, common: &CommonArgs) -> SendConfig {
-    SendConfig {
-        common: common_config(common),
-        files: Vec::new(),
-        looped: false,
-        encoder: EncoderConfig {
-            bitrate_kbps: encoder.bitrate,
-            complexity: encoder.complexity,
-        },
+/// The settings from the flags that `send`, `add` and `announce` share.
+fn send_settings(task: Task, encoder: &EncoderArgs, common: &CommonArgs) -> send::Settings {
+    send::Settings {
+        task,
+        network: common_config(common),
+        encoding: encoding(encoder),
         buffer: match common.buffer {
             Some(Buffer::Fixed(buffer)) => buffer,
             Some(Buffer::Auto) | None => DEFAULT_BUFFER,
         },
-        listens: false,
-    }
-}
-
-fn listen_config(args: &ListenArgs) -> ListenConfig {
-    ListenConfig {
-        common: common_config(&args.common),
-        output: args.output.clone(),
-        volume: args.volume,
-        once: args.once,
-        timeout: args.timeout,
-        buffer: match args.common.buffer {
-            None => BufferChoice::Station,
-            Some(Buffer::Fixed(buffer)) => BufferChoice::Fixed(buffer),
-            Some(Buffer::Auto) => {
-                let (min, max) = buffer_limits(args);
-                BufferChoice::Auto { min, max }
-            }
-        },
-        delay_us: args.room.0.delay_us(),
-        standby: !args.no_standby,
-        priority: args.priority,
-        cache_bytes: args.cache,
+        songs: Songs::default(),
+        live: None,
+        replaces: false,
+        is_unicast_only: false,
+        listen: None,
+        amplifier: None,
+        remotes: Remotes::default(),
+        site: SiteOptions::default(),
     }
 }

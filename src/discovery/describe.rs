@@ -25,14 +25,6 @@ const MAX_COUNTER: u32 = (1 << (63 - FRAME_BITS)) - 1;
 ///
 /// # Errors
 /// If the interface or the sockets cannot be used.
-pub fn run(config: &CommonConfig, console: &mut dyn Console) -> Result<String, AppError> {
-    of(config, &Target::default(), console)
-}
-
-/// Like `run`, for a station that may have a name or a passphrase.
-///
-/// # Errors
-/// If the interface or the sockets cannot be used.
 pub fn of(
     config: &CommonConfig,
     target: &Target,

@@ -4,7 +4,6 @@
 //! after this program, and DHCP may give a peer another address.
 
 use std::net::{IpAddr, ToSocketAddrs};
-use std::sync::OnceLock;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
@@ -22,19 +21,8 @@ const FIRST_LOOKUP: Duration = Duration::from_secs(2);
 const RETRY_AFTER: Duration = Duration::from_secs(3);
 const REFRESH_AFTER: Duration = Duration::from_secs(60);
 
-/// The peers of this process. They belong in `CommonConfig`, but other programs build that struct with a literal, so it cannot gain a
-/// field.
-static CONFIGURED: OnceLock<Vec<String>> = OnceLock::new();
-
-/// Sets the peers for every command of this process. Only the first call counts.
-pub(crate) fn configure(hosts: &[String]) {
-    CONFIGURED.get_or_init(|| hosts.to_vec());
-}
-
-/// The names and addresses given to [`configure`].
-pub(crate) fn configured() -> &'static [String] {
-    CONFIGURED.get().map_or(&[], Vec::as_slice)
-}
+/// Does nothing: the peers are part of `CommonConfig`.
+pub(crate) fn configure(_: &[String]) {}
 
 /// A peer's addresses, or why it has none.
 type Lookup = Result<Vec<IpAddr>, String>;

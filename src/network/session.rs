@@ -20,7 +20,6 @@ use super::target::Target;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::http_client::{Client, FetchError, Home, Job};
-use crate::network::peers;
 use crate::network::search::Search;
 use lanradio_core::engine::gate::Gate;
 use lanradio_core::station::directory::Directory;
@@ -32,14 +31,12 @@ use lanradio_sys::sockets::Join;
 use lanradio_sys::{host, interface};
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
-#[doc(hidden)]
 pub use platform::{Clocks, Platform, Route};
 use searching::Searching;
 use site::SiteInbox;
 use starting::{Network, Start};
 pub(crate) use strangers::Stranger;
 use strangers::Strangers;
-#[doc(hidden)]
 pub use system::System;
 pub use system::{Left, Moved};
 
@@ -60,10 +57,11 @@ pub struct CommonConfig {
     pub http: Option<SocketAddr>,
     /// How many nodes must agree on a leader, if this node founds the station. `None` means 1.
     pub quorum: Option<u16>,
+    /// The names or addresses of computers that are asked for the station by unicast.
+    pub(crate) peers: Vec<String>,
 }
 
 /// A running command's state on the network.
-#[doc(hidden)]
 pub struct Session<P = System> {
     /// The clocks and sockets.
     pub system: P,
@@ -148,7 +146,7 @@ impl Session {
     ) -> Result<Session, AppError> {
         let start = Start::new(config)?;
         let network = starting::find(&with_first_group(config, target), join)?;
-        Session::on_network(start, network, config, target, peers::configured(), console)
+        Session::on_network(start, network, config, target, console)
     }
 
     /// Like [`Session::begin`], but waits up to `timeout` for a network to appear. Returns `None` if the command is stopped meanwhile.
@@ -158,7 +156,6 @@ impl Session {
     pub fn await_network(
         config: &CommonConfig,
         target: &Target,
-        peers: &[String],
         timeout: Option<Duration>,
         console: &mut dyn Console,
     ) -> Result<Option<Session>, AppError> {
@@ -173,7 +170,7 @@ impl Session {
             return Ok(None);
         };
         let (interface, address) = (network.0.interface.name.clone(), network.0.source);
-        let mut session = Session::on_network(start, network, config, target, peers, console)?;
+        let mut session = Session::on_network(start, network, config, target, console)?;
         let passphrase = match session.gate {
             Some(_) => ", with a passphrase",
             None => "",
@@ -195,7 +192,6 @@ impl Session {
         (choice, sockets): Network,
         config: &CommonConfig,
         target: &Target,
-        peers: &[String],
         console: &mut dyn Console,
     ) -> Result<Session, AppError> {
         let started = start.started;
@@ -205,7 +201,7 @@ impl Session {
         let system = System::new(start, sockets, selection);
         let mut session = Session::new(system, config, target, &host::name(), started)?;
         session.began_down = choice.down;
-        session.start_search(peers, console)?;
+        session.start_search(&config.peers, console)?;
         session.look_up(console);
         console.detail(&format!(
             "group {} on {} ({})",

@@ -3,30 +3,22 @@
 use super::writer::OutputConfig;
 use crate::console::Console;
 use crate::output::room_memory::RoomMemory;
-use lanradio_wire::room::{MAX_VOLUME, Volume};
+use lanradio_wire::room::Volume;
 
-/// The settings for a room's maximum and initial volume.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Room {
-    /// The maximum volume in per cent, which no request can exceed.
-    pub most: u16,
+/// A room's initial and maximum volume.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct VolumeSettings {
+    /// The initial volume, unless a stored one applies.
+    pub(crate) percent: u16,
+    /// The limit that no request can exceed.
+    pub(crate) max_percent: u16,
     /// Whether the volume is stored for the next run.
-    pub remembers: bool,
-    /// Whether the room starts at the configured volume instead of the stored one.
-    pub ignores_stored: bool,
+    pub(crate) remembers: bool,
+    /// Whether the room starts at `percent` even if a volume is stored.
+    pub(crate) ignores_stored: bool,
 }
 
-impl Default for Room {
-    fn default() -> Room {
-        Room {
-            most: MAX_VOLUME,
-            remembers: false,
-            ignores_stored: true,
-        }
-    }
-}
-
-impl Room {
+impl VolumeSettings {
     /// Starts reading the stored volume of `output`; `None` if its volume is not stored.
     pub(crate) fn memory(self, output: &OutputConfig) -> Option<RoomMemory> {
         output
@@ -38,18 +30,17 @@ impl Room {
     /// The initial volume: the stored one if it applies, or else `percent`.
     pub(crate) fn first_volume(
         self,
-        percent: u16,
         memory: Option<&mut RoomMemory>,
         name: &str,
         console: &mut dyn Console,
     ) -> Volume {
         let known = memory.as_deref().filter(|_| !self.ignores_stored);
         let volume = known.and_then(RoomMemory::recall).unwrap_or(Volume {
-            percent,
+            percent: self.percent,
             is_muted: false,
         });
         let volume = Volume {
-            percent: volume.percent.min(self.most),
+            percent: volume.percent.min(self.max_percent),
             ..volume
         };
         if let Some(memory) = memory.filter(|_| self.ignores_stored) {

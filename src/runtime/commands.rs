@@ -1,6 +1,6 @@
 //! The commands that run a node.
 
-pub mod bridge;
-pub mod listen;
-pub mod relay;
-pub mod send;
+pub(crate) mod bridge;
+pub(crate) mod listen;
+pub(crate) mod relay;
+pub(crate) mod send;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::amplifier::AmplifierConfig;
 use crate::api::remotes::Remotes;
 use crate::library::offer::LibraryOptions;
 use lanradio_core::playout::player;
@@ -10,7 +11,7 @@ use lanradio_sys::host;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::time::Source;
 
-/// The buffer of a station that a node without `--buffer` founds for an upload.
+/// The buffer of a station that a node without `--buffer` founds.
 pub(crate) const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
 
 /// The settings that differ from command to command.
@@ -25,6 +26,12 @@ pub(crate) struct NodeConfig {
     pub(crate) remotes: Remotes,
     /// The station's buffer, if this node founds it.
     pub(crate) buffer: Duration,
+    /// The longest buffer that the user allows; `None` if the station decides.
+    pub(crate) max_buffer: Option<Duration>,
+    /// The station puts no media on multicast.
+    pub(crate) is_unicast_only: bool,
+    /// The node's songs replace those of senders that have left.
+    pub(crate) replaces: bool,
     /// `None` if the node does not receive the stream.
     pub(crate) player: Option<player::Config>,
     pub(crate) site: SiteOptions,
@@ -41,6 +48,9 @@ impl NodeConfig {
             cache_bytes: host::cache_mib() << 20,
             remotes: Remotes::default(),
             buffer: DEFAULT_BUFFER,
+            max_buffer: None,
+            is_unicast_only: false,
+            replaces: false,
             player: Some(player::Config::default()),
             site: SiteOptions::default(),
             speaker: None,
@@ -81,7 +91,7 @@ impl SiteOptions {
     }
 }
 
-/// A command's loudspeaker, as the site sees it.
+/// A command's loudspeaker.
 #[derive(Clone, Debug)]
 pub(crate) struct SpeakerOptions {
     /// Distinguishes the output from the others on this computer.
@@ -89,4 +99,8 @@ pub(crate) struct SpeakerOptions {
     pub(crate) volume: Volume,
     /// `--volume` was given.
     pub(crate) is_volume_fixed: bool,
+    /// The volume that no request can exceed.
+    pub(crate) max_percent: u16,
+    /// `None` without `--amplifier`.
+    pub(crate) amplifier: Option<AmplifierConfig>,
 }

@@ -119,6 +119,13 @@ pub(crate) struct MemberConfig {
     pub(crate) engine: engine::Config,
     /// Memory for encoded frames.
     pub(crate) cache_bytes: u64,
+    pub(crate) site_library: SiteLibrary,
+    /// The node does not exit when its own music is over.
+    pub(crate) keeps_running: bool,
+    /// The station puts no media on multicast.
+    pub(crate) is_unicast_only: bool,
+    /// The node's songs replace those of senders that have left.
+    pub(crate) replaces: bool,
     /// The permissions of clients that are not members.
     pub(crate) control: Control,
     /// The quorum that the user asked for.
@@ -163,11 +170,18 @@ pub(crate) struct Member {
 
 impl Member {
     pub(crate) fn new(config: MemberConfig, network: Network, now: Instant) -> Member {
+        let mut engine = Engine::new(config.engine, now);
+        if config.is_unicast_only {
+            engine.set_unicast_only();
+        }
+        if config.replaces {
+            engine.replace_lists();
+        }
         Member {
-            engine: Engine::new(config.engine, now),
+            engine,
             library: Library::new(config.cache_bytes),
-            site_library: SiteLibrary::default(),
-            keeps_running: false,
+            site_library: config.site_library,
+            keeps_running: config.keeps_running,
             mixer: RefCell::default(),
             files: BTreeMap::new(),
             encodings: BTreeSet::new(),

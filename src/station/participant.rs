@@ -133,10 +133,12 @@ pub(crate) struct Participant {
 }
 
 impl Participant {
+    /// `max_buffer` is the longest buffer that the user allows, if the user has chosen one.
     pub(crate) fn new(
         mut member: Member,
         role: Role,
         sources: Sources,
+        max_buffer: Option<Duration>,
         started: Instant,
         now: Instant,
     ) -> Participant {
@@ -147,6 +149,7 @@ impl Participant {
         Participant {
             audience: Audience::of(&role, now),
             idle_pause: Default::default(),
+            reported: Reported::new(max_buffer, &mut member),
             member,
             speaker: None,
             has_site_peers: false,
@@ -166,7 +169,6 @@ impl Participant {
             tuned_to: None,
             recent: Recent::default(),
             progress: Default::default(),
-            reported: Reported::default(),
             bitrate: StationBitrate::default(),
             now,
         }
@@ -273,7 +275,14 @@ impl Participant {
             self.sources.music.encoding,
             self.sources.music.workers.clone(),
         );
-        *self = Participant::new(member, Role::Listen { once, timeout }, sources, now, now);
+        *self = Participant::new(
+            member,
+            Role::Listen { once, timeout },
+            sources,
+            None,
+            now,
+            now,
+        );
     }
 
     /// Whether the command has ended with an error.

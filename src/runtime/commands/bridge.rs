@@ -6,7 +6,6 @@ use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
 
 use crate::console::{Console, Status};
 use crate::error::AppError;
-use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::notice::Notice;
@@ -34,7 +33,7 @@ enum BridgeMessage {
 ///
 /// # Errors
 /// If it is unclear which two interfaces are meant, or one of them cannot be used.
-pub fn run(
+pub(crate) fn run(
     config: &CommonConfig,
     other: Option<&str>,
     target: &Target,
@@ -49,6 +48,8 @@ pub fn run(
     let second = CommonConfig {
         interface: second,
         events: None,
+        // Only the first side asks the peers. Otherwise both sides could join the same station.
+        peers: Vec::new(),
         ..first.clone()
     };
     let (to_first, at_first) = bounded(CHANNEL_MESSAGES);
@@ -58,7 +59,6 @@ pub fn run(
         if let Err(error) = run_side(
             &second,
             &second_target,
-            &[],
             &to_first,
             &at_second,
             &mut Forwarder(&to_first),
@@ -67,17 +67,7 @@ pub fn run(
             let _ = to_first.send(BridgeMessage::Failed(error));
         }
     })?;
-    // Only the first side asks the peers. Otherwise both sides could join the same station.
-    system::awake(|| {
-        run_side(
-            &first,
-            target,
-            peers::configured(),
-            &to_second,
-            &at_first,
-            console,
-        )
-    })
+    system::awake(|| run_side(&first, target, &to_second, &at_first, console))
 }
 
 fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], AppError> {
@@ -109,12 +99,11 @@ fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], A
 fn run_side(
     config: &CommonConfig,
     target: &Target,
-    peers: &[String],
     to_other: &Sender<BridgeMessage>,
     messages: &Receiver<BridgeMessage>,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let Some(session) = Session::await_network(config, target, peers, None, console)? else {
+    let Some(session) = Session::await_network(config, target, None, console)? else {
         return Ok(());
     };
     let clock = session.system.clock;

@@ -6,172 +6,109 @@ use crate::amplifier::AmplifierConfig;
 use crate::api::remotes::Remotes;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::loudspeaker::Loudspeaker;
-pub use crate::output::room::Room;
+use crate::output::room::VolumeSettings;
 use crate::output::writer::OutputConfig;
 use crate::runtime::config::{DEFAULT_BUFFER, NodeConfig, SiteOptions, SpeakerOptions};
 use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
 use crate::station::participant::{Role, Sources};
 use lanradio_core::playout::player::{BufferChoice, Config};
-use lanradio_core::site::room_settings::{DEFAULT_DEVICE, DELAY, DEVICE, RoomValues};
-use lanradio_wire::room::MAX_VOLUME;
+use lanradio_core::site::room_settings::{DEFAULT_DEVICE, DEVICE, RoomValues};
 use lanradio_wire::site::Value;
 
 /// The remedy for a missing device.
 const NO_DEVICE: &str = "choose another device with --output; `lanradio devices` lists them";
 
-/// The configuration of `listen`.
-#[derive(Clone, Debug)]
-pub struct ListenConfig {
-    /// The settings that all commands share.
-    pub common: CommonConfig,
-    /// Where the sound goes.
-    pub output: OutputConfig,
-    /// The volume, in per cent.
-    pub volume: u16,
+/// The settings of `listen`.
+pub(crate) struct Settings {
+    pub(crate) network: CommonConfig,
+    pub(crate) output: OutputConfig,
+    pub(crate) volume: VolumeSettings,
     /// Exit when the music ends.
-    pub once: bool,
+    pub(crate) once: bool,
     /// Give up if nothing is heard in this time.
-    pub timeout: Option<Duration>,
-    /// The station's buffer, or this listener's own.
-    pub buffer: BufferChoice,
-    /// How much later than the other rooms to play, in microseconds.
-    pub delay_us: i64,
+    pub(crate) timeout: Option<Duration>,
+    pub(crate) buffer: BufferChoice,
+    /// How much later than the other rooms to play.
+    pub(crate) delay_us: i64,
     /// Take over if the leader drops out.
-    pub standby: bool,
+    pub(crate) standby: bool,
     /// The takeover priority among equally ready standbys; higher goes first.
-    pub priority: i16,
-    /// The memory for the copy of the music, in bytes.
-    pub cache_bytes: u64,
+    pub(crate) priority: i16,
+    /// The memory for the copy of the music.
+    pub(crate) cache_bytes: u64,
+    pub(crate) amplifier: Option<AmplifierConfig>,
+    pub(crate) remotes: Remotes,
+    pub(crate) site: SiteOptions,
 }
 
 /// Listens until Ctrl-C or a failure, or with `once` until the music ends.
 ///
 /// # Errors
 /// If the node cannot start, no station is heard in time, or the output fails.
-pub fn run(config: &ListenConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    in_room(
-        config,
-        &Target::default(),
-        Room::default(),
-        &Remotes::default(),
-        console,
-    )
-}
-
-/// Like `run`, with a choice of station, remote controls, and a room whose volume is limited and remembered.
-///
-/// # Errors
-/// If the node cannot start, no station is heard in time, or the output fails.
-pub fn in_room(
-    config: &ListenConfig,
+pub(crate) fn run(
+    settings: Settings,
     target: &Target,
-    room: Room,
-    remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let mut flags = RoomValues::default();
-    if config.delay_us != 0 {
-        flags = flags.with(&DELAY, Value::Number(config.delay_us));
+    let mut site = settings.site;
+    settings.output.check()?;
+    if settings.output != OutputConfig::Device(DeviceChoice::Default) {
+        site.room = with_fixed_output(site.room, &settings.output);
     }
-    let site = SiteOptions {
-        max_volume: (room.most < MAX_VOLUME).then_some(room.most),
-        room: flags,
-        ..SiteOptions::default()
-    };
-    in_site(config, target, room, site, None, remotes, console)
-}
-
-/// Like `in_room`, with the options that only the command line can set.
-pub(crate) fn in_site(
-    config: &ListenConfig,
-    target: &Target,
-    room: Room,
-    mut site: SiteOptions,
-    amplifier: Option<AmplifierConfig>,
-    remotes: &Remotes,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
-    config.output.check()?;
-    if config.output != OutputConfig::Device(DeviceChoice::Default) {
-        site.room = with_fixed_output(site.room, &config.output);
-    }
-    let mut memory = room.memory(&config.output);
-    let begun = Session::await_network(
-        &config.common,
-        target,
-        peers::configured(),
-        config.timeout,
-        console,
-    )?;
+    let mut memory = settings.volume.memory(&settings.output);
+    let begun = Session::await_network(&settings.network, target, settings.timeout, console)?;
     let Some(session) = begun else {
         return Ok(());
     };
-    let volume = room.first_volume(config.volume, memory.as_mut(), &session.name, console);
-    let speaker = Loudspeaker::open(
-        &config.output,
-        (volume, memory),
-        NO_DEVICE,
-        session.system.waiter.waker(),
-    )?;
-    let (own, longest) = match config.buffer {
+    let volume = settings
+        .volume
+        .first_volume(memory.as_mut(), &session.name, console);
+    let waker = session.system.waiter.waker();
+    let speaker = Loudspeaker::open(&settings.output, (volume, memory), NO_DEVICE, waker)?;
+    let (own, max_buffer) = match settings.buffer {
         BufferChoice::Station => (None, None),
         BufferChoice::Fixed(buffer) => (Some(buffer), Some(buffer)),
         BufferChoice::Auto { max, .. } => (None, Some(max)),
     };
     let node = NodeConfig {
-        standby: config.standby,
-        priority: config.priority,
-        cache_bytes: config.cache_bytes,
-        remotes: remotes.clone(),
+        standby: settings.standby,
+        priority: settings.priority,
+        cache_bytes: settings.cache_bytes,
+        remotes: settings.remotes,
         buffer: own.unwrap_or(DEFAULT_BUFFER),
+        max_buffer,
+        is_unicast_only: false,
+        replaces: false,
         player: Some(Config {
-            buffer: config.buffer,
-            delay_us: config.delay_us,
+            buffer: settings.buffer,
+            delay_us: settings.delay_us,
             output_latency: speaker.output.output_latency(),
             batches: speaker.output.takes_early(),
             ..Config::default()
         }),
         site,
         speaker: Some(SpeakerOptions {
-            output: label(&config.output),
+            output: label(&settings.output),
             volume,
-            is_volume_fixed: room.ignores_stored,
+            is_volume_fixed: settings.volume.ignores_stored,
+            max_percent: settings.volume.max_percent,
+            amplifier: settings.amplifier,
         }),
     };
     let role = Role::Listen {
-        once: config.once,
-        timeout: config.timeout,
+        once: settings.once,
+        timeout: settings.timeout,
     };
-    let mut driver = Driver::start(
-        session,
-        node,
-        role,
-        Sources::for_uploads(Encoding {
-            levels: remotes.levels,
-            ..Encoding::default()
-        }),
-        Some(speaker),
-        console,
-    )?;
-    driver
-        .services
-        .participant
-        .member
-        .engine
-        .set_volume(volume, room.most);
-    if let Some(buffer) = longest {
-        driver.services.participant.check_buffer(buffer);
-    }
-    if let Some(config) = amplifier {
-        driver.services.use_amplifier(config);
-    }
-    driver.run()
+    let sources = Sources::for_uploads(Encoding {
+        levels: node.remotes.levels,
+        ..Encoding::default()
+    });
+    Driver::start(session, node, role, sources, Some(speaker), console)?.run()
 }
 
 /// Adds `--output` to the flags that the site cannot overrule. The site learns the name of a device, but not the path of a file.

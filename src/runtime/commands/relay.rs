@@ -5,10 +5,9 @@ use std::path::Path;
 
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
-pub use crate::outlets::icecast::Mount;
+pub(crate) use crate::outlets::icecast::Mount;
 use crate::runtime::config::NodeConfig;
 use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
@@ -22,7 +21,7 @@ const PASSWORD_VARIABLE: &str = "LANRADIO_ICECAST_PASSWORD";
 ///
 /// # Errors
 /// If the node cannot start, there is no password, or the server rejects the password.
-pub fn run(
+pub(crate) fn run(
     config: &CommonConfig,
     target: &Target,
     mut mount: Mount,
@@ -32,9 +31,7 @@ pub fn run(
     if mount.password.is_none() {
         mount.password = Some(password(&mount, password_file).map_err(AppError::Refused)?);
     }
-    let Some(mut session) =
-        Session::await_network(config, target, peers::configured(), None, console)?
-    else {
+    let Some(mut session) = Session::await_network(config, target, None, console)? else {
         return Ok(());
     };
     if target.passphrase.is_none() {

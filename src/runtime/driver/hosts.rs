@@ -15,7 +15,6 @@ use crate::console::{Console, Status};
 use crate::error::AppError;
 use crate::library::offer::LibraryOptions;
 use crate::library::request::Enqueue;
-use crate::network::peers;
 use crate::network::session::{CommonConfig, Session, System};
 use crate::network::target::{Station, Target};
 use crate::runtime::config::{NodeConfig, SiteOptions};
@@ -253,13 +252,8 @@ fn run(
     inbox: Receiver<Call<Enqueue>>,
     console: &mut HostConsole,
 ) -> Result<(), AppError> {
-    let Some(session) = Session::await_network(
-        &config.common,
-        &config.target,
-        peers::configured(),
-        Some(LEAVES_WITHIN),
-        console,
-    )?
+    let Some(session) =
+        Session::await_network(&config.common, &config.target, Some(LEAVES_WITHIN), console)?
     else {
         return Ok(());
     };

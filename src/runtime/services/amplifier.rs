@@ -1,16 +1,11 @@
 //! The wiring of the amplifier: every service that can make the room sound keeps it on.
 
 use super::Services;
-use crate::amplifier::{Amplifier, AmplifierConfig, LOOK_AHEAD};
+use crate::amplifier::{Amplifier, LOOK_AHEAD};
 use crate::network::session::Platform;
 use lanradio_core::playout::player::Player;
 
 impl<P: Platform> Services<P> {
-    /// Lets this node switch the amplifier of its loudspeaker. Call it before the first turn.
-    pub(crate) fn use_amplifier(&mut self, config: AmplifierConfig) {
-        self.amplifier = Some(Amplifier::new(config, self.now()));
-    }
-
     /// Passes on the timetable's next sound. Call it once a second.
     pub(super) fn schedule_amplifier(&mut self) {
         let now = self.now();

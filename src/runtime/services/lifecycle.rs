@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 
 use super::{Output, Parts, ServerState, Services, network};
+use crate::amplifier::Amplifier;
 use crate::announce::service::AnnounceService;
 use crate::discovery::advertiser::Advertiser;
 use crate::error::AppError;
@@ -71,7 +72,14 @@ impl<P: Platform> Services<P> {
             seed: session.system.random()?,
         };
         let reach = Reach::from_network(options.allows_private_addresses, session.has_passphrase());
-        let member = new_member(&mut session, &parts.servers, library, &config, role.sends())?;
+        let mut member = new_member(&mut session, &parts.servers, library, &config, role.sends())?;
+        let speaker = config.speaker.as_ref();
+        if let Some(speaker) = speaker {
+            member
+                .engine
+                .set_volume(speaker.volume, speaker.max_percent);
+        }
+        let amplifier = speaker.and_then(|speaker| speaker.amplifier.clone());
         let now = session.now();
         Ok(Services {
             site,
@@ -92,10 +100,17 @@ impl<P: Platform> Services<P> {
             tuner: Tuner::new(session.target.station.clone()),
             picks: Picks::new(options.has_library(), reach),
             advertiser: Advertiser::default(),
-            participant: Participant::new(member, role, sources, session.started, now),
+            participant: Participant::new(
+                member,
+                role,
+                sources,
+                config.max_buffer,
+                session.started,
+                now,
+            ),
             library: parts.library,
             speaker: parts.speaker,
-            amplifier: None,
+            amplifier: amplifier.map(|config| Amplifier::new(config, now)),
             storage: parts.storage,
             servers: parts.servers,
             needs_turn: false,
@@ -298,13 +313,15 @@ fn new_member(
             is_down: session.began_down,
         },
         cache_bytes: config.cache_bytes,
+        site_library: library.clone(),
+        keeps_running: config.site.offers_folders(),
+        is_unicast_only: config.is_unicast_only,
+        replaces: config.replaces,
         control: config.remotes.control,
         quorum: session.config.quorum,
         seed: session.system.random()?,
     };
     let mut member = Member::new(member, network(session, servers), session.now());
-    member.site_library = library.clone();
-    member.keeps_running = config.site.offers_folders();
     if let Some(every) = crate::debug::renewal() {
         member.engine.multicast_mut().set_renewal(every);
     }

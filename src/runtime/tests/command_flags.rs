@@ -13,7 +13,7 @@ use crate::runtime::config::{NodeConfig, SiteOptions, SpeakerOptions};
 use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{self, BufferChoice};
 use lanradio_core::site::room_settings::RoomValues;
-use lanradio_wire::room::Volume;
+use lanradio_wire::room::{MAX_VOLUME, Volume};
 
 /// The flags of a command.
 pub(super) struct Flags {
@@ -62,6 +62,9 @@ impl Flags {
                 ..Remotes::default()
             },
             buffer: self.buffer,
+            max_buffer: None,
+            is_unicast_only: false,
+            replaces: false,
             player: listens.then(|| player::Config {
                 buffer: self.listener_buffer,
                 ..player::Config::default()
@@ -84,6 +87,8 @@ impl Flags {
                     is_muted: false,
                 },
                 is_volume_fixed: false,
+                max_percent: MAX_VOLUME,
+                amplifier: None,
             }),
         }
     }

@@ -10,6 +10,7 @@ use crate::monitor::stats::StatsState;
 use crate::monitor::status::Unavailable;
 use crate::notice::{Notice, Stats};
 use crate::output::device::feed::InStep;
+use crate::station::member::Member;
 use lanradio_core::playout::Statistics;
 use lanradio_core::playout::player::Player;
 use lanradio_sys::terminal::sanitize;
@@ -42,17 +43,23 @@ pub(super) struct Reported {
     pub(super) final_stats_due: bool,
 }
 
-impl Participant {
-    /// Warns if `buffer` is too short for an inaudible takeover. For an adaptive buffer, pass its upper limit.
-    pub(crate) fn check_buffer(&mut self, buffer: Duration) {
-        if buffer < SAFE_BUFFER {
-            self.reported.short_buffer = true;
-            self.member.warn(
+impl Reported {
+    /// Creates the state, and warns if `max_buffer` is too short for an inaudible takeover.
+    pub(super) fn new(max_buffer: Option<Duration>, member: &mut Member) -> Reported {
+        let short_buffer = max_buffer.is_some_and(|buffer| buffer < SAFE_BUFFER);
+        if short_buffer {
+            member.warn(
                 "with a buffer below 100ms, you may hear a short gap when the sender drops out and another computer takes over",
             );
         }
+        Reported {
+            short_buffer,
+            ..Reported::default()
+        }
     }
+}
 
+impl Participant {
     /// Passes the status line to `show`, if there is one.
     pub(crate) fn show_status(&self, show: impl FnOnce(&Status<'_>)) {
         match self.role {

@@ -35,7 +35,6 @@ use lanradio_core::site::room_settings::RoomValues;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::Channel;
-use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::time::Instant;
 
 /// A process, and what it has put out.
@@ -136,6 +135,7 @@ impl Host {
             events: None,
             http: None,
             quorum: flags.quorum,
+            peers: Vec::new(),
         };
         let target = Target {
             station: match flags.station {
@@ -145,17 +145,9 @@ impl Host {
             },
             passphrase: flags.passphrase.clone(),
         };
-        let volume = config.speaker.as_ref().map(|speaker| speaker.volume);
         let mut session = Session::new(system, &common, &target, name, now).unwrap();
         session.system.move_to(session.group);
         let mut services = Services::new(session, config, role, sources, parts).unwrap();
-        if let Some(volume) = volume {
-            services
-                .participant
-                .member
-                .engine
-                .set_volume(volume, MAX_VOLUME);
-        }
         services.begin();
         let mut host = Host {
             addr,

@@ -1,7 +1,10 @@
-//! The released public paths, mapped to the modules that hold them.
+//! The released public API, as re-exports and conversions.
 //!
-//! Programs written against a release must keep compiling, and `tests/released_paths.rs` names every path. The program itself
-//! never imports through this module.
+//! Programs written against a release must keep compiling, and `tests/released_paths.rs` names every path. Such programs build
+//! the structs with literals, so a released struct cannot gain a field. The program therefore has its own types, and never imports this
+//! module.
+
+pub mod app;
 
 pub use lanradio_media as media;
 pub use lanradio_wire as wire;
@@ -9,24 +12,6 @@ pub use lanradio_wire::time;
 
 #[doc(hidden)]
 pub use lanradio_core::{engine, playout};
-
-/// The commands and their configuration.
-pub mod app {
-    #[doc(inline)]
-    pub use crate::{
-        api::remotes,
-        console,
-        discovery::{describe, stations},
-        doctor,
-        doctor::devices,
-        error,
-        key::command as key,
-        network::{session, target},
-        output::writer as output,
-        runtime::commands::{bridge, listen, relay, send},
-        station::commands::{leader as control, page_address, queue, rooms},
-    };
-}
 
 /// The modules whose types appear in the configuration and errors of [`app`].
 #[doc(hidden)]

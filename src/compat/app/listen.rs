@@ -1,0 +1,128 @@
+//! The `listen` command. `examples/listen.rs` shows its use.
+
+use std::time::Duration;
+
+use super::console::{Adapter, Console};
+use super::session::CommonConfig;
+use crate::api::remotes::Remotes;
+use crate::error::AppError;
+use crate::network::target::Target;
+use crate::output::room::VolumeSettings;
+use crate::output::writer::OutputConfig;
+use crate::runtime::commands::listen::{self, Settings};
+use crate::runtime::config::SiteOptions;
+use lanradio_core::playout::player::BufferChoice;
+use lanradio_core::site::room_settings::DELAY;
+use lanradio_wire::room::MAX_VOLUME;
+use lanradio_wire::site::Value;
+
+/// The configuration of `listen`.
+#[derive(Clone, Debug)]
+pub struct ListenConfig {
+    /// The settings that all commands share.
+    pub common: CommonConfig,
+    /// Where the sound goes.
+    pub output: OutputConfig,
+    /// The volume, in per cent.
+    pub volume: u16,
+    /// Exit when the music ends.
+    pub once: bool,
+    /// Give up if nothing is heard in this time.
+    pub timeout: Option<Duration>,
+    /// The station's buffer, or this listener's own.
+    pub buffer: BufferChoice,
+    /// How much later than the other rooms to play, in microseconds.
+    pub delay_us: i64,
+    /// Take over if the leader drops out.
+    pub standby: bool,
+    /// The takeover priority among equally ready standbys; higher goes first.
+    pub priority: i16,
+    /// The memory for the copy of the music, in bytes.
+    pub cache_bytes: u64,
+}
+
+/// The settings for a room's maximum and initial volume.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Room {
+    /// The maximum volume in per cent, which no request can exceed.
+    pub most: u16,
+    /// Whether the volume is stored for the next run.
+    pub remembers: bool,
+    /// Whether the room starts at the configured volume instead of the stored one.
+    pub ignores_stored: bool,
+}
+
+impl Default for Room {
+    fn default() -> Room {
+        Room {
+            most: MAX_VOLUME,
+            remembers: false,
+            ignores_stored: true,
+        }
+    }
+}
+
+/// Listens until Ctrl-C or a failure, or with `once` until the music ends.
+///
+/// # Errors
+/// If the node cannot start, no station is heard in time, or the output fails.
+pub fn run(config: &ListenConfig, console: &mut dyn Console) -> Result<(), AppError> {
+    in_room(
+        config,
+        &Target::default(),
+        Room::default(),
+        &Remotes::default(),
+        console,
+    )
+}
+
+/// Like `run`, with a choice of station, remote controls, and a room whose volume is limited and remembered.
+///
+/// # Errors
+/// If the node cannot start, no station is heard in time, or the output fails.
+pub fn in_room(
+    config: &ListenConfig,
+    target: &Target,
+    room: Room,
+    remotes: &Remotes,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let mut site = room.site();
+    if config.delay_us != 0 {
+        site.room = site.room.with(&DELAY, Value::Number(config.delay_us));
+    }
+    let settings = Settings {
+        network: config.common.network(),
+        output: config.output.clone(),
+        volume: room.volume(config.volume),
+        once: config.once,
+        timeout: config.timeout,
+        buffer: config.buffer,
+        delay_us: config.delay_us,
+        standby: config.standby,
+        priority: config.priority,
+        cache_bytes: config.cache_bytes,
+        amplifier: None,
+        remotes: remotes.clone(),
+        site,
+    };
+    listen::run(settings, target, &mut Adapter(console))
+}
+
+impl Room {
+    pub(super) fn volume(self, percent: u16) -> VolumeSettings {
+        VolumeSettings {
+            percent,
+            max_percent: self.most,
+            remembers: self.remembers,
+            ignores_stored: self.ignores_stored,
+        }
+    }
+
+    pub(super) fn site(self) -> SiteOptions {
+        SiteOptions {
+            max_volume: (self.most < MAX_VOLUME).then_some(self.most),
+            ..SiteOptions::default()
+        }
+    }
+}
