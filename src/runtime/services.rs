@@ -373,14 +373,14 @@ impl<P: Platform> Services<P> {
             self.resident.exchange_songs(
                 &mut member.song_cache,
                 engine,
-                &mut member.library,
+                &mut member.frames,
                 kept_bytes,
                 now,
             );
         }
         let holdings = Holdings {
             node: member.engine.node(),
-            library: &member.library,
+            library: &member.frames,
             cache: member.song_cache.as_ref(),
         };
         self.library

@@ -79,7 +79,7 @@ impl Announcement {
 
     /// Whether a station must stay on air, or be founded, for this announcement. An upload needs one only once it has yielded audio.
     pub(crate) fn needs_station(&self, member: &Member) -> bool {
-        self.state == State::Proposing && (self.upload.is_none() || member.library.end(self.id) > 0)
+        self.state == State::Proposing && (self.upload.is_none() || member.frames.end(self.id) > 0)
     }
 
     /// Closes the microphone, because the speaker has finished.
@@ -129,7 +129,7 @@ impl Announcement {
             && self
                 .asked
                 .is_none_or(|(_, last)| now.since(last) >= RETRY_INTERVAL);
-        if needs_request && may_ask && member.library.end(self.id) > 0 {
+        if needs_request && may_ask && member.frames.end(self.id) > 0 {
             self.asked = Some((self.asked.map_or(now, |(first, _)| first), now));
             let change = Change::Announce {
                 voice: self.id,
@@ -214,28 +214,28 @@ impl Announcement {
         while self.frames.is_none() {
             match self.voice.packets.try_recv() {
                 Ok(packets) => {
-                    if !member.library.has(self.id) {
-                        member.library.begin(self.id);
+                    if !member.frames.has(self.id) {
+                        member.frames.begin(self.id);
                         if self.voice.microphone.is_some() {
                             member.note("speak now; press Ctrl-C when you have finished");
                         }
                     }
                     for packet in packets.map_err(AppError::Refused)? {
-                        member.library.push_to(self.id, &packet);
+                        member.frames.push_to(self.id, &packet);
                     }
                     // A recording comes in one piece, so its length is known before the leader is asked.
                     if self.voice.is_recording {
-                        self.frames = Some(member.library.end(self.id));
+                        self.frames = Some(member.frames.end(self.id));
                     }
                 }
                 Err(TryRecvError::Empty) => break,
-                Err(TryRecvError::Disconnected) => self.frames = Some(member.library.end(self.id)),
+                Err(TryRecvError::Disconnected) => self.frames = Some(member.frames.end(self.id)),
             }
         }
         if self
             .voice
             .microphone
-            .take_if(|_| member.library.end(self.id) >= MAX_VOICE_FRAMES)
+            .take_if(|_| member.frames.end(self.id) >= MAX_VOICE_FRAMES)
             .is_some()
         {
             member.warn("the announcement reached its limit of ten minutes; to speak for longer, use lanradio send --input");

@@ -14,6 +14,7 @@ mod requests;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use crate::api::remotes::Control;
 use crate::api::request::{Done, PreparedResponse, Reply};
@@ -134,20 +135,21 @@ pub(crate) struct MemberConfig {
     pub(crate) seed: u64,
 }
 
-/// A node's protocol engine, together with the audio that it holds.
+/// An [`Engine`] plus the audio that it only refers to. Unlike a `Participant`, it is the same for every command.
 pub(crate) struct Member {
     pub(crate) engine: Engine,
-    pub(crate) library: Library,
+    /// The encoded frames and artwork of the songs that this node holds in memory.
+    pub(crate) frames: Library,
     /// The music that people can choose from.
     pub(crate) site_library: SiteLibrary,
     /// The node offers `--library` folders, so it does not exit when its own music is over.
-    pub(crate) keeps_running: bool,
+    pub(super) keeps_running: bool,
     /// Renders live sound and announcements.
     pub(crate) mixer: RefCell<Mixer>,
     /// The files from which this node's own songs are encoded, except those that it looks up in `site_library`.
     pub(crate) files: BTreeMap<EntryId, Item>,
     /// The encodings that this node has produced. Each is dropped once the node no longer needs it.
-    pub(crate) encodings: BTreeSet<TrackId>,
+    pub(super) encodings: BTreeSet<TrackId>,
     pub(crate) network: Network,
     /// The songs on disk; `None` unless the node is resident.
     pub(crate) song_cache: Option<SongCache>,
@@ -179,7 +181,7 @@ impl Member {
         }
         Member {
             engine,
-            library: Library::new(config.cache_bytes),
+            frames: Library::new(config.cache_bytes),
             site_library: config.site_library,
             keeps_running: config.keeps_running,
             mixer: RefCell::default(),
@@ -202,12 +204,12 @@ impl Member {
 
     pub(crate) fn handle_timeout(&mut self, now: Instant) {
         self.engine
-            .handle_timeout(now, &Desk(&self.library, &self.mixer));
+            .handle_timeout(now, &Desk(&self.frames, &self.mixer));
     }
 
     pub(crate) fn handle_short_turn(&mut self, now: Instant) -> bool {
         self.engine
-            .handle_short_turn(now, &Desk(&self.library, &self.mixer))
+            .handle_short_turn(now, &Desk(&self.frames, &self.mixer))
     }
 
     /// Carries out an output of the engine's node. Returns the events whose meaning depends on the command.
@@ -248,7 +250,7 @@ impl Member {
         self.free_memory();
         let catalog = self.site_library.catalog();
         self.artwork
-            .refresh(self.engine.node(), &mut self.library, &catalog);
+            .refresh(self.engine.node(), &mut self.frames, &catalog);
         self.report_copies();
     }
 
@@ -262,6 +264,12 @@ impl Member {
         statistics.add_reasons(self.engine.node().rejected());
         statistics.add_reasons(&self.network.refusals);
         statistics
+    }
+
+    /// The station's buffer, or the configured one until that is known.
+    pub(super) fn buffer(&self) -> Duration {
+        let node = self.engine.node();
+        node.station_buffer().unwrap_or(node.config().buffer)
     }
 
     /// A fresh number, by which the leader recognises a repeated command.

@@ -18,61 +18,37 @@ mod keys;
 mod leaving;
 mod picks;
 mod quorum;
+mod reporter;
+mod role;
 mod sources;
-mod status_report;
+mod status_line;
 mod symptoms;
 mod waiting;
 
 use std::time::Duration;
 
 use super::member::{Member, Output};
+use crate::console::Status;
 use crate::debug::{Flaw, has_flaw};
 use crate::error::AppError;
 use crate::output::speaker::SpeakerState;
 use crate::station::bitrate::StationBitrate;
 use lanradio_core::engine::Datagram;
-use lanradio_core::playout::recent::Recent;
 use lanradio_core::station::node::HEARTBEAT;
 use lanradio_core::station::queue::EntryId;
+use lanradio_wire::FRAME;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FRAME, StationId};
 
 use adding::Audience;
 pub use adding::Place;
 pub(crate) use bridging::BridgeSide;
+use reporter::Reporter;
+pub(crate) use role::Role;
 pub(crate) use sources::Sources;
-use status_report::Reported;
+use status_line::StatusLine;
 
 const SECOND: Duration = Duration::from_secs(1);
-
-/// The command that a participant runs.
-pub(crate) enum Role {
-    /// `listen` and `relay`.
-    Listen {
-        /// Exit when the station ends.
-        once: bool,
-        /// Give up if nothing is heard in this time.
-        timeout: Option<Duration>,
-    },
-    /// `send`.
-    Send,
-    /// `add`, which leaves once other nodes hold its songs.
-    Add(Place),
-    /// `announce`, which leaves once its announcement has played.
-    Announce,
-    /// A node without a speaker that plays only from the library: a host, or `send --library` without files.
-    Library,
-    /// One side of `bridge`.
-    Bridge(Box<BridgeSide>),
-}
-
-impl Role {
-    /// Whether the command brings audio of its own.
-    pub(crate) fn sends(&self) -> bool {
-        matches!(self, Role::Send | Role::Add(_) | Role::Announce)
-    }
-}
 
 /// The stage of a command's life.
 enum Phase {
@@ -90,7 +66,7 @@ enum Phase {
     Done(Result<(), AppError>),
 }
 
-/// The state machine of a running command.
+/// A [`Member`] plus what depends on the command: its sources of sound, its reports, and when it ends.
 pub(crate) struct Participant {
     pub(crate) member: Member,
     /// The loudspeaker as the runtime last saw it; `None` without one.
@@ -109,8 +85,6 @@ pub(crate) struct Participant {
     next_tick: Instant,
     /// When this node first saw the station paused and silent.
     paused_at: Option<Instant>,
-    /// The counters may have grown because of sleep since the last report.
-    is_waking: bool,
     /// When the computer last woke from sleep, or the process started.
     woke_at: Instant,
     /// When the last of this node's own music was sent.
@@ -121,12 +95,12 @@ pub(crate) struct Participant {
     has_heard: bool,
     /// Why the station that was heard last went off air.
     end_reason: Option<EndReason>,
-    /// The station that was last sent a report.
-    tuned_to: Option<StationId>,
-    /// The counters of the last ten seconds.
-    recent: Recent,
     progress: symptoms::Progress,
-    reported: Reported,
+    reporter: Reporter,
+    status_line: StatusLine,
+    hints: waiting::Hints,
+    /// The final counters are due once the player is flushed.
+    final_stats_due: bool,
     bitrate: StationBitrate,
     /// The latest time that was passed in.
     now: Instant,
@@ -149,7 +123,7 @@ impl Participant {
         Participant {
             audience: Audience::of(&role, now),
             idle_pause: Default::default(),
-            reported: Reported::new(max_buffer, &mut member),
+            reporter: Reporter::new(max_buffer, &mut member),
             member,
             speaker: None,
             has_site_peers: false,
@@ -160,14 +134,14 @@ impl Participant {
             knows_stations_at: now + HEARTBEAT,
             next_tick: started + SECOND,
             paused_at: None,
-            is_waking: false,
             woke_at: now,
             own_end: None,
             needed_by: None,
             has_heard: false,
             end_reason: None,
-            tuned_to: None,
-            recent: Recent::default(),
+            status_line: StatusLine::default(),
+            hints: Default::default(),
+            final_stats_due: false,
             progress: Default::default(),
             bitrate: StationBitrate::default(),
             now,
@@ -182,7 +156,7 @@ impl Participant {
             Role::Bridge(side) => side.handle_datagram(datagram, member, now),
             _ => member
                 .engine
-                .handle_datagram(datagram, &mut member.library, now),
+                .handle_datagram(datagram, &mut member.frames, now),
         }
     }
 
@@ -206,7 +180,7 @@ impl Participant {
         if let Role::Bridge(side) = &mut self.role {
             side.handle_timeout(&mut self.member, now);
         } else {
-            self.report_when_tuned_in();
+            self.with_reporter(Reporter::report_when_tuned_in);
         }
         self.member.handle_timeout(now);
     }
@@ -318,6 +292,22 @@ impl Participant {
             .fold(self.next_tick, Instant::min)
     }
 
+    /// Passes the status line to `show`, if there is one.
+    pub(crate) fn show_status(&self, show: impl FnOnce(&Status<'_>)) {
+        let member = &self.member;
+        let sync_us = reporter::in_step(member, self.speaker).map(|in_step| in_step.error_us);
+        match self.role {
+            Role::Bridge(_) => {}
+            // The line would be in the way of the shell's prompt after a second Ctrl-C.
+            _ if member.engine.node().is_leaving() => {}
+            _ if self.is_off() => {}
+            _ if self.role.sends() => {
+                StatusLine::show_sending(member, &self.sources, sync_us, show)
+            }
+            _ => self.status_line.show_listening(member, sync_us, show),
+        }
+    }
+
     /// Whether a media packet must wake the runtime, instead of waiting in its socket for the next turn.
     pub(crate) fn is_media_urgent(&self) -> bool {
         matches!(self.role, Role::Bridge(_)) || self.member.engine.is_media_urgent()
@@ -361,7 +351,7 @@ impl Participant {
         if self.role.sends() {
             self.tick();
         } else {
-            self.reported.final_stats_due = true;
+            self.final_stats_due = true;
         }
         if let Phase::Done(Ok(())) = self.phase {
             self.member.engine.say_goodbye();
@@ -384,8 +374,8 @@ impl Participant {
     /// Runs once all outputs are taken: does the periodic work, and decides whether the command ends.
     fn advance(&mut self) {
         if self.is_done() {
-            if std::mem::take(&mut self.reported.final_stats_due) {
-                self.report_stats();
+            if std::mem::take(&mut self.final_stats_due) {
+                self.with_reporter(|_, cx| reporter::report_stats(cx));
             }
             return;
         }
@@ -419,10 +409,36 @@ impl Participant {
         self.member.tick();
         match &mut self.role {
             Role::Bridge(side) => side.tick(&mut self.member, self.now),
-            _ => self.report_every_second(),
+            _ => {
+                self.give_hints();
+                self.with_reporter(Reporter::handle_tick);
+                self.remind_of_leaving();
+            }
         }
         self.keep_device_open();
         self.member.emit(Output::Tick);
+    }
+
+    fn give_hints(&mut self) {
+        match self.role {
+            Role::Send => self.hints.report_unheard(&mut self.member),
+            Role::Listen { .. } if !self.has_heard && !self.is_off() => {
+                let waited = self.now.since(self.started);
+                self.hints.report_waiting(waited, &mut self.member);
+            }
+            _ => {}
+        }
+    }
+
+    fn with_reporter(&mut self, report: impl FnOnce(&mut Reporter, &mut reporter::Context<'_>)) {
+        let mut cx = reporter::Context {
+            member: &mut self.member,
+            role: &self.role,
+            sources: &self.sources,
+            speaker: self.speaker,
+            now: self.now,
+        };
+        report(&mut self.reporter, &mut cx);
     }
 
     /// Ends a sender without a passphrase if a station with one is on air. The exception is a sender with a site of its own, because the
@@ -456,11 +472,5 @@ impl Participant {
     /// Whether this is a room that was turned off, and so waits for no station.
     fn is_off(&self) -> bool {
         matches!(self.role, Role::Listen { .. }) && !self.member.engine.plays()
-    }
-
-    /// The station's buffer, or the configured one until that is known.
-    fn buffer(&self) -> Duration {
-        let node = self.member.engine.node();
-        node.station_buffer().unwrap_or(node.config().buffer)
     }
 }

@@ -165,7 +165,7 @@ fn uploaded_announcements_speak_in_turn_and_add_no_listeners() {
         mixed(&world, room)
     );
     assert!(world[room].says("the announcement was cancelled"));
-    assert_eq!(world[room].member().library.bytes_held(), 0);
+    assert_eq!(world[room].member().frames.bytes_held(), 0);
 }
 
 #[test]

@@ -68,7 +68,7 @@ fn loop_that_exceeds_the_memory_outlives_its_sender_under_a_plain_leader_and_aft
     world.kill(sender);
     assert_two_laps(&mut world, plain, &songs);
     assert!(world[plain].member().engine.node().term().is_some());
-    assert!(world[keeper].member().library.bytes_held() < 2 * MEMORY_BYTES);
+    assert!(world[keeper].member().frames.bytes_held() < 2 * MEMORY_BYTES);
 
     for id in [plain, keeper] {
         world.kill(id);

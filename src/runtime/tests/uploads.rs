@@ -146,7 +146,7 @@ fn long_upload_plays_to_its_end_on_a_lone_listener_without_standby() {
         assert_eq!(world[room].runs()[round - 1..], [("song", 0, seconds * 50)]);
         assert_eq!(world[room].events("off_air").len(), round);
         assert!(!upload.has_file());
-        assert_eq!(world[room].member().library.bytes_held(), 0);
+        assert_eq!(world[room].member().frames.bytes_held(), 0);
     }
     assert_eq!(world[room].warnings(), [""; 0]);
 }

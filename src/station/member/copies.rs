@@ -170,7 +170,7 @@ impl Member {
                 }
             };
             for (k, packet) in (block.first..).zip(&block.packets) {
-                match self.library.keep(track, k, packet) {
+                match self.frames.keep(track, k, packet) {
                     Kept::New => has_new_frames = true,
                     Kept::Full => {
                         self.report_full();
@@ -188,7 +188,7 @@ impl Member {
             let text = format!(
                 "the cache is full at {} MiB: this computer cannot copy the rest of the music, or play it if the sender \
                  drops out (raise --cache)",
-                self.library.budget_bytes() >> 20
+                self.frames.budget_bytes() >> 20
             );
             self.warn(text);
         }
@@ -198,15 +198,13 @@ impl Member {
     fn report_copy(&mut self, entry: &Entry) {
         let encoding = entry.encoding;
         let frames = entry.frames();
-        let held = self.library.held(encoding);
+        let held = self.frames.held(encoding);
         if self.copies.reported.get(&encoding) == Some(&(held, frames)) {
             return;
         }
         let complete = frames.is_some_and(|frames| held >= frames);
         if let Some(finished) = entry.finished().filter(|finished| held >= finished.frames)
-            && !self
-                .library
-                .verify(encoding, finished.frames, finished.hash)
+            && !self.frames.verify(encoding, finished.frames, finished.hash)
         {
             self.engine.count_rejected("track_digest");
             return self.warn("the copy of a song is damaged; copying it again");
@@ -215,9 +213,9 @@ impl Member {
         self.notify(Notice::Replica {
             track: entry.id.into(),
             held,
-            total: frames.unwrap_or(self.library.end(encoding)),
+            total: frames.unwrap_or(self.frames.end(encoding)),
             complete,
-            bytes: self.library.bytes(encoding),
+            bytes: self.frames.bytes(encoding),
         });
     }
 
@@ -234,13 +232,13 @@ impl Member {
         {
             let frames = entry
                 .frames()
-                .unwrap_or_else(|| self.library.end(entry.encoding))
+                .unwrap_or_else(|| self.frames.end(entry.encoding))
                 .max(1);
             total += frames;
             held += if entry.is_encoded_by(node.config().node) {
                 frames
             } else {
-                self.library.held(entry.encoding).min(frames)
+                self.frames.held(entry.encoding).min(frames)
             };
         }
         (held * 100)

@@ -20,15 +20,15 @@ impl Member {
     /// Starts an encoding of one of this node's songs, and returns its id. `None` if the song is gone.
     pub(crate) fn begin_encoding(&mut self, song: EntryId) -> Option<TrackId> {
         let encoding = self.engine.begin_encoding(song)?;
-        self.library.drop_tracks([encoding], 0);
-        self.library.begin(encoding);
+        self.frames.drop_tracks([encoding], 0);
+        self.frames.begin(encoding);
         self.encodings.insert(encoding);
         Some(encoding)
     }
 
     /// Drops the packets of an encoding. Its song is encoded afresh if its turn comes again.
     pub(crate) fn drop_encoding(&mut self, encoding: TrackId) {
-        self.library.drop_tracks([encoding], 0);
+        self.frames.drop_tracks([encoding], 0);
         self.encodings.remove(&encoding);
         self.engine.handle_encoder(encoding, EncoderEvent::Dropped);
     }
@@ -37,28 +37,28 @@ impl Member {
     /// caller should wait for the disk instead of encoding the song.
     pub(crate) fn recall(&mut self, song: EntryId, ready: u64) -> bool {
         let cached = self.song_cache.as_mut().zip(self.engine.node().song(song));
-        cached.is_some_and(|(cache, entry)| cache.recall(entry, ready, &self.library))
+        cached.is_some_and(|(cache, entry)| cache.recall(entry, ready, &self.frames))
     }
 
     /// Whether this node holds all of a finished song, with its joints.
     pub(crate) fn holds_all_of(&self, entry: &Entry) -> bool {
         let is_held = |(asset, length): (Asset, Option<u64>)| {
-            length.is_some_and(|length| asset.held_from(0, &self.library) >= length)
+            length.is_some_and(|length| asset.held_from(0, &self.frames) >= length)
         };
         entry.is_whole() && entry.assets().all(is_held)
     }
 
     /// The cache size up to which nothing that may be needed again is evicted.
     pub(crate) fn kept_bytes(&self) -> u64 {
-        KEPT_BYTES.min(self.library.budget_bytes() / 10 * 9)
+        KEPT_BYTES.min(self.frames.budget_bytes() / 10 * 9)
     }
 
     /// Whether another frame fits.
     pub(crate) fn has_room(&mut self) -> bool {
-        if self.library.is_full() {
+        if self.frames.is_full() {
             self.evict();
         }
-        !self.library.is_full()
+        !self.frames.is_full()
     }
 
     /// Drops an encoding whose beginning was evicted, as soon as its remainder is off air, so that its song is encoded afresh.
@@ -84,10 +84,10 @@ impl Member {
         self.forget_files();
         if let Some(mut needed) = self.engine.node().needed_encodings() {
             needed.extend(self.engine.node().history().encodings());
-            self.library
+            self.frames
                 .drop_tracks(self.encodings.difference(&needed).copied(), 0);
             self.encodings.retain(|encoding| needed.contains(encoding));
-            self.library.retain(|track| needed.contains(&track));
+            self.frames.retain(|track| needed.contains(&track));
         }
     }
 
@@ -104,18 +104,18 @@ impl Member {
             .spans_from(from)
             .filter_map(|span| span.asset());
         let scheduled: Vec<TrackId> = scheduled.map(Asset::id).collect();
-        self.library.retain(|track| scheduled.contains(&track));
+        self.frames.retain(|track| scheduled.contains(&track));
         if let Some((Asset::Audio(track), frame)) = node.plan().timeline.packet_at(from)
             && !self.encodings.contains(&track)
         {
-            self.library.forget_before(track, frame);
+            self.frames.forget_before(track, frame);
         }
     }
 
     /// Evicts the least needed encodings until the cache is within its target size.
     fn evict(&mut self) {
         let kept = self.kept_bytes();
-        if self.library.bytes_held() <= kept {
+        if self.frames.bytes_held() <= kept {
             return;
         }
         let node = self.engine.node();
@@ -127,25 +127,25 @@ impl Member {
                 .history()
                 .encodings()
                 .filter(|track| !needed.contains(track));
-            for encoding in self.library.drop_tracks(removed, kept) {
+            for encoding in self.frames.drop_tracks(removed, kept) {
                 self.encodings.remove(&encoding);
             }
         }
         let mut spare = node.dispensable(|song| self.can_encode(song));
         // A song whose beginning is gone cannot be replayed anyway, so it precedes the others.
-        spare.sort_by_key(|track| self.library.held_from(*track, 0) > 0);
-        for encoding in self.library.drop_tracks(spare, kept) {
+        spare.sort_by_key(|track| self.frames.held_from(*track, 0) > 0);
+        for encoding in self.frames.drop_tracks(spare, kept) {
             let song = self.engine.node().plan().queue().by_encoding(encoding);
             if song.is_some_and(|song| self.has_file(song.id)) {
                 self.drop_encoding(encoding);
             }
         }
-        if self.library.bytes_held() > kept {
+        if self.frames.bytes_held() > kept {
             self.forget_played_part();
         }
-        if self.library.is_full() {
-            let early = self.engine.node().copied_too_early(&self.library);
-            self.library.drop_tracks(early, kept);
+        if self.frames.is_full() {
+            let early = self.engine.node().copied_too_early(&self.frames);
+            self.frames.drop_tracks(early, kept);
         }
     }
 
@@ -156,18 +156,18 @@ impl Member {
         let Some(span) = plan.timeline.spans_from(position).next() else {
             return;
         };
-        let is_half_full = self.library.bytes_held() > self.library.budget_bytes() / 2;
+        let is_half_full = self.frames.bytes_held() > self.frames.budget_bytes() / 2;
         // A resident can store only a whole song.
         let is_spare = !plan.queue().is_looped() && (self.song_cache.is_none() || is_half_full);
         if (is_spare || span.end().is_none() && is_half_full)
             && let Some((Asset::Audio(encoding), played)) =
                 span.packet_at(position.minus(KEPT_FRAMES))
         {
-            self.library.forget_before(encoding, played);
+            self.frames.forget_before(encoding, played);
             let has_file = span.entry().is_some_and(|song| self.has_file(song));
             if has_file
                 && self.encodings.contains(&encoding)
-                && self.library.held_from(encoding, 0) == 0
+                && self.frames.held_from(encoding, 0) == 0
             {
                 self.truncated = Some((encoding, played));
             }

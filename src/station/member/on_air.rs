@@ -22,7 +22,7 @@ impl Member {
     pub(super) fn on_air(&self, wanted: GetOnAir, now: Instant) -> Option<OnAir> {
         let node = self.engine.node();
         let plan = node.plan();
-        let desk = Desk(&self.library, &self.mixer);
+        let desk = Desk(&self.frames, &self.mixer);
         // The player continues for one buffer after the station has ended, and needs no plan.
         let player = self
             .engine

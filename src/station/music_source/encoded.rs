@@ -118,7 +118,7 @@ impl MusicSource {
         let Some((radio, old)) = active.current.filter(|_| active.is_endless) else {
             return;
         };
-        let frames = member.library.end(old);
+        let frames = member.frames.end(old);
         let is_due = frames >= crate::debug::recording_frames().unwrap_or(RECORDING_FRAMES);
         // A leader of an earlier release cannot tell a new encoding from the old one.
         if !is_due || member.engine.node().plan().is_released() {
@@ -198,7 +198,7 @@ impl MusicSource {
             encoded => encoded,
         };
         let engine = &mut member.engine;
-        let library = &mut member.library;
+        let library = &mut member.frames;
         match (encoded, active.encoding()) {
             (
                 Encoded::Track {
@@ -226,7 +226,7 @@ impl MusicSource {
                 active.previous = active.encoding();
                 active.current = Some((song, encoding));
                 active.next = None;
-                let cover = cover.and_then(|cover| member.library.keep_picture(&cover));
+                let cover = cover.and_then(|cover| member.frames.keep_picture(&cover));
                 member
                     .engine
                     .handle_encoder(encoding, EncoderEvent::Labelled(album, cover));
@@ -401,7 +401,7 @@ impl MusicSource {
             member
                 .engine
                 .handle_encoder(encoding, EncoderEvent::Dropped);
-        } else if let Some((frames, hash)) = member.library.finish_track(encoding) {
+        } else if let Some((frames, hash)) = member.frames.finish_track(encoding) {
             // A pipe cannot be read again, so what has come through it is kept.
             member.engine.handle_encoder(
                 encoding,

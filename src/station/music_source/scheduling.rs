@@ -148,7 +148,7 @@ impl MusicSource {
             node.current_song()
                 .is_some_and(|(on_air, _)| on_air.song() == Some(song))
         };
-        Some(match node.ready_to(encoding, &member.library)? {
+        Some(match node.ready_to(encoding, &member.frames)? {
             _ if self.is_urgent || self.uploads.is_awaited(song) => FULL_SPEED,
             _ if node.seek_target().is_some() && is_on_air() => FULL_SPEED,
             ..WHOLE_SONG if is_on_air() => FULL_SPEED,
@@ -180,7 +180,7 @@ impl MusicSource {
         let job = member
             .engine
             .node()
-            .next_to_encode(&member.library, fallback, is_read);
+            .next_to_encode(&member.frames, fallback, is_read);
         let job = job.filter(|job| {
             self.encoders
                 .iter()
@@ -285,7 +285,7 @@ impl MusicSource {
             .listing
             .as_ref()
             .is_some_and(|listing| listing.is_scanning() && listing.pipe.is_none());
-        if may_follow && last.and_then(|last| node.ready_to(last, &member.library)) >= Some(AT_ONCE)
+        if may_follow && last.and_then(|last| node.ready_to(last, &member.frames)) >= Some(AT_ONCE)
         {
             return;
         }

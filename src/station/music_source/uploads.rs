@@ -251,7 +251,7 @@ impl Uploaded {
             return;
         };
         let engine = &mut member.engine;
-        let library = &member.library;
+        let library = &member.frames;
         let Some(entry) = engine.node().plan().queue().get(self.id) else {
             if matches!(*stage, Stage::Queueing { since } if now.since(since) > QUEUE_TIMEOUT) {
                 reply.fail(NOT_QUEUED);

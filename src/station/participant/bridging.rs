@@ -52,7 +52,7 @@ impl BridgeSide {
         }
         let crossing = member
             .engine
-            .handle_at_bridge(datagram, message, &mut member.library, now);
+            .handle_at_bridge(datagram, message, &mut member.frames, now);
         if let Some(crossing) = crossing {
             member.emit(Output::Crossing(crossing));
         }

@@ -78,7 +78,7 @@ impl Participant {
             Decision::TunedIn { first } => self.report_tuned_in(first.0),
             _ if self.role.sends() => {}
             Decision::Track(track) => {
-                self.reported.title = sanitize(&title_of(&track.title, &track.artist));
+                self.status_line.handle_track(&track.title, &track.artist);
                 self.report_track(&track.title, &track.artist, track.first);
             }
             &Decision::Leader { term, reason } => {
@@ -116,9 +116,9 @@ impl Participant {
         match &decision {
             &ForeignDecision::OnAir { source, from } => {
                 self.has_heard = true;
-                self.reported.foreign_title = format!("stream from {from}");
-                self.member
-                    .note(format!("now playing: {}", self.reported.foreign_title));
+                let title = format!("stream from {from}");
+                self.member.note(format!("now playing: {title}"));
+                self.status_line.handle_foreign_stream(title);
                 self.member.notify(Notice::OnAir {
                     station: source,
                     term: None,
@@ -225,7 +225,7 @@ impl Participant {
                     artist,
                     nodes,
                     other_computers: addrs.len(),
-                    is_first: !std::mem::replace(&mut self.reported.song_copied, true),
+                    is_first: self.reporter.handle_song_copied(),
                 });
             }
             Event::Found => member.note(
@@ -273,7 +273,7 @@ impl Participant {
     }
 
     fn report_joined(&mut self, leader: &str, song: &str, station: StationId, addr: SocketAddr) {
-        let buffer = self.buffer();
+        let buffer = self.member.buffer();
         if self.sources.live.is_some() && self.member.engine.node().config().buffer < buffer {
             self.member.warn(format!(
                 "the station keeps its buffer of {} ms; for less delay, pass --buffer to the lanradio send that \

@@ -34,7 +34,7 @@ impl Participant {
         if now >= self.next_tick.max(self.woke_at) + SLEPT_AFTER {
             self.woke_at = now;
             self.member.engine.handle_wake(now);
-            self.is_waking = self.member.engine.selector().player().is_some();
+            self.reporter.handle_wake(&self.member);
         }
     }
 }

@@ -1,7 +1,11 @@
 //! How a node leaves its station: on request, or after its own music.
 
+use std::time::Duration;
+
 use super::{Participant, Phase, SECOND};
 
+/// How often a node that is waiting to leave reminds the user why.
+const REMIND_EVERY: Duration = Duration::from_secs(10);
 const HANDING_OVER: &str = "another computer takes over as soon as it has all of the music; press Ctrl-C again to leave now, or run lanradio stop \
  to end the music in all rooms of the station";
 
@@ -21,7 +25,8 @@ impl Participant {
         };
         if waits {
             let reason = self
-                .still_to_copy()
+                .sources
+                .still_to_copy(&self.member)
                 .map_or_else(String::new, |reason| reason + "; ");
             let remedy = if leads {
                 HANDING_OVER
@@ -29,6 +34,22 @@ impl Participant {
                 "press Ctrl-C again to leave now"
             };
             self.member.note(format!("{reason}{remedy}"));
+        }
+    }
+
+    /// Reminds the user why this node has not left yet. Call it once a second.
+    pub(super) fn remind_of_leaving(&mut self) {
+        if let Phase::Leaving { reminded_at, .. } = &mut self.phase
+            && self.now.since(*reminded_at) >= REMIND_EVERY
+            && self.member.engine.node().is_leaving()
+        {
+            *reminded_at = self.now;
+            let reason = self.sources.still_to_copy(&self.member);
+            let reason = reason
+                .as_deref()
+                .unwrap_or("the other computers are not ready yet");
+            self.member
+                .note(format!("{reason}; press Ctrl-C again to leave now"));
         }
     }
 
@@ -47,7 +68,7 @@ impl Participant {
             && (node.has_followed_to_own_end() || leads)
             && !self.is_needed_by_picks();
         self.own_end = is_over.then(|| self.own_end.unwrap_or(self.now));
-        let heard_after = self.buffer() + SECOND;
+        let heard_after = self.member.buffer() + SECOND;
         if self
             .own_end
             .is_some_and(|since| self.now.since(since) >= heard_after)

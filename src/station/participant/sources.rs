@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use crate::error::AppError;
+use crate::monitor::health_details::clock;
 use crate::sources::encoder::Encoding;
 use crate::sources::upload::uploads::{Place, Upload};
 use crate::sources::workers::{Threads, Workers};
@@ -39,6 +40,15 @@ impl Sources {
     /// The sources of a command that sends only what is uploaded to it.
     pub(crate) fn for_uploads(encoding: Encoding) -> Sources {
         Sources::new(encoding, Rc::new(Threads))
+    }
+
+    /// Describes the music that would be lost if this node left now, if any.
+    pub(super) fn still_to_copy(&self, member: &Member) -> Option<String> {
+        if self.music.is_open() {
+            return Some("not all songs have been copied yet".into());
+        }
+        let music = member.engine.node().unsafe_music(&member.frames);
+        (!music.is_zero()).then(|| format!("{} of music has not been copied yet", clock(music)))
     }
 
     pub(super) fn handle_upload(&mut self, upload: Upload, member: &mut Member) {

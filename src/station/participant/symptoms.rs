@@ -45,7 +45,7 @@ impl Participant {
             if let Some(majority) = quorum::suggestion(engine.node(), self.now) {
                 symptoms.push(Symptom::about(Cause::QuorumTooLow, &majority.to_string()));
             }
-            if self.reported.unavailable.songs > 0 {
+            if self.reporter.has_unavailable_songs() {
                 symptoms.push(Cause::SongsUnavailable.into());
             }
             symptoms.extend(engine.attendance().missing(self.now).map(|absence| {
