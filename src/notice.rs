@@ -2,6 +2,7 @@
 //!
 //! Nodes emit a [`Notice`] and know neither destination, so a line and its event cannot drift apart.
 
+mod device;
 mod merge;
 mod timetable;
 
@@ -15,12 +16,16 @@ use crate::monitor::health_details::clock;
 use crate::monitor::problem::Problem;
 use crate::monitor::stats::{StatsState, stats_json};
 use crate::monitor::status::{Missing, Unavailable};
+pub use device::DeviceNews;
+pub(crate) use device::DeviceState;
 use lanradio_core::playout::Statistics;
 use lanradio_core::station::attendance::Change;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::terminal::sanitize;
+use lanradio_wire::control::EndReason;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::SpeakerId;
+use lanradio_wire::site::clip::Outcome;
 use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
 pub(crate) use merge::Merge;
 pub(crate) use timetable::TimetableNotice;
@@ -63,7 +68,7 @@ pub(crate) enum Notice {
         first_frame: FrameIndex,
     },
     OffAir {
-        reason: &'static str,
+        reason: EndReason,
     },
     /// Playback has ended for lack of a quorum. Scripts get this as `off_air`.
     QuorumLost,
@@ -107,7 +112,8 @@ pub(crate) enum Notice {
     /// An announcement to this room has begun or ended.
     Clip {
         id: TrackId,
-        state: &'static str,
+        /// `None` while it plays.
+        outcome: Option<Outcome>,
     },
     /// An announcement that this node made to chosen rooms is over.
     Announced {
@@ -200,7 +206,7 @@ impl Notice {
             Notice::Track { title, artist, .. } => {
                 Note(format!("now playing: {}", title_of(title, artist)))
             }
-            Notice::OffAir { reason } => Note(off_air(reason).into()),
+            Notice::OffAir { reason } => Note(off_air(*reason).into()),
             Notice::QuorumLost => Note("off air until enough nodes are connected for the quorum".into()),
             Notice::Merged(merge) => Note(merge.line()),
             Notice::Problem { problem, is_active: true } => Detail(problem.in_words()),
@@ -234,7 +240,7 @@ impl Notice {
                 let text = format!("{}: copied to {holders}", title_of(title, artist));
                 if *is_first { Note(text) } else { Detail(text) }
             }
-            Notice::Device { news, was_missing, remedy } => device_line(news, *was_missing, remedy),
+            Notice::Device { news, was_missing, remedy } => news.line(*was_missing, remedy),
             Notice::Relay { mount, failure: None } => Note(format!("relaying to http://{mount}")),
             Notice::Attendance(change) => attendance_line(change, wall),
             Notice::Covering { frame } => {
@@ -290,8 +296,11 @@ impl Notice {
                 "track",
                 json!({ "title": title, "artist": artist, "album": album, "cover": cover, "first_frame": first_frame.0 }),
             ),
-            Notice::OffAir { reason } => ("off_air", json!({ "reason": reason })),
-            Notice::QuorumLost => ("off_air", json!({ "reason": "source_lost" })),
+            Notice::OffAir { reason } => ("off_air", json!({ "reason": reason.as_str() })),
+            Notice::QuorumLost => (
+                "off_air",
+                json!({ "reason": EndReason::SourceLost.as_str() }),
+            ),
             Notice::Paused(paused) => ("paused", json!({ "paused": paused })),
             Notice::Unavailable { now, .. } => ("unavailable", json!(now)),
             Notice::Volume(volume) => (
@@ -331,7 +340,10 @@ impl Notice {
                 ("problem", fields)
             }
             Notice::Timetable(notice) => notice.event(),
-            Notice::Clip { id, state } => ("clip", json!({ "id": id.to_string(), "state": state })),
+            Notice::Clip { id, outcome } => {
+                let state = outcome.map_or("playing", Outcome::as_str);
+                ("clip", json!({ "id": id.to_string(), "state": state }))
+            }
             Notice::Announced {
                 id,
                 played,
@@ -400,35 +412,14 @@ impl Notice {
     }
 }
 
-fn off_air(reason: &str) -> &'static str {
+fn off_air(reason: EndReason) -> &'static str {
     match reason {
-        "ended" => "off air: the music is over",
-        "stopped" => "off air: somebody has stopped the music",
-        "left" => "off air: the sender has left, and no other computer has taken over",
-        "source_lost" => {
+        EndReason::Ended => "off air: the music is over",
+        EndReason::Stopped => "off air: somebody has stopped the music",
+        EndReason::Left => "off air: the sender has left, and no other computer has taken over",
+        EndReason::SourceLost => {
             "off air: the sender is gone, and no other computer has a copy of the rest"
         }
-        _ => "off air",
-    }
-}
-
-fn device_line(news: &DeviceNews, was_missing: bool, remedy: &str) -> Line {
-    let name = &news.name;
-    match news.state {
-        "waiting" => Line::Warning(format!(
-            "no sound: {}; playback starts as soon as this is fixed ({remedy})",
-            news.reason.as_deref().unwrap_or(name)
-        )),
-        "lost" => Line::Warning(format!(
-            "no sound: the sound device {name} is gone; playback resumes as soon as the device is back"
-        )),
-        _ => match &news.reason {
-            Some(reason) => Line::Warning(format!(
-                "{reason}; playing on {name} instead (to choose a device, see `lanradio devices` and --output)"
-            )),
-            None if was_missing => Line::Note(format!("there is sound again, on {name}")),
-            None => Line::Detail(format!("playing on {name}")),
-        },
     }
 }
 
@@ -463,15 +454,4 @@ fn attendance_event(change: &Change, wall: Clock) -> (&'static str, Value) {
         Change::Missing(absence) => ("missing", json!(Missing::of(absence, wall))),
         Change::Back(absence) => ("returned", json!(Missing::of(absence, wall))),
     }
-}
-
-/// A change of the device that is reported to users and scripts, as the `device` event.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DeviceNews {
-    /// `opened`, `lost` or `waiting`.
-    pub state: &'static str,
-    /// The device's name.
-    pub name: String,
-    /// What went wrong, if anything. For an opened device, it is the reason why it stands in for the default one.
-    pub reason: Option<String>,
 }

@@ -367,18 +367,15 @@ fn play(id: TrackId, event: RoomEvent, speaker: &mut dyn ClipPlayer) -> Option<N
             speaker.schedule_clip(id, clock, frames.map(u64::from));
         }
         RoomEvent::Began => {
-            return Some(Notice::Clip {
-                id,
-                state: "playing",
-            });
+            return Some(Notice::Clip { id, outcome: None });
         }
         RoomEvent::Ended(outcome) => {
             // A clip that has played ends by itself, also in blocks that are written late.
             if outcome != Outcome::Played {
                 speaker.stop_clip(id);
             }
-            let state = outcome.as_str();
-            return Some(Notice::Clip { id, state });
+            let outcome = Some(outcome);
+            return Some(Notice::Clip { id, outcome });
         }
     }
     None

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use lanradio_timetable::bells::Outcome;
 use lanradio_timetable::{Alarm, RuleId};
 use lanradio_wire::site::time::Source;
 
@@ -14,9 +15,7 @@ pub(crate) enum TimetableNotice {
         sound: String,
         /// When it was due, in RFC 3339.
         due: String,
-        /// `rang`, `muted` or `missed`.
-        outcome: &'static str,
-        reason: Option<String>,
+        outcome: Outcome,
     },
     /// This node has applied or ended a rule's music or volume.
     Applied { rule: RuleId, is_end: bool },
@@ -37,10 +36,9 @@ impl TimetableNotice {
                 sound,
                 due,
                 outcome,
-                reason,
             } => (
                 "bell",
-                json!({ "rule": rule.to_string(), "sound": sound, "due": due, "outcome": outcome, "reason": reason }),
+                json!({ "rule": rule.to_string(), "sound": sound, "due": due, "outcome": outcome.as_str(), "reason": outcome.reason() }),
             ),
             TimetableNotice::Applied { rule, is_end } => (
                 "scheduled",

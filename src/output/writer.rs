@@ -24,7 +24,7 @@ use super::device::feed::{Due, InStep};
 use super::device::speaker::Speaker;
 use super::gain::{self, Gain};
 use crate::error::AppError;
-use crate::notice::Notice;
+use crate::notice::{DeviceState, Notice};
 use crate::output::device::sound::DeviceChoice;
 use crate::output::pcm_stdout::PcmStdout;
 use crate::output::wav::WavFile;
@@ -255,7 +255,7 @@ impl Output {
             return None;
         };
         let news = speaker.poll_news()?;
-        let is_missing = news.state != "opened" || news.reason.is_some();
+        let is_missing = news.state != DeviceState::Opened || news.reason.is_some();
         let was_missing = std::mem::replace(&mut self.reported_missing, is_missing);
         Some(Notice::Device {
             news,

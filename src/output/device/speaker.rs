@@ -23,13 +23,14 @@ use super::latency::{MIN_LATENCY, USUAL_LATENCY};
 use super::stream;
 use crate::error::AppError;
 pub use crate::notice::DeviceNews;
+use crate::notice::DeviceState;
 use crate::output::device::sound::DeviceChoice;
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread::{self, Priority};
 use lanradio_sys::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
-use link::{Report, Shared, WAITING};
+use link::{Report, Shared};
 use watcher::Watcher;
 
 /// The capacity of the queue of reports. The listener's thread reads it with every block, and once a second.
@@ -282,7 +283,7 @@ impl Speaker {
                     news
                 }
                 Report::News(news) => {
-                    self.is_missing = news.state == WAITING;
+                    self.is_missing = news.state == DeviceState::Waiting;
                     self.is_unsteady = false;
                     Some(news)
                 }
@@ -365,7 +366,7 @@ mod tests {
         (speaker, reporter, chosen)
     }
 
-    fn news(state: &'static str) -> DeviceNews {
+    fn news(state: DeviceState) -> DeviceNews {
         DeviceNews {
             state,
             name: "DAC".into(),
@@ -402,7 +403,11 @@ mod tests {
     #[test]
     fn substitute_is_heard_while_the_default_device_hangs() {
         let (mut speaker, reporter, _chosen) = speaker();
-        assert!(reporter.send(opened(Some(news("opened")))).is_ok());
+        assert!(
+            reporter
+                .send(opened(Some(news(DeviceState::Opened))))
+                .is_ok()
+        );
         speaker.poll_news();
         block_watcher(&speaker, HANGS_AFTER);
         assert!(!speaker.is_silent());
@@ -416,11 +421,11 @@ mod tests {
             speaker.poll_news();
             speaker.is_silent() || speaker.is_unsteady()
         };
-        assert!(!is_faulty_after(opened(Some(news("opened")))));
-        for news in [Some(news("lost")), None] {
+        assert!(!is_faulty_after(opened(Some(news(DeviceState::Opened)))));
+        for news in [Some(news(DeviceState::Lost)), None] {
             assert!(is_faulty_after(Report::Lost { news }));
             assert!(is_faulty_after(opened(None)));
         }
-        assert!(!is_faulty_after(Report::News(news("opened"))));
+        assert!(!is_faulty_after(Report::News(news(DeviceState::Opened))));
     }
 }

@@ -12,7 +12,7 @@ use crate::station::artwork::{cover_path, library_song_with_cover};
 use crate::station::member::Output;
 use lanradio_core::engine;
 use lanradio_core::playout::external_rtp::Output as ForeignDecision;
-use lanradio_core::playout::player::Output as Decision;
+use lanradio_core::playout::player::{LeaderChange, Output as Decision};
 use lanradio_core::station::node::Event;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::control::EndReason;
@@ -82,11 +82,12 @@ impl Participant {
                 self.report_track(&track.title, &track.artist, track.first);
             }
             &Decision::Leader { term, reason } => {
-                if let Some(station) = station.filter(|_| reason == "first") {
+                if let Some(station) = station.filter(|_| reason == LeaderChange::First) {
                     self.bitrate = Default::default();
                     let term = Some(term);
                     self.member.notify(Notice::OnAir { station, term });
                 }
+                let reason = reason.as_str();
                 self.member.notify(Notice::Leader { term, reason });
                 self.has_heard = true;
                 self.end_reason = None;
@@ -96,9 +97,7 @@ impl Participant {
                 let lacks_quorum = quorum::is_missing(self.member.engine.node(), self.now);
                 self.handle_playback_end(match reason {
                     EndReason::SourceLost if lacks_quorum => Notice::QuorumLost,
-                    _ => Notice::OffAir {
-                        reason: reason.as_str(),
-                    },
+                    _ => Notice::OffAir { reason: *reason },
                 });
             }
             Decision::Play { index } => {
@@ -125,9 +124,9 @@ impl Participant {
                 });
             }
             ForeignDecision::TunedIn { frame } => self.report_tuned_in(*frame),
-            ForeignDecision::OffAir { reason } => self.handle_playback_end(Notice::OffAir {
-                reason: reason.as_str(),
-            }),
+            ForeignDecision::OffAir { reason } => {
+                self.handle_playback_end(Notice::OffAir { reason: *reason })
+            }
             _ => {}
         }
         self.member.emit(Output::PlayForeign(decision));
@@ -178,7 +177,6 @@ impl Participant {
             Event::OffAir {
                 reason: reason @ EndReason::Left,
             } if matches!(self.phase, Phase::Leaving { .. }) => {
-                let reason = reason.as_str();
                 self.member.notify(Notice::OffAir { reason });
             }
             _ => {}
@@ -250,9 +248,7 @@ impl Participant {
     }
 
     fn handle_off_air(&mut self, reason: EndReason) {
-        self.member.notify(Notice::OffAir {
-            reason: reason.as_str(),
-        });
+        self.member.notify(Notice::OffAir { reason });
         if reason == EndReason::Stopped {
             self.sources.music.handle_stop();
             if self.outlasts_its_music()

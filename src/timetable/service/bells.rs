@@ -157,8 +157,7 @@ impl Bells {
                     rule: bell.rule,
                     sound: bell.sound.clone(),
                     due,
-                    outcome: outcome.as_str(),
-                    reason: outcome.reason(),
+                    outcome: *outcome,
                 })
                 .into(),
             );

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::Engine;
-use crate::playout::player::Player;
+use crate::playout::player::{LeaderChange, Player};
 use crate::playout::station_selector::StationSelector;
 use crate::playout::store::Via;
 use crate::station::node::{self, StreamPacket};
@@ -154,9 +154,9 @@ impl Engine {
             .map(|(_, packet)| self.node.index_of(&packet))
             .fold(first, FrameIndex::min);
         let reason = if self.node.has_deposed() {
-            "higher_term"
+            LeaderChange::HigherTerm
         } else {
-            "silence"
+            LeaderChange::Silence
         };
         player.handle_leader(term, (first, plan), reason);
         for (arrived, packet) in packets {

@@ -15,6 +15,7 @@
 mod buffering;
 mod decide;
 mod heartbeat;
+mod leader_change;
 mod missing;
 mod queue;
 mod receive;
@@ -42,6 +43,7 @@ use lanradio_wire::fade::Concealment;
 use lanradio_wire::ids::{Numbering, ShortTerm};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, Slot, StationId, Term};
+pub use leader_change::LeaderChange;
 use queue::Queue;
 
 /// The minimum time from a frame's due time to its playout.
@@ -60,9 +62,6 @@ const STILL_AFTER: Duration = Duration::from_millis(200);
 const END_GRACE: Duration = Duration::from_secs(1);
 /// The most concealed frames that are tracked for late arrival. Beyond that, the oldest count as lost early.
 const MISSING_LIMIT: usize = 4096;
-
-/// The reason reported for the first leader.
-const FIRST: &str = "first";
 
 /// The listener's playout settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -158,8 +157,8 @@ pub enum Output {
     Leader {
         /// Its term.
         term: Term,
-        /// `first`, `silence` (the one before fell silent) or `higher_term`.
-        reason: &'static str,
+        /// Why the player follows it.
+        reason: LeaderChange,
     },
     /// Nothing is played any more, until a [`Output::TunedIn`].
     OffAir {
@@ -200,7 +199,7 @@ pub struct Player {
     /// The term of the leader that the node follows.
     leader: Option<ShortTerm>,
     /// Why that leader replaced the previous one.
-    reason: &'static str,
+    reason: LeaderChange,
     /// The term of the last heartbeat.
     heartbeat_term: Option<Term>,
     probation: Probation,
@@ -250,7 +249,7 @@ impl Player {
             runs: Runs::default(),
             tracks: Tracks::default(),
             leader: None,
-            reason: FIRST,
+            reason: LeaderChange::First,
             heartbeat_term: None,
             probation: Probation::default(),
             queue: Queue::default(),

@@ -10,9 +10,6 @@ use crate::output::device::feed::DeviceFeed;
 use crate::output::device::sound::DeviceChoice;
 use lanradio_wire::time::Instant;
 
-/// The value of `DeviceNews::state` for a device that is missing.
-pub(super) const WAITING: &str = "waiting";
-
 /// A change of the device. Only a report with `news` is shown to the user.
 pub(super) enum Report {
     Opened {

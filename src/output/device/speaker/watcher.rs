@@ -7,11 +7,11 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender};
 
 use super::cards::CardWatch;
-use super::link::{Report, Shared, WAITING};
+use super::link::{Report, Shared};
 use super::mixer::MixerWatch;
 use super::remembered::RateSaver;
 use crate::debug;
-use crate::notice::DeviceNews;
+use crate::notice::{DeviceNews, DeviceState};
 use crate::output::device::desktop::Silence;
 use crate::output::device::feed::DeviceFeed;
 use crate::output::device::latency::PeriodNeeds;
@@ -221,10 +221,10 @@ impl Watcher {
                 Err(_) => true,
             },
             Action::Lost { is_news } => {
-                let news = is_news.then(|| news("lost"));
+                let news = is_news.then(|| news(DeviceState::Lost));
                 self.close(Report::Lost { news })
             }
-            Action::Returned => self.report(Report::News(news("opened"))),
+            Action::Returned => self.report(Report::News(news(DeviceState::Opened))),
             Action::Release => {
                 // If the long period has made the room late, the next song tries the short one again.
                 self.period.is_starved &= !self.period.is_slow;
@@ -264,7 +264,7 @@ impl Watcher {
             None => self.substitution = Substitution::IfMissing,
         }
         let news = is_news.then(|| DeviceNews {
-            state: "opened",
+            state: DeviceState::Opened,
             name: device.name.clone(),
             reason: opened.default_error.map(|error| error.to_string()),
         });
@@ -291,7 +291,7 @@ impl Watcher {
 
     fn report_failure(&mut self, reason: String) -> bool {
         let news = DeviceNews {
-            state: WAITING,
+            state: DeviceState::Waiting,
             name: self.name(),
             reason: Some(reason),
         };

@@ -363,7 +363,7 @@ impl Player {
             reason: EndReason::SourceLost,
         });
         self.leader = None;
-        self.reason = FIRST;
+        self.reason = LeaderChange::First;
         self.heartbeat_term = None;
     }
 

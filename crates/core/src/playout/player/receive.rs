@@ -273,7 +273,7 @@ impl Player {
         &mut self,
         term: ShortTerm,
         (first, plan): (FrameIndex, PlanDigest),
-        reason: &'static str,
+        reason: LeaderChange,
     ) {
         let before = self.leader.replace(term);
         if before.is_some_and(|before| before != term) {

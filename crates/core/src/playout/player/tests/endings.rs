@@ -102,7 +102,7 @@ fn next_run_of_an_idle_station_continues_where_the_last_ended() {
     listener.run_until(play(1_070));
     assert_eq!(listener.stretches(), [(0, 70, true)]);
     let events = [
-        leader(1, "first"),
+        leader(1, LeaderChange::First),
         tuned_in(0),
         Output::Reset, // no reset for the second run, because the track continues
         off_air(EndReason::Ended),
@@ -335,10 +335,10 @@ fn a_station_that_dies_before_its_first_frame_is_lost() {
     let mut listener = Listener::new();
     listener.hears(&beat_in_state(State::Idle, 0, 0, None));
     listener.run_until(due(0) + SOURCE_LOST_AFTER - Duration::from_micros(1));
-    assert_eq!(listener.events(), [leader(1, "first")]);
+    assert_eq!(listener.events(), [leader(1, LeaderChange::First)]);
     listener.run_until(due(0) + SOURCE_LOST_AFTER);
     let lost = off_air(EndReason::SourceLost);
-    assert_eq!(listener.events(), [leader(1, "first"), lost]);
+    assert_eq!(listener.events(), [leader(1, LeaderChange::First), lost]);
     assert!(listener.player.is_off_air());
 }
 

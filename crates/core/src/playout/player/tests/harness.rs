@@ -300,7 +300,7 @@ pub(super) fn off_air(reason: EndReason) -> Output {
     Output::OffAir { reason }
 }
 
-pub(super) fn leader(counter: u32, reason: &'static str) -> Output {
+pub(super) fn leader(counter: u32, reason: LeaderChange) -> Output {
     Output::Leader {
         term: term(counter),
         reason,

@@ -97,7 +97,10 @@ fn heartbeat_and_one_packet_suffice_in_either_order() {
             listener.hears(&early);
         }
         listener.run_until(play(108));
-        assert_eq!(listener.events()[..2], [leader(1, "first"), tuned_in(108)]);
+        assert_eq!(
+            listener.events()[..2],
+            [leader(1, LeaderChange::First), tuned_in(108)]
+        );
         assert_eq!(listener.player.leader_name(), "studio");
     }
 }
@@ -131,7 +134,11 @@ fn track_change_does_not_shorten_the_preroll() {
     listener.run_until(play(119));
     assert_eq!(listener.stretches(), [(108, 120, true)]);
     let two = track(104, "two").map(Output::Track);
-    let events = [vec![leader(1, "first"), tuned_in(108)], preroll(100)].concat();
+    let events = [
+        vec![leader(1, LeaderChange::First), tuned_in(108)],
+        preroll(100),
+    ]
+    .concat();
     assert_eq!(listener.events(), [events, Vec::from_iter(two)].concat());
 }
 
@@ -188,7 +195,7 @@ fn a_run_that_is_over_before_a_decoder_is_ready_is_waited_out() {
     listener.run_until(play(120));
     assert_eq!(
         listener.events(),
-        [leader(1, "first"), off_air(EndReason::Ended)]
+        [leader(1, LeaderChange::First), off_air(EndReason::Ended)]
     );
     assert_eq!(listener.decided, []);
 }

@@ -26,7 +26,7 @@ fn new_leader_with_another_plan_replaces_unplayed_frames() {
         let planned = (FrameIndex(8), PlanDigest(plan));
         listener
             .player
-            .handle_leader(term(3).short(), planned, "silence");
+            .handle_leader(term(3).short(), planned, LeaderChange::Silence);
         let heard = due(9) + Duration::from_millis(60);
         assert_eq!(
             listener.receive(packet(8).term(3).plan(plan), heard),
@@ -49,7 +49,7 @@ fn leader_is_reported_once_a_heartbeat_gives_its_full_term() {
     for _ in 0..2 {
         listener
             .player
-            .handle_leader(term(3).short(), planned, "higher_term");
+            .handle_leader(term(3).short(), planned, LeaderChange::HigherTerm);
     }
     listener.on_time(packet(10).term(3));
     assert_eq!(listener.player.term(), None);
@@ -62,7 +62,10 @@ fn leader_is_reported_once_a_heartbeat_gives_its_full_term() {
     let leaders = events
         .iter()
         .filter(|event| matches!(event, Output::Leader { .. }));
-    let expected = [leader(2, "first"), leader(3, "higher_term")];
+    let expected = [
+        leader(2, LeaderChange::First),
+        leader(3, LeaderChange::HigherTerm),
+    ];
     assert!(leaders.eq(&expected), "{events:?}");
 }
 
