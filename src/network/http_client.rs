@@ -373,7 +373,5 @@ fn describe(error: ureq::Error) -> String {
 /// Sleeps for the time that `bytes` take at the given rate.
 fn pause(bytes: usize, bytes_per_second: u32) {
     let micros = bytes as u64 * 1_000_000 / u64::from(bytes_per_second.max(1));
-    // Waiting on a channel that never delivers is a plain sleep.
-    let never = crossbeam_channel::never::<()>();
-    let _ = never.recv_timeout(Duration::from_micros(micros));
+    thread::rest(Duration::from_micros(micros));
 }

@@ -58,6 +58,20 @@ const PURE: &[&str] = &[
     "src/output/device/supervisor",
 ];
 
+/// The files with code that runs on the sound device's thread, where waiting for a lock would be audible.
+const AUDIO_CALLBACK: &[&str] = &[
+    "src/output/device/callback.rs",
+    "src/output/device/fader.rs",
+    "src/output/device/stream/listed.rs",
+    "src/output/device/stream/rings.rs",
+    "src/output/device/stream/server.rs",
+    "crates/media/src/tone.rs",
+    "crates/sys/src/clock.rs",
+];
+
+/// The names that `AUDIO_CALLBACK` must not use. `lock` finds a mutex that is declared in another file.
+const LOCKS: &[&str] = &["Mutex", "RwLock", "Condvar", "lock"];
+
 /// Conditions, crates and keywords that only `lanradio_sys::system` may use.
 const PLATFORM_SPECIFIC: &[&str] = &[
     "unix",
@@ -86,11 +100,23 @@ fn pure_modules_use_no_clock_socket_thread_file_or_lock() {
 }
 
 #[test]
+fn audio_callback_uses_no_lock() {
+    for path in AUDIO_CALLBACK {
+        let text = fs::read_to_string(root().join(path)).expect(path);
+        for token in without_tests(tokens(&text)) {
+            let is_lock = LOCKS.contains(&&*token.text);
+            assert!(!is_lock, "{path}:{}: {}", token.line, token.text);
+        }
+    }
+}
+
+#[test]
 fn impure_paths_are_found_however_they_are_imported() {
     for impure in [
         "use std::time::{Duration, Instant};",
         "use std::time;",
         "use std::time::*;",
+        "use std::sync::{Arc, Mutex};",
         "use std::{collections::BTreeMap, fs::File};",
         "fn f() { std::thread::sleep(d) }",
         "use std::net::UdpSocket as U;",

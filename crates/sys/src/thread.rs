@@ -29,7 +29,7 @@ pub fn raise_priority(priority: Priority) {
     crate::system::raise_priority(priority);
 }
 
-/// Sleeps before a retry. This is only for threads that have no deadlines and never need to be woken.
+/// Sleeps, for example before a retry. This is only for threads that have no deadlines and never need to be woken.
 #[expect(clippy::disallowed_methods, reason = "never the main thread")]
 pub fn rest(time: std::time::Duration) {
     std::thread::sleep(time);

@@ -1,11 +1,9 @@
 //! Recording of the beginning of a stream, so that a second decoder can start where the first one did.
 //!
-//! The stream is stored in a channel of capacity one, from which the first decoder's [`Tap`] borrows it for each read. [`Replay::take`]
-//! removes it permanently.
+//! The first decoder's [`Tap`] locks the stream for each read, until [`Replay::take`] removes it.
 
 use std::io::{self, ErrorKind, Read};
-
-use crossbeam_channel::{Receiver, Sender, bounded};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use lanradio_media::format_hints::has_signature;
 
@@ -25,7 +23,8 @@ pub(super) struct Replay(Slot);
 /// The stream as its first decoder reads it.
 pub(super) struct Tap(Slot);
 
-type Slot = (Sender<Stream>, Receiver<Stream>);
+/// Empty once the stream has been taken.
+type Slot = Arc<Mutex<Option<Stream>>>;
 
 struct Stream {
     input: Input,
@@ -39,24 +38,23 @@ struct Stream {
 impl Replay {
     /// Starts to record whatever is read from the returned tap.
     pub(super) fn new(input: Input) -> (Replay, Tap) {
-        let slot = bounded(1);
-        _ = slot.0.send(Stream {
+        let slot = Arc::new(Mutex::new(Some(Stream {
             input,
             recording: Some(Vec::new()),
             error: None,
             max_read_bytes: SMALL_READ_BYTES,
-        });
+        })));
         (Replay(slot.clone()), Tap(slot))
     }
 
     /// Frees the recording. `may_be_taken` keeps the reads small, for a later [`Replay::take`].
     pub(super) fn stop_recording(&self, may_be_taken: bool) {
-        _ = borrow(&self.0, |stream| {
+        if let Ok(Some(stream)) = lock(&self.0).as_deref_mut() {
             stream.recording = None;
             if !may_be_taken {
                 stream.max_read_bytes = usize::MAX;
             }
-        });
+        }
     }
 
     /// Returns the recording and the rest of the stream. The tap fails from now on.
@@ -64,7 +62,7 @@ impl Replay {
     /// # Errors
     /// The stream's own error, if it failed during the recording.
     pub(super) fn take(self) -> io::Result<(Vec<u8>, Input)> {
-        let stream = self.0.1.try_recv().map_err(|_| taken())?;
+        let stream = lock(&self.0)?.take().ok_or_else(taken)?;
         let parts = (stream.recording.unwrap_or_default(), stream.input);
         stream.error.map_or(Ok(parts), Err)
     }
@@ -72,7 +70,7 @@ impl Replay {
 
 impl Read for Tap {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        borrow(&self.0, |stream| stream.read(out))?
+        lock(&self.0)?.as_mut().ok_or_else(taken)?.read(out)
     }
 }
 
@@ -107,11 +105,9 @@ impl Stream {
     }
 }
 
-fn borrow<T>((back, slot): &Slot, work: impl FnOnce(&mut Stream) -> T) -> io::Result<T> {
-    let mut stream = slot.try_recv().map_err(|_| taken())?;
-    let result = work(&mut stream);
-    _ = back.send(stream);
-    Ok(result)
+/// Locks the slot without waiting, because a read that holds the lock may never return.
+fn lock(slot: &Slot) -> io::Result<MutexGuard<'_, Option<Stream>>> {
+    slot.try_lock().map_err(|_| taken())
 }
 
 fn taken() -> io::Error {

@@ -3,8 +3,6 @@
 //! A channel would do, but it yields the processor several times before it sleeps. On a busy computer each yield costs a time slice, and
 //! opening one file takes a dozen hand-overs.
 
-#![expect(clippy::disallowed_types, reason = "a condition variable needs a lock")]
-
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 

@@ -2,10 +2,6 @@
 //!
 //! One operation that hangs may be the fault of its file, so the rest of its share only gets a short timeout. After a few, the whole share
 //! is refused, which also bounds the number of threads that it can tie up.
-#![expect(
-    clippy::disallowed_types,
-    reason = "a hanging share concerns every thread, and no lock is held while a disk is used"
-)]
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

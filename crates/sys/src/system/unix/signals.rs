@@ -78,7 +78,7 @@ pub fn interrupt() {
 fn arm_after_first(mut first: PipeReader, is_armed: &AtomicBool) {
     // The pipe's other end stays open for as long as the handlers are installed.
     if first.read_exact(&mut [0]).is_ok() {
-        let _ = crossbeam_channel::after(SIGNAL_DEBOUNCE).recv();
+        thread::rest(SIGNAL_DEBOUNCE);
         is_armed.store(true, Ordering::SeqCst);
     }
 }
@@ -149,7 +149,7 @@ mod tests {
         let start = clock.now();
         while clock.now().since(start) < time {
             low_level::raise(signal).unwrap();
-            let _ = crossbeam_channel::after(Duration::from_millis(10)).recv();
+            thread::rest(Duration::from_millis(10));
         }
         clock.now().since(start)
     }

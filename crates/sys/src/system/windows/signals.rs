@@ -1,10 +1,6 @@
 //! Handler for Ctrl-C, Ctrl-Break and the closing of the console.
 //!
 //! Windows reports each event on a new thread.
-#![expect(
-    clippy::disallowed_types,
-    reason = "the system's threads own nothing, and the handler has no argument of ours"
-)]
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
