@@ -10,6 +10,7 @@ mod maintenance;
 mod queue;
 mod remotes;
 mod resident;
+pub(super) mod schedule;
 mod setup;
 pub(super) mod sounds;
 
@@ -23,11 +24,14 @@ use super::room_settings::RoomFlags;
 use super::values;
 use crate::output::writer::OutputConfig;
 pub use amplifier::AmplifierArgs;
+pub(super) use common::Format;
 pub use common::{Color, CommonArgs};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;
-pub use library::{LibraryArgs, LibraryCommand, OfferArgs, SearchArgs};
-pub use maintenance::{DismissArgs, DoctorArgs, KeyArgs, KeyCommand};
+pub(super) use library::LibraryAction;
+pub use library::{LibraryArgs, OfferArgs, SearchArgs};
+pub(super) use maintenance::KeyAction;
+pub use maintenance::{DismissArgs, DoctorArgs, KeyArgs};
 pub use queue::{MoveArgs, PlayArgs, RemoveArgs, RepeatArgs, RepeatMode, SeekArgs, VolumeArgs};
 pub use remotes::RemoteArgs;
 pub use resident::ResidentArgs;
@@ -41,22 +45,22 @@ pub struct SendArgs {
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Start over when everything has been played.
-    #[arg(long, env = "LANRADIO_LOOP", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_LOOP")]
     pub r#loop: bool,
     /// Play the songs in random order.
-    #[arg(long, env = "LANRADIO_SHUFFLE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_SHUFFLE")]
     pub shuffle: bool,
     /// Replace music whose sending computer has left.
     ///
     /// When a `send` is stopped with Ctrl-C or its computer drops out, the other computers play its music to the end. With --replace, your music replaces
     /// that music within seconds, whoever sent it. Music whose `send` is still running is kept.
-    #[arg(long, env = "LANRADIO_REPLACE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
+    #[arg(long, env = "LANRADIO_REPLACE", hide_short_help = true)]
     pub replace: bool,
     /// Send the music to each room separately, never by multicast.
     ///
     /// On Wi-Fi with few rooms, this takes less airtime. Rooms that get no multicast switch to unicast by themselves, without this flag. VLC
     /// and other RTP players cannot play such a station. The first `send` decides for all rooms.
-    #[arg(long, env = "LANRADIO_UNICAST", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
+    #[arg(long, env = "LANRADIO_UNICAST", hide_short_help = true)]
     pub unicast: bool,
     /// What comes before the queue, and after it.
     #[command(flatten)]
@@ -67,7 +71,7 @@ pub struct SendArgs {
     /// Also play on this computer.
     ///
     /// It plays on the default sound device, in sync with the other rooms.
-    #[arg(long, env = "LANRADIO_LISTEN", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_LISTEN")]
     pub listen: bool,
     /// How the amplifier is switched.
     #[command(flatten)]
@@ -112,10 +116,10 @@ pub struct AddArgs {
     #[arg(long, env = "LANRADIO_FIND", value_name = "TEXT")]
     pub find: Option<String>,
     /// With --find: play it now, ahead of the queue.
-    #[arg(long, env = "LANRADIO_NOW", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_NOW")]
     pub now: bool,
     /// Insert the music after the current song.
-    #[arg(long, env = "LANRADIO_NEXT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_NEXT")]
     pub next: bool,
     /// Insert the music at position N, as numbered by `lanradio queue`.
     #[arg(long, env = "LANRADIO_AT", value_name = "N")]
@@ -149,10 +153,10 @@ pub struct ListenArgs {
     #[command(flatten)]
     pub amplifier: AmplifierArgs,
     /// Exit when the music ends, instead of waiting for more.
-    #[arg(long, env = "LANRADIO_ONCE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_ONCE")]
     pub once: bool,
     /// Never take over when the sending computer drops out, and keep no copy of the music.
-    #[arg(long, env = "LANRADIO_NO_STANDBY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
+    #[arg(long, env = "LANRADIO_NO_STANDBY", hide_short_help = true)]
     pub no_standby: bool,
     /// When the sending computer drops out, the computer with the highest number takes over.
     #[arg(
@@ -215,7 +219,7 @@ pub struct StatusArgs {
     )]
     pub expect: Option<usize>,
     /// Print JSON, for scripts.
-    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_JSON")]
     pub json: bool,
     /// What all commands share.
     #[command(flatten)]
@@ -234,7 +238,7 @@ pub struct PlainArgs {
 #[derive(Debug, Args)]
 pub struct ListArgs {
     /// Print JSON, for scripts.
-    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_JSON")]
     pub json: bool,
     /// What all commands share.
     #[command(flatten)]

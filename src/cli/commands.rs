@@ -1,22 +1,22 @@
 //! The list of commands, with their help texts, and the dispatch to the function of each.
 
-use std::io::{IsTerminal, Write};
-
 use clap::{Parser, Subcommand};
 
+use super::args::schedule::ScheduleArgs;
 use super::args::{
-    AddArgs, AnnounceArgs, BridgeArgs, CommonArgs, DevicesArgs, DismissArgs, DoctorArgs, KeyArgs,
-    LibraryArgs, LibraryCommand, ListArgs, ListenArgs, MoveArgs, PlainArgs, PlayArgs, RelayArgs,
-    RemoveArgs, RepeatArgs, RepeatMode, SdpArgs, SearchArgs, SeekArgs, SendArgs, SetupArgs,
-    StatusArgs, VolumeArgs, examples,
+    AddArgs, AnnounceArgs, BridgeArgs, CommonArgs, DevicesArgs, DismissArgs, DoctorArgs, KeyAction,
+    KeyArgs, LibraryAction, LibraryArgs, ListArgs, ListenArgs, MoveArgs, PlainArgs, PlayArgs,
+    RelayArgs, RemoveArgs, RepeatArgs, RepeatMode, SdpArgs, SearchArgs, SeekArgs, SendArgs,
+    SetupArgs, StatusArgs, VolumeArgs, examples,
 };
+use super::io::{print, with_client};
 use super::node::{self, common_config};
 use super::saved::{PlaylistArgs, RadioArgs};
 use super::settings::Source;
 use super::site::{RoomsArgs, SiteArgs, TuneArgs};
-use super::timetable::{AlarmArgs, ScheduleArgs};
+use super::timetable::AlarmArgs;
 use super::values;
-use super::{qr, saved, site, timetable};
+use super::{qr, saved, site, timetable, tree};
 use crate::announce::commands as announce;
 use crate::client::Client;
 use crate::console::Console;
@@ -40,11 +40,11 @@ use crate::station::commands::{enqueue, leader, page_address, queue, rooms};
 use crate::timetable::commands::run as run_task;
 use crate::timetable::commands::status::with_site;
 use lanradio_sys::sockets::Join;
-use lanradio_sys::standard_error;
 
 /// Play music in sync in every room, over the local network and with no server.
 #[derive(Debug, Parser)]
 #[command(name = "lanradio", version = crate::version::VERSION, before_help = examples::EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
+#[command(mut_subcommands = tree::with_conventions)]
 pub struct Cli {
     /// What to do.
     #[command(subcommand)]
@@ -226,28 +226,6 @@ impl Command {
             | Command::Shuffle(args) => &args.common,
         }
     }
-
-    /// The queue command that this is, or `None` for any other command.
-    pub fn wish(&self) -> Option<Wish> {
-        Some(match self {
-            Command::Next(_) => Wish::Plain("next"),
-            Command::Prev(_) => Wish::Plain("previous"),
-            Command::Pause(_) => Wish::Plain("pause"),
-            Command::Toggle(_) => Wish::Plain("toggle"),
-            Command::Clear(_) => Wish::Plain("clear"),
-            Command::Shuffle(_) => Wish::Plain("shuffle"),
-            Command::Play(args) => args.song.map_or(Wish::Plain("resume"), Wish::Play),
-            Command::Seek(args) => Wish::Seek(args.to),
-            Command::Remove(args) => Wish::Remove(args.songs.clone()),
-            Command::Move(args) => Wish::Move(args.song, args.to),
-            Command::Repeat(args) => Wish::Repeat(match args.what {
-                RepeatMode::Off => "off",
-                RepeatMode::All => "all",
-                RepeatMode::One => "one",
-            }),
-            _ => return None,
-        })
-    }
 }
 
 /// Runs a command. `source` returns the origin of a flag's value, and `target` the command's station and keys.
@@ -262,6 +240,8 @@ pub(super) fn run(
     peers::configure(&command.common().peer);
     let connect =
         |console: &mut dyn Console| Session::begin(config, &target()?, Join::CONTROL, console);
+    let change =
+        |wish, console: &mut dyn Console| queue::change(config, &target()?, &wish, console);
     match command {
         Command::Send(args) => node::send(args, target, source, console),
         Command::Announce(args) if args.cancel => announce::cancel(config, &target()?, console),
@@ -294,20 +274,21 @@ pub(super) fn run(
             let (room, change) = values::room_volume(&args.words).map_err(AppError::Refused)?;
             print(&rooms::volume(config, &target()?, room, change, console)?)
         }
-        Command::Rooms(args) => with_client(console, connect, |client| {
-            match site::room_edit(args).map_err(AppError::Refused)? {
-                Some((command, body)) => site_commands::edit(client, command, &body),
-                None => {
-                    let (text, verdict) =
-                        site_commands::rooms(client, args.json, args.expect.unwrap_or_default())?;
-                    print(&text).and(verdict)
-                }
+        Command::Rooms(args) => with_client(console, connect, |client| match &args.action {
+            Some(action) => site::edit_room(action, client),
+            None => {
+                let (text, verdict) = site_commands::rooms(
+                    client,
+                    args.format.json,
+                    args.expect.unwrap_or_default(),
+                )?;
+                print(&text).and(verdict)
             }
         }),
         Command::Tune(args) => with_client(console, connect, |client| {
             site_commands::tune(client, &args.room, &args.to)
         }),
-        Command::Site(args) => print(&site::run(args, connect, console)?),
+        Command::Site(args) => site::run(&args.action, connect, console),
         Command::Schedule(args) => {
             let task = timetable::schedule_task(args, source).map_err(AppError::Refused)?;
             with_client(console, connect, |client| print(&run_task(task, client)?))
@@ -326,25 +307,19 @@ pub(super) fn run(
                 print(&library::search(client, &query, args.json)?)
             })
         }
-        Command::Library(args) => with_client(console, connect, |client| match args.what {
-            None => print(&library::show(client, args.json)?),
-            Some(LibraryCommand::Genres) => print(&library::genres(client, args.json)?),
-            Some(LibraryCommand::Years) => print(&library::years(client, args.json)?),
-            Some(LibraryCommand::Rescan) => library::rescan(client, false),
-            Some(LibraryCommand::Forget) => library::rescan(client, true),
+        Command::Library(args) => with_client(console, connect, |client| match &args.action {
+            None => print(&library::show(client, args.format.json)?),
+            Some(LibraryAction::Genres(format)) => print(&library::genres(client, format.json)?),
+            Some(LibraryAction::Years(format)) => print(&library::years(client, format.json)?),
+            Some(LibraryAction::Rescan) => library::rescan(client, false),
+            Some(LibraryAction::Forget) => library::rescan(client, true),
         }),
-        Command::Playlist(args) => {
-            let action = saved::playlist_action(args).map_err(AppError::Refused)?;
-            with_client(console, connect, |client| {
-                print(&saved::run(action, &args.saved, source, client)?)
-            })
-        }
-        Command::Radio(args) => {
-            let action = saved::radio_action(args).map_err(AppError::Refused)?;
-            with_client(console, connect, |client| {
-                print(&saved::run(action, &args.saved, source, client)?)
-            })
-        }
+        Command::Playlist(args) => with_client(console, connect, |client| {
+            saved::playlist(args, source, client)
+        }),
+        Command::Radio(args) => with_client(console, connect, |client| {
+            saved::radio(args, source, client)
+        }),
         Command::Undo(_) => with_client(console, connect, enqueue::undo),
         Command::Status(args) => {
             with_client(console, connect, |client| status(client, args, verbose))
@@ -374,7 +349,7 @@ pub(super) fn run(
         Command::Queue(args) => print(&queue::show(config, &target()?, args.json, console)?),
         Command::Stations(args) => print(&stations::run(config, args.json, console)?),
         Command::Key(args) => print(&command::run(
-            args.what.into(),
+            args.action.unwrap_or(KeyAction::Show).into(),
             args.common.key_file.clone(),
             console,
         )?),
@@ -382,21 +357,26 @@ pub(super) fn run(
             config.group.ip(),
             config.interface.as_deref(),
         )?),
-        command => match command.wish() {
-            Some(wish) => queue::change(config, &target()?, &wish, console),
-            None => Ok(()),
-        },
+        Command::Next(_) => change(Wish::Plain("next"), console),
+        Command::Prev(_) => change(Wish::Plain("previous"), console),
+        Command::Pause(_) => change(Wish::Plain("pause"), console),
+        Command::Toggle(_) => change(Wish::Plain("toggle"), console),
+        Command::Clear(_) => change(Wish::Plain("clear"), console),
+        Command::Shuffle(_) => change(Wish::Plain("shuffle"), console),
+        Command::Play(args) => change(args.song.map_or(Wish::Plain("resume"), Wish::Play), console),
+        Command::Seek(args) => change(Wish::Seek(args.to), console),
+        Command::Remove(args) => change(Wish::Remove(args.songs.clone()), console),
+        Command::Move(args) => change(Wish::Move(args.song, args.to), console),
+        Command::Repeat(args) => {
+            let mode = match args.what {
+                RepeatMode::Off => "off",
+                RepeatMode::All => "all",
+                RepeatMode::One => "one",
+            };
+            change(Wish::Repeat(mode), console)
+        }
+        Command::Setup(_) => unreachable!("`outcome` runs setup, with the service's settings"),
     }
-}
-
-/// Runs a command that asks a node.
-fn with_client(
-    console: &mut dyn Console,
-    connect: impl FnOnce(&mut dyn Console) -> Result<Session, AppError>,
-    command: impl FnOnce(&mut Client<'_>) -> Result<(), AppError>,
-) -> Result<(), AppError> {
-    let mut session = connect(console)?;
-    command(&mut Client::new(&mut session, console))
 }
 
 fn place(args: &AddArgs, source: &dyn Fn(&str) -> Source) -> Place {
@@ -473,20 +453,4 @@ pub(super) fn target(
         station,
         passphrase,
     })
-}
-
-/// Writes to standard output. A closed pipe is not an error, but a full disk is.
-pub(super) fn print(text: &str) -> Result<(), AppError> {
-    let mut out = std::io::stdout();
-    let ascii = (out.is_terminal() && !standard_error::knows_utf8())
-        .then(|| standard_error::in_ascii(text));
-    let text = ascii.as_deref().unwrap_or(text);
-    let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
-    match written {
-        Err(source) if source.kind() != std::io::ErrorKind::BrokenPipe => Err(AppError::Os {
-            action: "writing to standard output",
-            source,
-        }),
-        _ => Ok(()),
-    }
 }

@@ -4,54 +4,77 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::error::{Error, ErrorKind};
-use clap::{ArgMatches, CommandFactory};
-
 use super::args::{AddArgs, CommonArgs, SendArgs};
-use super::commands::{Cli, Command};
+use super::commands::Command;
 use super::node::buffer_limits;
-use super::settings::{Settings, Source};
+use super::saved::{PlaylistAction, RadioAction};
+use super::scope;
+use super::settings::{Source, Sources};
 use super::timetable::{alarm_task, schedule_task};
-use super::values::Buffer;
+use super::values::{self, Buffer};
 use crate::network::peers::MAX_PEERS;
 use crate::output::writer::OutputConfig;
 use crate::runtime::commands::relay::Mount;
+use crate::sources::radio::Reach;
 use lanradio_core::playout::player::LEAST_WAIT;
-use lanradio_sys::terminal::{self, sanitize};
+use lanradio_sys::terminal;
 
-/// Builds an error that shows the usage and help of one subcommand.
-pub(super) fn error_of(command: &str, kind: ErrorKind, text: &str) -> Error {
-    let mut cli = Cli::command();
-    cli.build();
-    match cli.find_subcommand_mut(command) {
-        Some(command) => command.error(kind, text),
-        None => cli.error(kind, text),
+/// Checks the arguments of the command `name`. The error is a usage message.
+pub(super) fn check(name: &str, command: &Command, source: Sources<'_>) -> Result<(), String> {
+    check_values(name, command)?;
+    check_sources(command, source)?;
+    check_buffer(command, source)?;
+    check_alternatives(command, source)?;
+    scope::check(command, source)
+}
+
+/// Turns off a switch from a file or a variable that would override a typed flag.
+pub(super) fn prefer_typed(command: &mut Command, source: Sources<'_>) {
+    let is_typed = |flag| source(flag) == Source::Typed;
+    match command {
+        Command::Add(args) if is_typed("next") || is_typed("at") => args.now &= is_typed("now"),
+        Command::Announce(args) if is_typed("station") => args.everywhere &= is_typed("everywhere"),
+        _ => {}
     }
 }
 
 /// Returns `(quiet, verbose)`. If both are set, the stronger source wins: the command line, then a variable, then a file.
-pub(super) fn verbosity(
-    matches: &ArgMatches,
-    settings: &Settings,
-    common: &CommonArgs,
-) -> Result<(bool, bool), Error> {
+pub(super) fn verbosity(common: &CommonArgs, source: Sources<'_>) -> (bool, bool) {
     let verbose = common.verbose > 0;
     if !(common.quiet && verbose) {
-        return Ok((common.quiet, verbose));
+        return (common.quiet, verbose);
     }
-    match ["quiet", "verbose"].map(|flag| settings.source(matches, flag)) {
-        [Source::Typed, Source::Typed] => Err(error_of(
-            matches.subcommand_name().unwrap_or_default(),
-            ErrorKind::ArgumentConflict,
-            "--quiet and --verbose cannot be used together",
-        )),
-        [quiet, verbose] => Ok((quiet >= verbose, verbose >= quiet)),
+    let [quiet, verbose] = ["quiet", "verbose"].map(source);
+    (quiet >= verbose, verbose >= quiet)
+}
+
+/// Refuses two typed flags of which only one could be obeyed. clap's `conflicts_with` would refuse variables too.
+fn check_alternatives(command: &Command, source: Sources<'_>) -> Result<(), String> {
+    let own: &[&str] = match command {
+        Command::Add(_) => &["now", "next", "at"],
+        Command::Announce(_) => &["everywhere", "station"],
+        Command::Playlist(args) if matches!(args.action, Some(PlaylistAction::Play { .. })) => {
+            &["next", "end"]
+        }
+        Command::Radio(args) if matches!(args.action, Some(RadioAction::Play { .. })) => {
+            &["next", "end"]
+        }
+        _ => &[],
+    };
+    for flags in [own, &["quiet", "verbose"]] {
+        let mut typed = flags.iter().filter(|flag| source(flag) == Source::Typed);
+        if let (Some(first), Some(second)) = (typed.next(), typed.next()) {
+            return Err(format!(
+                "--{first} and --{second} cannot be used together; omit one of them"
+            ));
+        }
     }
+    Ok(())
 }
 
 /// Checks the conflicts that depend only on the flags' values, not on where those come from.
-pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
-    let usage = |text: &str| Err(error_of(name, ErrorKind::ValueValidation, text));
+fn check_values(name: &str, command: &Command) -> Result<(), String> {
+    let usage = |text: &str| Err(text.to_owned());
     let is_stdout = |path: &Path| path.as_os_str() == "-";
     if command.common().peer.len() > MAX_PEERS {
         return usage(&format!(
@@ -97,35 +120,26 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
                 "{name} and --events - both write to standard output (stdout); send the events to a file"
             ))
         }
-        Command::Rooms(args) => {
-            super::site::room_edit(args).map_or_else(|text| usage(&text), |_| Ok(()))
-        }
-        Command::Playlist(args) => {
-            super::saved::playlist_action(args).map_or_else(|text| usage(&text), |_| Ok(()))
-        }
-        Command::Radio(args) => {
-            super::saved::radio_action(args).map_or_else(|text| usage(&text), |_| Ok(()))
-        }
-        Command::Site(args) => {
-            super::site::site_edit(args).map_or_else(|text| usage(&text), |_| Ok(()))
-        }
+        Command::Volume(args) => values::room_volume(&args.words).map(drop),
+        // Addresses are parsed here because clap's error would echo their password.
+        Command::Relay(args) => args.server.parse::<Mount>().map(drop),
+        Command::Radio(args) => match &args.action {
+            Some(RadioAction::Add { address, .. }) => {
+                let checked = Reach::default().check(address.trim());
+                checked.map(drop).map_err(|error| error.to_string())
+            }
+            _ => Ok(()),
+        },
         _ => Ok(()),
     }
 }
 
 /// Checks that the command has an audio source, and no conflicting ones. A source may come from a settings file, so clap cannot require it.
-pub(super) fn check_sources(
-    matches: &ArgMatches,
-    settings: &Settings,
-    command: &Command,
-) -> Result<(), Error> {
-    let source = |flag: &str| settings.source(matches, flag);
+fn check_sources(command: &Command, source: Sources<'_>) -> Result<(), String> {
     let is_pipe = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
-    let name = matches.subcommand_name().unwrap_or_default();
-    let usage = |text: String| error_of(name, ErrorKind::ValueValidation, &sanitize(&text));
     let text = match command {
-        Command::Schedule(args) => return schedule_task(args, &source).map(drop).map_err(usage),
-        Command::Alarm(args) => return alarm_task(args, &source).map(drop).map_err(usage),
+        Command::Schedule(args) => return schedule_task(args, source).map(drop),
+        Command::Alarm(args) => return alarm_task(args, source).map(drop),
         Command::Send(SendArgs {
             files,
             order,
@@ -152,6 +166,9 @@ pub(super) fn check_sources(
         Command::Add(args) => match (&args.files[..], &args.find) {
             ([], None) => {
                 "a <FILE> is required, or --find. Name files or folders, for example: lanradio add song.mp3"
+            }
+            ([], Some(_)) if source("bitrate").max(source("no_loudness")) == Source::Typed => {
+                "another computer encodes the music of --find; omit --bitrate and --no-loudness, or add a FILE"
             }
             ([], Some(_)) => return Ok(()),
             _ if source("find") == Source::Typed => {
@@ -182,29 +199,21 @@ pub(super) fn check_sources(
             }
             _ => return Ok(()),
         },
-        // Parsed here because clap's error would echo the password.
-        Command::Relay(args) => match args.server.parse::<Mount>() {
-            Ok(_) => return Ok(()),
-            Err(text) => return Err(error_of("relay", ErrorKind::ValueValidation, &text)),
+        Command::Bridge(args) => match args.carried {
+            Some(group) if source("group") == Source::Typed && group != args.common.group => {
+                "give either a GROUP or --group, not both"
+            }
+            _ => return Ok(()),
         },
         _ => return Ok(()),
     };
-    Err(error_of(
-        matches.subcommand_name().unwrap_or_default(),
-        ErrorKind::ValueValidation,
-        text,
-    ))
+    Err(text.into())
 }
 
 /// Checks the buffer flags. Only `listen` accepts `auto`, and the limits apply only to `auto`. A fixed buffer overrides limits from a
 /// weaker source.
-pub(super) fn check_buffer(
-    matches: &ArgMatches,
-    settings: &Settings,
-    command: &Command,
-) -> Result<(), Error> {
-    let refuse = |command, text: &str| Err(error_of(command, ErrorKind::ValueValidation, text));
-    let source = |flag| settings.source(matches, flag);
+fn check_buffer(command: &Command, source: Sources<'_>) -> Result<(), String> {
+    let refuse = |text: &str| Err(text.to_owned());
     let args = match command {
         // `auto` in a settings file is tolerated, because a listener on the same computer reads that file too.
         Command::Send(_) | Command::Add(_)
@@ -212,7 +221,6 @@ pub(super) fn check_buffer(
                 && source("buffer") >= Source::Variable =>
         {
             return refuse(
-                matches.subcommand_name().unwrap_or_default(),
                 "--buffer auto works only with listen; send sets one buffer for all rooms, so give a duration from 40ms to 5s",
             );
         }
@@ -223,25 +231,19 @@ pub(super) fn check_buffer(
     if let Some(Buffer::Fixed(buffer)) = args.common.buffer
         && (buffer.as_micros() as i64).saturating_add(delay_us) < LEAST_WAIT.as_micros() as i64
     {
-        return refuse(
-            "listen",
-            &format!(
-                "a negative --delay must leave 40ms of the buffer: with --buffer {buffer:?}, the limit is -{:?}",
-                buffer.saturating_sub(LEAST_WAIT)
-            ),
-        );
+        return Err(format!(
+            "a negative --delay must leave 40ms of the buffer: with --buffer {buffer:?}, the limit is -{:?}",
+            buffer.saturating_sub(LEAST_WAIT)
+        ));
     }
     if args.common.buffer == Some(Buffer::Auto) {
         let (min, max) = buffer_limits(args);
         return if min <= max {
             Ok(())
         } else {
-            refuse(
-                "listen",
-                &format!(
-                    "--min-buffer {min:?} is longer than --max-buffer {max:?}; set both flags"
-                ),
-            )
+            Err(format!(
+                "--min-buffer {min:?} is longer than --max-buffer {max:?}; set both flags"
+            ))
         };
     }
     let is_overridden = source("buffer") > source("min_buffer").max(source("max_buffer"));
@@ -253,5 +255,5 @@ pub(super) fn check_buffer(
     } else {
         "--max-buffer"
     };
-    refuse("listen", &format!("{flag} needs --buffer auto"))
+    Err(format!("{flag} needs --buffer auto"))
 }

@@ -17,19 +17,18 @@ const COMPLETIONS: [(Shell, &str, &str); 3] = [
 
 const FILES: &str = "Every flag can also be set in /etc/lanradio.conf or ~/.config/lanradio.conf, for example: name = Kitchen";
 
-/// Writes the completions for the parser `cli`, and the man pages of the commands and actions in `pages`, into `share`. The layout is
-/// that of `/usr/share`.
+/// Writes the completions and the man pages of `cli` into `share`. The layout is that of `/usr/share`.
 ///
 /// # Errors
 /// If a folder or a file cannot be written.
-pub(super) fn write(cli: &Command, pages: Command, share: &Path) -> io::Result<()> {
+pub(super) fn write(cli: Command, share: &Path) -> io::Result<()> {
     let create = |folder| fs::create_dir_all(share.join(folder)).map(|()| share.join(folder));
     for (shell, folder, file) in COMPLETIONS {
         let mut script = Vec::new();
         clap_complete::generate(shell, &mut cli.clone(), cli.get_name(), &mut script);
         fs::write(create(folder)?.join(file), script)?;
     }
-    clap_mangen::generate_to(with_examples(pages), create("man/man1")?)
+    clap_mangen::generate_to(with_examples(cli), create("man/man1")?)
 }
 
 /// Copies the examples to the end of the help, because a man page omits the text that precedes it.

@@ -1,6 +1,5 @@
 //! The command line: [`commands`], flags ([`args`], [`values`]), help, messages on standard error ([`console`]) and exit codes.
 
-mod actions;
 pub mod args;
 pub mod commands;
 mod conflicts;
@@ -8,6 +7,7 @@ pub mod console;
 mod generate;
 mod groups;
 pub mod help;
+mod io;
 mod live_line;
 mod mirror;
 mod music;
@@ -16,13 +16,17 @@ mod outcome;
 mod qr;
 mod room_settings;
 mod saved;
+mod scope;
 mod screen;
 mod settings;
 mod settings_files;
 mod setup;
 mod site;
+#[cfg(test)]
+mod tests;
 mod timetable;
 mod traces;
+mod tree;
 mod typed;
 pub mod values;
 
@@ -35,9 +39,9 @@ use clap::{CommandFactory, FromArgMatches};
 
 use crate::console::Console;
 use commands::{Cli, Command};
-use conflicts::{check, check_buffer, error_of, verbosity};
 use console::StderrConsole;
 use lanradio_sys::system;
+use lanradio_sys::terminal::sanitize;
 use settings::Settings;
 
 /// The exit code for an invalid command line.
@@ -59,7 +63,7 @@ pub fn main() -> ExitCode {
     if let [_, flag, share] = &words[..]
         && flag == "--generate"
     {
-        return match generate::write(&help::complete(cli), help::reference(), share.as_ref()) {
+        return match generate::write(help::reference(), share.as_ref()) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => fail(
                 format!("cannot write to {}: {error}", share.display()),
@@ -70,7 +74,7 @@ pub fn main() -> ExitCode {
     if let Some(answer) = typed::answer(&words, &cli) {
         return fail(answer.trim_end(), USAGE);
     }
-    let (matches, settings) = match parse(help::concise(cli), &words) {
+    let (matches, settings) = match parse(cli, &words) {
         Ok(parsed) => parsed,
         Err(mistake) => return fail(mistake, USAGE),
     };
@@ -88,22 +92,17 @@ pub fn main() -> ExitCode {
     }
     mirror::redirect(&mut cli.command);
     let name = matches.subcommand_name().unwrap_or_default();
-    if let Err(error) = check(name, &cli.command)
-        .and_then(|()| conflicts::check_sources(&matches, &settings, &cli.command))
-        .and_then(|()| check_buffer(&matches, &settings, &cli.command))
-    {
-        let _ = error.print();
+    let source = |flag: &str| settings.source(&matches, flag);
+    conflicts::prefer_typed(&mut cli.command, &source);
+    if let Err(text) = conflicts::check(name, &cli.command, &source) {
+        let _ = page_of(&words)
+            .error(ErrorKind::ValueValidation, sanitize(&text))
+            .print();
         let _ = write!(std::io::stderr(), "{}", settings.in_use(&matches));
         return ExitCode::from(USAGE);
     }
-    if let Command::Volume(args) = &cli.command
-        && let Err(text) = values::room_volume(&args.words)
-    {
-        error_of(name, ErrorKind::ValueValidation, &text).exit()
-    }
     let common = cli.command.common();
-    let (quiet, verbose) =
-        verbosity(&matches, &settings, common).unwrap_or_else(|error| error.exit());
+    let (quiet, verbose) = conflicts::verbosity(common, &source);
     let runs_long = matches!(
         cli.command,
         Command::Send(_)
@@ -119,7 +118,6 @@ pub fn main() -> ExitCode {
         Err(error) => return fail(error, FAILED),
     };
     traces::show(verbose && common.verbose > 1, &mut console);
-    let source = |flag: &str| settings.source(&matches, flag);
     let outcome = outcome::of(&cli.command, &source, verbose, &mut console);
     console.finish();
     match outcome {
@@ -149,7 +147,7 @@ fn command_line() -> clap::Command {
         Some(name) if is_empty(name) => arg.env(None::<&'static str>),
         _ => arg,
     };
-    Cli::command().mut_subcommands(move |command| command.mut_args(adjust_env))
+    tree::map_flags(Cli::command(), &adjust_env)
 }
 
 /// Parses the arguments, with the settings files as defaults. `--help` works even if a file has an error.
@@ -157,23 +155,53 @@ fn parse(cli: clap::Command, words: &[OsString]) -> Result<(clap::ArgMatches, Se
     let files = settings_files::read().map_err(|error| error.to_string());
     let settings = files.and_then(|files| Settings::parse(&files, &cli));
     let cli = settings.as_ref().unwrap_or(&Settings::default()).apply(cli);
-    let command = words.get(1).cloned().unwrap_or_default();
-    let matches = match cli.clone().try_get_matches_from(words) {
-        Ok(matches) => matches,
-        Err(error) => match help::asked_for(cli, words, &error) {
-            Some(help) => help.exit(),
-            None => exit_with_hints(error, &command),
-        },
+    let arguments = words.get(1..).unwrap_or_default();
+    let mut cli = without_outer_variables(help::laid_out(cli, arguments), arguments);
+    match cli.try_get_matches_from_mut(words) {
+        Ok(matches) => Ok((matches, settings?)),
+        // clap shows the help for a missing action only if no flag or variable is set.
+        Err(error) if error.kind() == ErrorKind::MissingSubcommand => {
+            let _ = write!(std::io::stderr(), "{}", page_of(words).render_help());
+            std::process::exit(USAGE.into())
+        }
+        Err(error) => exit_with_hints(error, &tree::path(&cli, arguments)),
+    }
+}
+
+/// Leaves the variables to the action that `words` name. Its command would reject an invalid one even if a flag overrides it.
+fn without_outer_variables(command: clap::Command, words: &[OsString]) -> clap::Command {
+    let Some(inner) = words.first().and_then(|word| command.find_subcommand(word)) else {
+        return command;
     };
-    Ok((matches, settings?))
+    let name = inner.get_name().to_owned();
+    command
+        .mut_args(|flag| flag.env(None::<&str>))
+        .mut_subcommands(|inner| {
+            if inner.get_name() == name {
+                without_outer_variables(inner, &words[1..])
+            } else {
+                inner
+            }
+        })
+}
+
+/// The command or action that a command line names, for its usage and its short help.
+fn page_of(words: &[OsString]) -> clap::Command {
+    let cli = help::laid_out(Cli::command(), words.get(1..2).unwrap_or_default());
+    let path = tree::path(&cli, words.get(1..).unwrap_or_default());
+    let names = Vec::from_iter([&cli].iter().chain(&path).map(|page| page.get_name()));
+    let page = path.last().copied().unwrap_or(&cli);
+    page.clone().bin_name(names.join(" "))
 }
 
 /// Prints clap's error with a hint at what was probably meant, and exits. If the value came from a variable, it names the variable, because
 /// clap's error names a flag that the user never typed.
-fn exit_with_hints(mut error: Error, command: &OsStr) -> ! {
-    let hint = typed::hint(&error, command);
+fn exit_with_hints(mut error: Error, path: &[&clap::Command]) -> ! {
+    let hint = typed::hint(&error, path);
+    // clap suggests "-- --room", which would turn the flag into a name or a file.
+    error.remove(ContextKind::Suggested);
     if hint.is_some() {
-        error.remove(ContextKind::Suggested); // clap suggests "-- --volume", which would name a file
+        error.remove(ContextKind::SuggestedArg);
     }
     let _ = error.print();
     if let Some(hint) = hint {

@@ -4,7 +4,8 @@
 
 use std::cell::OnceCell;
 
-use super::commands::{self, Command, print};
+use super::commands::{self, Command};
+use super::io::print;
 use super::node::common_config;
 use super::settings::Source;
 use super::setup;
@@ -63,11 +64,24 @@ pub(super) fn of(
 }
 
 fn needs_music(command: &Command) -> bool {
-    command.wish().is_some()
-        || matches!(
-            command,
-            Command::Status(_) | Command::Queue(_) | Command::Stop(_) | Command::Dismiss(_)
-        )
+    matches!(
+        command,
+        Command::Status(_)
+            | Command::Queue(_)
+            | Command::Stop(_)
+            | Command::Dismiss(_)
+            | Command::Next(_)
+            | Command::Prev(_)
+            | Command::Pause(_)
+            | Command::Toggle(_)
+            | Command::Clear(_)
+            | Command::Shuffle(_)
+            | Command::Play(_)
+            | Command::Seek(_)
+            | Command::Remove(_)
+            | Command::Move(_)
+            | Command::Repeat(_)
+    )
 }
 
 /// Returns advice if the site has rooms online. For `status`, it also prints the site's state.

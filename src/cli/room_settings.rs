@@ -1,7 +1,9 @@
-//! The flags and values of the room settings, which follow from `lanradio_core::site::room_settings`.
+//! The flags, actions and values of the room settings, which follow from `lanradio_core::site::room_settings`.
 
-use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
+use clap::error::ErrorKind;
+use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches, Subcommand};
 
+use super::args::examples::examples;
 use super::values;
 use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting, RoomValues, SettingKind};
 use lanradio_wire::site::Value;
@@ -10,8 +12,16 @@ use lanradio_wire::site::Value;
 #[derive(Debug)]
 pub struct RoomFlags(pub RoomValues);
 
+/// An action of `rooms` that changes a room setting, such as `rooms delay`.
+#[derive(Debug)]
+pub(super) struct SettingAction {
+    pub setting: &'static RoomSetting,
+    pub room: String,
+    pub value: Value,
+}
+
 /// Parses a value as a user types it. The error is a usage message.
-pub(super) fn parse(setting: &RoomSetting, text: &str) -> Result<Value, String> {
+fn parse(setting: &RoomSetting, text: &str) -> Result<Value, String> {
     let usage = || format!("use {}", setting.range());
     let value = match setting.kind {
         SettingKind::Offset { .. } => Value::Number(values::delay_us(text)?),
@@ -70,6 +80,54 @@ impl FromArgMatches for RoomFlags {
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
         *self = RoomFlags::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+/// The action that changes a setting.
+fn action(setting: &'static RoomSetting) -> Command {
+    const DETAILS: &str = "To change one speaker of a stereo pair, give its id. A room that was started with this setting as a flag keeps that value.";
+    let example = format!("rooms {} Terrace {}", setting.name(), setting.example);
+    let room = Arg::new("ROOM").help("A room's name or id (see `lanradio rooms`)");
+    let value = Arg::new("VALUE")
+        .help("The new value")
+        .allow_hyphen_values(true)
+        .value_parser(move |text: &str| parse(setting, text));
+    Command::new(setting.name())
+        .about(setting.action_help)
+        .long_about(format!("{}.\n\n{DETAILS}", setting.action_help))
+        .before_help(examples(&[(&example, "")]))
+        .args([room.required(true), value.required(true)])
+}
+
+impl Subcommand for SettingAction {
+    fn augment_subcommands(command: Command) -> Command {
+        command.subcommands(ROOM_SETTINGS.iter().copied().map(action))
+    }
+
+    fn augment_subcommands_for_update(command: Command) -> Command {
+        SettingAction::augment_subcommands(command)
+    }
+
+    fn has_subcommand(name: &str) -> bool {
+        RoomSetting::named(name).is_some()
+    }
+}
+
+impl FromArgMatches for SettingAction {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<SettingAction, Error> {
+        let action = matches.subcommand().and_then(|(name, matches)| {
+            Some(SettingAction {
+                setting: RoomSetting::named(name)?,
+                room: matches.get_one("ROOM").cloned()?,
+                value: matches.get_one("VALUE").cloned()?,
+            })
+        });
+        action.ok_or_else(|| Error::new(ErrorKind::InvalidSubcommand))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
+        *self = SettingAction::from_arg_matches(matches)?;
         Ok(())
     }
 }

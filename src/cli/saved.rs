@@ -1,260 +1,327 @@
 //! The commands `playlist` and `radio`: their arguments, and the requests that they stand for.
-//!
-//! Their last words mean something different for each action.
 
 use std::collections::BTreeSet;
 
-use clap::{Args, ValueEnum};
+use clap::{Arg, Args, Command, Subcommand};
 
-use super::args::CommonArgs;
-use super::settings::Source;
-use crate::api::endpoint::Endpoint;
+use super::args::examples::examples;
+use super::args::{CommonArgs, Format};
+use super::io::print;
+use super::settings::Sources;
 use crate::client::Client;
 use crate::error::AppError;
 use crate::library::request::{Choice, EnqueueBody, When};
 use crate::saved::commands as saved;
-use crate::saved::documents::Edited;
 use crate::saved::routes::{EDIT_PLAYLIST, EDIT_RADIO, SavedBody};
-use crate::sources::radio::Reach;
 use crate::station::commands::enqueue;
 
 /// `lanradio playlist`.
 #[derive(Debug, Args)]
+#[command(args = ignored::<PlayFlags>())]
 pub struct PlaylistArgs {
-    /// What to do; omit it to list the playlists.
-    #[arg(value_name = "ACTION")]
-    pub what: Option<PlaylistCommand>,
-    /// The playlist's name.
-    #[arg(value_name = "NAME")]
-    pub playlist: Option<String>,
-    /// The words to search for, the numbers of songs, or the new name.
-    #[arg(value_name = "VALUE")]
-    pub values: Vec<String>,
-    /// Play the songs in random order.
-    #[arg(long, env = "LANRADIO_SHUFFLE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub shuffle: bool,
-    /// Start over when the whole playlist has been played.
-    #[arg(long, env = "LANRADIO_LOOP", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub r#loop: bool,
-    /// What it shares with `radio`.
+    #[command(subcommand)]
+    pub(super) action: Option<PlaylistAction>,
     #[command(flatten)]
-    pub saved: SavedArgs,
+    pub(super) format: Format,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
 }
 
-/// What `playlist` does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum PlaylistCommand {
+/// The actions of `playlist`.
+#[derive(Debug, Subcommand)]
+pub(super) enum PlaylistAction {
     /// List the playlists.
-    #[value(alias = "ls")]
-    List,
+    #[command(visible_alias = "ls", args = ignored::<PlayFlags>())]
+    #[command(before_help = examples(&[("playlist list", "the same as lanradio playlist")]))]
+    List(Listing),
     /// List the songs of a playlist, with their numbers.
-    Show,
-    /// Save the queue, or music from the library, as a playlist.
-    #[value(alias = "create")]
-    Save,
-    /// Append music from the library, or the queue.
-    #[value(alias = "append")]
-    Add,
-    /// Remove songs from a playlist.
-    #[value(alias = "rm")]
-    Remove,
-    /// Move a song within a playlist.
-    Move,
-    /// Give a playlist another name.
-    Rename,
-    /// Delete a playlist.
-    Delete,
+    #[command(args = ignored::<PlayFlags>(), before_help = examples(&[("playlist show Morning", "its songs, with their numbers")]))]
+    Show(Listing),
     /// Play a playlist now, ahead of the queue.
-    #[value(alias = "load")]
-    Play,
+    #[command(visible_alias = "load", before_help = examples(&[
+        ("playlist play Morning", "now"),
+        ("playlist play Morning --shuffle --loop", "in random order, on repeat"),
+        ("playlist play Morning --end", "after the songs in the queue"),
+    ]))]
+    Play {
+        /// The playlist's name.
+        #[arg(value_name = "NAME")]
+        playlist: String,
+        #[command(flatten)]
+        flags: PlayFlags,
+    },
+    /// Save the queue, or music from the library, as a playlist.
+    #[command(visible_alias = "create", before_help = examples(&[
+        ("playlist save Morning", "the current and upcoming songs"),
+        ("playlist save Evening miles davis", "an artist's songs"),
+    ]))]
+    Save(Songs),
+    /// Append music from the library, or the queue.
+    #[command(visible_alias = "append", args = ignored::<Placement>().filter(|flag| flag.get_id() == "end"), before_help = examples(&[
+        ("playlist add Morning take five", "a song from the library"),
+        ("playlist add Morning", "the current and upcoming songs"),
+    ]))]
+    Add(Songs),
+    /// Remove songs from a playlist.
+    #[command(visible_alias = "rm", before_help = examples(&[("playlist remove Morning 2 5", "its second and fifth songs")]))]
+    Remove(Removal),
+    /// Move a song within a playlist.
+    #[command(before_help = examples(&[("playlist move Morning 5 1", "make the fifth song the first")]))]
+    Move {
+        /// The playlist's name.
+        #[arg(value_name = "NAME")]
+        playlist: String,
+        /// The song's number in `lanradio playlist show`.
+        #[arg(value_name = "N", value_parser = position)]
+        from: usize,
+        /// The song's new number.
+        #[arg(value_parser = position)]
+        to: usize,
+    },
+    /// Give a playlist another name.
+    #[command(before_help = examples(&[("playlist rename Morning 'Early shift'", "")]))]
+    Rename {
+        /// The playlist's name.
+        #[arg(value_name = "NAME")]
+        playlist: String,
+        /// Its new name.
+        new_name: String,
+    },
+    /// Delete a playlist.
+    #[command(mut_arg("positions", |numbers| numbers.hide(true)))]
+    #[command(before_help = examples(&[("playlist delete Morning", "its songs stay in the library")]))]
+    Delete(Removal),
 }
 
 /// `lanradio radio`.
 #[derive(Debug, Args)]
+#[command(args = ignored::<Placement>())]
 pub struct RadioArgs {
-    /// What to do; omit it to list the radios.
-    #[arg(value_name = "ACTION")]
-    pub what: Option<RadioCommand>,
-    /// The radio's name.
-    #[arg(value_name = "NAME")]
-    pub radio: Option<String>,
-    /// The http or https address of its stream or playlist.
-    #[arg(value_name = "ADDRESS")]
-    pub address: Option<String>,
-    /// What it shares with `playlist`.
+    #[command(subcommand)]
+    pub(super) action: Option<RadioAction>,
     #[command(flatten)]
-    pub saved: SavedArgs,
+    pub(super) format: Format,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
 }
 
-/// What `radio` does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum RadioCommand {
+/// The actions of `radio`.
+#[derive(Debug, Subcommand)]
+pub(super) enum RadioAction {
     /// List the radios.
-    #[value(alias = "ls")]
-    List,
-    /// Save a radio's address under a name.
-    #[value(alias = "save")]
-    Add,
-    /// Remove a radio.
-    #[value(aliases = ["delete", "rm"])]
-    Remove,
+    #[command(visible_alias = "ls", args = ignored::<Placement>(), before_help = examples(&[("radio list", "the same as lanradio radio")]))]
+    List(Format),
     /// Play a radio now, ahead of the queue.
-    Play,
+    #[command(before_help = examples(&[
+        ("radio play Jazz", "now"),
+        ("radio play Jazz --station bar", "in the rooms of the station bar"),
+    ]))]
+    Play {
+        /// A saved radio's name, or the http or https address of a stream.
+        #[arg(value_name = "NAME")]
+        radio: String,
+        #[command(flatten)]
+        placement: Placement,
+    },
+    /// Save a radio's address under a name.
+    #[command(visible_alias = "save", before_help = examples(&[("radio add Jazz https://example.org/jazz.mp3", "")]))]
+    Add {
+        /// The radio's name.
+        #[arg(value_name = "NAME")]
+        radio: String,
+        /// The http or https address of its stream or playlist.
+        address: String,
+    },
+    /// Remove a radio.
+    #[command(visible_aliases = ["delete", "rm"], before_help = examples(&[("radio remove Jazz", "")]))]
+    Remove {
+        /// The radio's name.
+        #[arg(value_name = "NAME")]
+        radio: String,
+    },
 }
 
-/// The flags of both `playlist` and `radio`.
+/// `lanradio playlist list` and `show`.
 #[derive(Debug, Args)]
-pub struct SavedArgs {
+pub(super) struct Listing {
+    /// The playlist whose songs to list; omit it to list the playlists.
+    #[arg(value_name = "NAME")]
+    playlist: Option<String>,
+    #[command(flatten)]
+    format: Format,
+}
+
+/// `lanradio playlist save` and `add`.
+#[derive(Debug, Args)]
+pub(super) struct Songs {
+    /// The playlist's name.
+    #[arg(value_name = "NAME")]
+    playlist: String,
+    /// Words to search the library for; omit them to take the current and upcoming songs.
+    text: Vec<String>,
+}
+
+/// `lanradio playlist remove` and `delete`.
+#[derive(Debug, Args)]
+pub(super) struct Removal {
+    /// The playlist's name.
+    #[arg(value_name = "NAME")]
+    playlist: String,
+    /// The songs' numbers in `lanradio playlist show`; omit them to delete the playlist.
+    #[arg(value_name = "N", value_parser = position)]
+    pub positions: Vec<usize>,
+}
+
+/// How a playlist is played.
+#[derive(Debug, Args)]
+pub(super) struct PlayFlags {
+    /// Play the songs in random order.
+    #[arg(long, env = "LANRADIO_SHUFFLE")]
+    shuffle: bool,
+    /// Start over when the whole playlist has been played.
+    #[arg(long, env = "LANRADIO_LOOP")]
+    r#loop: bool,
+    #[command(flatten)]
+    placement: Placement,
+}
+
+/// Where in the queue a playlist or a radio is played.
+#[derive(Debug, Args)]
+pub(super) struct Placement {
     /// Play it after the current song.
-    #[arg(long, env = "LANRADIO_NEXT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub next: bool,
+    #[arg(long, env = "LANRADIO_NEXT")]
+    next: bool,
     /// Play it at the end of the queue.
-    #[arg(long, env = "LANRADIO_END", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub end: bool,
-    /// Print JSON, for scripts.
-    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub json: bool,
+    #[arg(long, env = "LANRADIO_END")]
+    end: bool,
 }
 
-/// What a command line asks for.
-pub(super) enum Action {
-    ListPlaylists,
-    ListRadios,
-    Show(String),
-    /// A command of the API, and the body of each call.
-    Edit(Endpoint<SavedBody, Edited>, Vec<SavedBody>),
-    /// The body of `enqueue`, without `when`.
-    Play(Box<EnqueueBody>),
-}
-
-/// Translates the arguments of `playlist` into an action. The error is a usage message.
-pub(super) fn playlist_action(args: &PlaylistArgs) -> Result<Action, String> {
-    use PlaylistCommand::{Add, Delete, List, Move, Play, Remove, Rename, Save, Show};
-    let (what, name) = match (args.what.unwrap_or(List), &args.playlist) {
-        (List | Show, None) => return Ok(Action::ListPlaylists),
-        (_, None) => return Err("give the name of a playlist".into()),
-        (what, Some(name)) => (what, name),
-    };
-    let edit = |command, body| Action::Edit(EDIT_PLAYLIST.command(command), vec![body]);
-    let songs = || match args.values.join(" ") {
-        words if words.is_empty() => SavedBody {
-            queue: true,
-            ..named(name)
-        },
-        words => SavedBody {
-            find: Some(words),
-            ..named(name)
-        },
-    };
-    Ok(match (what, &args.values[..]) {
-        (List | Show, []) => Action::Show(name.clone()),
-        (Play, []) => play(EnqueueBody {
-            shuffle: args.shuffle,
-            repeat: args.r#loop,
-            ..Choice::Playlist(name.clone()).into()
-        }),
-        (Save, _) => edit("save", songs()),
-        (Add, _) => edit("add", songs()),
-        (Remove | Delete, []) => edit("delete", named(name)),
-        (Remove | Delete, numbers) => {
-            let positions = numbers.iter().map(|number| position(number));
-            // The last one goes first, so that the others keep their positions.
-            let positions = positions
-                .collect::<Result<BTreeSet<_>, _>>()?
-                .into_iter()
-                .rev();
-            let each = positions.map(|position| SavedBody {
-                position: Some(position),
-                ..named(name)
-            });
-            Action::Edit(EDIT_PLAYLIST.command("remove"), each.collect())
-        }
-        (Move, [from, to]) => edit(
-            "move",
-            SavedBody {
-                position: Some(position(from)?),
-                to: Some(position(to)?),
-                ..named(name)
-            },
-        ),
-        (Move, _) => {
-            return Err("move takes a playlist's name, a song's number, and its new number".into());
-        }
-        (Rename, [new_name]) => edit(
-            "rename",
-            SavedBody {
-                new_name: Some(new_name.clone()),
-                ..named(name)
-            },
-        ),
-        (Rename, _) => {
-            return Err(
-                "rename takes the old name and the new one; put a name with spaces in quotes"
-                    .into(),
-            );
-        }
-        (List | Show | Play, _) => {
-            return Err("give one playlist; put a name with spaces in quotes".into());
-        }
-    })
-}
-
-/// Translates the arguments of `radio` into an action. The error is a usage message.
-pub(super) fn radio_action(args: &RadioArgs) -> Result<Action, String> {
-    use RadioCommand::{Add, List, Play, Remove};
-    Ok(match (args.what.unwrap_or(List), &args.radio, &args.address) {
-        (List, None, _) => Action::ListRadios,
-        (List, Some(_), _) => return Err("list takes no name".into()),
-        (Add, Some(name), Some(address)) => {
-            Reach::default().check(address.trim()).map_err(|error| error.to_string())?;
-            let body = SavedBody {
-                address: Some(address.clone()),
-                ..named(name)
-            };
-            Action::Edit(EDIT_RADIO.command("save"), vec![body])
-        }
-        (Add, ..) => return Err("give a name and an address, as in lanradio radio add Jazz https://example.org/jazz.mp3".into()),
-        (Remove, Some(name), None) => Action::Edit(EDIT_RADIO.command("delete"), vec![named(name)]),
-        (Play, Some(name), None) if name.contains("://") => play(Choice::Address(name.clone()).into()),
-        (Play, Some(name), None) => play(Choice::Radio(name.clone()).into()),
-        (Remove | Play, ..) => return Err("give the name of one radio; put a name with spaces in quotes".into()),
-    })
-}
-
-/// Runs an action, and returns the text to print. `source` returns the origin of a flag's value.
-pub(super) fn run(
-    action: Action,
-    args: &SavedArgs,
-    source: &dyn Fn(&str) -> Source,
+/// Runs `playlist`.
+pub(super) fn playlist(
+    args: &PlaylistArgs,
+    source: Sources<'_>,
     client: &mut Client<'_>,
-) -> Result<String, AppError> {
+) -> Result<(), AppError> {
+    let Some(action) = &args.action else {
+        return print(&saved::playlists(client, args.format.json)?);
+    };
     match action {
-        Action::ListPlaylists => saved::playlists(client, args.json),
-        Action::ListRadios => saved::radios(client, args.json),
-        Action::Show(name) => saved::show(client, &name, args.json),
-        Action::Edit(endpoint, bodies) => {
-            saved::edit(client, &endpoint, bodies).map(|()| String::new())
+        PlaylistAction::List(listing) | PlaylistAction::Show(listing) => match &listing.playlist {
+            None => print(&saved::playlists(client, listing.format.json)?),
+            Some(name) => print(&saved::show(client, name, listing.format.json)?),
+        },
+        PlaylistAction::Play { playlist, flags } => {
+            let body = EnqueueBody {
+                shuffle: flags.shuffle,
+                repeat: flags.r#loop,
+                when: Some(flags.placement.when(source)),
+                ..Choice::Playlist(playlist.clone()).into()
+            };
+            enqueue::run(client, &body)
         }
-        Action::Play(mut body) => {
-            body.when = Some(match (args.next, args.end) {
-                (true, true) if source("end") > source("next") => When::End,
-                (true, _) => When::Next,
-                (false, true) => When::End,
-                (false, false) => When::Now,
-            });
-            enqueue::run(client, &body).map(|()| String::new())
+        PlaylistAction::Save(songs) => {
+            saved::edit(client, &EDIT_PLAYLIST.command("save"), vec![songs.body()])
+        }
+        PlaylistAction::Add(songs) => {
+            saved::edit(client, &EDIT_PLAYLIST.command("add"), vec![songs.body()])
+        }
+        PlaylistAction::Remove(removal) | PlaylistAction::Delete(removal) => {
+            remove(removal, client)
+        }
+        PlaylistAction::Move { playlist, from, to } => {
+            let body = SavedBody {
+                position: Some(*from),
+                to: Some(*to),
+                ..named(playlist)
+            };
+            saved::edit(client, &EDIT_PLAYLIST.command("move"), vec![body])
+        }
+        PlaylistAction::Rename { playlist, new_name } => {
+            let body = SavedBody {
+                new_name: Some(new_name.clone()),
+                ..named(playlist)
+            };
+            saved::edit(client, &EDIT_PLAYLIST.command("rename"), vec![body])
         }
     }
 }
 
-fn play(body: EnqueueBody) -> Action {
-    Action::Play(Box::new(body))
+/// Runs `radio`.
+pub(super) fn radio(
+    args: &RadioArgs,
+    source: Sources<'_>,
+    client: &mut Client<'_>,
+) -> Result<(), AppError> {
+    match &args.action {
+        None => print(&saved::radios(client, args.format.json)?),
+        Some(RadioAction::List(format)) => print(&saved::radios(client, format.json)?),
+        Some(RadioAction::Play { radio, placement }) => {
+            let choice = if radio.contains("://") {
+                Choice::Address(radio.clone())
+            } else {
+                Choice::Radio(radio.clone())
+            };
+            let body = EnqueueBody {
+                when: Some(placement.when(source)),
+                ..choice.into()
+            };
+            enqueue::run(client, &body)
+        }
+        Some(RadioAction::Add { radio, address }) => {
+            let body = SavedBody {
+                address: Some(address.clone()),
+                ..named(radio)
+            };
+            saved::edit(client, &EDIT_RADIO.command("save"), vec![body])
+        }
+        Some(RadioAction::Remove { radio }) => {
+            saved::edit(client, &EDIT_RADIO.command("delete"), vec![named(radio)])
+        }
+    }
+}
+
+fn remove(removal: &Removal, client: &mut Client<'_>) -> Result<(), AppError> {
+    let name = &removal.playlist;
+    if removal.positions.is_empty() {
+        return saved::edit(client, &EDIT_PLAYLIST.command("delete"), vec![named(name)]);
+    }
+    // The last one goes first, so that the others keep their positions.
+    let positions = BTreeSet::from_iter(&removal.positions).into_iter().rev();
+    let bodies = positions.map(|position| SavedBody {
+        position: Some(*position),
+        ..named(name)
+    });
+    saved::edit(client, &EDIT_PLAYLIST.command("remove"), bodies.collect())
+}
+
+impl Songs {
+    fn body(&self) -> SavedBody {
+        let words = self.text.join(" ");
+        SavedBody {
+            queue: words.is_empty(),
+            find: (!words.is_empty()).then_some(words),
+            ..named(&self.playlist)
+        }
+    }
+}
+
+impl Placement {
+    fn when(&self, source: Sources<'_>) -> When {
+        match (self.next, self.end) {
+            (true, true) if source("end") > source("next") => When::End,
+            (true, _) => When::Next,
+            (false, true) => When::End,
+            (false, false) => When::Now,
+        }
+    }
+}
+
+/// The flags of `A`, hidden, for an action on which they are harmless.
+fn ignored<A: Args>() -> impl Iterator<Item = Arg> {
+    let flags = Vec::from_iter(A::augment_args(Command::new("")).get_arguments().cloned());
+    flags.into_iter().map(|flag| flag.hide(true))
 }
 
 fn named(name: &str) -> SavedBody {

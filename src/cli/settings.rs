@@ -11,6 +11,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
 use super::settings_files::is_open_to_others;
+use super::tree;
 use crate::settings_text::{Line, flag_name};
 use crate::sources::files::names::in_home;
 use lanradio_sys::terminal::{cut, sanitize};
@@ -47,6 +48,9 @@ pub(super) enum Source {
     Typed,
 }
 
+/// Returns the origin of a flag's value, given the flag's id.
+pub(super) type Sources<'a> = &'a dyn Fn(&str) -> Source;
+
 impl Settings {
     /// Parses the texts of `files`, which are in ascending order of precedence.
     ///
@@ -80,14 +84,17 @@ impl Settings {
         Ok(Settings(settings))
     }
 
-    /// Installs the settings as the defaults of `cli`.
+    /// Installs the settings as the defaults of `cli`. A command's section holds for all its actions.
     pub(super) fn apply(&self, cli: Command) -> Command {
         cli.mut_subcommands(|command| {
             let name = command.get_name().to_owned();
-            command.mut_args(|flag| match self.find(&name, flag.get_id().as_str()) {
-                Some(at) => flag.default_value(&self.0[at].value),
-                None => flag,
-            })
+            tree::map_flags(
+                command,
+                &|flag| match self.find(&name, flag.get_id().as_str()) {
+                    Some(at) => flag.default_value(&self.0[at].value),
+                    None => flag,
+                },
+            )
         })
     }
 
@@ -96,7 +103,7 @@ impl Settings {
         let Some((command, matches)) = matches.subcommand() else {
             return Source::Default;
         };
-        match matches.value_source(flag) {
+        match tree::innermost(matches).value_source(flag) {
             Some(ValueSource::CommandLine) => Source::Typed,
             Some(ValueSource::EnvVariable) => Source::Variable,
             _ => self
@@ -107,10 +114,7 @@ impl Settings {
 
     /// Lists the values that come from a file, one a line. This explains an error about a flag that the user never typed.
     pub(super) fn in_use(&self, matches: &ArgMatches) -> String {
-        let flags = matches
-            .subcommand()
-            .into_iter()
-            .flat_map(|(_, all)| all.ids());
+        let flags = tree::innermost(matches).ids();
         let line = |flag: &clap::Id| match self.source(matches, flag.as_str()) {
             Source::File(at) => Some(format!(
                 "--{} comes from {}.\n",
@@ -150,7 +154,7 @@ fn flag_named<'a>(
 ) -> Result<&'a Arg, String> {
     let name = flag_name(key);
     let name = name.as_str();
-    let all = || cli.get_subcommands().flat_map(Command::get_arguments);
+    let all = || tree::flags(cli).into_iter();
     let has_name = |flag: &&Arg| flag.get_long() == Some(name);
     let Some(flag) = all().find(has_name) else {
         let remedy = suggestion(name, all().filter_map(Arg::get_long));
@@ -164,11 +168,15 @@ fn flag_named<'a>(
     section.map_or(Ok(flag), |command| {
         let elsewhere =
             || format!("{command} has no setting '{key}'; move it above the first section heading");
-        command.get_arguments().find(has_name).ok_or_else(elsewhere)
+        tree::flags(command)
+            .into_iter()
+            .find(has_name)
+            .ok_or_else(elsewhere)
     })
 }
 
-fn suggestion<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
+/// Asks whether the most similar of `names` was meant, if any is similar.
+pub(super) fn suggestion<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
     let rated = names.map(|name| (strsim::jaro(wrong, name), name));
     let (similarity, name) = rated.max_by(|a, b| a.0.total_cmp(&b.0))?;
     (similarity > MIN_SIMILARITY).then(|| format!("did you mean '{name}'?"))
@@ -240,12 +248,7 @@ mod tests {
             .no_binary_name(true)
             .try_get_matches_from(line.split(' '))
             .unwrap();
-        let values = matches
-            .subcommand()
-            .unwrap()
-            .1
-            .get_raw(flag)
-            .unwrap_or_default();
+        let values = tree::innermost(&matches).get_raw(flag).unwrap_or_default();
         let values: Vec<_> = values.map(|value| value.to_string_lossy()).collect();
         Ok(values.join("|"))
     }
@@ -311,6 +314,30 @@ mod tests {
             ("name = ~/bar", "listen", "name", "~/bar".into()),
         ] {
             assert_eq!(value(&[text], command, flag), Ok(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn section_holds_for_the_flags_of_actions_and_for_no_other_argument() {
+        for (text, line, id, expected) in [
+            (
+                "[schedule]\nroom = Hall",
+                "schedule add 08:00",
+                "schedule_room",
+                "Hall",
+            ),
+            (
+                "[schedule]\nroom = Hall",
+                "schedule import a.csv",
+                "schedule_room",
+                "Hall",
+            ),
+            ("[schedule]\nttl = 3", "schedule sound list", "ttl", "3"),
+            ("shuffle", "playlist play Mix", "shuffle", "on"),
+            ("volume = 5", "schedule add 08:00", "schedule_volume", ""),
+            ("room = Hall", "dismiss", "room", ""),
+        ] {
+            assert_eq!(value(&[text], line, id).unwrap(), expected, "{line}");
         }
     }
 

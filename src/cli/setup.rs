@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, CommandFactory, FromArgMatches};
 
 use super::args::{CommonArgs, SetupArgs};
-use super::commands::{Cli, print};
+use super::commands::Cli;
+use super::io::print;
 use super::node::common_config;
 use super::settings::{Settings, Source};
 use super::{qr, settings_files};

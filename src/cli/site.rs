@@ -1,16 +1,13 @@
 //! The commands `rooms`, `tune` and `site`: their arguments, and the requests that they stand for.
-//!
-//! The last word of `rooms` and `site` means something different for each action.
 
-use std::ffi::OsString;
-use std::path::Path;
-use std::sync::LazyLock;
+use std::path::PathBuf;
 
-use clap::builder::PossibleValue;
-use clap::{Args, ValueEnum};
+use clap::{Args, Subcommand};
 
-use super::args::CommonArgs;
-use super::room_settings;
+use super::args::examples::examples;
+use super::args::{CommonArgs, Format};
+use super::io::{print, with_client};
+use super::room_settings::SettingAction;
 use super::values;
 use crate::client::Client;
 use crate::console::Console;
@@ -20,67 +17,54 @@ use crate::site::commands::{self, Destination, local};
 use crate::site::routes::SiteBody;
 use crate::site::settings::to_json;
 use lanradio_core::site::MAX_WISH_LIMIT;
-use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting};
 use lanradio_wire::room::MAX_VOLUME;
 
 /// `lanradio rooms`.
 #[derive(Debug, Args)]
 pub struct RoomsArgs {
-    /// What to change; omit it to list the rooms.
-    #[arg(value_name = "ACTION", requires = "room")]
-    pub what: Option<RoomsCommand>,
-    /// A room's name, or the id of one speaker.
-    #[arg(value_name = "ROOM")]
-    pub room: Option<String>,
-    /// The new name, or the setting's new value.
-    #[arg(value_name = "VALUE", allow_hyphen_values = true)]
-    pub value: Option<String>,
+    #[command(subcommand)]
+    pub(super) action: Option<RoomsAction>,
     /// Exit with code 4 unless at least N rooms are online (for cron jobs).
     #[arg(
         long,
+        global = true,
         env = "LANRADIO_EXPECT",
         value_name = "N",
         hide_short_help = true
     )]
     pub expect: Option<usize>,
-    /// Print JSON, for scripts.
-    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub json: bool,
+    #[command(flatten)]
+    pub(super) format: Format,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
 }
 
-/// What `rooms` changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RoomsCommand {
-    /// Names a room.
-    Rename,
-    /// Changes a room setting.
-    Set(&'static RoomSetting),
-    /// Removes a room.
-    Remove,
-}
-
-impl ValueEnum for RoomsCommand {
-    fn value_variants<'a>() -> &'a [RoomsCommand] {
-        static ALL: LazyLock<Vec<RoomsCommand>> = LazyLock::new(|| {
-            let mut all = vec![RoomsCommand::Rename];
-            all.extend(ROOM_SETTINGS.iter().copied().map(RoomsCommand::Set));
-            all.push(RoomsCommand::Remove);
-            all
-        });
-        &ALL
-    }
-
-    fn to_possible_value(&self) -> Option<PossibleValue> {
-        let (name, help) = match self {
-            RoomsCommand::Rename => ("rename", "Give a room another name"),
-            RoomsCommand::Set(setting) => (setting.name(), setting.action_help),
-            RoomsCommand::Remove => ("remove", "Take a room that is offline off the list"),
-        };
-        Some(PossibleValue::new(name).help(help))
-    }
+/// The actions of `rooms`.
+#[derive(Debug, Subcommand)]
+pub(super) enum RoomsAction {
+    /// Give a room another name.
+    ///
+    /// Two computers to which you give the same name form one room, such as a stereo pair.
+    #[command(before_help = examples(&[
+        ("rooms rename pi-2 Terrace", ""),
+        ("rooms rename Terrace 'Roof terrace'", ""),
+    ]))]
+    Rename {
+        /// A room's name or id (see `lanradio rooms`).
+        room: String,
+        /// Its new name; "" restores the computer's name.
+        #[arg(value_name = "NAME", value_parser = new_name, allow_hyphen_values = true)]
+        new_name: NewName,
+    },
+    #[command(flatten)]
+    Set(SettingAction),
+    /// Take a room that is offline off the list.
+    #[command(before_help = examples(&[("rooms remove Cellar", "")]))]
+    Remove {
+        /// A room's name or id (see `lanradio rooms`).
+        room: String,
+    },
 }
 
 /// `lanradio tune`.
@@ -104,7 +88,7 @@ pub struct DestinationArgs {
     #[arg(value_name = "STATION|off")]
     pub to: String,
     /// Return the room at the next start or end of the opening hours that it leaves.
-    #[arg(long, env = "LANRADIO_TEMPORARY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_TEMPORARY")]
     pub temporary: bool,
 }
 
@@ -120,152 +104,215 @@ impl<'a> From<&'a DestinationArgs> for Destination<'a> {
 /// `lanradio site`.
 #[derive(Debug, Args)]
 pub struct SiteArgs {
-    /// What to do.
-    #[arg(value_name = "ACTION")]
-    pub what: SiteCommand,
-    /// The file, name or number; on or off.
-    #[arg(value_name = "VALUE")]
-    pub value: Option<OsString>,
+    #[command(subcommand)]
+    pub(super) action: SiteAction,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
 }
 
-/// What `site` does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum SiteCommand {
-    /// Back up the rooms, playlists, radios, timetable and settings.
-    Export,
-    /// Restore a backup.
-    Import,
-    /// Make this computer forget the site, its queue and its cached songs.
-    Reset,
-    /// Name the site, such as your café or school.
-    Name,
-    /// Limit the volume of all rooms.
-    MaxVolume,
+/// The actions of `site`.
+#[derive(Debug, Subcommand)]
+pub(super) enum SiteAction {
     /// Let guests wish for songs, but not control the music.
-    Guests,
+    ///
+    /// Guests can search and wish for songs, but cannot skip, change a volume or move a room. With a passphrase, whoever has its password
+    /// is staff. Without one, only the computers that run `send` or `listen` are staff.
+    #[command(before_help = examples(&[
+        ("site guests wishes", "guests can only search and wish"),
+        ("site guests on", "they can also upload songs"),
+    ]))]
+    Guests {
+        /// With on, guests can wish for songs and upload them; with wishes, they can only wish; with off, nobody is a guest.
+        #[arg(value_name = "on|wishes|off", value_parser = guests)]
+        mode: Guests,
+    },
     /// Set how many wishes of one guest can wait in a queue.
-    WishLimit,
+    #[command(before_help = examples(&[("site wish-limit 5", "")]))]
+    WishLimit {
+        /// From 1 to 100; it is 3 at first.
+        #[arg(value_name = "N", value_parser = wish_limit)]
+        limit: u16,
+    },
+    /// Limit the volume of all rooms.
+    ///
+    /// A room that was started with --max-volume keeps its own limit.
+    #[command(before_help = examples(&[
+        ("site max-volume 80", "no room plays louder than 80 %"),
+        ("site max-volume 200", "no limit"),
+    ]))]
+    MaxVolume {
+        /// The highest volume that anybody can set; 200 removes the limit.
+        #[arg(value_parser = values::volume)]
+        percent: u16,
+    },
+    /// Name the site, such as your café or school.
+    #[command(before_help = examples(&[("site name 'Café Luna'", "")]))]
+    Name {
+        /// The new name; "" removes the name.
+        #[arg(value_name = "NAME", value_parser = new_name)]
+        new_name: NewName,
+    },
     /// Send the music to each room separately, which suits Wi-Fi.
-    SeparateStreams,
+    ///
+    /// Every new station then behaves as with `send --unicast`, so VLC and other RTP players cannot play it. A station that is on air
+    /// stays as it is until `lanradio stop`.
+    #[command(before_help = examples(&[("site separate-streams on", "saves airtime on Wi-Fi")]))]
+    SeparateStreams {
+        /// It is off at first.
+        #[arg(value_name = "on|off", value_parser = on_or_off, action = clap::ArgAction::Set)]
+        on: bool,
+    },
     /// Take a station that is not in use off the list.
-    RemoveStation,
+    #[command(before_help = examples(&[("site remove-station jazz", "")]))]
+    RemoveStation {
+        /// The station's name (see `lanradio rooms`).
+        #[arg(id = "STATION", value_parser = values::station)]
+        station: String,
+    },
+    /// Back up the rooms, playlists, radios, timetable and settings.
+    ///
+    /// A backup holds the settings, stations, resident rooms, playlists, radios and timetable, but no queue, songs or sounds.
+    #[command(before_help = examples(&[("site export site.json", "")]))]
+    Export {
+        /// The file to write; omit it to print the backup.
+        file: Option<PathBuf>,
+    },
+    /// Restore a backup.
+    ///
+    /// It needs a running `send` or `listen`. Rooms, playlists, radios and rules that are not in the backup stay as they are.
+    #[command(before_help = examples(&[("site import site.json", "")]))]
+    Import {
+        /// A file from `lanradio site export`; omit it to read standard input.
+        file: Option<PathBuf>,
+    },
+    /// Make this computer forget the site, its queue and its cached songs.
+    ///
+    /// It deletes this computer's copy of the site, its queues and its cached songs, and keeps its uploads and its passphrase. Stop
+    /// lanradio on this computer first. For the packaged services, run it with sudo.
+    #[command(before_help = examples(&[("site reset", "before it moves to another building")]))]
+    Reset,
 }
 
-/// A command of the site's API, and its body.
-type Edit = (&'static str, SiteBody);
+/// What guests may do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Guests {
+    On,
+    Wishes,
+    Off,
+}
 
-/// The edit that `rooms` requests, or `None` if it only lists the rooms. The error is a usage message.
-pub(super) fn room_edit(args: &RoomsArgs) -> Result<Option<Edit>, String> {
-    let Some(what) = args.what else {
-        return Ok(None);
-    };
-    let body = SiteBody {
-        room: args.room.clone(),
-        ..SiteBody::default()
-    };
-    let value = |example: &str| {
-        args.value
-            .as_deref()
-            .ok_or_else(|| format!("give a value after the room, such as {example}"))
-    };
-    Ok(Some(match what {
-        RoomsCommand::Rename => (
-            "rename",
-            SiteBody {
-                name: optional_name(value("Kitchen")?)?,
-                ..body
-            },
-        ),
-        RoomsCommand::Set(setting) => {
-            let value = room_settings::parse(setting, value(setting.example)?)?;
-            let settings = [(setting.field.into(), to_json(setting, &value))]
+/// A name to set, or `None` to remove the name.
+#[derive(Clone, Debug)]
+pub(super) struct NewName(Option<String>);
+
+/// Runs an action of `rooms`.
+pub(super) fn edit_room(action: &RoomsAction, client: &mut Client<'_>) -> Result<(), AppError> {
+    let mut body = SiteBody::default();
+    match action {
+        RoomsAction::Rename { room, new_name } => {
+            body.room = Some(room.clone());
+            body.name = new_name.0.clone();
+            commands::edit(client, "rename", &body)
+        }
+        RoomsAction::Set(SettingAction {
+            setting,
+            room,
+            value,
+        }) => {
+            body.room = Some(room.clone());
+            body.settings = [(setting.field.into(), to_json(setting, value))]
                 .into_iter()
                 .collect();
-            (setting.name(), SiteBody { settings, ..body })
+            commands::edit(client, setting.name(), &body)
         }
-        RoomsCommand::Remove if args.value.is_some() => {
-            return Err("remove takes one room; put a name with spaces in quotes".into());
+        RoomsAction::Remove { room } => {
+            body.room = Some(room.clone());
+            commands::edit(client, "remove", &body)
         }
-        RoomsCommand::Remove => ("remove", body),
-    }))
+    }
 }
 
-/// The edit that `site` requests, or `None` for the actions that deal with files. The error is a usage message.
-pub(super) fn site_edit(args: &SiteArgs) -> Result<Option<Edit>, String> {
-    let text = args.value.as_ref().map(|value| value.to_string_lossy());
-    let value = |example: &str| {
-        text.as_deref()
-            .ok_or_else(|| format!("give a value, such as {example}"))
-    };
-    let mut body = SiteBody::default();
-    let command = match args.what {
-        SiteCommand::Reset if text.is_some() => return Err("reset takes no value".into()),
-        SiteCommand::Export | SiteCommand::Import | SiteCommand::Reset => return Ok(None),
-        SiteCommand::Name => {
-            body.name = optional_name(value("\"Café Nord\"")?)?;
-            "name"
-        }
-        SiteCommand::MaxVolume => {
-            let percent = values::volume(value("80")?)?;
-            body.percent = (percent < MAX_VOLUME).then_some(percent);
-            "max-volume"
-        }
-        SiteCommand::Guests => {
-            (body.on, body.uploads) = match value("on")?.to_lowercase().as_str() {
-                "on" | "yes" | "true" => (Some(true), None),
-                "wishes" => (Some(true), Some(false)),
-                "off" | "no" | "false" => (Some(false), None),
-                _ => return Err("guests takes on or off, or wishes to forbid their uploads".into()),
-            };
-            "guests"
-        }
-        SiteCommand::WishLimit => {
-            body.limit = match value("3")?.parse() {
-                Ok(limit @ 1..=MAX_WISH_LIMIT) => Some(limit),
-                _ => return Err(format!("use a limit from 1 to {MAX_WISH_LIMIT} wishes")),
-            };
-            "wish-limit"
-        }
-        SiteCommand::SeparateStreams => {
-            body.on = match value("on")?.to_lowercase().as_str() {
-                "on" | "yes" | "true" => Some(true),
-                "off" | "no" | "false" => Some(false),
-                _ => return Err("separate-streams takes on or off".into()),
-            };
-            "unicast"
-        }
-        SiteCommand::RemoveStation => {
-            body.station = Some(values::station(value("jazz")?)?);
-            "remove-station"
-        }
-    };
-    Ok(Some((command, body)))
-}
-
-/// Runs `site`, and returns what it prints. `connect` is not called for `reset`, which needs no network.
+/// Runs `site`. `connect` is not called for `reset`, which needs no network.
 pub(super) fn run(
-    args: &SiteArgs,
+    action: &SiteAction,
     connect: impl FnOnce(&mut dyn Console) -> Result<Session, AppError>,
     console: &mut dyn Console,
-) -> Result<String, AppError> {
-    let file = args.value.as_ref().map(Path::new);
-    if args.what == SiteCommand::Reset {
-        return local::reset(console).map(|()| String::new());
+) -> Result<(), AppError> {
+    let mut body = SiteBody::default();
+    match action {
+        SiteAction::Guests { mode } => {
+            body.on = Some(*mode != Guests::Off);
+            body.uploads = (*mode == Guests::Wishes).then_some(false);
+            with_client(console, connect, |client| {
+                commands::edit(client, "guests", &body)
+            })
+        }
+        SiteAction::WishLimit { limit } => {
+            body.limit = Some(*limit);
+            with_client(console, connect, |client| {
+                commands::edit(client, "wish-limit", &body)
+            })
+        }
+        SiteAction::MaxVolume { percent } => {
+            body.percent = (*percent < MAX_VOLUME).then_some(*percent);
+            with_client(console, connect, |client| {
+                commands::edit(client, "max-volume", &body)
+            })
+        }
+        SiteAction::Name { new_name } => {
+            body.name = new_name.0.clone();
+            with_client(console, connect, |client| {
+                commands::edit(client, "name", &body)
+            })
+        }
+        SiteAction::SeparateStreams { on } => {
+            body.on = Some(*on);
+            with_client(console, connect, |client| {
+                commands::edit(client, "unicast", &body)
+            })
+        }
+        SiteAction::RemoveStation { station } => {
+            body.station = Some(station.clone());
+            with_client(console, connect, |client| {
+                commands::edit(client, "remove-station", &body)
+            })
+        }
+        SiteAction::Export { file } => with_client(console, connect, |client| {
+            print(&commands::export(client, file.as_deref())?)
+        }),
+        SiteAction::Import { file } => with_client(console, connect, |client| {
+            commands::import(client, file.as_deref())
+        }),
+        SiteAction::Reset => local::reset(console),
     }
-    let edit = site_edit(args).map_err(AppError::Refused)?;
-    let mut session = connect(console)?;
-    let client = &mut Client::new(&mut session, console);
-    match edit {
-        Some((command, body)) => commands::edit(client, command, &body)?,
-        None if args.what == SiteCommand::Export => return commands::export(client, file),
-        None => commands::import(client, file)?,
-    }
-    Ok(String::new())
 }
 
-fn optional_name(text: &str) -> Result<Option<String>, String> {
-    (!text.is_empty()).then(|| values::name(text)).transpose()
+fn new_name(text: &str) -> Result<NewName, String> {
+    let name = (!text.is_empty()).then(|| values::name(text));
+    name.transpose().map(NewName)
+}
+
+fn guests(text: &str) -> Result<Guests, &'static str> {
+    match on_or_off(text) {
+        Ok(true) => Ok(Guests::On),
+        Ok(false) => Ok(Guests::Off),
+        Err(_) if text.eq_ignore_ascii_case("wishes") => Ok(Guests::Wishes),
+        Err(_) => Err("use on or off, or wishes to forbid the guests' uploads"),
+    }
+}
+
+fn on_or_off(text: &str) -> Result<bool, &'static str> {
+    match text.to_lowercase().as_str() {
+        "on" | "yes" | "true" => Ok(true),
+        "off" | "no" | "false" => Ok(false),
+        _ => Err("use on or off"),
+    }
+}
+
+fn wish_limit(text: &str) -> Result<u16, String> {
+    match text.parse() {
+        Ok(limit @ 1..=MAX_WISH_LIMIT) => Ok(limit),
+        _ => Err(format!("use a limit from 1 to {MAX_WISH_LIMIT} wishes")),
+    }
 }

@@ -1,6 +1,6 @@
 //! Corrections and hints for command lines that clap would reject.
 //!
-//! Unambiguous arguments are reordered or joined before clap parses them. If no command is named, the hint lists the commands.
+//! Unambiguous arguments are reordered or joined before clap parses them.
 
 use std::ffi::{OsStr, OsString};
 use std::net::SocketAddr;
@@ -9,7 +9,8 @@ use std::path::Path;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, Error};
 
-use super::groups::GROUPS;
+use super::settings::suggestion;
+use super::tree;
 use crate::sources::files::music_files;
 use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;
@@ -23,7 +24,7 @@ const UNITS: [&str; 21] = [
 /// Normalises the arguments for clap.
 ///
 /// `--buffer 500 ms` becomes `--buffer "500 ms"`. `--mpd ADDR:PORT` becomes `--mpd=ADDR:PORT`, which clap requires because a file may
-/// follow `--mpd`. A command that follows flags moves to the front.
+/// follow `--mpd`. A command or an action that follows flags moves in front of them.
 pub(super) fn words(typed: impl IntoIterator<Item = OsString>, cli: &Command) -> Vec<OsString> {
     let mut words: Vec<OsString> = Vec::new();
     for word in typed {
@@ -50,28 +51,50 @@ pub(super) fn words(typed: impl IntoIterator<Item = OsString>, cli: &Command) ->
     if begins_with_flag && let Some(at) = (1..words.len()).find(names_command) {
         words[1..=at].rotate_right(1);
     }
+    match &mut words[..] {
+        [_, help, topic @ ..] if help == "help" => {
+            // Words after an action are its arguments, as in `help schedule day remove`.
+            let depth = tree::path(cli, topic).len();
+            if depth > 1 {
+                words.truncate(2 + depth);
+            }
+        }
+        [_, name, rest @ ..] => {
+            if let Some(command) = cli.find_subcommand(name) {
+                put_action_first(rest, command);
+            }
+        }
+        _ => {}
+    }
     words
 }
 
-/// The first of `words` after the command that is neither a flag nor a flag's value.
-pub(super) fn first_argument<'a>(words: &'a [OsString], cli: &Command) -> Option<&'a OsStr> {
-    let mut pairs = words.windows(2);
-    let pair = pairs.find(|pair| !is_flag(&pair[1]) && !takes_value(&pair[0], cli))?;
-    Some(&pair[1])
+/// Moves the action among the `words` after `command` to their front, because only the action knows its flags.
+fn put_action_first(words: &mut [OsString], command: &Command) {
+    let mut at = 0;
+    while let Some(flag) = words.get(at).filter(|word| is_flag(word)) {
+        at += if takes_value(flag, command) { 2 } else { 1 };
+    }
+    if let Some(action) = words.get(at).and_then(|word| command.find_subcommand(word)) {
+        words[..=at].rotate_right(1);
+        put_action_first(&mut words[1..], action);
+    }
 }
 
 /// Whether `word` is a flag that requires a value. The next word is then that value, even if it looks like a command.
-fn takes_value(word: &OsStr, cli: &Command) -> bool {
+fn takes_value(word: &OsStr, command: &Command) -> bool {
     let word = word.to_str().unwrap_or_default();
-    let is_match = |arg: &&Arg| match word.strip_prefix("--") {
-        Some(long) => arg.get_long() == Some(long),
-        None => word.starts_with('-') && arg.get_short() == word.chars().last(),
-    };
-    let mut flags = cli.get_subcommands().flat_map(Command::get_arguments);
-    flags.find(is_match).is_some_and(|flag| {
+    let mut flags = tree::flags(command);
+    flags.retain(|flag| {
         let values = flag.get_num_args();
         flag.get_action().takes_values() && values.is_none_or(|values| values.min_values() > 0)
-    })
+    });
+    if let Some(long) = word.strip_prefix("--") {
+        return flags.iter().any(|flag| flag.get_long() == Some(long));
+    }
+    // `-qs` needs the next word, but `-smain` includes its value.
+    let needs_value = |short| flags.iter().any(|flag| flag.get_short() == Some(short));
+    word.starts_with('-') && word.find(needs_value) == Some(word.len() - 1)
 }
 
 /// Whether `word` is, or ends in, a flag's numeric value, as in `--buffer 500` or `--buffer=500`.
@@ -97,7 +120,7 @@ fn is_command(word: &OsStr, cli: &Command) -> bool {
     cli.find_subcommand(word).is_some()
 }
 
-/// The error to print if the first word is not a command: how to send the music that it names, or else the list of commands.
+/// The error to print if the first word is not a command: how to send the music that it names, or else a similar command.
 pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
     let asks_about = |word: &&[OsString]| matches!(word, [help, _, ..] if help == "help");
     let words = words.get(1..)?;
@@ -130,43 +153,73 @@ pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
     if is_music(word) {
         return Some(how_to_send(words) + "\n");
     }
-    let mut text = if is_flag(word) {
-        format!("'{shown}' needs a command. The commands are:\n")
-    } else {
-        format!("there is no command '{shown}'. The commands are:\n")
+    let mistake = match suggestion(
+        &shown.to_lowercase(),
+        cli.get_subcommands().map(Command::get_name),
+    ) {
+        _ if is_flag(word) => format!("'{shown}' needs a command."),
+        Some(question) => format!("there is no command '{shown}'; {question}"),
+        None => format!("there is no command '{shown}'."),
     };
-    for group in GROUPS {
-        text += &format!("\n{}:\n", group.title);
-        for command in group
-            .commands
-            .iter()
-            .filter_map(|name| cli.find_subcommand(name))
-        {
-            let about = command.get_about().cloned().unwrap_or_default();
-            text += &format!("  lanradio {:<10}{about}\n", command.get_name());
-        }
-    }
-    Some(text)
+    Some(format!("{mistake}\n{FIRST_COMMANDS}"))
 }
 
-/// A hint for an argument of `command` that clap rejects.
-pub(super) fn hint(error: &Error, command: &OsStr) -> Option<&'static str> {
-    let arg = match error.get(ContextKind::InvalidArg) {
-        Some(ContextValue::String(arg)) => arg.as_str(),
-        _ => "",
-    };
-    let sends = command == "send";
-    let listens = command == "listen";
-    match error.kind() {
-        ErrorKind::UnknownArgument if sends && LISTENER_FLAGS.contains(&arg) => {
-            Some("Set this flag in each room, for example: lanradio listen --volume 50")
+/// A hint for an argument that clap rejects. `path` holds the command and the actions that were named.
+pub(super) fn hint(error: &Error, path: &[&Command]) -> Option<String> {
+    let (command, action) = (path.first()?, path.last()?);
+    match (error.kind(), error.get(ContextKind::InvalidArg)) {
+        (ErrorKind::UnknownArgument, Some(ContextValue::String(arg))) => {
+            hint_for_unknown(arg, command)
         }
-        ErrorKind::UnknownArgument if listens && !is_flag(OsStr::new(arg)) => {
-            Some("`lanradio listen` takes no arguments: it finds the music by itself.")
+        (ErrorKind::InvalidSubcommand, _) if action.has_subcommands() => {
+            let names = Vec::from_iter(action.get_subcommands().map(Command::get_name));
+            Some(format!("The actions are: {}.", names.join(", ")))
+        }
+        (ErrorKind::MissingRequiredArgument, _) => {
+            Some(action.get_before_help()?.to_string().trim_end().into())
         }
         _ => None,
     }
 }
+
+fn hint_for_unknown(arg: &str, command: &Command) -> Option<String> {
+    let is_match = |flag: &Arg| {
+        !flag.is_hide_set()
+            && flag
+                .get_long()
+                .is_some_and(|long| arg == format!("--{long}"))
+    };
+    let owners = command
+        .get_subcommands()
+        .filter(|action| action.get_arguments().any(is_match));
+    let owners = Vec::from_iter(owners.map(Command::get_name)).join(" or ");
+    if !owners.is_empty() {
+        return Some(format!("{arg} works only with {command} {owners}."));
+    }
+    let is_word = !is_flag(OsStr::new(arg));
+    let hint = match command.get_name() {
+        "send" if LISTENER_FLAGS.contains(&arg) => {
+            "Set this flag in each room, for example: lanradio listen --volume 50"
+        }
+        "listen" if is_word => {
+            "`lanradio listen` takes no arguments: it finds the music by itself."
+        }
+        "volume" if arg == "--room" => "Name the room first, as in: lanradio volume kitchen 40",
+        "rooms" | "tune" | "dismiss" if arg == "--room" => "Give the room's name without --room.",
+        "rooms" | "tune" | "dismiss" | "site" | "playlist" | "radio" if is_word => {
+            "Put a name with spaces in quotes."
+        }
+        _ => return None,
+    };
+    Some(hint.into())
+}
+
+/// The end of the error about an unknown command.
+const FIRST_COMMANDS: &str = "\
+To play music, use `lanradio listen`, `lanradio send` and `lanradio stop`.
+To check it, use `lanradio status` and `lanradio devices`.
+For all commands, see `lanradio --help`.
+";
 
 /// Flags of `listen` that users often try on `send`.
 const LISTENER_FLAGS: [&str; 4] = ["--volume", "--output", "-o", "--delay"];
@@ -272,6 +325,31 @@ mod tests {
         ];
         for (typed, meant) in table {
             assert_eq!(read(typed)[1..], *meant);
+        }
+    }
+
+    #[test]
+    fn flags_may_precede_the_action() {
+        for (typed, meant) in [
+            (
+                "schedule --label import add 8",
+                "schedule add --label import 8",
+            ),
+            (
+                "--room log schedule -q add 8",
+                "schedule add --room log -q 8",
+            ),
+            (
+                "schedule -q sounds --json rm a",
+                "schedule sounds rm -q --json a",
+            ),
+            ("playlist -smain add delete", "playlist add -smain delete"),
+            ("playlist -qs add play a", "playlist play -qs add a"),
+            ("rooms -- remove -a", "rooms remove -- -a"),
+            ("playlist -q dance delete", "playlist -q dance delete"),
+        ] {
+            let words = read(&Vec::from_iter(typed.split(' ')));
+            assert_eq!(words[1..].join(OsStr::new(" ")), meant);
         }
     }
 

@@ -156,6 +156,33 @@ fn site_without_an_action_lists_them_and_fails() {
 }
 
 #[test]
+fn missing_command_or_action_shows_the_help_but_is_a_usage_error() {
+    let studio = Studio::new();
+    for (line, asking) in [("", "-h"), ("site", "site -h"), ("site -q", "site -h")] {
+        assert_eq!(studio.run(line).exits(2).stderr, text(&studio, asking));
+    }
+}
+
+#[test]
+fn mistyped_command_or_action_gets_a_suggestion_in_a_few_lines() {
+    let studio = Studio::new();
+    for (line, meant) in [
+        ("shedule", "'schedule'"),
+        ("schedule nobells", "'no-bells'"),
+        ("site dance", "max-volume"),
+        ("help site gests", "'gests'"),
+        ("volume 10 --room hall", "lanradio volume kitchen 40"),
+    ] {
+        let refused = studio
+            .run(line)
+            .exits(2)
+            .says(&[meant])
+            .says_not(&["'-- ", "are: ."]);
+        assert!(refused.stderr.lines().count() < 10, "{}", refused.stderr);
+    }
+}
+
+#[test]
 fn version_is_the_package_version() {
     let studio = Studio::new();
     for flag in ["--version", "-V"] {
@@ -190,6 +217,16 @@ fn man_pages_and_completions_know_every_flag_of_the_help() {
     assert!(flags.len() > 10, "{help}");
     for flag in flags {
         assert!(page.contains(flag) && bash.contains(flag), "{flag}");
+    }
+    let fish = read("fish/vendor_completions.d/lanradio.fish");
+    let zsh = read("zsh/vendor-completions/_lanradio");
+    for action in ["no-bells", "wish-limit", "enter-next", "rescan"] {
+        assert!(
+            [&bash, &fish, &zsh]
+                .iter()
+                .all(|script| script.contains(action)),
+            "{action}"
+        );
     }
     let add = read("man/man1/lanradio-schedule-add.1").replace(r"\-", "-");
     assert!(

@@ -112,6 +112,18 @@ fn common_mistakes_get_a_suggestion() {
 }
 
 #[test]
+fn flag_of_an_action_overrides_an_invalid_variable() {
+    let studio = Studio::new();
+    let run = |line| studio.start_with(&[("LANRADIO_TTL", "far")], line).finish();
+    run("key page --key-file missing")
+        .exits(2)
+        .says(&["LANRADIO_TTL"]);
+    run("key page --key-file missing --ttl 1")
+        .exits(1)
+        .says(&["missing"]);
+}
+
+#[test]
 fn variable_to_blame_is_named_and_an_empty_one_counts_as_unset() {
     let studio = Studio::new();
     let listen = "listen --output null --timeout 50ms";

@@ -92,7 +92,7 @@ fn playlist_is_edited_played_and_saved_from_the_queue() {
         ("remove mix 3", 1, "it has 2"),
         ("add mix zebra", 1, "not in the library"),
         ("remove my mix", 2, "in quotes"),
-        ("play", 2, "name of a playlist"),
+        ("play", 2, "lanradio playlist play <NAME>"),
     ] {
         studio
             .run(&format!("playlist {line}"))

@@ -1,6 +1,6 @@
 //! The pages of commands and of settings, generated from the definition of the command line.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::builder::StyledStr;
 use clap::{Arg, Command};
@@ -32,7 +32,7 @@ pub(crate) fn commands_page(cli: Command) -> String {
         }
     }
     page.markdown("## Shared flags");
-    page.markdown("Every command accepts these flags. [Settings](settings.md) says on which commands each has an effect.");
+    page.markdown("[Settings](settings.md) says on which commands each of these flags has an effect. The other commands ignore it,\nunless [that would widen a change](exit-codes.md#refused-arguments).");
     let shared = named(&"listen").get_arguments();
     let shared = shared.filter(|arg| help::is_shared(arg));
     page.table(["flag", "meaning", "default"], shared.map(row));
@@ -44,7 +44,10 @@ pub(crate) fn settings_page(cli: &Command) -> String {
     let all = Vec::from_iter(cli.get_subcommands().map(Command::get_name));
     let mut settings = BTreeMap::<_, Vec<&str>>::new();
     for command in cli.get_subcommands() {
-        for flag in command.get_arguments() {
+        let actions = command.get_subcommands().flat_map(Command::get_arguments);
+        let mut seen = BTreeSet::new();
+        let flags = command.get_arguments().chain(actions);
+        for flag in flags.filter(|flag| seen.insert(flag.get_long())) {
             let Some(name) = flag.get_long().filter(|name| has_effect(command, name)) else {
                 continue;
             };

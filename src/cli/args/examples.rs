@@ -1,5 +1,21 @@
 //! The examples at the top of each command's help.
 
+/// Explanations start in the same column everywhere, so that they do not read as further arguments.
+const MIN_WIDTH: usize = 30;
+
+/// Lays out the examples of an action. Each has the words after `lanradio`, and an explanation that may be empty.
+pub(in crate::cli) fn examples(rows: &[(&str, &str)]) -> String {
+    let explained = rows.iter().filter(|(_, effect)| !effect.is_empty());
+    let widths = explained.map(|(words, _)| words.chars().count());
+    let width = widths.fold(MIN_WIDTH, usize::max);
+    let mut text = String::from("Examples:\n");
+    for (words, effect) in rows {
+        text += format!("  lanradio {words:width$}  {effect}").trim_end();
+        text.push('\n');
+    }
+    text
+}
+
 pub(in crate::cli) const EXAMPLES: &str = "\
 Examples:
   lanradio listen              on each room's computer: play what is sent

@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::{Args, Subcommand};
 
-use super::common::CommonArgs;
+use super::common::{CommonArgs, Format};
+use super::examples::examples;
 
 /// The flags of `send` and `listen` that concern the library.
 #[derive(Debug, Args)]
@@ -15,7 +16,7 @@ pub struct OfferArgs {
     #[arg(long, env = "LANRADIO_LIBRARY", value_name = "FOLDER")]
     pub library: Vec<PathBuf>,
     /// Let saved radios, and addresses from phones and apps, lead this computer to servers on private networks.
-    #[arg(long, env = "LANRADIO_ALLOW_PRIVATE_ADDRESSES", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
+    #[arg(long, env = "LANRADIO_ALLOW_PRIVATE_ADDRESSES", hide_short_help = true)]
     pub allow_private_addresses: bool,
 }
 
@@ -38,7 +39,7 @@ pub struct SearchArgs {
     )]
     pub offset: u32,
     /// Print JSON, for scripts.
-    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_JSON")]
     pub json: bool,
     /// What all commands share.
     #[command(flatten)]
@@ -48,26 +49,30 @@ pub struct SearchArgs {
 /// `lanradio library`.
 #[derive(Debug, Args)]
 pub struct LibraryArgs {
-    /// What to do; omit it to list the library's folders and what they leave out.
-    #[arg(value_name = "ACTION")]
-    pub what: Option<LibraryCommand>,
-    /// Print JSON, for scripts.
-    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub json: bool,
+    #[command(subcommand)]
+    pub(in crate::cli) action: Option<LibraryAction>,
+    #[command(flatten)]
+    pub(in crate::cli) format: Format,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
 }
 
-/// What `library` does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum LibraryCommand {
+/// The actions of `library`.
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum LibraryAction {
     /// List the genres.
-    Genres,
+    #[command(before_help = examples(&[("library genres", "of the whole library")]))]
+    Genres(Format),
     /// List the years.
-    Years,
+    #[command(before_help = examples(&[("library years", "of the whole library")]))]
+    Years(Format),
     /// Look for new, changed and deleted files now.
+    #[command(before_help = examples(&[("library rescan", "now, instead of within a minute")]))]
     Rescan,
     /// Drop the folders whose computer or disk is unavailable.
+    ///
+    /// The songs of an unavailable folder otherwise stay in the library, ready for its return.
+    #[command(before_help = examples(&[("library forget", "when a computer has gone for good")]))]
     Forget,
 }

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use clap::{Args, ValueEnum};
+use clap::{Args, Subcommand};
 
 use super::common::CommonArgs;
+use super::examples::examples;
 use crate::cli::values;
 use crate::key::command::Action;
 use crate::output::writer::OutputConfig;
@@ -14,52 +15,74 @@ use lanradio_wire::keys::Password;
 /// `lanradio key`.
 #[derive(Debug, Args)]
 pub struct KeyArgs {
-    /// What to do. The passphrase is never given as an argument, because other users could see it.
-    #[arg(value_name = "ACTION", default_value = "show")]
-    pub what: KeyCommand,
+    #[command(subcommand)]
+    pub(in crate::cli) action: Option<KeyAction>,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
 }
 
-/// What `key` does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum KeyCommand {
+/// The actions of `key`.
+#[derive(Clone, Copy, Debug, Subcommand)]
+pub(in crate::cli) enum KeyAction {
     /// Print the passphrase; create one if there is none.
+    #[command(before_help = examples(&[("key show", "the words to enter on other computers")]))]
     Show,
     /// Enter the passphrase that the other computers use.
+    ///
+    /// It asks for the six words, because other users of this computer could see an argument. Restart `send` and `listen` afterwards.
+    #[command(before_help = examples(&[("key enter", "then type the six words")]))]
     Enter,
     /// Print the password for the web page.
+    ///
+    /// The QR code of `lanradio qr` includes this password, so a phone that scans it needs no typing.
+    #[command(before_help = examples(&[("key page", "to sign in as staff")]))]
     Page,
     /// Print the password for MPD clients.
+    #[command(before_help = examples(&[("key mpd", "to enter in the app's settings")]))]
     Mpd,
     /// Print the password for scripts.
+    #[command(before_help = examples(&[("key api", "for calls of the HTTP API")]))]
     Api,
     /// Print the password for Prometheus.
+    #[command(before_help = examples(&[("key metrics", "it gives access to the metrics only")]))]
     Metrics,
     /// Change the passphrase, step 1: create a second one.
+    ///
+    /// Changing the passphrase takes four steps: `lanradio key next` on one computer, `key enter-next` on the others, `key switch` on
+    /// every computer, and then `key retire` on every computer.
+    #[command(before_help = examples(&[("key next", "on one computer")]))]
     Next,
     /// Step 2: enter the second passphrase on the other computers.
+    ///
+    /// `lanradio help key next` describes all four steps.
+    #[command(before_help = examples(&[("key enter-next", "on each of the other computers")]))]
     EnterNext,
     /// Step 3: use the second passphrase, but still accept the old one.
+    ///
+    /// `lanradio help key next` describes all four steps.
+    #[command(before_help = examples(&[("key switch", "once on every computer")]))]
     Switch,
     /// Step 4: stop accepting the old passphrase.
+    ///
+    /// `lanradio help key next` describes all four steps.
+    #[command(before_help = examples(&[("key retire", "everywhere, once all have switched")]))]
     Retire,
 }
 
-impl From<KeyCommand> for Action {
-    fn from(what: KeyCommand) -> Action {
-        match what {
-            KeyCommand::Show => Action::Show,
-            KeyCommand::Enter => Action::Enter,
-            KeyCommand::Page => Action::Password(Password::Page),
-            KeyCommand::Mpd => Action::Password(Password::Mpd),
-            KeyCommand::Api => Action::Password(Password::Api),
-            KeyCommand::Metrics => Action::Password(Password::Metrics),
-            KeyCommand::Next => Action::Next,
-            KeyCommand::EnterNext => Action::EnterNext,
-            KeyCommand::Switch => Action::Switch,
-            KeyCommand::Retire => Action::Retire,
+impl From<KeyAction> for Action {
+    fn from(action: KeyAction) -> Action {
+        match action {
+            KeyAction::Show => Action::Show,
+            KeyAction::Enter => Action::Enter,
+            KeyAction::Page => Action::Password(Password::Page),
+            KeyAction::Mpd => Action::Password(Password::Mpd),
+            KeyAction::Api => Action::Password(Password::Api),
+            KeyAction::Metrics => Action::Password(Password::Metrics),
+            KeyAction::Next => Action::Next,
+            KeyAction::EnterNext => Action::EnterNext,
+            KeyAction::Switch => Action::Switch,
+            KeyAction::Retire => Action::Retire,
         }
     }
 }
@@ -68,7 +91,7 @@ impl From<KeyCommand> for Action {
 #[derive(Debug, Args)]
 pub struct DoctorArgs {
     /// Print JSON, for scripts.
-    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_JSON")]
     pub json: bool,
     /// The sound device to check, or null on a computer that only sends.
     #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "DEVICE", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]

@@ -11,7 +11,7 @@ pub struct ResidentArgs {
     /// Remember everything, and resume after a power cut.
     ///
     /// A resident computer stores the rooms, the settings, the queue and its songs.
-    #[arg(long, env = "LANRADIO_RESIDENT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_RESIDENT")]
     pub resident: bool,
     /// With --resident: disk space for the queue's songs (default: 2GiB, and at most a quarter of the free space).
     #[arg(long, env = "LANRADIO_DISK_CACHE", value_name = "SIZE", value_parser = size_or_off, hide_short_help = true)]

@@ -49,7 +49,7 @@ pub struct OrderArgs {
 #[derive(Debug, Args)]
 pub struct LoudnessArgs {
     /// Do not normalise the loudness of music that is sent from or uploaded to this computer.
-    #[arg(long, env = "LANRADIO_NO_LOUDNESS", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
+    #[arg(long, env = "LANRADIO_NO_LOUDNESS", hide_short_help = true)]
     pub no_loudness: bool,
 }
 
@@ -63,7 +63,7 @@ pub struct AnnounceArgs {
     #[arg(long, env = "LANRADIO_INPUT", value_name = "DEVICE", num_args = 0..=1, default_missing_value = "default")]
     pub input: Option<String>,
     /// Play a chime first.
-    #[arg(long, env = "LANRADIO_CHIME", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_CHIME")]
     pub chime: bool,
     /// Play it only in this room (see `lanradio rooms`).
     ///
@@ -71,10 +71,10 @@ pub struct AnnounceArgs {
     #[arg(long, env = "LANRADIO_ROOM", value_name = "NAME")]
     pub room: Vec<String>,
     /// Play it in the rooms of all stations, except those that are off.
-    #[arg(long, env = "LANRADIO_EVERYWHERE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_EVERYWHERE")]
     pub everywhere: bool,
     /// Stop the announcement that is playing, and drop those that are waiting.
-    #[arg(long, env = "LANRADIO_CANCEL", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    #[arg(long, env = "LANRADIO_CANCEL")]
     pub cancel: bool,
     /// How it is encoded.
     #[command(flatten)]

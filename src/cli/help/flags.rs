@@ -72,19 +72,22 @@ pub fn is_shared(flag: &Arg) -> bool {
     SHARED.contains(flag.get_id())
 }
 
-/// Hides the shared flags that have no effect on a command.
-pub(super) fn without_idle(command: Command) -> Command {
-    let name = command.get_name().to_owned();
-    command.mut_args(|flag| {
-        let is_idle = is_shared(&flag) && has_no_effect(&name, flag.get_id().as_str());
-        if is_idle { flag.hide(true) } else { flag }
+/// Hides the shared flags that have no effect on the command or action at `path`.
+pub(super) fn without_idle(command: Command, path: &[&str]) -> Command {
+    command.mut_args(|flag| match (path, flag.get_id().as_str()) {
+        (["schedule", "add"], "station") => flag
+            .help("Only in the rooms of this station")
+            .long_help(None::<&str>),
+        (["playlist", "play" | "save" | "add"] | ["radio", "play"], "station") => flag,
+        (_, id) if is_shared(&flag) && has_no_effect(path[0], id) => flag.hide(true),
+        _ => flag,
     })
 }
 
 /// Hides the shared flags that a command rarely needs, from its short help or from both.
-pub(super) fn without_rare(command: Command) -> Command {
-    let lists_all = lists_all(command.get_name());
-    let (common, further) = usual_flags(command.get_name());
+pub(super) fn without_rare(command: Command, path: &[&str]) -> Command {
+    let lists_all = lists_all(path[0]);
+    let (common, further) = usual_flags(path[0]);
     command.mut_args(|flag| {
         let id = flag.get_id().as_str();
         if !is_shared(&flag) || common.contains(&id) {
@@ -122,15 +125,16 @@ pub(super) fn with_headings(mut command: Command) -> Command {
     command
 }
 
-/// Ends a help page with the places that have more. The page is that of the command `name`, or of one of its actions.
-pub(super) fn with_pointer(page: Command, name: &str, length: Length) -> Command {
+/// Ends a help page with the places that have more.
+pub(super) fn with_pointer(page: Command, path: &[&str], length: Length) -> Command {
+    let name = path.join(" ");
     let mut lines = Vec::new();
     if page.has_subcommands() {
         lines.push(format!(
             "Each action has its own help: `lanradio help {name} ACTION`."
         ));
     }
-    match (lists_all(name), length) {
+    match (lists_all(&name), length) {
         (true, Length::Short) => lines.push(format!("For all flags, see `lanradio help {name}`.")),
         (false, Length::Long) => lines.push(POINTER.into()),
         _ => {}
@@ -182,6 +186,7 @@ fn has_no_effect(command: &str, flag: &str) -> bool {
         ("key", _) => !matches!(flag, "key_file" | "quiet" | "color"),
         ("setup", _) => !matches!(flag, "name" | "key_file" | "no_key"),
         ("stations" | "devices", "station" | "key_file" | "ask_key" | "no_key") => true,
+        ("schedule" | "alarm" | "site" | "library" | "playlist" | "radio", "station") => true,
         ("devices", "peer") => true,
         _ => matches!(flag, "buffer" | "quorum" | "http"),
     }

@@ -1,9 +1,10 @@
-//! Tests of the help pages, and of the tables that they are derived from.
+//! Tests of the help pages.
 
 use super::flags::POINTER;
 use super::overview::RARE;
 use super::*;
-use crate::cli::actions as table;
+use crate::cli::tests::{all_commands, verdict};
+use crate::cli::typed;
 
 /// The flags that every command accepts, each with a valid value if it takes one.
 const SHARED: [&str; 16] = [
@@ -26,15 +27,17 @@ const SHARED: [&str; 16] = [
 ];
 
 /// The answer to a command line that asks for help, on a terminal of 100 columns.
-fn answer(line: &str) -> Error {
+fn answer(line: &str) -> clap::Error {
     let cli = Cli::command().term_width(100);
     let words = Vec::from_iter(
         format!("lanradio {line}")
             .split_whitespace()
             .map(OsString::from),
     );
-    let error = cli.clone().try_get_matches_from(&words).unwrap_err();
-    asked_for(cli, &words, &error).unwrap_or_else(|| panic!("{line}: {error}"))
+    let words = typed::words(words, &cli);
+    laid_out(cli, &words[1..])
+        .try_get_matches_from(&words)
+        .unwrap_err()
 }
 
 fn help(line: &str) -> String {
@@ -45,7 +48,8 @@ fn help(line: &str) -> String {
 
 /// The help of every command and action, with the words that name it.
 fn all_pages(length: Length) -> Vec<(String, String)> {
-    let mut cli = pages(Cli::command().term_width(100), length);
+    let cli = Cli::command().mut_subcommands(|command| pages(command, length));
+    let mut cli = overview::with_list(cli.term_width(100), length);
     cli.build();
     let render = |page: &mut Command| {
         let text = match length {
@@ -63,7 +67,10 @@ fn all_pages(length: Length) -> Vec<(String, String)> {
         .filter(|command| command.get_name() != "help")
     {
         all.push(render(command));
-        all.extend(command.get_subcommands_mut().map(render));
+        for action in command.get_subcommands_mut() {
+            all.push(render(action));
+            all.extend(action.get_subcommands_mut().map(render));
+        }
     }
     all
 }
@@ -158,7 +165,7 @@ fn every_flag_is_in_the_help_of_its_command_or_an_action_or_of_send_and_listen()
     let [send, listen] = ["send", "listen"].map(of);
     for command in Cli::command().get_subcommands() {
         let own = of(command.get_name());
-        for flag in command.get_arguments().filter(|flag| !flag.is_positional()) {
+        for flag in tree::flags(command) {
             let long = flag.get_long().unwrap();
             let variable = format!("_{}=", long.to_uppercase().replace('-', "_"));
             let is_in = |help: &str| lists(help, &format!("--{long}")) && help.contains(&variable);
@@ -170,79 +177,17 @@ fn every_flag_is_in_the_help_of_its_command_or_an_action_or_of_send_and_listen()
 }
 
 #[test]
-fn table_of_actions_matches_the_parser() {
-    for command in Cli::command().get_subcommands() {
-        let actions = table::of(command.get_name());
-        let argument = command.get_positionals().find(|argument| {
-            argument
-                .get_value_names()
-                .is_some_and(|names| names[0] == "ACTION")
-        });
-        let values = argument.map(Arg::get_possible_values).unwrap_or_default();
-        let mut parsed = Vec::from_iter(values.iter().map(|value| value.get_name()));
-        let mut listed = Vec::from_iter(
-            actions
-                .iter()
-                .map(|action| action.name)
-                .filter(|name| !name.is_empty()),
-        );
-        parsed.sort_unstable();
-        listed.sort_unstable();
-        assert_eq!(listed, parsed, "{command}");
-        for action in &actions {
-            assert!(
-                action.name.is_empty() || !action.examples.is_empty(),
-                "{action:?}"
-            );
-            for flag in action.flags {
-                assert!(
-                    command
-                        .get_arguments()
-                        .any(|one| one.get_long() == Some(flag)),
-                    "{command} --{flag}"
-                );
-            }
-            assert!(
-                action
-                    .flag_help
-                    .iter()
-                    .all(|(flag, _)| action.flags.contains(flag)),
-                "{action:?}"
-            );
-        }
-    }
+fn every_action_has_examples_and_they_are_valid() {
     reference().debug_assert();
-}
-
-#[test]
-fn examples_of_actions_are_valid_and_fit_their_usage() {
-    let (mut parser, mut documented) = (Cli::command(), reference());
-    for command in GROUPS.iter().flat_map(|group| group.commands) {
-        for action in table::of(command) {
-            for (example, _) in &action.examples {
-                let parts = example.split('\'').enumerate();
-                let words = parts.flat_map(|(at, part)| match at % 2 {
-                    0 => Vec::from_iter(part.split_whitespace()),
-                    _ => vec![part],
-                });
-                let line =
-                    Vec::from_iter(["lanradio", command, action.name].into_iter().chain(words));
-                let matches = parser.try_get_matches_from_mut(&line).unwrap();
-                let parsed = <Cli as clap::FromArgMatches>::from_arg_matches(&matches)
-                    .unwrap()
-                    .command;
-                crate::cli::conflicts::check(command, &parsed).unwrap();
-                crate::cli::conflicts::check_sources(&matches, &Default::default(), &parsed)
-                    .unwrap();
-                // Only the parser knows that a value may be negative.
-                let line = line.iter().map(|word| {
-                    if word.parse::<i32>().is_ok() {
-                        "1"
-                    } else {
-                        word
-                    }
-                });
-                documented.try_get_matches_from_mut(line).unwrap();
+    let mut parser = Cli::command();
+    for (name, action) in all_commands(&Cli::command()) {
+        if name.contains(' ') {
+            let examples = action.get_before_help().expect(&name).to_string();
+            for row in examples.lines().skip(1) {
+                let example = row.trim().split("  ").next().unwrap();
+                let line = example.strip_prefix("lanradio ").unwrap();
+                assert!(line.starts_with(&name), "{line}");
+                verdict(&mut parser, line).expect(line);
             }
         }
     }
@@ -295,34 +240,27 @@ fn action_has_its_own_help_however_it_is_asked_for() {
 }
 
 #[test]
-fn missing_command_or_action_shows_the_help_but_is_a_usage_error() {
-    for (line, asking) in [("", "-h"), ("site", "site -h"), ("site -q", "site -h")] {
-        let answer = answer(line);
-        assert!(answer.use_stderr() && answer.exit_code() == 2, "{line}");
-        assert_eq!(answer.to_string(), help(asking));
-    }
-}
-
-#[test]
-fn every_command_accepts_every_shared_flag_and_its_variable() {
-    let cli = concise(Cli::command()).no_binary_name(true);
-    for command in cli.get_subcommands() {
+fn every_command_parses_every_shared_flag_and_its_variable() {
+    let cli = Cli::command();
+    let mut parser = cli
+        .clone()
+        .mut_subcommands(|command| pages(command, Length::Short))
+        .no_binary_name(true);
+    for (name, command) in all_commands(&cli) {
         let required = command
             .get_positionals()
             .filter(|arg| arg.is_required_set());
-        let required = required.map(|arg| match (command.get_name(), arg.get_id().as_str()) {
-            ("site", "what") => "export",
-            (_, "what") => "off",
+        let required = required.map(|_| match command.get_name() {
+            "repeat" | "guests" | "separate-streams" => "off",
+            "channel" => "left",
             _ => "1",
         });
-        let line = [command.get_name()]
-            .into_iter()
-            .chain(required)
-            .chain(SHARED);
-        let parsed = cli.clone().try_get_matches_from(line);
-        assert!(parsed.is_ok(), "{command}: {parsed:?}");
-        let mut flags = command.get_arguments().filter(|arg| !arg.is_positional());
-        assert!(flags.all(|flag| flag.get_env().is_some()), "{command}");
+        let action = command.is_subcommand_required_set().then_some("export");
+        let line = name.split(' ').chain(action).chain(required).chain(SHARED);
+        parser.try_get_matches_from_mut(line).expect(&name);
+    }
+    for flag in tree::flags(&cli) {
+        assert!(flag.get_env().is_some(), "{}", flag.get_id());
     }
 }
 
