@@ -100,7 +100,7 @@ pub enum Output {
     Ping(SocketAddr, Ping),
 }
 
-/// The state machines of one computer.
+/// A [`Node`] plus the receiving side: the player, unicast delivery and the health of multicast.
 pub struct Engine {
     /// Takes part in the station.
     node: Node,

@@ -162,7 +162,7 @@ const _: () = {
     assert!(CUSHION_FRAMES as u128 * frame < LIVE_GRACE.as_millis());
 };
 
-/// One node of a station.
+/// One peer of a station's protocol: it elects, replicates and transmits. Playback is left to the `Engine` around it.
 #[derive(Debug)]
 pub struct Node {
     role: Role,
