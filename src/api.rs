@@ -5,6 +5,7 @@
 pub mod access;
 pub mod calls;
 pub mod code;
+pub(crate) mod command;
 #[cfg(test)]
 pub(crate) mod description;
 pub(crate) mod endpoint;

@@ -12,9 +12,8 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::{Map, Value};
 
-use crate::api::endpoint::{Endpoint, Form, Timeout, set_fields};
+use crate::api::endpoint::{Endpoint, Form, Timeout, set_fields, with_id};
 use crate::api::json_list::MAX_LIST_BYTES;
 use crate::console::Console;
 use crate::error::AppError;
@@ -189,8 +188,11 @@ impl Request {
             Form::Get => (endpoint.with_query(&set_fields(input)), None),
             Form::Post => (endpoint.with_query(&set_fields(input)), Some(Vec::new())),
             Form::Json => (path, Some(to_json(input))),
-            Form::Command => (path, Some(to_json(&with_id(input)?))),
-            Form::Upload => (endpoint.with_query(&with_id(input)?), Some(file)),
+            Form::Command => (path, Some(to_json(&with_id(input, random::node_id()?)))),
+            Form::Upload => (
+                endpoint.with_query(&with_id(input, random::node_id()?)),
+                Some(file),
+            ),
         };
         Ok(Request {
             target,
@@ -214,12 +216,6 @@ fn duration(timeout: Timeout, recipient: Recipient) -> Duration {
         // This covers the transfer, and a slow computer may take a minute to encode a sound.
         (Timeout::Upload, _) => Duration::from_secs(120),
     }
-}
-
-fn with_id(input: &impl Serialize) -> Result<Map<String, Value>, RandomError> {
-    let mut fields = set_fields(input);
-    fields.insert("id".into(), format!("{:016x}", random::node_id()?).into());
-    Ok(fields)
 }
 
 fn to_json(body: &impl Serialize) -> Vec<u8> {

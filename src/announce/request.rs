@@ -23,7 +23,7 @@ pub struct AddClip {
 
 impl Request for AddClip {
     type Response = ();
-    const PERMISSION: Permission = Permission::Read;
+    const PERMISSION: Permission = Permission::Control;
 }
 
 /// Cancels one announcement to chosen rooms, or all. The response is how many were cancelled.

@@ -3,24 +3,24 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use axum::Router;
 use axum::body::{Body, BodyDataStream};
 use axum::extract::Query;
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use axum::routing::post;
-use axum::{Extension, Router};
 use futures_util::future::join;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc::Receiver;
 
 use super::request::{AddClip, CancelClips};
 use crate::api::code::ErrorCode;
+use crate::api::command::{Command, Context, Group, commands, router};
 #[cfg(test)]
 use crate::api::description::Description;
-use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::handle::NodeHandle;
-use crate::api::http::body::{MAX_COMMAND_BYTES, arguments, command_number};
+use crate::api::http::arguments::{check_query, fields_of};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json, refused};
 use crate::sources::upload::receiving::refuse;
@@ -36,15 +36,14 @@ use lanradio_wire::command::{Change, Refusal};
 /// How long a node may take to fetch the plan.
 const PLAN_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Cancels one announcement, or all.
-pub(crate) const CANCEL: Endpoint<CancelBody, Cancelled> =
-    Endpoint::new(Form::Command, "/api/v1/announce/cancel", Timeout::Ordinary);
+commands! {
+    Group::ORDINARY;
+    "/api/v1/announce/cancel" => CancelBody,
+}
 
 /// The routes of announcements.
 pub(crate) fn routes() -> Router {
-    Router::new()
-        .route("/api/v1/announce", post(announce).put(announce))
-        .route(&CANCEL.path, post(cancel))
+    router(table()).route("/api/v1/announce", post(announce).put(announce))
 }
 
 /// Adds the routes to the OpenAPI description.
@@ -56,10 +55,11 @@ pub(crate) fn describe(api: &mut Description) {
             "room",
             "Plays it in these rooms, instead of the station's stream.",
         )
+        .request::<AddClip>()
         .file()
         .json::<Progress>()
         .also_put();
-    api.endpoint(&CANCEL, "Cancel one announcement, or all");
+    api.commands(table());
 }
 
 /// The query parameters of an announcement, except `room`.
@@ -77,10 +77,15 @@ async fn announce(
     client: Client,
     Query(query): Query<AnnounceQuery>,
     Query(parameters): Query<Vec<(String, String)>>,
+    uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
     let mut pieces = body.into_data_stream();
+    let taken = [&["room"], fields_of::<AnnounceQuery>()].concat();
+    if let Err(error) = check_query(&uri, &taken, &[]) {
+        return refuse(error, &headers, pieces).await;
+    }
     match accept(&client, &query, parameters, &headers, &mut pieces).await {
         Ok(mut progress) => match progress.recv().await {
             Some(Progress::Failed { error }) => refused(ErrorCode::UploadRefused, &error),
@@ -135,20 +140,16 @@ fn address_of(
     }
 }
 
-/// The body of [`CANCEL`].
+/// Cancel one announcement, or all.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(default, deny_unknown_fields)]
 pub(crate) struct CancelBody {
-    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
-    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
-    pub(crate) id: Option<String>,
     /// The announcement to cancel; by default, all.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) announcement: Option<String>,
 }
 
-/// The response of [`CANCEL`].
+/// The response to [`CancelBody`].
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Cancelled {
@@ -158,38 +159,42 @@ pub(crate) struct Cancelled {
     done: bool,
 }
 
-/// `POST /api/v1/announce/cancel`.
-async fn cancel(
-    client: Client,
-    Extension(news): Extension<NewsBoard>,
-    headers: HeaderMap,
-    body: Body,
-) -> HttpResult {
-    let CancelBody { id, announcement } =
-        arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
-    let number = command_number(id.as_deref())?;
-    let only = match announcement.as_deref().map(track_id) {
-        Some(None) => {
-            return Err(RequestError::Invalid(
-                "announcement must be an id from POST /api/v1/announce".into(),
-            ));
-        }
-        only => only.flatten(),
-    };
-    let node = client.node();
-    let timeout = client.shared.limits.command;
-    let in_stream = cancel_in_stream(&node, &news, number, only, client.from, timeout);
-    let clips = node.call(CancelClips(only), client.from, timeout);
-    let cancelled = match join(in_stream, clips).await {
-        (Ok(count), Ok(clips)) => count + clips,
-        // There was only a clip to cancel.
-        (Err(error), Ok(clips)) if clips > 0 && error != RequestError::CannotCancel => clips,
-        (in_stream, _) => in_stream?,
-    };
-    Ok(json(&Cancelled {
-        cancelled,
-        done: true,
-    }))
+impl Command for CancelBody {
+    type Request = CancelClips;
+    type Response = Cancelled;
+
+    async fn handle(self, cx: Context<CancelClips>) -> HttpResult<Cancelled> {
+        let only = match self.announcement.as_deref().map(track_id) {
+            Some(None) => {
+                return Err(RequestError::Invalid(
+                    "announcement must be an id from POST /api/v1/announce".into(),
+                ));
+            }
+            only => only.flatten(),
+        };
+        let client = &cx.client;
+        let node = client.node();
+        let timeout = client.shared.limits.command;
+        let in_stream = cancel_in_stream(
+            &node,
+            cx.extension()?,
+            cx.number,
+            only,
+            client.from,
+            timeout,
+        );
+        let clips = node.call(CancelClips(only), client.from, timeout);
+        let cancelled = match join(in_stream, clips).await {
+            (Ok(count), Ok(clips)) => count + clips,
+            // There was only a clip to cancel.
+            (Err(error), Ok(clips)) if clips > 0 && error != RequestError::CannotCancel => clips,
+            (in_stream, _) => in_stream?,
+        };
+        Ok(Cancelled {
+            cancelled,
+            done: true,
+        })
+    }
 }
 
 /// Cancels one announcement in the station's stream, or all that are playing or waiting, and returns how many it has cancelled.

@@ -10,8 +10,12 @@ use schemars::transform::{RecursiveTransform, Transform};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
+use super::access::Permission;
+use super::command::{Command, Route};
 use super::endpoint::{Endpoint, Form, UNNAMED};
 use super::http::response::{ErrorBody, JSON};
+use super::request::Request;
+use super::schema::CommandId;
 
 /// The description, while it is being built.
 pub(crate) struct Description {
@@ -30,8 +34,6 @@ pub(crate) struct Operation<'a> {
     method: &'static str,
     path: String,
     route: String,
-    /// The fields of the body type that the commands of a route share.
-    shared_fields: Value,
 }
 
 impl Description {
@@ -70,19 +72,26 @@ impl Description {
         operation.json::<R>()
     }
 
-    /// Adds one of the commands that share an endpoint. Its body has only `id`, until [`Operation::required`] and [`Operation::optional`]
-    /// choose more fields of `I`.
-    pub(crate) fn command<I: JsonSchema, R: JsonSchema>(
-        &mut self,
-        endpoint: &Endpoint<I, R>,
-        name: &str,
-        summary: &str,
-    ) -> Operation<'_> {
-        let path = endpoint.clone().command(name).path;
-        let mut operation = self.add("post", &path, &endpoint.path, summary);
-        operation.shared_fields = input_schema::<I>()["properties"].take();
-        *operation.body_schema() = json!({ "type": "object", "additionalProperties": false });
-        operation.optional(&["id"]).json::<R>()
+    /// Adds a table of commands.
+    pub(crate) fn commands(&mut self, routes: Vec<Route>) {
+        for route in routes {
+            route.describe.unwrap()(self, &route.path);
+        }
+    }
+
+    /// Adds the command `C` at `path`. Its doc comment has the summary, and then any details.
+    pub(crate) fn command<C: Command>(&mut self, path: &str) {
+        let schema = schemars::schema_for!(C).to_value();
+        let text = schema["description"].as_str().unwrap();
+        let mut paragraphs = text.split("\n\n").map(|text| text.replace('\n', " "));
+        let operation = self
+            .post(path, paragraphs.next().unwrap().trim_end_matches('.'))
+            .command_body(input_schema::<C>())
+            .json::<C::Response>()
+            .permission(C::Request::PERMISSION);
+        if let Some(details) = paragraphs.next() {
+            operation.details(&details);
+        }
     }
 
     /// Adds a GET route that has no endpoint.
@@ -120,7 +129,6 @@ impl Description {
             method,
             path: path.into(),
             route: route.into(),
-            shared_fields: Value::Null,
         };
         if path.contains("{station}") {
             let schema = json!({ "type": "string", "minLength": 1, "examples": [UNNAMED] });
@@ -128,11 +136,6 @@ impl Description {
             operation.add_parameter("path", "station", true, &meaning, schema);
         }
         operation
-    }
-
-    /// Sets the permission of an operation. By default, GET needs `read`, and the other methods need `control`.
-    pub(crate) fn set_permission(&mut self, method: &str, path: &str, permission: &str) {
-        self.paths[path].get_mut(method).unwrap()["x-permission"] = permission.into();
     }
 
     /// The method and the router's path of each operation.
@@ -208,33 +211,33 @@ impl Operation<'_> {
         self
     }
 
-    /// Keeps only these fields of a body whose type is shared with other routes.
-    pub(crate) fn only(mut self, names: &[&str]) -> Self {
-        self.shared_fields = self.body_schema()["properties"].take();
-        self.optional(names)
-    }
-
-    /// Adds fields of the shared body type that this command may have.
-    pub(crate) fn optional(mut self, names: &[&str]) -> Self {
-        for name in names {
-            let field = self.shared_fields[name].clone();
-            assert!(!field.is_null(), "{} has no field {name}", self.path);
-            self.body_schema()["properties"][name] = field;
-        }
+    /// Takes the body of a command: the fields of `schema`, an `id`, and no others.
+    pub(crate) fn command_body(mut self, mut schema: Value) -> Self {
+        let mut id = input_schema::<Option<CommandId>>();
+        id["description"] = "A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.".into();
+        schema["properties"]["id"] = id;
+        schema["additionalProperties"] = false.into();
+        self.fields()["requestBody"]["required"] = schema["required"].is_array().into();
+        *self.body_schema() = schema;
         self
     }
 
-    /// Adds fields of the shared body type that this command must have.
-    pub(crate) fn required(self, names: &[&str]) -> Self {
-        let mut operation = self.optional(names);
-        operation.fields()["requestBody"]["required"] = true.into();
-        let schema = operation.body_schema();
-        for name in names {
-            let field = &mut schema["properties"][name];
-            *field = without_null(field.take());
-            push(&mut schema["required"], json!(name));
-        }
-        operation
+    /// Sets the permission, which is that of the route's request. By default, GET needs `read`, and the other methods need `control`.
+    pub(crate) fn permission(mut self, permission: Permission) -> Self {
+        let name = match permission {
+            Permission::Read => "read",
+            Permission::AddSongs => "add_songs",
+            Permission::Control => "control",
+            Permission::Stop => "stop",
+            Permission::Propose => "node",
+        };
+        self.fields()["x-permission"] = name.into();
+        self
+    }
+
+    /// Takes the permission from the request that the route makes.
+    pub(crate) fn request<R: Request>(self) -> Self {
+        self.permission(R::PERMISSION)
     }
 
     /// Takes a file as the body.
@@ -337,8 +340,8 @@ impl Operation<'_> {
     }
 }
 
-/// The schema of an input. It has no references, so that each operation can choose among its fields.
-fn input_schema<T: JsonSchema>() -> Value {
+/// The schema of an input. It has no references, so that its fields can become parameters.
+pub(crate) fn input_schema<T: JsonSchema>() -> Value {
     let mut settings = SchemaSettings::draft2020_12().for_deserialize();
     settings.inline_subschemas = true;
     let mut schema = settings.into_generator().subschema_for::<T>();

@@ -61,10 +61,18 @@ impl<I, R> Endpoint<I, R> {
         }
     }
 
-    /// Fills in the parameter `{command}`.
-    pub(crate) fn command(self, name: &str) -> Endpoint<I, R> {
-        let path = self.path.replace("{command}", name).into();
-        Endpoint { path, ..self }
+    /// The same endpoint at another path.
+    pub(crate) fn at(self, path: String) -> Endpoint<I, R> {
+        Endpoint {
+            path: path.into(),
+            ..self
+        }
+    }
+
+    /// The route that does the same at any station; `None` is the unnamed station.
+    pub(crate) fn at_station(self, name: Option<&str>) -> Endpoint<I, R> {
+        let path = at_any_station(&self.path);
+        self.at(path).station(name)
     }
 
     /// Fills in the parameter `{station}`; `None` is the unnamed station.
@@ -127,6 +135,18 @@ pub(crate) fn set_fields(input: &impl Serialize) -> Map<String, Value> {
     fields
 }
 
+/// The fields of `input` that are set, and the `id` of the command with this number.
+pub(crate) fn with_id(input: &impl Serialize, number: u64) -> Map<String, Value> {
+    let mut fields = set_fields(input);
+    fields.insert("id".into(), format!("{number:x}").into());
+    fields
+}
+
+/// The path that reaches any station, for a `path` that reaches the node's own.
+pub(crate) fn at_any_station(path: &str) -> String {
+    path.replacen("/api/v1", "/api/v1/stations/{station}", 1)
+}
+
 fn escaped(text: &str) -> String {
     utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
 }
@@ -140,8 +160,8 @@ mod tests {
     #[test]
     fn parameters_and_queries_are_escaped_and_unset_fields_left_out() {
         const ANY: Endpoint<(), ()> =
-            Endpoint::new(Form::Get, "/{station}/{command}", Timeout::Ordinary);
-        let endpoint = ANY.station(Some("a/b")).command("remove-day");
+            Endpoint::new(Form::Get, "/{station}/remove-day", Timeout::Ordinary);
+        let endpoint = ANY.station(Some("a/b"));
         assert_eq!(endpoint.with_query(&set_fields(&())), "/a%2Fb/remove-day");
         let query = json!({ "limit": 5, "name": null, "room": ["a b", "c&d"] });
         assert_eq!(

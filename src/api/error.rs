@@ -125,6 +125,11 @@ pub enum RequestError {
     Internal(&'static str),
 }
 
+/// The error of a request that can never succeed.
+pub(crate) fn invalid(why: impl Into<String>) -> RequestError {
+    RequestError::Invalid(why.into())
+}
+
 /// The kinds of error that clients tell apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorClass {

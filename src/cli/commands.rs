@@ -35,11 +35,12 @@ use crate::runtime::commands::send::Place;
 use crate::runtime::commands::{bridge, relay};
 use crate::site::commands as site_commands;
 use crate::station::commands::leader::{Form, Status};
-use crate::station::commands::queue::Wish;
+use crate::station::commands::queue::QueueCommand;
 use crate::station::commands::{enqueue, leader, page_address, queue, rooms};
 use crate::timetable::commands::run as run_task;
 use crate::timetable::commands::status::with_site;
 use lanradio_sys::sockets::Join;
+use lanradio_wire::command::Repeat;
 
 /// Play music in sync in every room, over the local network and with no server.
 #[derive(Debug, Parser)]
@@ -241,7 +242,7 @@ pub(super) fn run(
     let connect =
         |console: &mut dyn Console| Session::begin(config, &target()?, Join::CONTROL, console);
     let change =
-        |wish, console: &mut dyn Console| queue::change(config, &target()?, &wish, console);
+        |command, console: &mut dyn Console| queue::change(config, &target()?, &command, console);
     match command {
         Command::Send(args) => node::send(args, target, source, console),
         Command::Announce(args) if args.cancel => announce::cancel(config, &target()?, console),
@@ -357,23 +358,26 @@ pub(super) fn run(
             config.group.ip(),
             config.interface.as_deref(),
         )?),
-        Command::Next(_) => change(Wish::Plain("next"), console),
-        Command::Prev(_) => change(Wish::Plain("previous"), console),
-        Command::Pause(_) => change(Wish::Plain("pause"), console),
-        Command::Toggle(_) => change(Wish::Plain("toggle"), console),
-        Command::Clear(_) => change(Wish::Plain("clear"), console),
-        Command::Shuffle(_) => change(Wish::Plain("shuffle"), console),
-        Command::Play(args) => change(args.song.map_or(Wish::Plain("resume"), Wish::Play), console),
-        Command::Seek(args) => change(Wish::Seek(args.to), console),
-        Command::Remove(args) => change(Wish::Remove(args.songs.clone()), console),
-        Command::Move(args) => change(Wish::Move(args.song, args.to), console),
+        Command::Next(_) => change(QueueCommand::Next, console),
+        Command::Prev(_) => change(QueueCommand::Previous, console),
+        Command::Pause(_) => change(QueueCommand::Pause, console),
+        Command::Toggle(_) => change(QueueCommand::Toggle, console),
+        Command::Clear(_) => change(QueueCommand::Clear, console),
+        Command::Shuffle(_) => change(QueueCommand::Shuffle, console),
+        Command::Play(args) => change(
+            args.song.map_or(QueueCommand::Resume, QueueCommand::Play),
+            console,
+        ),
+        Command::Seek(args) => change(QueueCommand::Seek(args.to), console),
+        Command::Remove(args) => change(QueueCommand::Remove(args.songs.clone()), console),
+        Command::Move(args) => change(QueueCommand::Move(args.song, args.to), console),
         Command::Repeat(args) => {
             let mode = match args.what {
-                RepeatMode::Off => "off",
-                RepeatMode::All => "all",
-                RepeatMode::One => "one",
+                RepeatMode::Off => Repeat::Off,
+                RepeatMode::All => Repeat::All,
+                RepeatMode::One => Repeat::One,
             };
-            change(Wish::Repeat(mode), console)
+            change(QueueCommand::Repeat(mode), console)
         }
         Command::Setup(_) => unreachable!("`outcome` runs setup, with the service's settings"),
     }

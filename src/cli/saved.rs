@@ -12,7 +12,10 @@ use crate::client::Client;
 use crate::error::AppError;
 use crate::library::request::{Choice, EnqueueBody, When};
 use crate::saved::commands as saved;
-use crate::saved::routes::{EDIT_PLAYLIST, EDIT_RADIO, SavedBody};
+use crate::saved::routes::commands::{
+    AddToPlaylist, DeletePlaylist, DeleteRadio, MoveInPlaylist, RemoveFromPlaylist, RenamePlaylist,
+    SavePlaylist, SaveRadio,
+};
 use crate::station::commands::enqueue;
 
 /// `lanradio playlist`.
@@ -222,28 +225,36 @@ pub(super) fn playlist(
             enqueue::run(client, &body)
         }
         PlaylistAction::Save(songs) => {
-            saved::edit(client, &EDIT_PLAYLIST.command("save"), vec![songs.body()])
+            let songs = saved::choose(client, &songs.playlist, &songs.text);
+            saved::store(client, &SavePlaylist(songs))
         }
         PlaylistAction::Add(songs) => {
-            saved::edit(client, &EDIT_PLAYLIST.command("add"), vec![songs.body()])
+            let songs = saved::choose(client, &songs.playlist, &songs.text);
+            saved::store(client, &AddToPlaylist(songs))
         }
         PlaylistAction::Remove(removal) | PlaylistAction::Delete(removal) => {
             remove(removal, client)
         }
         PlaylistAction::Move { playlist, from, to } => {
-            let body = SavedBody {
-                position: Some(*from),
-                to: Some(*to),
-                ..named(playlist)
+            let command = MoveInPlaylist {
+                name: playlist.clone(),
+                position: *from,
+                to: *to,
             };
-            saved::edit(client, &EDIT_PLAYLIST.command("move"), vec![body])
+            let line = format!(
+                "moved song {} of {playlist} to position {}",
+                from + 1,
+                to + 1
+            );
+            saved::edit(client, &[command], &line)
         }
         PlaylistAction::Rename { playlist, new_name } => {
-            let body = SavedBody {
-                new_name: Some(new_name.clone()),
-                ..named(playlist)
+            let command = RenamePlaylist {
+                name: playlist.clone(),
+                new_name: new_name.clone(),
             };
-            saved::edit(client, &EDIT_PLAYLIST.command("rename"), vec![body])
+            let line = format!("renamed {playlist} to {new_name}");
+            saved::edit(client, &[command], &line)
         }
     }
 }
@@ -270,14 +281,15 @@ pub(super) fn radio(
             enqueue::run(client, &body)
         }
         Some(RadioAction::Add { radio, address }) => {
-            let body = SavedBody {
-                address: Some(address.clone()),
-                ..named(radio)
+            let command = SaveRadio {
+                name: radio.clone(),
+                address: address.clone(),
             };
-            saved::edit(client, &EDIT_RADIO.command("save"), vec![body])
+            saved::edit(client, &[command], &format!("saved the radio {radio}"))
         }
         Some(RadioAction::Remove { radio }) => {
-            saved::edit(client, &EDIT_RADIO.command("delete"), vec![named(radio)])
+            let name = radio.clone();
+            saved::edit(client, &[DeleteRadio { name }], &format!("deleted {radio}"))
         }
     }
 }
@@ -285,26 +297,20 @@ pub(super) fn radio(
 fn remove(removal: &Removal, client: &mut Client<'_>) -> Result<(), AppError> {
     let name = &removal.playlist;
     if removal.positions.is_empty() {
-        return saved::edit(client, &EDIT_PLAYLIST.command("delete"), vec![named(name)]);
+        let command = DeletePlaylist { name: name.clone() };
+        return saved::edit(client, &[command], &format!("deleted {name}"));
     }
     // The last one goes first, so that the others keep their positions.
     let positions = BTreeSet::from_iter(&removal.positions).into_iter().rev();
-    let bodies = positions.map(|position| SavedBody {
-        position: Some(*position),
-        ..named(name)
-    });
-    saved::edit(client, &EDIT_PLAYLIST.command("remove"), bodies.collect())
-}
-
-impl Songs {
-    fn body(&self) -> SavedBody {
-        let words = self.text.join(" ");
-        SavedBody {
-            queue: words.is_empty(),
-            find: (!words.is_empty()).then_some(words),
-            ..named(&self.playlist)
-        }
-    }
+    let commands = Vec::from_iter(positions.map(|position| RemoveFromPlaylist {
+        name: name.clone(),
+        position: *position,
+    }));
+    let line = match commands.len() {
+        1 => format!("removed 1 song from {name}"),
+        count => format!("removed {count} songs from {name}"),
+    };
+    saved::edit(client, &commands, &line)
 }
 
 impl Placement {
@@ -322,13 +328,6 @@ impl Placement {
 fn ignored<A: Args>() -> impl Iterator<Item = Arg> {
     let flags = Vec::from_iter(A::augment_args(Command::new("")).get_arguments().cloned());
     flags.into_iter().map(|flag| flag.hide(true))
-}
-
-fn named(name: &str) -> SavedBody {
-    SavedBody {
-        name: Some(name.into()),
-        ..SavedBody::default()
-    }
 }
 
 /// Converts a song's one-based number to its zero-based position.

@@ -14,8 +14,11 @@ use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::Session;
 use crate::site::commands::{self, Destination, local};
-use crate::site::routes::SiteBody;
-use crate::site::settings::to_json;
+use crate::site::routes::options::{
+    NameSite, RemoveStation, SetGuests, SetMaxVolume, SetUnicast, SetWishLimit,
+};
+use crate::site::routes::room_settings::SetRoomSetting;
+use crate::site::routes::rooms::{RemoveRoom, RenameRoom};
 use lanradio_core::site::MAX_WISH_LIMIT;
 use lanradio_wire::room::MAX_VOLUME;
 
@@ -208,28 +211,23 @@ pub(super) struct NewName(Option<String>);
 
 /// Runs an action of `rooms`.
 pub(super) fn edit_room(action: &RoomsAction, client: &mut Client<'_>) -> Result<(), AppError> {
-    let mut body = SiteBody::default();
     match action {
         RoomsAction::Rename { room, new_name } => {
-            body.room = Some(room.clone());
-            body.name = new_name.0.clone();
-            commands::edit(client, "rename", &body)
+            let command = RenameRoom {
+                room: room.clone(),
+                name: new_name.0.clone(),
+            };
+            commands::edit(client, &command)
         }
-        RoomsAction::Set(SettingAction {
-            setting,
-            room,
-            value,
-        }) => {
-            body.room = Some(room.clone());
-            body.settings = [(setting.field.into(), to_json(setting, value))]
-                .into_iter()
-                .collect();
-            commands::edit(client, setting.name(), &body)
+        RoomsAction::Set(action) => {
+            let command = SetRoomSetting {
+                room: action.room.clone(),
+                setting: action.setting,
+                value: action.value.clone(),
+            };
+            commands::set(client, &command)
         }
-        RoomsAction::Remove { room } => {
-            body.room = Some(room.clone());
-            commands::edit(client, "remove", &body)
-        }
+        RoomsAction::Remove { room } => commands::edit(client, &RemoveRoom { room: room.clone() }),
     }
 }
 
@@ -239,45 +237,30 @@ pub(super) fn run(
     connect: impl FnOnce(&mut dyn Console) -> Result<Session, AppError>,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let mut body = SiteBody::default();
     match action {
-        SiteAction::Guests { mode } => {
-            body.on = Some(*mode != Guests::Off);
-            body.uploads = (*mode == Guests::Wishes).then_some(false);
-            with_client(console, connect, |client| {
-                commands::edit(client, "guests", &body)
-            })
-        }
-        SiteAction::WishLimit { limit } => {
-            body.limit = Some(*limit);
-            with_client(console, connect, |client| {
-                commands::edit(client, "wish-limit", &body)
-            })
-        }
-        SiteAction::MaxVolume { percent } => {
-            body.percent = (*percent < MAX_VOLUME).then_some(*percent);
-            with_client(console, connect, |client| {
-                commands::edit(client, "max-volume", &body)
-            })
-        }
-        SiteAction::Name { new_name } => {
-            body.name = new_name.0.clone();
-            with_client(console, connect, |client| {
-                commands::edit(client, "name", &body)
-            })
-        }
-        SiteAction::SeparateStreams { on } => {
-            body.on = Some(*on);
-            with_client(console, connect, |client| {
-                commands::edit(client, "unicast", &body)
-            })
-        }
-        SiteAction::RemoveStation { station } => {
-            body.station = Some(station.clone());
-            with_client(console, connect, |client| {
-                commands::edit(client, "remove-station", &body)
-            })
-        }
+        SiteAction::Guests { mode } => with_client(console, connect, |client| {
+            let on = *mode != Guests::Off;
+            let uploads = (*mode == Guests::Wishes).then_some(false);
+            commands::edit(client, &SetGuests { on, uploads })
+        }),
+        SiteAction::WishLimit { limit } => with_client(console, connect, |client| {
+            commands::edit(client, &SetWishLimit { limit: *limit })
+        }),
+        SiteAction::MaxVolume { percent } => with_client(console, connect, |client| {
+            let percent = (*percent < MAX_VOLUME).then_some(*percent);
+            commands::edit(client, &SetMaxVolume { percent })
+        }),
+        SiteAction::Name { new_name } => with_client(console, connect, |client| {
+            let name = new_name.0.clone();
+            commands::edit(client, &NameSite { name })
+        }),
+        SiteAction::SeparateStreams { on } => with_client(console, connect, |client| {
+            commands::edit(client, &SetUnicast { on: *on })
+        }),
+        SiteAction::RemoveStation { station } => with_client(console, connect, |client| {
+            let station = station.clone();
+            commands::edit(client, &RemoveStation { station })
+        }),
         SiteAction::Export { file } => with_client(console, connect, |client| {
             print(&commands::export(client, file.as_deref())?)
         }),

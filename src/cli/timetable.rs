@@ -11,7 +11,7 @@ use super::args::schedule::{
 };
 use super::settings::{Source, Sources};
 use super::values;
-use crate::timetable::arguments::Arguments;
+use crate::timetable::arguments::RuleFields;
 use crate::timetable::commands::days::Day;
 use crate::timetable::commands::{Part, Task, imports};
 use crate::timetable::imports::CalendarQuery;
@@ -46,9 +46,9 @@ pub(super) fn schedule_task(args: &ScheduleArgs, source: Sources<'_>) -> Result<
             Some(day) => Task::ShowDay(*day, format.json),
         },
         ScheduleAction::Add(rule) => add(rule, &args.common, source)?,
-        ScheduleAction::Remove(rules) => Task::Rules("remove", rules.ids.clone()),
-        ScheduleAction::Disable(rules) => Task::Rules("disable", rules.ids.clone()),
-        ScheduleAction::Enable(rules) => Task::Rules("enable", rules.ids.clone()),
+        ScheduleAction::Remove(rules) => Task::Remove(rules.ids.clone()),
+        ScheduleAction::Disable(rules) => Task::Disable(rules.ids.clone()),
+        ScheduleAction::Enable(rules) => Task::Enable(rules.ids.clone()),
         ScheduleAction::Try { id } => Task::Try(id.clone()),
         ScheduleAction::Log(format) => Task::Log(format.json),
         ScheduleAction::Day(args) => day(args)?,
@@ -98,8 +98,8 @@ fn add(args: &RuleArgs, common: &CommonArgs, source: Sources<'_>) -> Result<Task
     // If both a bell and a state (music or volume) are given, the one from the stronger source wins.
     let bell = source("schedule_announce");
     let state = source("schedule_play").max(source("schedule_volume"));
-    let arguments = Arguments {
-        when: Some(args.when.join(" ")),
+    let arguments = RuleFields {
+        when: args.when.join(" "),
         announce: args.announce.clone().filter(|_| bell >= state),
         play: args.play.clone().filter(|_| state >= bell),
         volume: args.volume.filter(|_| state >= bell),
@@ -111,7 +111,7 @@ fn add(args: &RuleArgs, common: &CommonArgs, source: Sources<'_>) -> Result<Task
             .clone()
             .filter(|_| source("station") == Source::Typed),
         label: args.label.clone(),
-        ..Arguments::default()
+        ..RuleFields::default()
     };
     match (&arguments.announce, &arguments.play, arguments.volume) {
         (None, None, None) => {
@@ -129,7 +129,7 @@ fn add(args: &RuleArgs, common: &CommonArgs, source: Sources<'_>) -> Result<Task
     }
     // Validate the rule before its sound is uploaded. The rule holds only the file's name, not its path.
     let name = |file: &String| Some(Path::new(file).file_name()?.to_string_lossy().into());
-    let checked = Arguments {
+    let checked = RuleFields {
         announce: arguments
             .announce
             .as_ref()

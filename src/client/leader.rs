@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::find::{find_leader, find_nodes};
 use super::{Client, ClientError, Recipient, Request, Response};
+use crate::api::command::Command;
 use crate::api::endpoint::Endpoint;
 use crate::error::{AppError, BEHIND_BRIDGE};
 use crate::network::http_client::{self, FetchError, Home};
@@ -53,6 +54,17 @@ impl Client<'_> {
                 result => return result,
             }
         }
+    }
+
+    /// Sends a command to the station.
+    ///
+    /// # Errors
+    /// As for [`Client::ask_station`].
+    pub(crate) fn command_station<C: Command>(
+        &mut self,
+        command: &C,
+    ) -> Result<Option<Response<C::Response>>, ClientError> {
+        self.ask_station(C::endpoint(), command)
     }
 
     fn send_to_leader<R>(&mut self, request: &Request) -> Result<Option<Response<R>>, ClientError> {

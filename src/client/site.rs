@@ -7,6 +7,7 @@ use serde::de::DeserializeOwned;
 
 use super::find::find_nodes;
 use super::{Client, ClientError, Recipient, Request, Response};
+use crate::api::command::Command;
 use crate::api::endpoint::Endpoint;
 use crate::error::AppError;
 use crate::network::http_client::FetchError;
@@ -35,6 +36,17 @@ impl Client<'_> {
         input: &I,
     ) -> Result<R, AppError> {
         self.ask_site(endpoint, input)?.parse()
+    }
+
+    /// Sends a command to any node of the site, and parses its response.
+    ///
+    /// # Errors
+    /// As for [`Client::call`].
+    pub(crate) fn command<C: Command<Response: DeserializeOwned>>(
+        &mut self,
+        command: &C,
+    ) -> Result<C::Response, AppError> {
+        self.call(C::endpoint(), command)
     }
 
     /// Asks the node at `addr` and no other, and parses its response.

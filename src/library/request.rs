@@ -6,7 +6,7 @@ use serde_json::Value;
 pub use super::choice::Choice;
 use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
-use crate::api::endpoint::set_fields;
+use crate::api::endpoint::{set_fields, with_id};
 use crate::api::error::RequestError;
 use crate::api::request::{Done, Request};
 use lanradio_catalog::{AlbumId, Catalog, SongId, Years};
@@ -74,14 +74,13 @@ impl Request for Enqueue {
     const SCOPE: Scope = Scope::Site;
 }
 
-/// The body of `enqueue`.
+/// Add music to the queue.
+///
+/// Give exactly one of `songs`, `album`, `artist`, `genre`, `year`, `folder`, `find`, `playlist`, `radio` and `address`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 pub(crate) struct EnqueueBody {
-    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
-    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
-    pub(crate) id: Option<String>,
     /// These songs of the library, in this order.
     #[cfg_attr(test, schemars(with = "Option<Vec<crate::api::schema::ShortId>>"))]
     pub(crate) songs: Option<Vec<SongId>>,
@@ -170,14 +169,13 @@ impl Request for Withdraw {
     const SCOPE: Scope = Scope::Site;
 }
 
-/// The body of `withdraw`.
+/// Withdraw a wish from the queue.
+///
+/// The wish must still be waiting. A guest can withdraw only own wishes.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 pub(crate) struct WithdrawBody {
-    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
-    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
-    pub(crate) id: Option<String>,
     /// The wish's id in the queue.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) song: Option<String>,
@@ -246,6 +244,16 @@ impl Enqueue {
         }
     }
 
+    /// Whether its songs take over from the current one.
+    pub(crate) fn interrupts(&self) -> bool {
+        matches!(self.when, When::Now | When::Replace) && self.guest.is_none()
+    }
+
+    /// Whether it has to wait for an address to open before it may change the queue.
+    pub(crate) fn opens_address(&self) -> bool {
+        self.interrupts() && matches!(self.choice, Choice::Radio(_) | Choice::Address(_))
+    }
+
     /// The songs of its choice from `start_at` on, whether or not they are available. In a loop, the earlier songs come after the last.
     ///
     /// # Errors
@@ -304,7 +312,6 @@ impl Enqueue {
     /// The JSON body with which this request is forwarded to a node of the station.
     pub(crate) fn to_json(&self) -> Value {
         let mut body = EnqueueBody {
-            id: Some(format!("{:x}", self.number)),
             start_at: self.start_at,
             keep_wishes: self.keep_wishes,
             shuffle: self.shuffle,
@@ -316,7 +323,7 @@ impl Enqueue {
             When::Before(entry) => body.before = Some(entry.to_string()),
             when => body.when = Some(when),
         }
-        set_fields(&body).into()
+        with_id(&body, self.number).into()
     }
 }
 
@@ -324,7 +331,6 @@ impl Withdraw {
     /// The JSON body with which this request is forwarded to a node of the station.
     pub(crate) fn to_json(self) -> Value {
         let body = WithdrawBody {
-            id: None,
             song: Some(self.song.to_string()),
             guest: self.guest,
         };

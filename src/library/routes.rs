@@ -12,6 +12,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{FromRequestParts, Path, Query};
+use axum::http::Uri;
 use axum::http::request::Parts;
 use axum::response::Response;
 use axum::routing::{get, post};
@@ -26,6 +27,7 @@ use crate::api::code::ErrorCode;
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
+use crate::api::http::arguments::{check_request, fields_of};
 use crate::api::http::body;
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json, refused};
@@ -372,14 +374,20 @@ async fn folders(
     })
 }
 
-async fn rescan(LocalLibrary(library): LocalLibrary, client: Client, body: Body) -> HttpResult {
+async fn rescan(
+    LocalLibrary(library): LocalLibrary,
+    client: Client,
+    uri: Uri,
+    body: Body,
+) -> HttpResult {
     let limits = client.shared.limits;
-    let bytes = tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await;
-    let arguments = match bytes {
-        Ok(Ok(bytes)) if bytes.trim_ascii().is_empty() => Some(Rescan::default()),
-        Ok(Ok(bytes)) => serde_json::from_slice(&bytes).ok(),
-        _ => None,
+    let read = tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await;
+    let (arguments, bytes) = match read {
+        Ok(Ok(bytes)) if bytes.trim_ascii().is_empty() => (Some(Rescan::default()), bytes),
+        Ok(Ok(bytes)) => (serde_json::from_slice(&bytes).ok(), bytes),
+        _ => (None, Vec::new()),
     };
+    check_request(&uri, &bytes, &[], fields_of::<Rescan>())?;
     let Some(Rescan { forget }) = arguments else {
         return Err(RequestError::Invalid(
             r#"send no body, or {"forget": true}"#.into(),

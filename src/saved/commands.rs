@@ -6,9 +6,11 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::documents::{Edited, Playlist, PlaylistPage, PlaylistSong};
-use super::routes::{PLAYLISTS, PlaylistQuery, RADIOS, SavedBody, playlist_page};
+use super::routes::songs::PlaylistSongs;
+use super::routes::{PLAYLISTS, PlaylistQuery, RADIOS, playlist_page};
 use crate::address::shown;
-use crate::api::endpoint::{Endpoint, UNNAMED};
+use crate::api::command::Command;
+use crate::api::endpoint::UNNAMED;
 use crate::client::Client;
 use crate::console::title_of;
 use crate::error::AppError;
@@ -76,26 +78,28 @@ pub(crate) fn show(client: &mut Client<'_>, name: &str, as_json: bool) -> Result
     Ok(list(["", "length", "song"], rows, "this playlist is empty"))
 }
 
-/// Sends commands to one endpoint, in order. The queue that they may refer to is that of the command's station.
+/// The songs that match `words`, for the playlist `name`. Without words, they are the queue of the command's station.
+pub(crate) fn choose(client: &Client<'_>, name: &str, words: &[String]) -> PlaylistSongs {
+    let find = Some(words.join(" ")).filter(|words| !words.is_empty());
+    let queue = find.is_none();
+    PlaylistSongs {
+        name: name.into(),
+        find,
+        queue,
+        station: queue.then(|| client.station().unwrap_or(UNNAMED).into()),
+        ..PlaylistSongs::default()
+    }
+}
+
+/// Sends a command that puts songs into a playlist, and says which they were.
 ///
 /// # Errors
-/// If no node answers, or a command is refused.
-pub(crate) fn edit(
+/// If no node answers, or the command is refused.
+pub(crate) fn store(
     client: &mut Client<'_>,
-    endpoint: &Endpoint<SavedBody, Edited>,
-    bodies: Vec<SavedBody>,
+    command: &impl Command<Response = Edited>,
 ) -> Result<(), AppError> {
-    let confirmation = confirmation(&bodies);
-    let mut last = None;
-    for mut body in bodies {
-        if body.queue {
-            body.station = Some(client.station().unwrap_or(UNNAMED).into());
-        }
-        last = Some(client.call(endpoint.clone(), &body)?);
-    }
-    let Some(Edited { done, songs }) = last else {
-        return Ok(());
-    };
+    let Edited { done, songs } = client.command(command)?;
     if let Some(songs) = songs {
         let [title, artist] =
             [songs.title, songs.artist].map(|text| sanitize(&text.unwrap_or_default()));
@@ -109,27 +113,27 @@ pub(crate) fn edit(
                 songs.skipped
             ));
         }
-    } else if let Some(line) = confirmation {
-        client.note(&line);
     }
     warn_unless_stored(done.is_stored(), client.console);
     Ok(())
 }
 
-/// Says what the commands did, unless they have saved songs, which only the response can count.
-fn confirmation(bodies: &[SavedBody]) -> Option<String> {
-    let body = bodies.first()?;
-    let name = body.name.as_ref()?;
-    Some(match (&body.new_name, body.position, body.to) {
-        (Some(new_name), ..) => format!("renamed {name} to {new_name}"),
-        (_, Some(from), Some(to)) => {
-            format!("moved song {} of {name} to position {}", from + 1, to + 1)
-        }
-        (_, Some(_), None) if bodies.len() == 1 => format!("removed 1 song from {name}"),
-        (_, Some(_), None) => format!("removed {} songs from {name}", bodies.len()),
-        _ if body.address.is_some() => format!("saved the radio {name}"),
-        _ => format!("deleted {name}"),
-    })
+/// Sends commands in order, and then shows the line `confirmation`.
+///
+/// # Errors
+/// If no node answers, or a command is refused.
+pub(crate) fn edit(
+    client: &mut Client<'_>,
+    commands: &[impl Command<Response = Edited>],
+    confirmation: &str,
+) -> Result<(), AppError> {
+    let mut is_stored = true;
+    for command in commands {
+        is_stored = client.command(command)?.done.is_stored();
+    }
+    client.note(confirmation);
+    warn_unless_stored(is_stored, client.console);
+    Ok(())
 }
 
 /// Fetches all pages of a playlist, and joins them.

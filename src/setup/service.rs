@@ -14,6 +14,7 @@ use super::boxes::open_session;
 use super::machine::{Devices, Room};
 use super::state;
 use super::systemd::Manager;
+use crate::api::command::Command;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::client::Client;
 use crate::client::find::{SETTLED_MS, find_beacons};
@@ -24,13 +25,16 @@ use crate::library::routes::SUMMARY;
 use crate::library::service::manifest::{Listing, MAX_LABEL_BYTES, Manifest, State};
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
+use crate::site::routes::SITE;
 use crate::site::routes::devices::{DEVICES, DevicesQuery};
-use crate::site::routes::{EDIT, SITE, SiteBody};
+use crate::site::routes::room_settings::SetRoomSetting;
+use crate::site::routes::rooms::{PlayChime, RenameRoom};
+use lanradio_core::site::room_settings::{DEFAULT_DEVICE, DEVICE};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::system::sound;
 use lanradio_sys::thread;
 use lanradio_wire::clip;
-use lanradio_wire::site::Beacon;
+use lanradio_wire::site::{Beacon, Value};
 
 /// The folders that one node offers. Unlike the library's summary, it cannot confuse two boxes with the same host name.
 const MANIFEST: Endpoint<(), Manifest> =
@@ -108,12 +112,11 @@ impl Service {
 
     /// Returns whether a disk has confirmed the name.
     pub(super) fn rename(&mut self, name: &str) -> Result<bool, AppError> {
-        let body = SiteBody {
-            room: Some(self.speaker.clone()),
+        let body = RenameRoom {
+            room: self.speaker.clone(),
             name: Some(name.into()),
-            ..SiteBody::default()
         };
-        Ok(self.call(EDIT.command("rename"), &body)?.is_stored())
+        Ok(self.call(RenameRoom::endpoint(), &body)?.is_stored())
     }
 
     pub(super) fn devices(&mut self) -> Result<Devices, AppError> {
@@ -131,15 +134,19 @@ impl Service {
     }
 
     pub(super) fn choose_device(&mut self, id: Option<&str>) -> Result<(), AppError> {
-        let body = SiteBody {
-            settings: serde_json::Map::from_iter([("device".into(), id.into())]),
-            ..SiteBody::default()
+        let body = SetRoomSetting {
+            room: self.speaker.clone(),
+            setting: &DEVICE,
+            value: Value::Text(id.unwrap_or(DEFAULT_DEVICE).into()),
         };
-        self.command("device", body)
+        self.call(body.endpoint().within(Timeout::Slow), &body)
+            .map(drop)
     }
 
     pub(super) fn play_chime(&mut self) -> Result<(), AppError> {
-        self.command("test-sound", SiteBody::default())
+        let room = self.speaker.clone();
+        let endpoint = PlayChime::endpoint().within(Timeout::Slow);
+        self.call(endpoint, &PlayChime { room }).map(drop)
     }
 
     /// The number of songs found in `folder` so far; `None` if the service does not offer it.
@@ -178,13 +185,6 @@ impl Service {
             }
             thread::rest(RETRY_AFTER);
         }
-    }
-
-    /// Sends a command of the site that concerns the service's own speaker.
-    fn command(&mut self, name: &str, body: SiteBody) -> Result<(), AppError> {
-        let room = Some(self.speaker.clone());
-        let endpoint = EDIT.command(name).within(Timeout::Slow);
-        self.call(endpoint, &SiteBody { room, ..body }).map(drop)
     }
 
     fn call<I: Serialize, R: DeserializeOwned>(

@@ -15,7 +15,11 @@ use super::backup;
 use super::commands::table::table;
 use super::problems::with_evident_problems;
 use super::report::{Report, Room, Speaker};
-use super::routes::{EDIT, EXPORT, IMPORT, SITE, SiteBody};
+use super::routes::room_settings::SetRoomSetting;
+use super::routes::rooms::Tune;
+use super::routes::{EXPORT, IMPORT, SITE};
+use super::settings::to_text;
+use crate::api::command::Command;
 use crate::api::endpoint::{Timeout, UNNAMED};
 use crate::api::request::Done;
 use crate::client::Client;
@@ -23,11 +27,12 @@ use crate::client::ClientError;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{STATUS, StatusQuery};
+use confirmation::Confirm;
 use lanradio_core::site::OFF;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
 
-/// The largest backup that is read. Nodes accept it if it has at most 1 MiB without its white space.
+/// The largest backup that is read. Nodes accept it if it has at most 4 MiB without its white space.
 const MAX_BACKUP_BYTES: u64 = 8 << 20;
 
 /// Where `tune` moves a room, and for how long.
@@ -95,16 +100,15 @@ pub(crate) fn tune<'a>(
         UNNAMED | "–" => Some(""),
         _ => Some(word.trim()),
     };
-    let body = SiteBody {
-        room: Some(room.into()),
+    let body = Tune {
+        room: room.into(),
         station: station.map(Into::into),
         off: station.is_none().then_some(true),
         temporary: is_temporary,
         // A station that somebody has named by hand is meant to stay.
         temporary_station: is_temporary.then_some(false),
-        ..SiteBody::default()
     };
-    edit(client, "tune", &body)?;
+    edit(client, &body)?;
     let Some(report) = fetch(client).ok().flatten() else {
         return Ok(());
     };
@@ -146,19 +150,29 @@ fn note_unless_on_air(report: &Report, room: &str, name: &str, console: &mut dyn
     }
 }
 
-/// Sends one command of `POST /api/v1/site/{command}`, and says what it did.
+/// Sends a command that edits the site, and says what it did.
 ///
 /// # Errors
 /// If no node is running, or the edit is refused.
 pub(crate) fn edit(
     client: &mut Client<'_>,
-    command: &str,
-    body: &SiteBody,
+    command: &(impl Command<Response = Done> + Confirm),
 ) -> Result<(), AppError> {
-    let done = client.call(EDIT.command(command), body)?;
-    if let Some(line) = confirmation::of(command, body) {
-        client.note(&line);
-    }
+    let done = client.command(command)?;
+    client.note(&command.confirmation());
+    warn_unless_applied(done, client.console);
+    Ok(())
+}
+
+/// Changes a setting of a room, and says so.
+///
+/// # Errors
+/// As for [`edit`].
+pub(crate) fn set(client: &mut Client<'_>, command: &SetRoomSetting) -> Result<(), AppError> {
+    let done = client.call(command.endpoint(), command)?;
+    let name = command.setting.name();
+    let value = to_text(command.setting, &command.value);
+    client.note(&format!("set the {name} of {} to {value}", command.room));
     warn_unless_applied(done, client.console);
     Ok(())
 }
@@ -248,7 +262,8 @@ pub(crate) fn warn_unless_stored(is_stored: bool, console: &mut dyn Console) {
     }
 }
 
-fn warn_unless_applied(done: Done, console: &mut dyn Console) {
+/// Warns if a room has not confirmed an edit.
+pub(crate) fn warn_unless_applied(done: Done, console: &mut dyn Console) {
     if !done.is_applied() {
         console.warn(
             "a room has not confirmed the change; a resident room applies it when it is back",

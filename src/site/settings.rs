@@ -40,15 +40,6 @@ pub(crate) fn from_json(setting: &RoomSetting, json: &Json) -> Option<Value> {
     }
 }
 
-/// What the API's command for a setting needs, for the error of a request that lacks it.
-pub(crate) fn expected(setting: &RoomSetting) -> String {
-    match setting.kind {
-        SettingKind::Offset { .. } | SettingKind::Device => setting.field.into(),
-        SettingKind::Decibels { .. } => format!("{}: {}", setting.field, setting.range()),
-        SettingKind::Choice { .. } => format!("a {}: {}", setting.field, setting.range()),
-    }
-}
-
 /// A value as `lanradio rooms` shows it.
 pub(crate) fn to_text(setting: &RoomSetting, value: &Value) -> String {
     match (setting.kind, value) {

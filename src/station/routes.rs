@@ -2,7 +2,7 @@
 
 pub(crate) mod commands;
 mod cover;
-pub(crate) mod enqueue;
+mod enqueue;
 mod listening;
 pub(crate) mod reading;
 pub(crate) mod remote;
@@ -12,33 +12,39 @@ mod withdraw;
 
 use axum::Router;
 
+use crate::api::command::{Route, router};
 #[cfg(test)]
 use crate::api::description::Description;
 
 /// The routes for people and for the station's other nodes.
 pub(crate) fn routes() -> Router {
-    Router::new()
-        .merge(commands::routes())
+    router(all_commands())
         .merge(cover::routes())
-        .merge(enqueue::routes())
         .merge(listening::routes())
         .merge(reading::routes())
         .merge(remote::routes())
         .merge(tracks::routes())
         .merge(upload::routes())
-        .merge(withdraw::routes())
 }
 
 /// Adds the routes to the OpenAPI description.
 #[cfg(test)]
 pub(crate) fn describe(api: &mut Description) {
-    commands::describe(api, &commands::COMMAND);
+    api.commands(all_commands());
     cover::describe(api);
-    enqueue::describe(api);
     listening::describe(api);
     reading::describe(api);
     remote::describe(api);
     tracks::describe(api);
     upload::describe(api);
-    withdraw::describe(api);
+}
+
+/// Each command has two routes: one for this node's station, and one for any station.
+fn all_commands() -> Vec<Route> {
+    let playback = commands::table();
+    let forwarded = playback.iter().map(remote::forwarded).collect();
+    // Guests may send these, so their own handlers decide what reaches the other station.
+    let picks = [enqueue::table(), withdraw::table()].concat();
+    let picks_elsewhere = picks.iter().map(Route::at_any_station).collect();
+    [playback, forwarded, picks, picks_elsewhere].concat()
 }

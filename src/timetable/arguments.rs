@@ -1,31 +1,22 @@
-//! The arguments of the timetable's commands, as the API takes them and the command line sends them.
+//! Rules and time zones, as the API takes them and the command line sends them.
 
-use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use super::abbreviations;
-use crate::api::error::RequestError;
+use crate::api::error::{RequestError, invalid};
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::Timetable;
 use lanradio_timetable::states::MusicKind;
 use lanradio_timetable::{Action, Rule, When};
 
-/// The arguments of all commands.
+/// The fields that describe a rule.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct Arguments {
-    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
-    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
-    pub(crate) id: Option<String>,
-    /// A rule's id.
-    pub(crate) rule: Option<String>,
-    /// The ids of rules.
-    pub(crate) rules: Vec<String>,
+pub(crate) struct RuleFields {
     /// The rule's days and times.
     #[cfg_attr(test, schemars(example = &"mon-fri 08:00"))]
-    pub(crate) when: Option<String>,
+    pub(crate) when: String,
     /// The sound that the rule plays.
     pub(crate) announce: Option<String>,
     /// The name of the music that the rule plays. Without `play_kind`, it may begin with a kind, as in `album:Green Door`.
@@ -36,54 +27,26 @@ pub(crate) struct Arguments {
     /// The volume, in per cent.
     pub(crate) volume: Option<u16>,
     /// Whether the music plays in random order.
+    #[serde(default)]
     pub(crate) shuffle: bool,
     /// The rooms that the rule addresses; empty for all.
+    #[serde(default)]
     pub(crate) rooms: Vec<String>,
     /// The rule's station; empty for the main station.
     pub(crate) station: Option<String>,
-    /// What people call the rule or the day.
+    /// What people call the rule.
     pub(crate) label: Option<String>,
     /// Whether the rule is in force.
     pub(crate) enabled: Option<bool>,
-    /// An IANA time zone. With `add`, a site without a zone adopts it; by default, it is the node's own.
-    pub(crate) zone: Option<String>,
-    /// A weekday, a date or a range such as `2027-03-01..2027-03-05`, or a list of them.
-    pub(crate) days: Option<Words>,
-    /// A day type, such as `holiday`.
-    pub(crate) r#type: Option<String>,
-    /// Whether the day is silent.
-    pub(crate) on: Option<bool>,
-    /// The day; by default, today.
-    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Date>"))]
-    pub(crate) date: Option<Date>,
-    /// A sound's name.
-    pub(crate) name: Option<String>,
-    /// The time, in milliseconds since 1970.
-    pub(crate) unix_ms: Option<i64>,
-    /// The alarm's sound; by default, `siren`.
-    pub(crate) sound: Option<String>,
 }
 
-/// A single string, or a list of strings.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(untagged, expecting = "days must be a text, or a list of texts")]
-pub(crate) enum Words {
-    One(String),
-    Many(Vec<String>),
-}
-
-impl Arguments {
-    /// Builds the rule that these arguments describe, or two rules if they have both music and a volume.
+impl RuleFields {
+    /// Builds the rule that these fields describe, or two rules if they have both music and a volume.
     ///
     /// # Errors
     /// If they describe no valid rule.
     pub(crate) fn to_rules(&self) -> Result<Vec<Rule>, RequestError> {
-        let when = self
-            .when
-            .as_deref()
-            .ok_or_else(|| invalid("a rule needs days and times, such as 'mon-fri 08:00'"))?;
-        let when: When = when.parse()?;
+        let when: When = self.when.parse()?;
         let station = self.station.as_deref().map(|name| match name.trim() {
             "-" | "–" => "",
             name => name,
@@ -132,15 +95,6 @@ impl Arguments {
     }
 }
 
-impl Words {
-    pub(crate) fn as_slice(&self) -> &[String] {
-        match self {
-            Words::One(word) => std::slice::from_ref(word),
-            Words::Many(words) => words,
-        }
-    }
-}
-
 /// The time zone with this IANA name.
 ///
 /// # Errors
@@ -173,8 +127,4 @@ pub(crate) fn unadopted_zone(table: &Timetable, client: Option<&str>) -> Option<
     Some(format!(
         "your time zone, {name}, is unknown here, so the timetable uses {adopted}; choose the right one on the Timetable tab, or with lanradio schedule zone"
     ))
-}
-
-pub(crate) fn invalid(why: impl Into<String>) -> RequestError {
-    RequestError::Invalid(why.into())
 }

@@ -14,9 +14,12 @@ use std::path::{Path, PathBuf};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
-use super::arguments::{Arguments, zone};
+use super::arguments::{RuleFields, zone};
 use super::report::{Done, Report};
-use super::routes::{ALARM, CLEAR_ALARM, COMMAND, EXPORT, LOG, Period, SCHEDULE, TIME};
+use super::routes::commands::{ClearAlarm, RemoveSound, SetClock, SetZone, StartAlarm};
+use super::routes::rules::{AddRule, DisableRules, EnableRules, RemoveRules, TryNow};
+use super::routes::{EXPORT, LOG, Period, SCHEDULE};
+use crate::api::command::Command;
 use crate::client::Client;
 use crate::error::AppError;
 use crate::monitor::problem::Problem;
@@ -35,9 +38,11 @@ pub(crate) enum Task {
     /// Prints the log, with `true` as JSON.
     Log(bool),
     /// Adds a rule. Its `announce` may be a file.
-    Add(Box<Arguments>),
-    /// `remove`, `enable` or `disable`, and the ids of the rules.
-    Rules(&'static str, Vec<String>),
+    Add(Box<RuleFields>),
+    /// Removes the rules with these ids.
+    Remove(Vec<String>),
+    Enable(Vec<String>),
+    Disable(Vec<String>),
     /// Carries out the rule with this id now.
     Try(String),
     /// Sets the site's time zone.
@@ -79,7 +84,6 @@ pub(crate) enum Part {
 /// # Errors
 /// If no node answers, a file cannot be used, or the request is refused.
 pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppError> {
-    let empty = Arguments::default();
     match task {
         Task::Show(part, as_json) => return show(client, part, as_json),
         Task::ShowDay(day, as_json) => return show_day(client, day, as_json),
@@ -87,26 +91,22 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
         Task::Export(file) => return export(client, file.as_deref()),
         Task::Import(sheet) => return imports::sheet(client, &sheet),
         Task::Holidays(calendar) => return imports::calendar(client, calendar),
-        Task::Add(arguments) => add(client, *arguments)?,
-        Task::Rules(command, rules) => {
-            let noun = if rules.len() == 1 { "rule" } else { "rules" };
-            // All three commands end in an e.
-            let line = format!("{command}d {noun} {}", rules.join(", "));
-            edit(client, command, &Arguments { rules, ..empty })?;
-            client.note(&line);
-        }
+        Task::Add(fields) => add(client, *fields)?,
+        Task::Remove(ids) => edit_rules(client, "removed", ids, |rules| RemoveRules { rules })?,
+        Task::Enable(ids) => edit_rules(client, "enabled", ids, |rules| EnableRules { rules })?,
+        Task::Disable(ids) => edit_rules(client, "disabled", ids, |rules| DisableRules { rules })?,
         Task::Try(id) => {
-            let rule = Some(id.clone());
-            let done = client.call(COMMAND.command("try"), &Arguments { rule, ..empty })?;
+            // `Done` has the fields of all three responses that matter here.
+            let endpoint = TryNow::endpoint().responding::<Done>();
+            let done = client.call(endpoint, &TryNow { rule: id.clone() })?;
             client.note(&match done.rooms.join(", ") {
                 rooms if rooms.is_empty() => format!("carried out rule {id}"),
                 rooms => format!("sent the bell of rule {id} to {rooms}"),
             });
             client.warn_of(&done.warnings);
         }
-        Task::Zone(name) => {
-            let zone = Some(name);
-            edit(client, "zone", &Arguments { zone, ..empty })?;
+        Task::Zone(zone) => {
+            edit(client, &SetZone { zone })?;
             client.note("changed the timetable's time zone");
             return Ok(tables::time(&report(client)?));
         }
@@ -121,19 +121,32 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
         Task::StoreSound(file, replaced) => store_sound(client, &file, replaced)?,
         Task::RemoveSound(name) => {
             let line = format!("removed the sound {name}");
-            let name = Some(name);
-            edit(client, "remove-sound", &Arguments { name, ..empty })?;
+            edit(client, &RemoveSound { name })?;
             client.note(&line);
         }
         Task::Alarm(sound, volume) => alarm(client, &sound, volume)?,
         Task::ClearAlarm => {
-            let done = client.call(CLEAR_ALARM, &empty);
+            let done = client.command(&ClearAlarm {});
             let done = done.map_err(|error| refusal(format!("cannot end the alarm: {error}")))?;
             client.note("the alarm is off");
             warn_of_edit(client, &done);
         }
     }
     Ok(String::new())
+}
+
+/// Sends the command that `command` makes of the rules' ids, and confirms it with `verb`.
+fn edit_rules<C: Command<Response = Done>>(
+    client: &mut Client<'_>,
+    verb: &str,
+    ids: Vec<String>,
+    command: fn(Vec<String>) -> C,
+) -> Result<(), AppError> {
+    let noun = if ids.len() == 1 { "rule" } else { "rules" };
+    let line = format!("{verb} {noun} {}", ids.join(", "));
+    edit(client, &command(ids))?;
+    client.note(&line);
+    Ok(())
 }
 
 fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, AppError> {
@@ -189,14 +202,14 @@ fn log(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
     Ok(tables::log(&log))
 }
 
-fn add(client: &mut Client<'_>, mut arguments: Arguments) -> Result<(), AppError> {
+fn add(client: &mut Client<'_>, mut fields: RuleFields) -> Result<(), AppError> {
     let before = report(client)?;
     let mut stored = Vec::new();
-    if let Some(word) = &arguments.announce {
-        arguments.announce = Some(sound_name(client, &before, word, &mut stored)?);
+    if let Some(word) = &fields.announce {
+        fields.announce = Some(sound_name(client, &before, word, &mut stored)?);
     }
-    arguments.zone = zone_name();
-    let done = client.call(COMMAND.command("add"), &arguments);
+    let zone = zone_name();
+    let done = client.command(&AddRule { fields, zone });
     let done = done.inspect_err(|_| discard_sounds(client, stored))?;
     let ids = done.rules.join(" and ");
     let what = match (done.added, done.rules.len()) {
@@ -251,11 +264,8 @@ fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, 
             .map_err(|_| refusal("that time is out of range; give the current date and time"))?,
         None => now(client),
     };
-    let arguments = Arguments {
-        unix_ms: Some(time.as_millisecond()),
-        ..Arguments::default()
-    };
-    let set = client.call(TIME, &arguments)?;
+    let unix_ms = time.as_millisecond();
+    let set = client.command(&SetClock { unix_ms })?;
     if local.is_none() && set.client_clock_untrusted {
         client.console.warn(
             "this computer's clock cannot be trusted, but the bells now follow its time; compare that with a watch, and if it is wrong, \
@@ -299,12 +309,8 @@ fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(),
         }
         _ => word.into(),
     };
-    let arguments = Arguments {
-        sound: Some(sound),
-        volume,
-        ..Arguments::default()
-    };
-    let done = client.call(ALARM, &arguments);
+    let sound = Some(sound);
+    let done = client.command(&StartAlarm { sound, volume });
     let done = done.map_err(|error| refusal(format!("cannot start the alarm: {error}")))?;
     client.note("the alarm is on; end it with lanradio alarm --clear");
     warn_of_edit(client, &done);

@@ -7,7 +7,7 @@ use super::report::{Done, Rule, SpecialDay};
 use lanradio_timetable::calendar_import::Plan;
 
 /// The query for a spreadsheet. Its rules get `days`, `announce` and `room` where they have none of their own.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(default))]
 pub(crate) struct SheetQuery {
     /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
@@ -35,7 +35,7 @@ pub(crate) struct SheetQuery {
 }
 
 /// The query for a calendar.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(default))]
 pub(crate) struct CalendarQuery {
     /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.

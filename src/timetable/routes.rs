@@ -1,7 +1,8 @@
 //! The routes of the timetable and the alarm.
 
-mod commands;
+pub(crate) mod commands;
 mod files;
+pub(crate) mod rules;
 mod sounds;
 mod work;
 
@@ -11,18 +12,18 @@ use axum::routing::{get, post};
 use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 
+use crate::api::command::router;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
+use crate::api::error::invalid;
 use crate::api::http::client::Client;
 use crate::api::http::response::HttpResult;
 use crate::site::request::GetSite;
-use crate::timetable::arguments::Arguments;
-use crate::timetable::arguments::invalid;
 use crate::timetable::imports::{CalendarImport, CalendarQuery, SheetImport, SheetQuery};
-use crate::timetable::report::{Done, Log};
+use crate::timetable::report::Log;
 use crate::timetable::report::{MAX_DAYS, Report};
-use crate::timetable::request::{GetLog, GetOwnLog, GetSituation, TimeSet};
+use crate::timetable::request::{GetLog, GetOwnLog, GetSituation};
 pub(crate) use sounds::{SOUNDS, SoundQuery};
 use work::json_off_thread;
 
@@ -57,22 +58,10 @@ pub(crate) const PREVIEW_HOLIDAYS: Endpoint<CalendarQuery, CalendarImport> = End
     "/api/v1/schedule/holidays/preview",
     Timeout::Upload,
 );
-/// Edits the timetable.
-pub(crate) const COMMAND: Endpoint<Arguments, Done> =
-    Endpoint::new(Form::Command, "/api/v1/schedule/{command}", Timeout::Slow);
-/// Sets the site's time. It is one of the commands, with a response of its own.
-pub(crate) const TIME: Endpoint<Arguments, TimeSet> =
-    Endpoint::new(Form::Command, "/api/v1/schedule/time", Timeout::Slow);
-/// Starts the alarm.
-pub(crate) const ALARM: Endpoint<Arguments, Done> =
-    Endpoint::new(Form::Command, "/api/v1/alarm", Timeout::Slow);
-/// Ends the alarm.
-pub(crate) const CLEAR_ALARM: Endpoint<Arguments, Done> =
-    Endpoint::new(Form::Command, "/api/v1/alarm/clear", Timeout::Slow);
 
 /// The routes for people and for other nodes.
 pub(crate) fn routes() -> Router {
-    Router::new()
+    router([rules::table(), commands::table()].concat())
         .route(&SCHEDULE.path, get(show))
         .route(&LOG.path, get(log))
         .route("/api/v1/schedule/log/own", get(own_log))
@@ -87,9 +76,6 @@ pub(crate) fn routes() -> Router {
             &PREVIEW_HOLIDAYS.path,
             post(files::preview_holidays).put(files::preview_holidays),
         )
-        .route(&COMMAND.path, post(commands::command))
-        .route(&ALARM.path, post(commands::alarm))
-        .route(&CLEAR_ALARM.path, post(commands::clear_alarm))
         .merge(sounds::routes())
 }
 
@@ -117,10 +103,7 @@ pub(crate) fn describe(api: &mut Description) {
     api.endpoint(&PREVIEW_HOLIDAYS, "What importing an ICS file would do")
         .without(&["id", "dry_run"])
         .also_put();
-    api.endpoint(&ALARM, "Start the alarm")
-        .only(&["id", "sound", "volume"]);
-    api.endpoint(&CLEAR_ALARM, "End the alarm").only(&["id"]);
-    commands::describe(api, &COMMAND);
+    api.commands([rules::table(), commands::table()].concat());
     sounds::describe(api);
 }
 

@@ -1,7 +1,7 @@
 //! The command that cancels both kinds of announcement: those in a station's stream, and clips for chosen rooms.
 
 use super::link::Link;
-use crate::announce::routes::{CANCEL, CancelBody};
+use crate::announce::routes::CancelBody;
 use crate::client::Client;
 use crate::console::Console;
 use crate::error::AppError;
@@ -21,8 +21,7 @@ pub(crate) fn cancel(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let count = match Client::new(&mut session, console).ask_station(CANCEL, &CancelBody::default())
-    {
+    let count = match Client::new(&mut session, console).command_station(&CancelBody::default()) {
         Ok(None) => return Ok(()),
         Ok(Some(response)) => response.parse()?.cancelled,
         // A leader also cancels clips. Clips can play without a leader, or with one of an earlier release, so try them here.

@@ -3,7 +3,6 @@
 use axum::body::Body;
 use axum::http::{HeaderMap, header};
 use futures_util::StreamExt;
-use serde::de::DeserializeOwned;
 
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
@@ -43,21 +42,6 @@ pub(crate) async fn read(body: Body, limit_bytes: usize) -> Result<Vec<u8>, Unre
         Ok(kept)
     } else {
         Err(Unread::TooLong)
-    }
-}
-
-/// Reads a command's arguments from a JSON body of up to `limit_bytes`, which may be empty.
-pub(crate) async fn arguments<T: Default + DeserializeOwned>(
-    client: &Client,
-    headers: &HeaderMap,
-    body: Body,
-    limit_bytes: usize,
-) -> HttpResult<T> {
-    match json_body(client, headers, body, limit_bytes).await? {
-        bytes if bytes.is_empty() => Ok(T::default()),
-        bytes => {
-            serde_json::from_slice(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))
-        }
     }
 }
 

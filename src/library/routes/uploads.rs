@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::body::{Body, BodyDataStream};
 use axum::extract::Query;
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,7 @@ use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::error::RequestError;
+use crate::api::http::arguments::{check_query, check_request, fields_of};
 use crate::api::http::body::{self, MAX_COMMAND_BYTES};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, json};
@@ -48,6 +49,7 @@ pub(super) fn describe(api: &mut Description) {
         LIST,
         "The lasting uploads, and this computer's space for them",
     )
+    .permission(crate::api::access::Permission::Control)
     .query::<Paging>()
     .json::<UploadPage>();
     api.post(ADD, "Keep a song on this computer, without queueing it")
@@ -145,11 +147,15 @@ async fn add(
     LocalLibrary(library): LocalLibrary,
     client: Client,
     Query(query): Query<AddQuery>,
+    uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
     let name = name_of(&query.name);
     let mut pieces = body.into_data_stream();
+    if let Err(error) = check_query(&uri, fields_of::<AddQuery>(), &[]) {
+        return refuse(error, &headers, pieces).await;
+    }
     match accept(&library, &client, name, &headers, &mut pieces).await {
         Ok(kept) => json(&kept),
         Err(error) => refuse(error, &headers, pieces).await,
@@ -197,10 +203,12 @@ async fn examine(file: Arc<Spool>, name: String) -> HttpResult<Record> {
 async fn remove(
     LocalLibrary(library): LocalLibrary,
     client: Client,
+    uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
     let bytes = body::json_body(&client, &headers, body, MAX_COMMAND_BYTES).await?;
+    check_request(&uri, &bytes, &[], fields_of::<RemoveBody>())?;
     client.require_staff(STAFF_ONLY).await?;
     let RemoveBody { song } = serde_json::from_slice(&bytes).map_err(|error| {
         RequestError::Invalid(format!(

@@ -10,7 +10,8 @@ use crate::api::description::Description;
 use crate::api::http::response::{JSON, content};
 
 const PATH: &str = "/api/v1/openapi.json";
-const DOCUMENT: &str = include_str!("../../../docs/openapi.json");
+/// The committed description.
+pub(super) const DOCUMENT: &str = include_str!("../../../docs/openapi.json");
 
 /// The route of the description.
 pub(super) fn routes() -> Router {

@@ -1,6 +1,7 @@
 //! Tests of the HTTP server against a mock node, with well-behaved and misbehaving clients.
 
 mod api;
+mod arguments;
 mod connections;
 mod refusals;
 mod signatures;

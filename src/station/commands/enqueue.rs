@@ -1,12 +1,13 @@
 //! The commands that play from the library.
 
+use crate::api::command::Command;
 use crate::client::Client;
 use crate::console::title_of;
 use crate::error::AppError;
 use crate::library::commands::with_library_advice;
 use crate::library::request::{Added, Choice, EnqueueBody, When};
 use crate::station::participant::Place;
-use crate::station::routes::enqueue::{ENQUEUE_AT, UNDO_AT, UndoBody};
+use crate::station::routes::commands::Undo;
 use crate::station::routes::remote::QUEUE_AT;
 use crate::station::songs::Selection;
 use lanradio_sys::terminal::sanitize;
@@ -16,7 +17,7 @@ use lanradio_sys::terminal::sanitize;
 /// # Errors
 /// If no node is running, or the request is refused.
 pub(crate) fn run(client: &mut Client<'_>, body: &EnqueueBody) -> Result<(), AppError> {
-    let response = client.ask_site(ENQUEUE_AT.station(client.station()), body);
+    let response = client.ask_site(EnqueueBody::endpoint().at_station(client.station()), body);
     report(
         client,
         "added",
@@ -50,7 +51,7 @@ pub(crate) fn find(
 /// # Errors
 /// If no node is running, or the request is refused.
 pub(crate) fn undo(client: &mut Client<'_>) -> Result<(), AppError> {
-    let response = client.ask_site(UNDO_AT.station(client.station()), &UndoBody::default());
+    let response = client.ask_site(Undo::endpoint().at_station(client.station()), &Undo {});
     report(
         client,
         "put back",

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::api::command::Command;
 use crate::api::endpoint::Timeout;
 use crate::client::Client;
 use crate::console::{Console, title_of};
@@ -14,7 +15,10 @@ use crate::monitor::health_details::of_length;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::station::news::Queue;
-use crate::station::routes::commands::{COMMAND, CommandBody};
+use crate::station::routes::commands::{
+    Clear, Move, Next, Pause, Play, Previous, QueuedSong, Remove, Resume, Seek, SetRepeat, Shuffle,
+    Toggle,
+};
 use crate::station::routes::reading::QUEUE;
 use crate::station::songs::Selection;
 use crate::station::songs::SongState;
@@ -28,9 +32,14 @@ const WINDOW: usize = 200;
 
 /// A change to the queue that the user has asked for. Songs are numbered from 1, as `lanradio queue` shows them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Wish {
-    /// `next`, `previous`, `pause`, `resume`, `toggle`, `clear` or `shuffle`.
-    Plain(&'static str),
+pub(crate) enum QueueCommand {
+    Next,
+    Previous,
+    Pause,
+    Resume,
+    Toggle,
+    Clear,
+    Shuffle,
     /// Play this song.
     Play(usize),
     /// Seek in the current song.
@@ -39,8 +48,8 @@ pub enum Wish {
     Remove(Vec<usize>),
     /// Move the song with the first number to the position of the second.
     Move(usize, usize),
-    /// Set the repeat mode: `off`, `all` or `one`.
-    Repeat(&'static str),
+    /// Set the repeat mode.
+    Repeat(Repeat),
 }
 
 /// The target of a seek.
@@ -79,16 +88,16 @@ pub fn show(
 ///
 /// # Errors
 /// If no station is heard, its leader refuses or does not answer, or no song has that number.
-pub fn change(
+pub(crate) fn change(
     config: &CommonConfig,
     target: &Target,
-    wish: &Wish,
+    command: &QueueCommand,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     let client = &mut Client::new(&mut session, console);
     let mut songs = Numbers::default();
-    for number in wish.numbers() {
+    for number in command.numbers() {
         if songs.lacks(number) {
             let window = Selection {
                 offset: number.saturating_sub(1),
@@ -101,15 +110,13 @@ pub fn change(
             songs.learn(&response.parse()?);
         }
     }
-    for (name, body) in commands(wish, &songs)? {
-        if client.ask_station(COMMAND.command(name), &body)?.is_none() {
-            return Ok(());
-        }
+    if !carry_out(client, command, &songs)? {
+        return Ok(());
     }
-    if let Some(line) = wish.confirmation() {
+    if let Some(line) = command.confirmation() {
         client.note(&line);
     }
-    if let Wish::Seek(_) = wish
+    if let QueueCommand::Seek(_) = command
         && let Some(line) = fetch_seek_note(client)
     {
         client.note(&line);
@@ -139,29 +146,31 @@ fn seek_note(queue: &Queue) -> Option<String> {
     ))
 }
 
-impl Wish {
+impl QueueCommand {
     /// Says what the command did. It is `None` if the effect can be heard at once.
     fn confirmation(&self) -> Option<String> {
         Some(match self {
-            Wish::Plain("clear") => "cleared the upcoming songs".into(),
-            Wish::Plain("shuffle") => "shuffled the upcoming songs".into(),
-            Wish::Remove(_) => match self.numbers().len() {
+            QueueCommand::Clear => "cleared the upcoming songs".into(),
+            QueueCommand::Shuffle => "shuffled the upcoming songs".into(),
+            QueueCommand::Remove(_) => match self.numbers().len() {
                 1 => "removed 1 song".into(),
                 count => format!("removed {count} songs"),
             },
-            Wish::Move(from, to) => format!("moved song {from} to position {to}"),
-            Wish::Repeat(mode) => format!("set repeat to {mode}"),
-            Wish::Plain(_) | Wish::Play(_) | Wish::Seek(_) => return None,
+            QueueCommand::Move(from, to) => format!("moved song {from} to position {to}"),
+            QueueCommand::Repeat(Repeat::Off) => "set repeat to off".into(),
+            QueueCommand::Repeat(Repeat::All) => "set repeat to all".into(),
+            QueueCommand::Repeat(Repeat::One) => "set repeat to one".into(),
+            _ => return None,
         })
     }
 
     /// The numbers of the songs whose ids the command needs, in ascending order.
     fn numbers(&self) -> BTreeSet<usize> {
         match self {
-            Wish::Play(number) => [*number].into(),
-            Wish::Remove(numbers) => numbers.iter().copied().collect(),
-            Wish::Move(from, to) => [*from, *to, to.saturating_add(1)].into(),
-            Wish::Plain(_) | Wish::Seek(_) | Wish::Repeat(_) => [].into(),
+            QueueCommand::Play(number) => [*number].into(),
+            QueueCommand::Remove(numbers) => numbers.iter().copied().collect(),
+            QueueCommand::Move(from, to) => [*from, *to, to.saturating_add(1)].into(),
+            _ => [].into(),
         }
     }
 }
@@ -187,72 +196,74 @@ impl Numbers {
             .extend(songs.map(|(song, number)| (offset.saturating_add(number), song.id)));
         self.total = Some(total);
     }
+
+    fn song(&self, number: usize) -> Result<QueuedSong, AppError> {
+        let song = self.ids.get(&number).copied().map(QueuedSong);
+        song.ok_or_else(|| {
+            let count = self.total.unwrap_or_default();
+            AppError::Refused(format!(
+                "there is no song {number}: the queue has {count} (see lanradio queue)"
+            ))
+        })
+    }
+
+    /// The last song goes first, so that no song starts to play only to be removed a moment later.
+    fn removals(&self, numbers: BTreeSet<usize>) -> Result<Vec<Remove>, AppError> {
+        let removal = |number| self.song(number).map(|song| Remove { song });
+        numbers.into_iter().rev().map(removal).collect()
+    }
+
+    fn movement(&self, from: usize, to: usize) -> Result<Move, AppError> {
+        self.song(to)?;
+        // Taking the song out of its position moves the later ones up by one.
+        let before = if to > from { to + 1 } else { to };
+        Ok(Move {
+            song: self.song(from)?,
+            before: self.song(before).ok(),
+        })
+    }
 }
 
-/// The names and bodies of the API commands that carry out `wish`.
-fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, CommandBody)>, AppError> {
-    let song = |number: usize| {
-        songs
-            .ids
-            .get(&number)
-            .map(TrackId::to_string)
-            .ok_or_else(|| {
-                let count = songs.total.unwrap_or_default();
-                let text = format!(
-                    "there is no song {number}: the queue has {count} (see lanradio queue)"
-                );
-                AppError::Refused(text)
-            })
-    };
-    let about = |song| CommandBody {
-        song: Some(song),
-        ..CommandBody::default()
-    };
-    let empty = CommandBody::default();
-    Ok(match wish {
-        Wish::Plain(name) => vec![(*name, empty)],
-        Wish::Play(number) => vec![("play", about(song(*number)?))],
-        Wish::Seek(SeekTo::At(ms)) => vec![(
-            "seek",
-            CommandBody {
-                to_ms: Some(*ms),
-                ..empty
-            },
-        )],
-        Wish::Seek(SeekTo::By(ms)) => vec![(
-            "seek",
-            CommandBody {
-                by_ms: Some(*ms),
-                ..empty
-            },
-        )],
-        Wish::Remove(_) => {
-            // Remove the last song first, so that no song starts to play only to be removed a moment later.
-            let songs = wish.numbers().into_iter().rev().map(song);
-            let songs = songs.collect::<Result<Vec<_>, _>>()?.into_iter();
-            songs.map(|song| ("remove", about(song))).collect()
+/// Sends the API's commands for `command`. Returns false if Ctrl-C came first.
+fn carry_out(
+    client: &mut Client<'_>,
+    command: &QueueCommand,
+    songs: &Numbers,
+) -> Result<bool, AppError> {
+    match *command {
+        QueueCommand::Next => send(client, &Next { song: None }),
+        QueueCommand::Previous => send(client, &Previous {}),
+        QueueCommand::Pause => send(client, &Pause {}),
+        QueueCommand::Resume => send(client, &Resume {}),
+        QueueCommand::Toggle => send(client, &Toggle {}),
+        QueueCommand::Clear => send(client, &Clear {}),
+        QueueCommand::Shuffle => send(client, &Shuffle {}),
+        QueueCommand::Play(number) => {
+            let song = Some(songs.song(number)?);
+            send(client, &Play { song })
         }
-        Wish::Move(from, to) => {
-            song(*to)?;
-            // Taking the song out of its position moves the later ones up by one.
-            let before = if to > from { to + 1 } else { *to };
-            let before = song(before).ok();
-            vec![(
-                "move",
-                CommandBody {
-                    before,
-                    ..about(song(*from)?)
-                },
-            )]
+        QueueCommand::Seek(to) => {
+            let (to_ms, by_ms) = match to {
+                SeekTo::At(ms) => (Some(ms), None),
+                SeekTo::By(ms) => (None, Some(ms)),
+            };
+            send(client, &Seek { to_ms, by_ms })
         }
-        Wish::Repeat(mode) => vec![(
-            "repeat",
-            CommandBody {
-                mode: Some((*mode).into()),
-                ..empty
-            },
-        )],
-    })
+        QueueCommand::Remove(_) => {
+            for removal in songs.removals(command.numbers())? {
+                if !send(client, &removal)? {
+                    return Ok(false);
+                }
+            }
+            Ok(true)
+        }
+        QueueCommand::Move(from, to) => send(client, &songs.movement(from, to)?),
+        QueueCommand::Repeat(mode) => send(client, &SetRepeat { mode }),
+    }
+}
+
+fn send(client: &mut Client<'_>, command: &impl Command) -> Result<bool, AppError> {
+    Ok(client.command_station(command)?.is_some())
 }
 
 /// Formats the queue as a numbered list, with an arrow before the current song.
@@ -298,15 +309,6 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::api::endpoint::set_fields;
-
-    /// The commands as they are sent.
-    fn sent(commands: &[(&str, CommandBody)]) -> Value {
-        commands
-            .iter()
-            .map(|(name, body)| json!([name, set_fields(body)]))
-            .collect()
-    }
 
     fn id(number: usize) -> String {
         format!("{number:032x}")
@@ -339,8 +341,7 @@ mod tests {
             [1, 99_999, 100_000, 100_001].map(|n| numbers.lacks(n)),
             [true, false, true, false]
         );
-        let play = commands(&Wish::Play(99_999), &numbers).unwrap();
-        assert_eq!(sent(&play), json!([["play", { "song": id(7) }]]));
+        assert_eq!(json!(numbers.song(99_999).unwrap()), id(7));
     }
 
     #[test]
@@ -354,34 +355,23 @@ mod tests {
 
     #[test]
     fn songs_are_named_by_their_ids() {
-        let arguments = |wish: &Wish| commands(wish, &songs(4)).map(|commands| sent(&commands));
-        let table = [
-            (Wish::Play(2), json!([["play", { "song": id(2) }]])),
-            (
-                Wish::Remove(vec![1, 4, 1]),
-                json!([["remove", { "song": id(4) }], ["remove", { "song": id(1) }]]),
-            ),
-            (
-                Wish::Move(1, 3),
-                json!([["move", { "song": id(1), "before": id(4) }]]),
-            ),
-            (Wish::Move(1, 4), json!([["move", { "song": id(1) }]])),
-            (
-                Wish::Move(4, 2),
-                json!([["move", { "song": id(4), "before": id(2) }]]),
-            ),
-        ];
-        for (wish, expected) in table {
-            assert_eq!(arguments(&wish).unwrap(), expected, "{wish:?}");
+        let songs = songs(4);
+        let removals = songs.removals(QueueCommand::Remove(vec![1, 4, 1]).numbers());
+        assert_eq!(
+            json!(removals.unwrap()),
+            json!([{ "song": id(4) }, { "song": id(1) }])
+        );
+        for (from, to, before) in [(1, 3, Some(4)), (1, 4, None), (4, 2, Some(2))] {
+            let expected = json!({ "song": id(from), "before": before.map(id) });
+            assert_eq!(json!(songs.movement(from, to).unwrap()), expected);
         }
-        for wish in [
-            Wish::Play(0),
-            Wish::Play(5),
-            Wish::Remove(vec![1, 9]),
-            Wish::Move(1, 5),
+        for error in [
+            songs.song(0).unwrap_err(),
+            songs.song(5).unwrap_err(),
+            songs.removals([1, 9].into()).unwrap_err(),
+            songs.movement(1, 5).unwrap_err(),
         ] {
-            let error = arguments(&wish).unwrap_err().to_string();
-            assert!(error.contains("the queue has 4"), "{error}");
+            assert!(error.to_string().contains("the queue has 4"), "{error}");
         }
     }
 

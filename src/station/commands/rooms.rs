@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::api::error::RequestError;
+use crate::api::volume::VolumeFields;
 use crate::client::Client;
 use crate::client::ClientError;
 use crate::console::Console;
@@ -13,8 +14,8 @@ use crate::network::session::{CommonConfig, Session};
 use crate::network::target::Target;
 use crate::site;
 use crate::site::report::{Report, Room};
-use crate::site::routes::SiteBody;
-use crate::station::routes::commands::{COMMAND, CommandBody};
+use crate::site::routes::rooms::SetRoomVolume;
+use crate::station::routes::commands::SetVolume;
 use lanradio_core::site::has_id;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
@@ -118,21 +119,26 @@ fn list_or_change(
         return Ok(listing(&rooms));
     };
     if room.is_none() {
-        let body = CommandBody {
+        let body = SetVolume {
+            room: None,
             all: true,
-            ..change.into()
+            volume: change.into(),
         };
-        match client.ask_station(COMMAND.command("volume"), &body) {
+        match client.command_station(&body) {
             // A released leader changes only one room per request.
             Err(ClientError::NotUnderstood(_)) => {}
             result => return Ok(result.map(|_| String::new())?),
         }
     }
     let mut outcome = Ok(String::new());
-    for (id, mut body) in changes(&rooms, change) {
-        body.room = Some(id);
+    for (id, volume) in changes(&rooms, change) {
+        let body = SetVolume {
+            room: Some(id),
+            all: false,
+            volume,
+        };
         // Continue after a failure, so that one unresponsive room does not block the others.
-        let result = client.ask_station(COMMAND.command("volume"), &body);
+        let result = client.command_station(&body);
         outcome = outcome.and(result.map(|_| String::new()));
     }
     Ok(outcome?)
@@ -160,13 +166,19 @@ fn in_site(
     let Some(change) = change else {
         return Some(Ok(lines.concat()));
     };
-    let mut body = SiteBody::from(change);
+    let mut body = SetRoomVolume {
+        volume: change.into(),
+        ..SetRoomVolume::default()
+    };
     match room {
         Some(room) => body.room = Some(room.into()),
         None if is_for_all => body.all = true,
         None => body.station = Some(station.unwrap_or_default()),
     }
-    Some(site::commands::edit(client, "volume", &body).map(|()| String::new()))
+    Some(client.command(&body).map(|done| {
+        site::commands::warn_unless_applied(done, client.console);
+        String::new()
+    }))
 }
 
 /// Whether a command applies to every room: it names no station, and nothing is on air.
@@ -233,8 +245,8 @@ fn rooms(status: &StationStatus, wanted: Option<&str>) -> Result<Vec<NodeStatus>
     Ok(found)
 }
 
-/// The id of each room, with the body of its volume command.
-fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, CommandBody)> {
+/// The id of each room, with its change of volume.
+fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, VolumeFields)> {
     let volume = |room: &NodeStatus| {
         let percent = room.volume_percent.unwrap_or_default();
         Volume {
@@ -245,7 +257,7 @@ fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, CommandBo
     let volumes: Vec<Volume> = rooms.iter().map(volume).collect();
     let changes = together(&volumes, change).into_iter();
     let ids = rooms.iter().map(|room| room.id.clone());
-    ids.zip(changes.map(CommandBody::from)).collect()
+    ids.zip(changes.map(VolumeFields::from)).collect()
 }
 
 fn listing(rooms: &[NodeStatus]) -> String {

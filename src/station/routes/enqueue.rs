@@ -1,128 +1,51 @@
-//! The routes that play from the library, and undo removals.
+//! The command that plays from the library, or from the internet.
 
-use axum::body::Body;
-use axum::extract::Path;
-use axum::http::HeaderMap;
-use axum::routing::post;
-use axum::{Extension, Router};
-use serde::{Deserialize, Serialize};
-
-use super::remote::forward_command;
-#[cfg(test)]
-use crate::api::description::Description;
-use crate::api::endpoint::{Endpoint, Form, Timeout};
+use crate::api::command::{Command, Context, Group, commands};
+use crate::api::endpoint::Timeout;
 use crate::api::error::RequestError;
-use crate::api::http::body::arguments;
-use crate::api::http::body::{MAX_COMMAND_BYTES, command_number};
-use crate::api::http::client::Client;
-use crate::api::http::response::{HttpResult, json};
-use crate::library::request::EnqueueBody;
-use crate::library::request::{Added, Choice, Enqueue, EnqueueAt, Undo, When};
+use crate::api::http::response::HttpResult;
+use crate::library::request::{Added, Choice, Enqueue, EnqueueAt, EnqueueBody, When};
 use crate::library::service::SiteLibrary;
 use crate::site::request::GetSaved;
 use crate::site::routes::station_name;
 use crate::station::songs::track_id;
 use lanradio_core::station::queue::EntryId;
 
-/// Adds music from the library to any station.
-pub(crate) const ENQUEUE_AT: Endpoint<EnqueueBody, Added> = Endpoint::new(
-    Form::Command,
-    "/api/v1/stations/{station}/enqueue",
-    Timeout::Ordinary,
-);
-/// Puts back the songs that any station removed or replaced last.
-pub(crate) const UNDO_AT: Endpoint<UndoBody, Added> = Endpoint::new(
-    Form::Command,
-    "/api/v1/stations/{station}/undo",
-    Timeout::Ordinary,
-);
+/// The body may list many songs, and the response may wait for an address to open.
+const ENQUEUE: Group = Group {
+    timeout: Timeout::Slow,
+    max_bytes: None,
+    ignored: &[],
+};
 
-pub(super) fn routes() -> Router {
-    Router::new()
-        .route("/api/v1/enqueue", post(here))
-        .route("/api/v1/undo", post(undo))
-        .route(&ENQUEUE_AT.path, post(at_station))
-        .route(&UNDO_AT.path, post(undo_at_station))
+commands! {
+    ENQUEUE;
+    "/api/v1/enqueue" => EnqueueBody,
 }
 
-#[cfg(test)]
-pub(super) fn describe(api: &mut Description) {
-    let choice = "Give exactly one of `songs`, `album`, `artist`, `genre`, `year`, `folder`, `find`, `playlist`, `radio` and `address`.";
-    api.post("/api/v1/enqueue", "Add music to this station's queue")
-        .details(choice)
-        .body::<EnqueueBody>()
-        .json::<Added>();
-    api.post(
-        "/api/v1/undo",
-        "Put back the songs that were removed or replaced last",
-    )
-    .body::<UndoBody>()
-    .json::<Added>();
-    api.endpoint(&ENQUEUE_AT, "Add music to any station's queue")
-        .details(choice);
-    api.endpoint(
-        &UNDO_AT,
-        "Put back the songs that any station removed or replaced last",
-    );
-}
+impl Command for EnqueueBody {
+    type Request = Enqueue;
+    type Response = Added;
 
-/// The body of `undo`.
-#[derive(Debug, Default, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct UndoBody {
-    /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
-    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
-    pub(crate) id: Option<String>,
-}
-
-/// `POST /api/v1/enqueue`.
-async fn here(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
-    let given = arguments(&client, &headers, body, client.shared.limits.body_bytes).await?;
-    Ok(json(&Added::from(client.call(to_request(given)?).await?)))
-}
-
-/// `POST /api/v1/stations/{station}/enqueue`.
-async fn at_station(
-    client: Client,
-    Extension(library): Extension<SiteLibrary>,
-    Path(station): Path<String>,
-    headers: HeaderMap,
-    body: Body,
-) -> HttpResult {
-    let given = arguments(&client, &headers, body, client.shared.limits.body_bytes).await?;
-    let request = EnqueueAt {
-        station: station_name(station),
-        enqueue: to_request(given)?,
-    };
-    let response = client.call_for_json(request.clone()).await;
-    if let Err(RequestError::InvalidAtOlderNode(_)) = response {
-        let saved = client.call(GetSaved).await?;
-        if let Some(enqueue) = request.enqueue.for_older_node(&library.catalog(), &saved)? {
-            return client.call_for_json(EnqueueAt { enqueue, ..request }).await;
+    async fn handle(self, cx: Context<Enqueue>) -> HttpResult<Added> {
+        let enqueue = to_request(self, cx.number)?;
+        let Some(station) = cx.station.clone().map(station_name) else {
+            return Ok(cx.send(enqueue).await?.into());
+        };
+        let request = EnqueueAt { station, enqueue };
+        let response = cx.client.call(request.clone()).await;
+        if let Err(RequestError::InvalidAtOlderNode(_)) = response {
+            let saved = cx.client.call(GetSaved).await?;
+            let catalog = cx.extension::<SiteLibrary>()?.catalog();
+            if let Some(enqueue) = request.enqueue.for_older_node(&catalog, &saved)? {
+                return cx.client.call(EnqueueAt { enqueue, ..request }).await;
+            }
         }
+        response
     }
-    response
 }
 
-/// `POST /api/v1/undo`.
-async fn undo(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
-    let UndoBody { id } = arguments(&client, &headers, body, MAX_COMMAND_BYTES).await?;
-    let number = command_number(id.as_deref())?;
-    Ok(json(&Added::from(client.call(Undo { number }).await?)))
-}
-
-/// `POST /api/v1/stations/{station}/undo`.
-async fn undo_at_station(
-    client: Client,
-    Path(station): Path<String>,
-    headers: HeaderMap,
-    body: Body,
-) -> HttpResult {
-    forward_command(&client, station, "undo", &headers, body).await
-}
-
-fn to_request(given: EnqueueBody) -> HttpResult<Enqueue> {
+fn to_request(given: EnqueueBody, number: u64) -> HttpResult<Enqueue> {
     let invalid = |why: &str| Err(RequestError::Invalid(why.into()));
     let choices = [
         given.songs.map(Choice::Songs),
@@ -168,18 +91,21 @@ fn to_request(given: EnqueueBody) -> HttpResult<Enqueue> {
         shuffle: given.shuffle,
         repeat: given.repeat,
         guest: given.guest,
-        ..Enqueue::new(command_number(given.id.as_deref())?, choice)
+        ..Enqueue::new(number, choice)
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::api::http::body::command_number;
     use lanradio_catalog::{AlbumId, SongId};
 
     fn parse(body: &[u8]) -> Result<Enqueue, String> {
         let given = serde_json::from_slice(body).map_err(|error| error.to_string())?;
-        to_request(given).map_err(|error| error.to_string())
+        let fields: serde_json::Value = serde_json::from_slice(body).unwrap();
+        let number = command_number(fields["id"].as_str()).unwrap();
+        to_request(given, number).map_err(|error| error.to_string())
     }
 
     #[test]

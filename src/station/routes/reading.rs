@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Path, Query};
+use axum::http::Uri;
 use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +14,7 @@ use crate::api::code::ErrorCode;
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
+use crate::api::http::arguments::{check_request, fields_of};
 use crate::api::http::body::{self, Unread};
 use crate::api::http::client::Client;
 use crate::api::http::response::json;
@@ -70,8 +72,10 @@ pub(super) fn describe(api: &mut Description) {
     api.get("/metrics", "Statistics for Prometheus")
         .details("The password of `lanradio key metrics` is accepted too.")
         .content(&[metrics::KIND]);
-    api.endpoint(&STOP, "End the music in every room of the station");
-    api.endpoint(&DISMISS, "Take listeners off the list of missing ones");
+    api.endpoint(&STOP, "End the music in every room of the station")
+        .request::<Stop>();
+    api.endpoint(&DISMISS, "Take listeners off the list of missing ones")
+        .request::<Dismiss>();
     api.get("/programme", "When each song plays")
         .json_list::<Programme, Track>("tracks");
     api.endpoint(&QUEUE, "This station's queue");
@@ -142,15 +146,30 @@ async fn metrics(client: Client) -> HttpResult {
 }
 
 /// `POST /stop`.
-async fn stop(client: Client) -> HttpResult {
+async fn stop(client: Client, uri: Uri, body: Body) -> HttpResult {
+    check_request(&uri, &unexpected(&client, body).await, &[], &[])?;
     client.call(Stop).await?;
     Ok(json(&Stopped { stopped: true }))
 }
 
 /// `POST /dismiss`.
-async fn dismiss(client: Client, Query(query): Query<DismissQuery>) -> HttpResult {
+async fn dismiss(
+    client: Client,
+    Query(query): Query<DismissQuery>,
+    uri: Uri,
+    body: Body,
+) -> HttpResult {
+    let body = unexpected(&client, body).await;
+    check_request(&uri, &body, fields_of::<DismissQuery>(), &[])?;
     let names = client.call(Dismiss(query.name)).await?;
     Ok(json(&Dismissed { dismissed: names }))
+}
+
+/// The body of a request that should have none. It counts as empty if it cannot be read.
+async fn unexpected(client: &Client, given: Body) -> Vec<u8> {
+    let limits = client.shared.limits;
+    let bytes = tokio::time::timeout(limits.idle, body::read(given, limits.body_bytes)).await;
+    bytes.ok().and_then(Result::ok).unwrap_or_default()
 }
 
 /// `GET /plan/{digest}`.

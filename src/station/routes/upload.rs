@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use axum::body::{Body, BodyDataStream, Bytes};
 use axum::extract::{Path, Query};
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use axum::routing::{post, put};
 use axum::{Extension, Router};
@@ -20,6 +20,7 @@ use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::error::RequestError;
+use crate::api::http::arguments::{check_query, fields_of};
 use crate::api::http::client::Client;
 use crate::api::http::response::no_such_path;
 use crate::api::http::response::{HttpResult, content, refused};
@@ -48,6 +49,7 @@ pub(super) fn describe(api: &mut Description) {
     api.post("/api/v1/songs", summary)
         .details(details)
         .query::<UploadQuery>()
+        .request::<AddUpload>()
         .file()
         .typed::<Progress>(JSON_LINES);
     for path in ["/api/v1/songs/{name}", "/{name}"] {
@@ -56,6 +58,7 @@ pub(super) fn describe(api: &mut Description) {
             .query::<UploadQuery>()
             .without(&["name"])
             .segment::<String>("name", "The file's name.")
+            .request::<AddUpload>()
             .file()
             .typed::<Progress>(JSON_LINES);
     }
@@ -68,7 +71,7 @@ pub(super) fn describe(api: &mut Description) {
 struct UploadQuery {
     /// The file's name, which becomes the title of a song that has none.
     name: String,
-    /// If present, the song goes after the current one.
+    /// Puts the song after the current one, unless it is `0`, `false`, `no` or `off`.
     next: Option<String>,
     /// The song in the queue to put it in front of.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
@@ -81,12 +84,14 @@ async fn upload(
     Extension(library): Extension<SiteLibrary>,
     name: Option<Path<String>>,
     Query(query): Query<UploadQuery>,
+    uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
     let name = name.map_or_else(|| query.name.clone(), |Path(name)| name);
     let mut pieces = body.into_data_stream();
-    let progress = match place_of(&query) {
+    let place = check_query(&uri, fields_of::<UploadQuery>(), &[]).and(place_of(&query));
+    let progress = match place {
         Ok(place) => accept(&client, library, &name, place, &headers, &mut pieces).await,
         Err(error) => Err(error),
     };
@@ -171,10 +176,10 @@ pub(crate) fn is_on(value: Option<&str>) -> bool {
 
 fn place_of(query: &UploadQuery) -> HttpResult<Place> {
     let before = query.before.as_deref().map(track_id);
-    match (&query.next, before) {
-        (None, None) => Ok(Place::Queue(queue::Place::End)),
-        (Some(_), None) => Ok(Place::Queue(queue::Place::Next)),
-        (None, Some(Some(song))) => Ok(Place::Queue(queue::Place::Before(EntryId(song.0)))),
+    match (is_on(query.next.as_deref()), before) {
+        (false, None) => Ok(Place::Queue(queue::Place::End)),
+        (true, None) => Ok(Place::Queue(queue::Place::Next)),
+        (false, Some(Some(song))) => Ok(Place::Queue(queue::Place::Before(EntryId(song.0)))),
         _ => {
             let why =
                 "before must be a song id from GET /api/v1/queue, and cannot be combined with next";

@@ -1,5 +1,6 @@
 //! The commands for special days: `schedule day` and `schedule no-bells`.
 
+use std::collections::BTreeSet;
 use std::str::FromStr;
 
 use jiff::civil::Date;
@@ -8,8 +9,8 @@ use super::requests::{edit, refusal, report};
 use super::tables;
 use crate::client::Client;
 use crate::error::AppError;
-use crate::timetable::arguments::{Arguments, Words};
-use lanradio_timetable::{Refusal, parse_date};
+use crate::timetable::routes::commands::{AssignDays, Silence, UnassignDays, Words};
+use lanradio_timetable::{Days, Refusal, parse_date};
 
 /// A day, by the site's clock.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -40,26 +41,33 @@ pub(super) fn assign(
 ) -> Result<(), AppError> {
     let days = with_dates(client, days)?;
     let note = format!("assigned the day type {day_type} to {}", days.join(", "));
-    let arguments = Arguments {
-        r#type: Some(day_type),
-        days: Some(Words::Many(days)),
+    let command = AssignDays {
+        r#type: day_type,
+        days: Words::Many(days),
         label,
-        ..Arguments::default()
     };
-    edit(client, "day", &arguments)?;
+    edit(client, &command)?;
     client.note(&note);
     Ok(())
 }
 
-/// Undoes [`assign`].
+/// Undoes [`assign`]. Nothing changes unless all of the days have a type.
 pub(super) fn unassign(client: &mut Client<'_>, all: Vec<String>) -> Result<(), AppError> {
-    for days in with_dates(client, all)? {
+    let special = report(client)?.special_days;
+    let mut assigned = BTreeSet::new();
+    for word in with_dates(client, all)? {
+        let days = word.parse::<Days>().map_err(refusal)?.to_string();
+        if !special.iter().any(|day| day.days == days) {
+            return Err(refusal(format!(
+                "no day type is assigned to exactly {days}; lanradio schedule day lists the special days"
+            )));
+        }
+        assigned.insert(days);
+    }
+    for days in assigned {
         let note = format!("removed the day type of {days}");
-        let arguments = Arguments {
-            days: Some(Words::One(days)),
-            ..Arguments::default()
-        };
-        edit(client, "remove-day", &arguments)?;
+        let days = Words::One(days);
+        edit(client, &UnassignDays { days })?;
         client.note(&note);
     }
     Ok(())
@@ -68,12 +76,11 @@ pub(super) fn unassign(client: &mut Client<'_>, all: Vec<String>) -> Result<(), 
 /// Silences the bells of a day, or restores them if `is_on` is false.
 pub(super) fn silence(client: &mut Client<'_>, day: Day, is_on: bool) -> Result<(), AppError> {
     let date = date_of(client, day)?;
-    let arguments = Arguments {
+    let command = Silence {
         date: Some(date),
-        on: Some(is_on),
-        ..Arguments::default()
+        on: is_on,
     };
-    edit(client, "silence", &arguments)?;
+    edit(client, &command)?;
     let date = tables::date(date);
     let note = if is_on {
         format!("no bells ring on {date}; --undo restores them")

@@ -6,12 +6,13 @@ use std::path::Path;
 
 use jiff::Timestamp;
 
+use crate::api::command::Command;
 use crate::client::Client;
 use crate::error::AppError;
-use crate::timetable::arguments::Arguments;
 use crate::timetable::report::{Done, Report};
 use crate::timetable::request::MAX_SOUND_FILE_BYTES;
-use crate::timetable::routes::{COMMAND, Period, SCHEDULE, SOUNDS, SoundQuery};
+use crate::timetable::routes::commands::RemoveSound;
+use crate::timetable::routes::{Period, SCHEDULE, SOUNDS, SoundQuery};
 use lanradio_sys::terminal::sanitize;
 
 /// The time by this computer's clock.
@@ -34,10 +35,9 @@ pub(super) fn report(client: &mut Client<'_>) -> Result<Report, AppError> {
 /// Sends an edit, and shows its warnings.
 pub(super) fn edit(
     client: &mut Client<'_>,
-    command: &str,
-    arguments: &Arguments,
+    command: &impl Command<Response = Done>,
 ) -> Result<(), AppError> {
-    let done = client.call(COMMAND.command(command), arguments)?;
+    let done = client.command(command)?;
     warn_of_edit(client, &done);
     Ok(())
 }
@@ -61,12 +61,8 @@ pub(super) fn upload_sound(
 /// Removes the sounds that were stored for an edit that was then refused.
 pub(super) fn discard_sounds(client: &mut Client<'_>, names: Vec<String>) {
     for name in names {
-        let arguments = Arguments {
-            name: Some(name),
-            ..Arguments::default()
-        };
         // Ignore a failure: the refusal is the error to report.
-        let _ = client.ask_site(COMMAND.command("remove-sound"), &arguments);
+        let _ = client.command(&RemoveSound { name });
     }
 }
 

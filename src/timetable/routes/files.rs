@@ -4,20 +4,21 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::Query;
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::{HeaderMap, HeaderValue, Uri, header};
 use axum::response::IntoResponse;
-use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
 use super::work::{self, json_off_thread, off_thread};
 use crate::api::code::ErrorCode;
-use crate::api::error::RequestError;
-use crate::api::http::body::check_upload;
+use crate::api::error::{RequestError, invalid};
+use crate::api::http::arguments::{check_query, fields_of};
 use crate::api::http::body::{Unread, read};
+use crate::api::http::body::{check_upload, command_number};
 use crate::api::http::client::Client;
 use crate::api::http::response::{HttpResult, content};
 use crate::monitor::problem::Condition;
 use crate::station::routes::upload::is_on;
-use crate::timetable::arguments::{first_zone, invalid, unadopted_zone};
+use crate::timetable::arguments::{first_zone, unadopted_zone};
 use crate::timetable::imports::{CalendarImport, CalendarQuery, SheetImport, SheetQuery};
 use crate::timetable::report::{self, Done};
 use crate::timetable::request::{CheckMusic, GetSituation, GetTimetable};
@@ -31,9 +32,7 @@ use lanradio_timetable::{
 use lanradio_wire::directory::is_same_name;
 
 /// The query of a request, in which a name may be repeated. Empty values count as absent, except for switches.
-#[derive(Deserialize)]
-#[serde(transparent)]
-pub(super) struct Parameters(Vec<(String, String)>);
+struct Parameters(Vec<(String, String)>);
 
 /// `GET /api/v1/schedule/export`.
 pub(super) async fn export(client: Client) -> HttpResult {
@@ -45,55 +44,54 @@ pub(super) async fn export(client: Client) -> HttpResult {
 }
 
 /// `POST /api/v1/schedule/import`.
-pub(super) async fn import(
-    client: Client,
-    Query(parameters): Query<Parameters>,
-    headers: HeaderMap,
-    body: Body,
-) -> HttpResult {
-    let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await?;
-    add_rules(&client, file, parameters.sheet()).await
+pub(super) async fn import(client: Client, uri: Uri, headers: HeaderMap, body: Body) -> HttpResult {
+    let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await;
+    let given = Parameters::of::<SheetQuery>(&uri)?.sheet()?;
+    add_rules(&client, file?, given).await
 }
 
 /// `POST /api/v1/schedule/import/preview`.
 pub(super) async fn preview_import(
     client: Client,
-    Query(parameters): Query<Parameters>,
+    uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await?;
+    let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await;
+    let given = Parameters::of::<SheetQuery>(&uri)?.sheet()?;
     let given = SheetQuery {
         dry_run: true,
-        ..parameters.sheet()
+        ..given
     };
-    add_rules(&client, file, given).await
+    add_rules(&client, file?, given).await
 }
 
 /// `POST /api/v1/schedule/holidays`.
 pub(super) async fn holidays(
     client: Client,
-    Query(parameters): Query<Parameters>,
+    uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    let file = receive(&client, &headers, body, ics::MAX_BYTES).await?;
-    assign_days(&client, file, parameters.calendar()).await
+    let file = receive(&client, &headers, body, ics::MAX_BYTES).await;
+    let given = Parameters::of::<CalendarQuery>(&uri)?.calendar()?;
+    assign_days(&client, file?, given).await
 }
 
 /// `POST /api/v1/schedule/holidays/preview`.
 pub(super) async fn preview_holidays(
     client: Client,
-    Query(parameters): Query<Parameters>,
+    uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    let file = receive(&client, &headers, body, ics::MAX_BYTES).await?;
+    let file = receive(&client, &headers, body, ics::MAX_BYTES).await;
+    let given = Parameters::of::<CalendarQuery>(&uri)?.calendar()?;
     let given = CalendarQuery {
         dry_run: true,
-        ..parameters.calendar()
+        ..given
     };
-    assign_days(&client, file, given).await
+    assign_days(&client, file?, given).await
 }
 
 async fn add_rules(client: &Client, file: Vec<u8>, given: SheetQuery) -> HttpResult {
@@ -112,7 +110,13 @@ async fn add_rules(client: &Client, file: Vec<u8>, given: SheetQuery) -> HttpRes
                 zone,
             },
         };
-        import.edit = work::apply(client, given.id.as_deref(), edit, import.edit.warnings).await?;
+        import.edit = work::apply(
+            client,
+            command_number(given.id.as_deref())?,
+            edit,
+            import.edit.warnings,
+        )
+        .await?;
     }
     json_off_thread(move || import).await
 }
@@ -219,7 +223,7 @@ async fn assign_days(client: &Client, file: Vec<u8>, given: CalendarQuery) -> Ht
         }
     } else {
         let edit = Edit::ChangeDays(plan.changes.clone());
-        work::apply(client, given.id.as_deref(), edit, notes).await?
+        work::apply(client, command_number(given.id.as_deref())?, edit, notes).await?
     };
     json_off_thread(move || CalendarImport::new(plan, edit)).await
 }
@@ -253,30 +257,45 @@ async fn receive(
 }
 
 impl Parameters {
-    fn sheet(&self) -> SheetQuery {
-        SheetQuery {
-            id: self.filled("id").next(),
-            days: self.filled("days").next(),
-            announce: self.filled("announce").next(),
+    /// Reads the query of a route that takes the fields of `T`.
+    fn of<T: DeserializeOwned>(uri: &Uri) -> HttpResult<Parameters> {
+        check_query(uri, fields_of::<T>(), &[])?;
+        let Query(pairs) = Query::try_from_uri(uri).map_err(|error| invalid(error.body_text()))?;
+        Ok(Parameters(pairs))
+    }
+
+    fn sheet(&self) -> HttpResult<SheetQuery> {
+        Ok(SheetQuery {
+            id: self.one("id")?,
+            days: self.one("days")?,
+            announce: self.one("announce")?,
             room: self.filled("room").collect(),
-            zone: self.filled("zone").next(),
+            zone: self.one("zone")?,
             replace: self.is_on("replace"),
             replace_types: self.is_on("replace_types"),
             dry_run: self.is_on("dry_run"),
             new_sound: self.filled("new_sound").collect(),
-        }
+        })
     }
 
-    fn calendar(&self) -> CalendarQuery {
-        CalendarQuery {
-            id: self.filled("id").next(),
-            r#type: self.filled("type").next(),
+    fn calendar(&self) -> HttpResult<CalendarQuery> {
+        Ok(CalendarQuery {
+            id: self.one("id")?,
+            r#type: self.one("type")?,
             map: self.filled("map").collect(),
-            calendar: self.filled("calendar").next(),
-            file: self.filled("file").next(),
-            zone: self.filled("zone").next(),
+            calendar: self.one("calendar")?,
+            file: self.one("file")?,
+            zone: self.one("zone")?,
             dry_run: self.is_on("dry_run"),
+        })
+    }
+
+    fn one(&self, name: &'static str) -> HttpResult<Option<String>> {
+        let first = self.filled(name).next();
+        if self.filled(name).any(|value| Some(value) != first) {
+            return Err(invalid(format!("give {name} only once")));
         }
+        Ok(first)
     }
 
     fn filled(&self, name: &'static str) -> impl Iterator<Item = String> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::{Body, BodyDataStream};
 use axum::extract::{Path, Query};
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,7 @@ use crate::api::code::ErrorCode;
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
+use crate::api::http::arguments::{check_query, fields_of};
 use crate::api::http::client::Client;
 use crate::api::http::response::{BLOCKS, HttpResult, content, json};
 #[cfg(test)]
@@ -58,6 +59,7 @@ pub(super) fn describe(api: &mut Description) {
         "A stored sound, for other nodes",
     )
     .details("With a passphrase, the request must be signed by a node.")
+    .permission(crate::api::access::Permission::Propose)
     .segment::<LongId>("id", "The sound's id.")
     .content(&[BLOCKS]);
 }
@@ -65,10 +67,14 @@ pub(super) fn describe(api: &mut Description) {
 async fn upload(
     client: Client,
     Query(query): Query<SoundQuery>,
+    uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
     let mut pieces = body.into_data_stream();
+    if let Err(error) = check_query(&uri, fields_of::<SoundQuery>(), &[]) {
+        return refuse(error, &headers, pieces).await;
+    }
     match store(&client, &query, &headers, &mut pieces).await {
         Ok(sound) => json(&sound),
         Err(error) => refuse(error, &headers, pieces).await,

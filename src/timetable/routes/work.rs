@@ -8,8 +8,9 @@ use jiff::civil::Date;
 use serde::Serialize;
 use tokio::sync::Semaphore;
 
+use crate::api::command::{Context, Group, Ignored};
+use crate::api::endpoint::Timeout;
 use crate::api::error::RequestError;
-use crate::api::http::body::command_number;
 use crate::api::http::client::Client;
 use crate::api::http::response::json;
 use crate::monitor::problem::Condition;
@@ -18,6 +19,18 @@ use crate::timetable::request::{EditTimetable, GetTimetable};
 use crate::timetable::situation::{Confirmed, zone_of};
 use crate::timetable::{problems, warnings};
 use lanradio_timetable::{Edit, Rule, Timetable};
+
+/// What the timetable's commands share. A body may hold the ids of all rules. Released clients send `shuffle` with every command, and
+/// neither a label nor the client's time zone changes what a command does.
+pub(super) const TIMETABLE: Group = Group {
+    timeout: Timeout::Slow,
+    max_bytes: Some(64 << 10),
+    ignored: &[
+        Ignored::If("shuffle", false),
+        Ignored::Any("label"),
+        Ignored::Any("zone"),
+    ],
+};
 
 /// Limits the blocking threads that work for clients at a time. Further requests wait.
 static WORKERS: Semaphore = Semaphore::const_new(2);
@@ -37,24 +50,22 @@ pub(super) async fn table(client: &Client) -> Result<(Arc<Timetable>, Option<Dat
     Ok((table, today))
 }
 
-/// Makes the edit with this `id`, once, and answers when the site has confirmed it. `notes` come before the other warnings.
+/// Makes a command's edit, with a warning of its own.
 pub(super) async fn edit(
-    client: &Client,
-    id: Option<&str>,
+    cx: &Context<EditTimetable>,
     edit: Edit,
-    notes: Vec<String>,
-) -> Result<Response, RequestError> {
-    Ok(json(&apply(client, id, edit, notes).await?))
+    warning: Option<String>,
+) -> Result<Done, RequestError> {
+    apply(&cx.client, cx.number, edit, Vec::from_iter(warning)).await
 }
 
-/// Like [`edit`], for a route that adds to the response.
+/// Makes the edit with this `number`, once, and answers when the site has confirmed it. `notes` come before the other warnings.
 pub(super) async fn apply(
     client: &Client,
-    id: Option<&str>,
+    number: u64,
     edit: Edit,
     notes: Vec<String>,
 ) -> Result<Done, RequestError> {
-    let number = command_number(id)?;
     let concern = Concern::of(&edit);
     let edit = Box::new(edit);
     let confirmed = client.call(EditTimetable { number, edit }).await?;

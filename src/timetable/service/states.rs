@@ -3,17 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde_json::json;
+use serde_json::Value;
 use tokio::sync::oneshot::error::TryRecvError;
 
 use super::context::{Config, Context, Output, Outputs};
 use super::music::{Music, Name};
+use crate::api::command::Routed;
+use crate::api::endpoint::with_id;
 use crate::api::error::{ErrorClass, RequestError};
 use crate::api::request::{Call, PendingResponse, Reply};
 use crate::notice::{Notice, TimetableNotice};
 use crate::site::request::ForwardCommand;
 use crate::station::music_source::has_replaced;
 use crate::station::request::ChangeQueue;
+use crate::station::routes::commands::Pause;
 use lanradio_core::station::Node;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::clock::SiteTime;
@@ -249,10 +252,10 @@ impl States {
             let reply = reply.map(drop);
             Output::Request(Call { request, reply }.into())
         } else {
-            let body = json!({ "id": format!("{number:x}") });
+            let body = Value::from(with_id(&Pause {}, number));
             let request = ForwardCommand {
                 station,
-                path: "/api/v1/pause".into(),
+                path: Pause::PATH.into(),
                 body: body.to_string().into_bytes(),
             };
             let reply = reply.map(drop);

@@ -15,7 +15,7 @@ use crate::api::description::Description;
 use crate::api::http::limits::Limits;
 use crate::network::http_client::NONCE;
 use crate::server::backend::Backend;
-use crate::server::web::router::ROUTER;
+use crate::server::web::router::{ROUTER, UNKNOWN_COMMANDS};
 use crate::server::web::service::HttpService;
 use crate::server::web::{auth, events, page};
 use crate::{announce, library, outlets, saved, site, station, timetable};
@@ -46,22 +46,6 @@ const UNDESCRIBED: &[(&str, &str)] = &[
     ("post", "/library/forget"),
 ];
 
-/// The operations whose permission does not follow from their method.
-const PERMISSIONS: &[(&str, &str, &str)] = &[
-    ("get", "/api/v1/library/uploads", "control"),
-    ("get", "/api/v1/site/devices", "control"),
-    ("get", "/api/v1/site/export", "control"),
-    ("get", "/api/v1/schedule/sounds/{id}", "node"),
-    ("post", "/api/v1/enqueue", "add_songs"),
-    ("post", "/api/v1/stations/{station}/enqueue", "add_songs"),
-    ("post", "/api/v1/withdraw", "add_songs"),
-    ("post", "/api/v1/stations/{station}/withdraw", "add_songs"),
-    ("post", "/api/v1/songs", "add_songs"),
-    ("put", "/api/v1/songs/{name}", "add_songs"),
-    ("put", "/{name}", "add_songs"),
-    ("post", "/stop", "stop"),
-];
-
 #[test]
 fn committed_description_is_current() {
     // Tabs make the file a third smaller than spaces, and the program contains it.
@@ -90,7 +74,10 @@ fn description_and_router_have_the_same_routes() {
     let mut served = served_routes();
     // A layer serves this one.
     served.insert(("get", NONCE.into()));
-    for (method, path) in UNDESCRIBED {
+    for (method, path) in UNDESCRIBED
+        .iter()
+        .chain(&UNKNOWN_COMMANDS.map(|path| ("post", path)))
+    {
         let was_served = served.remove(&(*method, (*path).into()));
         assert!(was_served, "{method} {path} is not a route");
     }
@@ -102,25 +89,13 @@ fn description_and_router_have_the_same_routes() {
 }
 
 #[test]
-fn description_has_the_commands_that_each_route_lists() {
-    let served = served_routes();
-    let document = document();
-    let paths = document["paths"].as_object().unwrap();
-    let is_own_route = |path: &str| served.iter().any(|(_, route)| route == path);
-    for (_, route) in &served {
-        let Some(prefix) = route.strip_suffix("{command}") else {
-            continue;
-        };
-        let listed = listed_commands(&route.replace(['{', '}'], ""));
-        for name in &listed {
-            let path = format!("{prefix}{name}");
-            assert!(paths.contains_key(&path), "{path} is not described");
-        }
-        for path in paths.keys().filter(|path| !is_own_route(path)) {
-            if let Some(name) = path.strip_prefix(prefix).filter(|name| !name.contains('/')) {
-                assert!(listed.contains(name), "{path} is not a command");
-            }
-        }
+fn unknown_command_is_an_invalid_request() {
+    for route in UNKNOWN_COMMANDS {
+        let response = respond("POST", &route.replace(['{', '}'], ""), "{}");
+        assert!(
+            response.contains("unknown command") && response.contains("invalid_request"),
+            "{response}"
+        );
     }
 }
 
@@ -165,9 +140,6 @@ fn description() -> Description {
     api.feature("streams", events::describe);
     api.feature("streams", outlets::routes::describe);
     api.feature("timetable", timetable::routes::describe);
-    for (method, path, permission) in PERMISSIONS {
-        api.set_permission(method, path, permission);
-    }
     api
 }
 
@@ -221,20 +193,6 @@ fn served_routes() -> BTreeSet<(&'static str, String)> {
         }
     }
     routes
-}
-
-/// The commands that a route lists when it refuses the unknown one in `path`.
-fn listed_commands(path: &str) -> BTreeSet<String> {
-    // The commands for playlists and radios check their name first.
-    let lists = ["{}", r#"{"name":"any"}"#].map(|body| {
-        let response: Value = serde_json::from_str(&respond("POST", path, body)).unwrap();
-        let (_, names) = response["error"]
-            .as_str()?
-            .split_once("the commands are ")?;
-        Some(names.split(", ").map(String::from).collect())
-    });
-    let list = lists.into_iter().flatten().next();
-    list.unwrap_or_else(|| panic!("{path} does not list its commands"))
 }
 
 /// The body of the response to a request that does not reach the node.

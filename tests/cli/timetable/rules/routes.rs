@@ -123,7 +123,7 @@ fn invalid_requests_are_refused_with_a_reason() {
             400,
             "200",
         ),
-        ("schedule/remove", Some("{}"), 400, "needs rules"),
+        ("schedule/remove", Some("{}"), 400, "missing field `rules`"),
         (
             "schedule/zone",
             Some(r#"{"zone": "../../etc/passwd"}"#),
@@ -136,7 +136,7 @@ fn invalid_requests_are_refused_with_a_reason() {
             400,
             "needs days",
         ),
-        ("schedule/silence", Some("{}"), 400, "needs on"),
+        ("schedule/silence", Some("{}"), 400, "missing field `on`"),
         (
             "schedule/time",
             Some(r#"{"unix_ms": 9000000000000000000}"#),
