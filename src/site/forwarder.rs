@@ -29,6 +29,8 @@ use lanradio_wire::site::{Playback, Presence};
 
 /// How long a node of another station has to answer.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
+/// The same if it has to open an address first. This is still less than a client waits.
+const OPENING_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most nodes that are tried.
 const MAX_TRIED: usize = 3;
 
@@ -163,7 +165,12 @@ impl Forwarder {
             path,
             body,
             limit_bytes: MAX_LIST_BYTES,
-            timeout: FORWARD_TIMEOUT,
+            timeout: match &call {
+                ForwardCall::EnqueueAt(call) if call.request.enqueue.opens_address() => {
+                    OPENING_TIMEOUT
+                }
+                _ => FORWARD_TIMEOUT,
+            },
         };
         self.outputs.push_back(match call {
             ForwardCall::ForwardCover(_) => Output::FetchArtwork(Job {

@@ -13,7 +13,7 @@ mod remote;
 
 use std::path::Path;
 
-use crossbeam_channel::{Receiver, SendError, Sender, bounded};
+use crossbeam_channel::{Receiver, SendError, Sender, TryRecvError, bounded};
 
 use crate::address::{address_of, shown};
 use crate::sources::item::{Item, Lookup};
@@ -117,6 +117,8 @@ pub enum Encoded {
 pub struct Encoder {
     encoded: Receiver<Encoded>,
     next: Sender<Next>,
+    /// The message that [`Encoder::poll_opened`] has looked at.
+    peeked: Option<Encoded>,
 }
 
 impl Encoder {
@@ -143,12 +145,35 @@ impl Encoder {
 
     /// The handle of an encoder that is at the other end of these channels.
     pub(crate) fn from_channels(encoded: Receiver<Encoded>, next: Sender<Next>) -> Encoder {
-        Encoder { encoded, next }
+        Encoder {
+            encoded,
+            next,
+            peeked: None,
+        }
     }
 
     /// The encoder's messages. If the channel is closed before [`Encoded::End`], the thread has panicked.
     pub fn encoded(&self) -> &Receiver<Encoded> {
         &self.encoded
+    }
+
+    /// Takes the next message, if there is one.
+    pub(crate) fn try_recv(&mut self) -> Result<Encoded, TryRecvError> {
+        self.peeked
+            .take()
+            .map_or_else(|| self.encoded.try_recv(), Ok)
+    }
+
+    /// Whether a new encoder has opened its address, or why it cannot; `None` while it is trying. This consumes no sound.
+    pub(crate) fn poll_opened(&mut self) -> Option<Result<(), String>> {
+        match self.try_recv().ok()? {
+            Encoded::Waiting | Encoded::Problem { skipped: false, .. } => None,
+            Encoded::Problem { text, .. } | Encoded::Unopened(text) => Some(Err(text)),
+            first => {
+                self.peeked = Some(first);
+                Some(Ok(()))
+            }
+        }
     }
 
     /// Answers [`Encoded::Read`].

@@ -6,6 +6,7 @@
 //! * `uploads`: queues songs that arrive by HTTP
 //! * `folders`: keeps a loop in step with its folders
 //! * `requests`: accepts users' requests to add `choices` of songs or `streams`, or to `undo` an edit; `wishes`: the rules for guests
+//! * `opening`: opens a request's address before the queue changes
 //! * `batches`: adds the songs of those requests to the queue; `pending`: answers the requests once it shows them
 //! * `replacing`: replaces the whole queue with the songs of a request; `reverting`: undoes that
 //! * `review`: adopts picks whose owner has gone, and marks picks as missing or available
@@ -20,6 +21,7 @@ mod encoded;
 mod folders;
 mod listing;
 mod missing;
+mod opening;
 mod pace;
 mod pending;
 mod radio;

@@ -1,5 +1,6 @@
 //! Tests of playing from the library: positions in the queue, long lists, and commands that keep running to serve the library.
 
+mod addresses;
 mod adoption;
 mod folders;
 mod replace;
@@ -9,7 +10,6 @@ mod wishes;
 
 use std::time::Duration;
 
-use super::disk::DEAD_RADIO;
 use super::{Flags, Id, World, flags, looped, no_standby};
 use crate::api::error::RequestError;
 use crate::library::request::{Choice, Enqueue, When};
@@ -173,14 +173,10 @@ fn the_interrupted_song_continues_if_the_chosen_one_cannot_be_opened() {
 fn the_interrupted_song_continues_if_the_asked_node_gets_the_queue_late() {
     for delay_ms in [5, 50, 150] {
         let (mut world, hall, bar, _) = on_air(60, &flags());
-        let save = SavedEdit::SaveRadio("Gone FM".into(), DEAD_RADIO.into());
-        world.edit_site(bar, Edit::Saved(save)).unwrap();
         world.run(5.0);
+        world.disk.delete("library/x");
         world[bar].fetch_delay = Duration::from_millis(delay_ms);
-        let enqueue = Enqueue {
-            when: When::Now,
-            ..Enqueue::new(1, Choice::Radio("Gone FM".into()))
-        };
+        let enqueue = world.choose(&["x"], When::Now);
         let _answer = world.submit(bar, enqueue);
         world.run(6.0);
         let runs = world[hall].runs();

@@ -18,26 +18,35 @@ pub(super) fn origins_of(
     reach: Reach,
     member: &Member,
 ) -> Result<(Vec<Origin>, usize), RequestError> {
-    let stream = match &enqueue.choice {
-        Choice::Address(address) => Stream::new(address, None, reach)?,
+    if let Some(stream) = stream_of(&enqueue.choice, saved, reach)? {
+        return Ok((vec![Origin::Address(stream.into())], 0));
+    }
+    let catalog = member.site_library.catalog();
+    let songs = enqueue.songs(&catalog, saved)?;
+    let available = songs.iter().copied();
+    let available =
+        available.filter(|song| catalog.song(*song).is_some_and(|song| song.is_available()));
+    let origins: Vec<Origin> = available.map(Origin::Picked).collect();
+    let skipped = songs.len() - origins.len();
+    Ok((origins, skipped))
+}
+
+/// The address or the saved radio that is chosen; `None` for music from the library.
+pub(super) fn stream_of(
+    choice: &Choice,
+    saved: &Saved,
+    reach: Reach,
+) -> Result<Option<Stream>, RequestError> {
+    match choice {
+        Choice::Address(address) => Stream::new(address, None, reach).map(Some),
         Choice::Radio(name) => {
             let radio = saved
                 .radio(name)
                 .ok_or_else(|| RequestError::NoSuchRadio(name.clone()))?;
-            Stream::new(&radio.address, Some(&radio.name), reach)?
+            Stream::new(&radio.address, Some(&radio.name), reach).map(Some)
         }
-        _ => {
-            let catalog = member.site_library.catalog();
-            let songs = enqueue.songs(&catalog, saved)?;
-            let available = songs.iter().copied();
-            let available = available
-                .filter(|song| catalog.song(*song).is_some_and(|song| song.is_available()));
-            let origins: Vec<Origin> = available.map(Origin::Picked).collect();
-            let skipped = songs.len() - origins.len();
-            return Ok((origins, skipped));
-        }
-    };
-    Ok((vec![Origin::Address(stream.into())], 0))
+        _ => Ok(None),
+    }
 }
 
 /// Pairs the songs with their ids, and places them one after another starting at `place`.

@@ -139,7 +139,7 @@ impl MusicSource {
     /// Takes up to `limit` messages. Returns whether the encoder continues.
     fn take_from(&mut self, active: &mut ActiveEncoder, limit: u64, member: &mut Member) -> bool {
         for _ in 0..limit {
-            let failure = match active.encoder.encoded().try_recv() {
+            let failure = match active.encoder.try_recv() {
                 Err(TryRecvError::Empty) => break,
                 Ok(Encoded::Read) => {
                     active.is_read = true;

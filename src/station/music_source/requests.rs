@@ -5,15 +5,18 @@ use std::time::Duration;
 
 use super::MusicSource;
 use super::batches::{Addition, Origin, label_of};
-use super::choices::{additions, first_place, origins_of};
+use super::choices::{additions, first_place, origins_of, stream_of};
+use super::opening::Opening;
 use super::pending::{Accepted, Step, Swap};
 use super::replacing::Replacing;
 use super::reverting::Reverting;
 use super::undo;
 use super::wishes::{self, Wish, admit_guest, guest_tag, is_on_air};
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Done};
 use crate::library::request::{Enqueue, Enqueued, PickCall, When, Withdraw};
+use crate::sources::encoder::Encoder;
 use crate::sources::radio::Reach;
 use crate::sources::upload::uploads::{self, Kind};
 use crate::station::member::Member;
@@ -46,6 +49,12 @@ pub(crate) struct Terms {
 /// The state of the requests before they are accepted.
 #[derive(Default)]
 pub(super) struct Requests {
+    /// The address that is being opened.
+    opening: Option<Opening>,
+    /// The request that waits for it, and any repetitions of that request.
+    awaiting_address: Vec<Request>,
+    /// The address that has opened, until its song is due to be encoded.
+    opened: Option<Opening>,
     /// The requests for which the node is not ready, each with the time of its arrival.
     held: Vec<(Request, Instant)>,
     /// The number and the result of the latest undo, so that a repetition does not undo another edit.
@@ -85,7 +94,21 @@ impl Request {
 
 impl Requests {
     pub(super) fn is_empty(&self) -> bool {
-        self.held.is_empty()
+        self.held.is_empty() && self.opening.is_none() && self.opened.is_none()
+    }
+
+    /// The encoder that has already opened this song.
+    pub(super) fn take_encoder(&mut self, song: EntryId) -> Option<Encoder> {
+        let opened = self.opened.take_if(|opened| opened.song() == song);
+        opened.map(Opening::into_encoder)
+    }
+
+    /// Gives up the address that is being opened, and refuses its requests.
+    fn end_opening(&mut self, error: &RequestError) {
+        self.opening = None;
+        for request in self.awaiting_address.drain(..) {
+            request.refuse(error.clone());
+        }
     }
 }
 
@@ -114,6 +137,7 @@ impl MusicSource {
 
     /// Accepts or refuses the requests for which the node is ready.
     pub(super) fn accept_requests(&mut self, member: &mut Member, now: Instant) {
+        self.advance_opening(member, now);
         for (request, since) in std::mem::take(&mut self.requests.held) {
             let node = member.engine.node();
             let needs_queue = request.needs_queue() && is_on_air(node);
@@ -138,11 +162,79 @@ impl MusicSource {
     }
 
     fn hold(&mut self, request: Request, member: &mut Member, now: Instant) {
-        if self.requests.held.len() + self.pending.len() >= MAX_WAITING {
+        let held = self.requests.held.len() + self.requests.awaiting_address.len();
+        if held + self.pending.len() >= MAX_WAITING {
             return request.refuse(RequestError::TooManyCommands);
         }
-        self.requests.held.push((request, now));
+        match self.open_address(&request, member, now) {
+            Ok(true) => self.requests.awaiting_address.push(request),
+            Ok(false) => self.requests.held.push((request, now)),
+            Err(error) => request.refuse(error),
+        }
         self.accept_requests(member, now);
+    }
+
+    /// Starts to open the address with which a request would interrupt the music. Returns whether the request has to wait for that.
+    fn open_address(
+        &mut self,
+        request: &Request,
+        member: &Member,
+        now: Instant,
+    ) -> Result<bool, RequestError> {
+        let (enqueue, terms) = match request {
+            Request::Pick(PickCall::Enqueue(call), terms) if call.request.interrupts() => {
+                (&call.request, terms)
+            }
+            _ => return Ok(false),
+        };
+        let seeds = RequestSeeds::of(enqueue.number, enqueue.shuffle);
+        let is_new = |song: &EntryId| !member.engine.node().plan().queue().knows(*song);
+        let Some(song) = EntryId::sequence(seeds.ids).next().filter(is_new) else {
+            return Ok(false);
+        };
+        if self.requests.opening.as_ref().map(Opening::song) == Some(song) {
+            return Ok(true);
+        }
+        let stream = stream_of(&enqueue.choice, &terms.saved, terms.reach)?;
+        // A slow address must not interrupt what was chosen after it.
+        let why = "other music was chosen while this address was opening; choose it again";
+        self.requests
+            .end_opening(&RequestError::new(ErrorCode::Conflict, why));
+        let Some(stream) = stream else {
+            return Ok(false);
+        };
+        let opening = Opening::start(song, stream.item, self.encoding, &*self.workers, now)?;
+        self.requests.opening = Some(opening);
+        Ok(true)
+    }
+
+    /// Releases the requests whose address has opened, or refuses them if it has failed.
+    fn advance_opening(&mut self, member: &mut Member, now: Instant) {
+        let requests = &mut self.requests;
+        if requests.held.is_empty() && self.pending.is_empty() {
+            // Its request is over, and has not needed the connection.
+            requests.opened = None;
+        }
+        let Some(opening) = &mut requests.opening else {
+            return;
+        };
+        match opening.poll_result(now) {
+            _ if self.is_leaving => {
+                let why = "this computer is leaving its station; try again";
+                requests.end_opening(&RequestError::System(why.into()));
+            }
+            None => {}
+            Some(Ok(())) => {
+                requests.opened = requests.opening.take();
+                let released = requests.awaiting_address.drain(..);
+                requests.held.extend(released.map(|request| (request, now)));
+            }
+            Some(Err(why)) => {
+                self.radio_outage = opening.outage();
+                member.warn(why.clone());
+                requests.end_opening(&RequestError::Invalid(why));
+            }
+        }
     }
 
     fn accept(&mut self, call: PickCall, terms: &Terms, member: &mut Member, now: Instant) {

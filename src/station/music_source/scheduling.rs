@@ -107,8 +107,12 @@ impl MusicSource {
             has_fallback: self.encoding.has_fallback || self.proven_radios.contains(&song),
             ..self.encoding
         };
+        let encoder = match self.requests.take_encoder(song) {
+            Some(encoder) => encoder,
+            None => self.workers.encode(song.into(), item, encoding)?,
+        };
         self.encoders.push(ActiveEncoder {
-            encoder: self.workers.encode(song.into(), item, encoding)?,
+            encoder,
             next: Some(song),
             current: None,
             previous: None,

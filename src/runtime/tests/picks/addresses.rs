@@ -1,0 +1,66 @@
+//! Tests that an address is opened before its request changes the queue.
+
+use super::super::disk::DEAD_RADIO;
+use super::super::looped;
+use super::{JAZZ, on_air};
+use crate::library::request::{Choice, Enqueue, When};
+
+fn address(address: &str, when: When) -> Enqueue {
+    Enqueue {
+        when,
+        ..Enqueue::new(1, Choice::Address(address.into()))
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn dead_address_changes_nothing() {
+    for when in [When::Now, When::Replace] {
+        let (mut world, hall, bar, sender) = on_air(60, &looped());
+        let before = world.titles(hall);
+        for node in [bar, sender] {
+            let refused = world.enqueue(node, address(DEAD_RADIO, when)).unwrap_err();
+            assert!(refused.to_string().contains("not found"), "{refused}");
+            world.run(3.0);
+        }
+        assert_eq!(world.titles(hall), before);
+        let runs = world[hall].runs();
+        assert!(matches!(runs[..], [("a", 0, 300..)]), "{runs:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn music_plays_on_until_a_slow_address_opens() {
+    let (mut world, hall, bar, _) = on_air(60, &looped());
+    let before = world.titles(hall);
+    world.disk.set_stalled(true);
+    let repeated = [bar, bar, hall].map(|node| world.submit(node, address(JAZZ, When::Replace)));
+    world.run(8.0);
+    assert_eq!(world.titles(hall), before);
+    world.disk.set_stalled(false);
+    for response in repeated {
+        world.wait_response(response).unwrap();
+    }
+    world.run(3.0);
+    let runs = world[hall].runs();
+    assert!(
+        matches!(runs[..], [("a", 0, 400..), (JAZZ, ..)]),
+        "{runs:?}"
+    );
+    assert_eq!(world.titles(hall).len(), 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn slow_address_gives_way_to_a_later_choice() {
+    let (mut world, hall, bar, _) = on_air(60, &looped());
+    world.disk.set_stalled(true);
+    let slow = world.submit(bar, address(JAZZ, When::Replace));
+    world.run(1.0);
+    world.pick(bar, &["x"], When::Replace);
+    assert!(world.wait_response(slow).is_err());
+    world.disk.set_stalled(false);
+    world.run(5.0);
+    assert_eq!(world[hall].songs(), ["a", "x"]);
+}

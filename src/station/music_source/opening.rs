@@ -1,0 +1,74 @@
+//! Opening of an address before its request changes the queue.
+//!
+//! A radio that is down must not end the music that it was to replace. So its encoder starts first, and the request waits for the result.
+//! The song then keeps that encoder, because a second connection would double the wait, and some links work only once.
+
+use std::time::Duration;
+
+use super::radio::Outage;
+use crate::api::error::RequestError;
+use crate::sources::encoder::{Encoder, Encoding, name};
+use crate::sources::item::Item;
+use crate::sources::workers::Workers;
+use lanradio_core::station::queue::EntryId;
+use lanradio_wire::time::Instant;
+
+/// How long an address may take to deliver sound, including its redirects, playlists and mirrors.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The encoder of an address that is not in the queue yet.
+pub(super) struct Opening {
+    /// The id that it will have there.
+    song: EntryId,
+    item: Item,
+    encoder: Encoder,
+    deadline: Instant,
+}
+
+impl Opening {
+    /// Starts to open `item`.
+    ///
+    /// # Errors
+    /// If the encoder's thread cannot be started.
+    pub(super) fn start(
+        song: EntryId,
+        item: Item,
+        encoding: Encoding,
+        workers: &dyn Workers,
+        now: Instant,
+    ) -> Result<Opening, RequestError> {
+        let encoder = workers.encode(song.into(), item.clone(), encoding);
+        Ok(Opening {
+            song,
+            item,
+            encoder: encoder.map_err(|error| RequestError::System(error.to_string()))?,
+            deadline: now + TIMEOUT,
+        })
+    }
+
+    pub(super) fn song(&self) -> EntryId {
+        self.song
+    }
+
+    /// Whether the address has opened, or why it has not; `None` while it may yet.
+    pub(super) fn poll_result(&mut self, now: Instant) -> Option<Result<(), String>> {
+        let timed_out = || {
+            Err(format!(
+                "{}: no sound has arrived; check the address in a browser",
+                name(&self.item.path)
+            ))
+        };
+        self.encoder
+            .poll_opened()
+            .or_else(|| (now >= self.deadline).then(timed_out))
+    }
+
+    /// What to report once it has failed.
+    pub(super) fn outage(&self) -> Option<Outage> {
+        Outage::of(self.song, &self.item)
+    }
+
+    pub(super) fn into_encoder(self) -> Encoder {
+        self.encoder
+    }
+}
