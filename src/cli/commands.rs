@@ -28,7 +28,6 @@ use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::Passphrase;
 use crate::library::commands as library;
 use crate::library::routes::SearchQuery;
-use crate::network::peers;
 use crate::network::session::{CommonConfig, Session};
 use crate::network::target::{Station, Target};
 use crate::runtime::commands::send::Place;
@@ -238,7 +237,6 @@ pub(super) fn run(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let config = &common_config(command.common());
-    peers::configure(&command.common().peer);
     let connect =
         |console: &mut dyn Console| Session::begin(config, &target()?, Join::CONTROL, console);
     let change =

@@ -12,7 +12,6 @@ use super::settings::{Settings, Source};
 use super::{qr, settings_files};
 use crate::error::AppError;
 use crate::key::key_file;
-use crate::network::peers;
 use crate::network::session::CommonConfig;
 use crate::setup::{self, Answers, KeySource, ServiceConfig};
 use lanradio_sys::system::files::settings_folders;
@@ -31,7 +30,6 @@ pub(super) fn run(args: &SetupArgs, source: &dyn Fn(&str) -> Source) -> Result<(
     let files = settings_files::read().map_err(|error| AppError::Files(error.to_string()))?;
     let system_file = files.into_iter().find(|(path, _)| *path == settings_path);
     let service = service_args(system_file.as_slice(), source)?;
-    peers::configure(&service.peer);
     let config = ServiceConfig {
         network: CommonConfig {
             events: None,

@@ -21,9 +21,6 @@ const FIRST_LOOKUP: Duration = Duration::from_secs(2);
 const RETRY_AFTER: Duration = Duration::from_secs(3);
 const REFRESH_AFTER: Duration = Duration::from_secs(60);
 
-/// Does nothing: the peers are part of `CommonConfig`.
-pub(crate) fn configure(_: &[String]) {}
-
 /// A peer's addresses, or why it has none.
 type Lookup = Result<Vec<IpAddr>, String>;
 
