@@ -73,7 +73,7 @@ fn sidebar_and_front_page_list_every_page() {
 fn pages_that_other_files_name_exist() {
     let manual = Manual::read();
     let places = ".ci .config Cargo.toml Makefile README.md CHANGELOG.md CONTRIBUTING.md assets benches book.toml build.rs crates docs \
-                  examples fuzz/fuzz_targets packaging scripts src tests";
+                  examples fuzz/fuzz_targets packaging scripts src tests web";
     let (mut count, mut dead) = (0, Vec::new());
     for file in places.split_whitespace().flat_map(files_in) {
         // Music and pictures are not text.
