@@ -4,7 +4,6 @@
 
 mod amplifier;
 mod common;
-pub(super) mod examples;
 mod library;
 mod maintenance;
 mod queue;

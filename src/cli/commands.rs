@@ -7,7 +7,7 @@ use super::args::{
     AddArgs, AnnounceArgs, BridgeArgs, CommonArgs, DevicesArgs, DismissArgs, DoctorArgs, KeyAction,
     KeyArgs, LibraryAction, LibraryArgs, ListArgs, ListenArgs, MoveArgs, PlainArgs, PlayArgs,
     RelayArgs, RemoveArgs, RepeatArgs, RepeatMode, SdpArgs, SearchArgs, SeekArgs, SendArgs,
-    SetupArgs, StatusArgs, VolumeArgs, examples,
+    SetupArgs, StatusArgs, VolumeArgs,
 };
 use super::io::{print, with_client};
 use super::node::{self, common_config};
@@ -16,7 +16,7 @@ use super::settings::Source;
 use super::site::{RoomsArgs, SiteArgs, TuneArgs};
 use super::timetable::AlarmArgs;
 use super::values;
-use super::{qr, saved, site, timetable, tree};
+use super::{examples, qr, saved, site, timetable, tree};
 use crate::announce::commands as announce;
 use crate::client::Client;
 use crate::console::Console;

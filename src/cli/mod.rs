@@ -4,6 +4,7 @@ pub mod args;
 pub mod commands;
 mod conflicts;
 pub mod console;
+mod examples;
 mod generate;
 mod groups;
 pub mod help;

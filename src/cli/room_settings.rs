@@ -3,7 +3,7 @@
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches, Subcommand};
 
-use super::args::examples::examples;
+use super::examples::examples;
 use super::values;
 use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting, RoomValues, SettingKind};
 use lanradio_wire::site::Value;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use clap::{Arg, Args, Command, Subcommand};
 
-use super::args::examples::examples;
 use super::args::{CommonArgs, Format};
+use super::examples::examples;
 use super::io::print;
 use super::settings::Sources;
 use crate::client::Client;

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
-use super::args::examples::examples;
 use super::args::{CommonArgs, Format};
+use super::examples::examples;
 use super::io::{print, with_client};
 use super::room_settings::SettingAction;
 use super::values;

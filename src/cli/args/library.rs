@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use super::common::{CommonArgs, Format};
-use super::examples::examples;
+use crate::cli::examples::examples;
 
 /// The flags of `send` and `listen` that concern the library.
 #[derive(Debug, Args)]

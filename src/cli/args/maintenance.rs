@@ -6,7 +6,7 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, Subcommand};
 
 use super::common::CommonArgs;
-use super::examples::examples;
+use crate::cli::examples::examples;
 use crate::cli::values;
 use crate::key::command::Action;
 use crate::output::writer::OutputConfig;

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use super::common::{CommonArgs, Format};
-use super::examples::examples;
+use crate::cli::examples::examples;
 use crate::cli::values;
 use crate::timetable::commands::days::Day;
 
