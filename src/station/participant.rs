@@ -19,7 +19,6 @@ mod leaving;
 mod picks;
 mod quorum;
 mod reporter;
-mod role;
 mod sources;
 mod status_line;
 mod symptoms;
@@ -29,7 +28,6 @@ use std::time::Duration;
 
 use super::member::{Member, Output};
 use crate::console::Status;
-use crate::debug::{Flaw, has_flaw};
 use crate::error::AppError;
 use crate::output::speaker::SpeakerState;
 use crate::station::bitrate::StationBitrate;
@@ -44,11 +42,38 @@ use adding::Audience;
 pub use adding::Place;
 pub(crate) use bridging::BridgeSide;
 use reporter::Reporter;
-pub(crate) use role::Role;
 pub(crate) use sources::Sources;
 use status_line::StatusLine;
 
 const SECOND: Duration = Duration::from_secs(1);
+
+/// The command that a participant runs.
+pub(crate) enum Role {
+    /// `listen` and `relay`.
+    Listen {
+        /// Exit when the station ends.
+        once: bool,
+        /// Give up if nothing is heard in this time.
+        timeout: Option<Duration>,
+    },
+    /// `send`.
+    Send,
+    /// `add`, which leaves once other nodes hold its songs.
+    Add(Place),
+    /// `announce`, which leaves once its announcement has played.
+    Announce,
+    /// A node without a speaker that plays only from the library: a host, or `send --library` without files.
+    Library,
+    /// One side of `bridge`.
+    Bridge(Box<BridgeSide>),
+}
+
+impl Role {
+    /// Whether the command brings audio of its own.
+    pub(crate) fn sends(&self) -> bool {
+        matches!(self, Role::Send | Role::Add(_) | Role::Announce)
+    }
+}
 
 /// The stage of a command's life.
 enum Phase {
@@ -439,22 +464,6 @@ impl Participant {
             now: self.now,
         };
         report(&mut self.reporter, &mut cx);
-    }
-
-    /// Ends a sender without a passphrase if a station with one is on air. The exception is a sender with a site of its own, because the
-    /// locked station then belongs to another site. A sender with a passphrase never yields.
-    fn yield_to_locked_station(&mut self) {
-        let network = &self.member.network;
-        let is_lone_sender =
-            self.role.sends() && !self.has_site_peers && !self.member.keeps_running;
-        if let Some(stranger) = network.stranger
-            && !network.has_passphrase
-            && (is_lone_sender || has_flaw(Flaw::RoomYieldsToNeighbour))
-            && self.now >= self.knows_stations_at
-            && self.member.engine.node().is_founding()
-        {
-            self.end(Err(AppError::Busy(stranger.sentence())));
-        }
     }
 
     fn song_cache_timeout(&self) -> Option<Instant> {

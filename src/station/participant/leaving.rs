@@ -1,8 +1,10 @@
-//! How a node leaves its station: on request, or after its own music.
+//! How a node leaves its station: on request, after its own music, or because the station is locked.
 
 use std::time::Duration;
 
 use super::{Participant, Phase, SECOND};
+use crate::debug::{Flaw, has_flaw};
+use crate::error::AppError;
 
 /// How often a node that is waiting to leave reminds the user why.
 const REMIND_EVERY: Duration = Duration::from_secs(10);
@@ -50,6 +52,22 @@ impl Participant {
                 .unwrap_or("the other computers are not ready yet");
             self.member
                 .note(format!("{reason}; press Ctrl-C again to leave now"));
+        }
+    }
+
+    /// Ends a sender without a passphrase if a station with one is on air. The exception is a sender with a site of its own, because the
+    /// locked station then belongs to another site. A sender with a passphrase never yields.
+    pub(super) fn yield_to_locked_station(&mut self) {
+        let network = &self.member.network;
+        let is_lone_sender =
+            self.role.sends() && !self.has_site_peers && !self.member.keeps_running;
+        if let Some(stranger) = network.stranger
+            && !network.has_passphrase
+            && (is_lone_sender || has_flaw(Flaw::RoomYieldsToNeighbour))
+            && self.now >= self.knows_stations_at
+            && self.member.engine.node().is_founding()
+        {
+            self.end(Err(AppError::Busy(stranger.sentence())));
         }
     }
 
