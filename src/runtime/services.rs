@@ -133,7 +133,9 @@ impl<P: Platform> Services<P> {
         let now = self.now();
         match purpose {
             Purpose::Copy => self.participant.member.handle_fetched(fetched, now),
-            Purpose::Forward | Purpose::Artwork => self.forwarder.handle_fetched(fetched),
+            Purpose::Forward | Purpose::Artwork | Purpose::Opening => {
+                self.forwarder.handle_fetched(fetched)
+            }
             Purpose::Sound => self.timetable.handle_fetched(&fetched, now),
         }
     }

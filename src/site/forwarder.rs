@@ -29,8 +29,8 @@ use lanradio_wire::site::{Playback, Presence};
 
 /// How long a node of another station has to answer.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
-/// The same if it has to open an address first. This is still less than a client waits.
-const OPENING_TIMEOUT: Duration = Duration::from_secs(5);
+/// The same if it has to open an address first. A running node reports a timeout of its own before that.
+const OPENING_TIMEOUT: Duration = Duration::from_secs(7);
 /// The most nodes that are tried.
 const MAX_TRIED: usize = 3;
 
@@ -40,6 +40,8 @@ pub(crate) enum Output {
     Fetch(Job),
     /// The same for a picture, which must not delay other requests.
     FetchArtwork(Job),
+    /// The same for a request that waits for an address, which must not delay others either.
+    FetchOpening(Job),
     /// Add these songs to this node's own station.
     Enqueue(Call<Enqueue>),
     /// Pass these songs to this process's host of the named station, because no node of that station has answered.
@@ -126,6 +128,10 @@ impl Forwarder {
             }) => {
                 let error = RequestError::forwarded(status, code, why);
                 match error.class() {
+                    // That node is still opening the address, and another would be no faster.
+                    _ if code == Some(ErrorCode::Timeout) && opens_address(&call) => {
+                        call.refuse(error)
+                    }
                     ErrorClass::Unavailable => self.forward(call, others, error),
                     _ => call.refuse(error),
                 }
@@ -165,16 +171,15 @@ impl Forwarder {
             path,
             body,
             limit_bytes: MAX_LIST_BYTES,
-            timeout: match &call {
-                ForwardCall::EnqueueAt(call) if call.request.enqueue.opens_address() => {
-                    OPENING_TIMEOUT
-                }
-                _ => FORWARD_TIMEOUT,
-            },
+            timeout: FORWARD_TIMEOUT,
         };
         self.outputs.push_back(match call {
             ForwardCall::ForwardCover(_) => Output::FetchArtwork(Job {
                 limit_bytes: MAX_PICTURE_BYTES,
+                ..job
+            }),
+            _ if opens_address(&call) => Output::FetchOpening(Job {
+                timeout: OPENING_TIMEOUT,
                 ..job
             }),
             _ => Output::Fetch(job),
@@ -186,6 +191,10 @@ impl Forwarder {
 /// Whether this node adds songs to `station` itself. A room lets a host start a named station, because the room may be tuned away later.
 fn adds_to(station: &str, own: &Presence) -> bool {
     is_tuned_to(station, own) && (station.is_empty() || !is_idle_room(own))
+}
+
+fn opens_address(call: &ForwardCall) -> bool {
+    matches!(call, ForwardCall::EnqueueAt(call) if call.request.enqueue.opens_address())
 }
 
 fn is_tuned_to(station: &str, node: &Presence) -> bool {

@@ -86,7 +86,7 @@ def test_private_names_play_where_they_are_allowed(
     until(lambda: (study.get("queue")["position_ms"] or 0) > 1000)
 
     before = study.upcoming()
-    with pytest.raises(ActionError, match="has not started"):
+    with pytest.raises(ActionError, match="404"):
         play(ha, study, late_failure, enqueue="replace")
     until(lambda: study.upcoming() == before)
 

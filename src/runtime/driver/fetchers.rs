@@ -61,7 +61,7 @@ impl Fetchers {
         if known.is_none() {
             let bytes_per_second = match purpose {
                 Purpose::Copy | Purpose::Sound => COPY_BYTES_PER_SECOND,
-                Purpose::Forward | Purpose::Artwork => u32::MAX,
+                Purpose::Forward | Purpose::Artwork | Purpose::Opening => u32::MAX,
             };
             let client = Client::new(session.target.passphrase.clone());
             let started = Fetcher::start(client, session.system.waiter.waker(), bytes_per_second);

@@ -47,6 +47,8 @@ pub(crate) enum Purpose {
     Forward,
     /// A client's request for another station's artwork, which must not delay commands.
     Artwork,
+    /// A client's request that waits for another station to open an address.
+    Opening,
     /// A sound of the timetable.
     Sound,
 }

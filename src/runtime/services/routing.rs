@@ -266,6 +266,9 @@ impl<P: Platform> Services<P> {
             forwarder::Output::Fetch(job) => {
                 self.outputs.push_back(Output::Fetch(Purpose::Forward, job))
             }
+            forwarder::Output::FetchOpening(job) => {
+                self.outputs.push_back(Output::Fetch(Purpose::Opening, job))
+            }
             forwarder::Output::FetchArtwork(job) => {
                 self.outputs.push_back(Output::Fetch(Purpose::Artwork, job))
             }

@@ -10,7 +10,10 @@ use crate::api::error::RequestError;
 use crate::sources::encoder::{Encoder, Encoding, name};
 use crate::sources::item::Item;
 use crate::sources::workers::Workers;
-use lanradio_core::station::queue::EntryId;
+use lanradio_core::station::Node;
+use lanradio_core::station::queue::{EntryId, Replacement};
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::time::Instant;
 
 /// How long an address may take to deliver sound, including its redirects, playlists and mirrors.
@@ -23,6 +26,9 @@ pub(super) struct Opening {
     item: Item,
     encoder: Encoder,
     deadline: Instant,
+    was_paused: bool,
+    /// The latest replacement of the queue when it began.
+    replacement: Option<Replacement>,
 }
 
 impl Opening {
@@ -35,19 +41,36 @@ impl Opening {
         item: Item,
         encoding: Encoding,
         workers: &dyn Workers,
+        node: &Node,
         now: Instant,
     ) -> Result<Opening, RequestError> {
+        // With a fallback, the encoder would wait for a radio that is down.
+        let encoding = Encoding {
+            has_fallback: false,
+            ..encoding
+        };
         let encoder = workers.encode(song.into(), item.clone(), encoding);
         Ok(Opening {
             song,
             item,
             encoder: encoder.map_err(|error| RequestError::System(error.to_string()))?,
             deadline: now + TIMEOUT,
+            was_paused: node.plan().queue().is_paused(),
+            replacement: latest_replacement(node),
         })
     }
 
     pub(super) fn song(&self) -> EntryId {
         self.song
+    }
+
+    /// Whether somebody has since stopped, paused or replaced the music. A slow address must not undo that.
+    pub(super) fn is_overtaken(&self, node: &Node) -> bool {
+        let queue = node.plan().queue();
+        let is_paused = queue.is_paused() && queue.idle_pause().is_none() && !self.was_paused;
+        // Another node may have had the same request.
+        let is_replaced = latest_replacement(node) != self.replacement && !queue.knows(self.song);
+        is_paused || is_replaced || node.state() == Some(State::Over(EndReason::Stopped))
     }
 
     /// Whether the address has opened, or why it has not; `None` while it may yet.
@@ -58,9 +81,14 @@ impl Opening {
                 name(&self.item.path)
             ))
         };
-        self.encoder
+        let result = self
+            .encoder
             .poll_opened()
-            .or_else(|| (now >= self.deadline).then(timed_out))
+            .or_else(|| (now >= self.deadline).then(timed_out))?;
+        Some(result.map_err(|why| match &self.item.title {
+            Some(title) => format!("cannot play {}: {why}", sanitize(title)),
+            None => why,
+        }))
     }
 
     /// What to report once it has failed.
@@ -71,4 +99,9 @@ impl Opening {
     pub(super) fn into_encoder(self) -> Encoder {
         self.encoder
     }
+}
+
+fn latest_replacement(node: &Node) -> Option<Replacement> {
+    let (replacement, _) = node.history().latest_replacement()?;
+    Some(*replacement)
 }

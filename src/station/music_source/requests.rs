@@ -103,6 +103,12 @@ impl Requests {
         opened.map(Opening::into_encoder)
     }
 
+    /// Gives up the address that is being opened, because of a later command.
+    pub(super) fn cancel_opening(&mut self) {
+        let why = "the music was changed while this address was opening; choose it again";
+        self.end_opening(&RequestError::new(ErrorCode::Conflict, why));
+    }
+
     /// Gives up the address that is being opened, and refuses its requests.
     fn end_opening(&mut self, error: &RequestError) {
         self.opening = None;
@@ -182,28 +188,29 @@ impl MusicSource {
         now: Instant,
     ) -> Result<bool, RequestError> {
         let (enqueue, terms) = match request {
-            Request::Pick(PickCall::Enqueue(call), terms) if call.request.interrupts() => {
+            Request::Pick(PickCall::Enqueue(call), terms) if call.request.opens_address() => {
                 (&call.request, terms)
             }
             _ => return Ok(false),
         };
         let seeds = RequestSeeds::of(enqueue.number, enqueue.shuffle);
-        let is_new = |song: &EntryId| !member.engine.node().plan().queue().knows(*song);
-        let Some(song) = EntryId::sequence(seeds.ids).next().filter(is_new) else {
-            return Ok(false);
-        };
-        if self.requests.opening.as_ref().map(Opening::song) == Some(song) {
+        let node = member.engine.node();
+        let queue = node.plan().queue();
+        // An idle station has nothing to lose. Opening hours must end a pause even if only the fallback can play.
+        let is_at_stake = is_on_air(node) && !(self.encoding.has_fallback && queue.is_paused());
+        let song = EntryId::sequence(seeds.ids).next();
+        if song == self.requests.opening.as_ref().map(Opening::song) {
             return Ok(true);
         }
+        if !is_at_stake || song == self.requests.opened.as_ref().map(Opening::song) {
+            return Ok(false);
+        }
         let stream = stream_of(&enqueue.choice, &terms.saved, terms.reach)?;
-        // A slow address must not interrupt what was chosen after it.
-        let why = "other music was chosen while this address was opening; choose it again";
-        self.requests
-            .end_opening(&RequestError::new(ErrorCode::Conflict, why));
-        let Some(stream) = stream else {
+        let (Some(song), Some(stream)) = (song.filter(|song| !queue.knows(*song)), stream) else {
             return Ok(false);
         };
-        let opening = Opening::start(song, stream.item, self.encoding, &*self.workers, now)?;
+        let opening = Opening::start(song, stream.item, self.encoding, &*self.workers, node, now)?;
+        self.requests.cancel_opening();
         self.requests.opening = Some(opening);
         Ok(true)
     }
@@ -223,6 +230,7 @@ impl MusicSource {
                 let why = "this computer is leaving its station; try again";
                 requests.end_opening(&RequestError::System(why.into()));
             }
+            _ if opening.is_overtaken(member.engine.node()) => requests.cancel_opening(),
             None => {}
             Some(Ok(())) => {
                 requests.opened = requests.opening.take();
@@ -298,6 +306,9 @@ impl MusicSource {
             let cleared = (when == When::Replace).then(|| node.plan().queue().upcoming().skip(1));
             ids.truncate(self.room(node, cleared.map_or(0, Iterator::count))?);
             skipped += origins.len() - ids.len();
+            if enqueue.interrupts() {
+                self.requests.cancel_opening();
+            }
         }
         let turn = if enqueue.repeat && when != When::Wish {
             Turn::Looped

@@ -1,5 +1,6 @@
 //! The command that plays from the library, or from the internet.
 
+use crate::api::code::ErrorCode;
 use crate::api::command::{Command, Context, Group, commands};
 use crate::api::endpoint::Timeout;
 use crate::api::error::RequestError;
@@ -29,20 +30,32 @@ impl Command for EnqueueBody {
 
     async fn handle(self, cx: Context<Enqueue>) -> HttpResult<Added> {
         let enqueue = to_request(self, cx.number)?;
-        let Some(station) = cx.station.clone().map(station_name) else {
-            return Ok(cx.send(enqueue).await?.into());
-        };
-        let request = EnqueueAt { station, enqueue };
-        let response = cx.client.call(request.clone()).await;
-        if let Err(RequestError::InvalidAtOlderNode(_)) = response {
-            let saved = cx.client.call(GetSaved).await?;
-            let catalog = cx.extension::<SiteLibrary>()?.catalog();
-            if let Some(enqueue) = request.enqueue.for_older_node(&catalog, &saved)? {
-                return cx.client.call(EnqueueAt { enqueue, ..request }).await;
-            }
+        let opens_address = enqueue.opens_address();
+        match add(&cx, enqueue).await {
+            Err(RequestError::Timeout) if opens_address => Err(RequestError::new(
+                ErrorCode::Timeout,
+                "this address is slow to answer; the music plays on, and changes only if it answers within half a minute",
+            )),
+            result => result,
         }
-        response
     }
+}
+
+/// Adds music at the station that the path names, or else at this node's.
+async fn add(cx: &Context<Enqueue>, enqueue: Enqueue) -> HttpResult<Added> {
+    let Some(station) = cx.station.clone().map(station_name) else {
+        return Ok(cx.send(enqueue).await?.into());
+    };
+    let request = EnqueueAt { station, enqueue };
+    let response = cx.client.call(request.clone()).await;
+    if let Err(RequestError::InvalidAtOlderNode(_)) = response {
+        let saved = cx.client.call(GetSaved).await?;
+        let catalog = cx.extension::<SiteLibrary>()?.catalog();
+        if let Some(enqueue) = request.enqueue.for_older_node(&catalog, &saved)? {
+            return cx.client.call(EnqueueAt { enqueue, ..request }).await;
+        }
+    }
+    response
 }
 
 fn to_request(given: EnqueueBody, number: u64) -> HttpResult<Enqueue> {

@@ -4,6 +4,8 @@ use super::super::disk::DEAD_RADIO;
 use super::super::looped;
 use super::{JAZZ, on_air};
 use crate::library::request::{Choice, Enqueue, When};
+use crate::station::request::Stop;
+use lanradio_wire::command::Change;
 
 fn address(address: &str, when: When) -> Enqueue {
     Enqueue {
@@ -63,4 +65,25 @@ fn slow_address_gives_way_to_a_later_choice() {
     world.disk.set_stalled(false);
     world.run(5.0);
     assert_eq!(world[hall].songs(), ["a", "x"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn slow_address_undoes_neither_a_pause_nor_a_stop() {
+    for stops in [false, true] {
+        let (mut world, hall, bar, sender) = on_air(60, &looped());
+        world.disk.set_stalled(true);
+        let slow = world.submit(bar, address(JAZZ, When::Now));
+        world.run(1.0);
+        if stops {
+            world.ask(sender, Stop).unwrap();
+        } else {
+            world.change(hall, Change::Pause);
+        }
+        world.run(1.0);
+        world.disk.set_stalled(false);
+        assert!(world.wait_response(slow).is_err(), "{stops}");
+        world.run(5.0);
+        assert_eq!(world[hall].songs(), ["a"]);
+    }
 }
