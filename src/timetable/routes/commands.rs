@@ -92,7 +92,7 @@ pub(crate) struct UnassignDays {
 impl Command for UnassignDays {
     type Request = EditTimetable;
     type Response = Done;
-    const IGNORED: &[Ignored] = &[Ignored::Any("type")];
+    const IGNORED: &[Ignored] = &[Ignored::Any("type"), Ignored::Any("label")];
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
         let [days] = self.days.as_slice() else {
@@ -198,7 +198,11 @@ pub(crate) struct StartAlarm {
 impl Command for StartAlarm {
     type Request = EditTimetable;
     type Response = Done;
-    const IGNORED: &[Ignored] = &[Ignored::If("enabled", true), Ignored::If("on", true)];
+    const IGNORED: &[Ignored] = &[
+        Ignored::Any("label"),
+        Ignored::If("enabled", true),
+        Ignored::If("on", true),
+    ];
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
         let alarm = Alarm {
@@ -219,6 +223,7 @@ impl Command for ClearAlarm {
     type Request = EditTimetable;
     type Response = Done;
     const IGNORED: &[Ignored] = &[
+        Ignored::Any("label"),
         Ignored::Any("sound"),
         Ignored::Any("volume"),
         Ignored::If("enabled", false),

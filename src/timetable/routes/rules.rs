@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::work::{self, TIMETABLE, edit};
-use crate::api::command::{Command, Context, Ignored, commands};
+use crate::api::command::{Command, Context, Group, Ignored, commands};
 use crate::api::error::invalid;
 use crate::api::http::arguments::fields_of;
 use crate::api::http::response::HttpResult;
@@ -15,8 +15,18 @@ use crate::timetable::request::{EditTimetable, GetTimetable, Trial, TryRule};
 use crate::timetable::warnings;
 use lanradio_timetable::{Edit, Rule, RuleId};
 
+/// These commands name their rules by id, so a label selects nothing.
+const RULES: Group = Group {
+    ignored: &[
+        Ignored::If("shuffle", false),
+        Ignored::Any("zone"),
+        Ignored::Any("label"),
+    ],
+    ..TIMETABLE
+};
+
 commands! {
-    TIMETABLE;
+    RULES;
     "/api/v1/schedule/add" => AddRule,
     "/api/v1/schedule/change" => ChangeRule,
     "/api/v1/schedule/remove" => RemoveRules,

@@ -21,15 +21,11 @@ use crate::timetable::{problems, warnings};
 use lanradio_timetable::{Edit, Rule, Timetable};
 
 /// What the timetable's commands share. A body may hold the ids of all rules. Released clients send `shuffle` with every command, and
-/// neither a label nor the client's time zone changes what a command does.
+/// the client's time zone does not change what a command does.
 pub(super) const TIMETABLE: Group = Group {
     timeout: Timeout::Slow,
     max_bytes: Some(64 << 10),
-    ignored: &[
-        Ignored::If("shuffle", false),
-        Ignored::Any("label"),
-        Ignored::Any("zone"),
-    ],
+    ignored: &[Ignored::If("shuffle", false), Ignored::Any("zone")],
 };
 
 /// Limits the blocking threads that work for clients at a time. Further requests wait.

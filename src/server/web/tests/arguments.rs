@@ -148,7 +148,10 @@ const HARMLESS: &[(&str, &str)] = &[
     ("name", "/site/remove"),
     ("station", "/playlists /radios /site/test-sound"),
     ("address", "/radios/delete"),
-    ("label", "/schedule /alarm"),
+    (
+        "label",
+        "/schedule/remove /schedule/enable /schedule/disable /schedule/try /schedule/remove-day /alarm",
+    ),
     ("zone", "/schedule /alarm"),
     ("type", "/schedule/remove-day"),
     ("sound", "/alarm/clear"),
