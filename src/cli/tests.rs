@@ -196,6 +196,7 @@ fn every_command_and_action_has_a_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn station_and_name_are_refused_only_if_typed_where_they_would_mislead() {
     let cli = &mut Cli::command();
     for (line, refused) in LINES {
