@@ -31,6 +31,8 @@ pub trait Console {
 pub struct Status<'a> {
     /// `title – artist`, or what the command is waiting for.
     pub title: &'a str,
+    /// The station is paused, and no live input plays instead.
+    pub is_paused: bool,
     /// The position in the track.
     pub position: Duration,
     /// The track's length, if known.

@@ -275,6 +275,7 @@ mod tests {
     fn titles_that_grow_in_ascii_do_not_push_the_rest_off_the_line() {
         let status = Status {
             title: &"音楽".repeat(9),
+            is_paused: false,
             position: Duration::from_secs(8),
             length: Some(Duration::from_secs(321)),
             leader: "",

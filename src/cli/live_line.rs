@@ -27,6 +27,7 @@ const MAX_LOG_INTERVAL_S: u32 = 3_600;
 /// listener count, the statistics (if `with_figures`), the rest of the title, and the next song.
 pub(super) fn line(status: &Status<'_>, with_figures: bool, columns: usize) -> String {
     let title = match status.title {
+        title if status.is_paused => format!("♪ paused: {}", sanitize(title)),
         "" => "♪ on air".to_owned(),
         title => format!("♪ {}", sanitize(title)),
     };
@@ -254,6 +255,7 @@ mod tests {
     fn playing<'a>(kind: Kind<'a>) -> Status<'a> {
         Status {
             title: "Girl from Ipanema – Stan Getz",
+            is_paused: false,
             position: Duration::from_secs(8),
             length: Some(Duration::from_secs(321)),
             leader: "kitchen",
@@ -335,6 +337,15 @@ mod tests {
         let statistics = Statistics::default();
         let expected = "♪ Girl from Ipanema – Stan Getz  0:08 / 5:21 · next: Take Five";
         assert_eq!(line(&hearing(&statistics), false, 79), expected);
+    }
+
+    #[test]
+    fn pause_is_shown_before_the_title() {
+        let status = Status {
+            is_paused: true,
+            ..sending()
+        };
+        assert!(line(&status, false, 200).starts_with("♪ paused: Girl from"));
     }
 
     #[test]

@@ -64,8 +64,10 @@ impl console::Console for Adapter<'_> {
     }
 
     fn status(&mut self, status: &console::Status<'_>) {
+        // The released status has no field for the pause.
+        let prefix = if status.is_paused { "paused: " } else { "" };
         self.0.status(&Status {
-            title: status.title,
+            title: &format!("{prefix}{}", status.title),
             position: status.position,
             length: status.length,
             leader: status.leader,

@@ -142,13 +142,14 @@ fn space_pauses_and_the_live_lines_show_it() {
     let mut world = World::with(&["a"]);
     let room = world.listen("room", &flags());
     let sender = world.send("kitchen", &["a"], &flags());
-    for (title, paused) in [("paused: a", true), ("a", false)] {
+    for paused in [true, false] {
         world.run(3.0);
         let now = world.now;
         world[room].participant().handle_key(' ', now);
         world.run(3.0);
         for id in [room, sender] {
-            assert_eq!(world[id].status.0, title);
+            assert_eq!(world[id].status.0, "a");
+            assert_eq!(world[id].shows_pause, paused);
             assert_eq!(world[id].events("paused").last().unwrap()["paused"], paused);
         }
     }

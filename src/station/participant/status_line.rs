@@ -37,10 +37,8 @@ impl StatusLine {
             return;
         };
         show(&Status {
-            title: &mark_pause(
-                member,
-                &sanitize(&title_of(&playing.title, &playing.artist)),
-            ),
+            title: &sanitize(&title_of(&playing.title, &playing.artist)),
+            is_paused: is_paused(member),
             position: playing.position,
             length: playing.duration,
             leader: &sanitize(node.leader_name()),
@@ -83,7 +81,8 @@ impl StatusLine {
         };
         let position = heard.map(|(_, frames)| FRAME * frames as u32);
         show(&Status {
-            title: &mark_pause(member, &self.title),
+            title: &self.title,
+            is_paused: is_paused(member),
             position: position.or(player.track_position()).unwrap_or_default(),
             length: length.map(|frames| FRAME * frames as u32),
             leader: &sanitize(player.leader_name()),
@@ -105,6 +104,7 @@ impl StatusLine {
         let foreign = engine.selector().foreign();
         show(&Status {
             title: &self.foreign_title,
+            is_paused: false,
             position: FRAME.saturating_mul(foreign.frames() as u32),
             length: None,
             leader: "",
@@ -127,12 +127,4 @@ fn is_paused(member: &Member) -> bool {
     let node = member.engine.node();
     let plan = node.plan();
     node.followed_term().is_some() && plan.queue().is_paused() && !plan.timeline.is_live()
-}
-
-fn mark_pause(member: &Member, title: &str) -> String {
-    if is_paused(member) {
-        format!("paused: {title}")
-    } else {
-        title.into()
-    }
 }

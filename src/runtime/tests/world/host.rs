@@ -51,6 +51,8 @@ pub(in super::super) struct Host {
     pub(in super::super) lines: Vec<String>,
     /// The last live line: title and leader.
     pub(in super::super) status: (String, String),
+    /// The same line shows a pause.
+    pub(in super::super) shows_pause: bool,
     /// The same line's song length and next title.
     pub(in super::super) outlook: (Option<Duration>, String),
     /// The frames that it has played; `None` is concealment or a mix.
@@ -157,6 +159,7 @@ impl Host {
             events: Vec::new(),
             lines: Vec::new(),
             status: Default::default(),
+            shows_pause: false,
             outlook: Default::default(),
             heard: Vec::new(),
             clips: Vec::new(),
@@ -321,6 +324,7 @@ impl Host {
                 Output::Tick => {
                     services.participant.show_status(|status| {
                         self.status = (status.title.into(), status.leader.into());
+                        self.shows_pause = status.is_paused;
                         self.outlook = (status.length, status.next.into());
                     });
                     services.handle_tick();
