@@ -68,8 +68,10 @@ impl Opening {
     pub(super) fn is_overtaken(&self, node: &Node) -> bool {
         let queue = node.plan().queue();
         let is_paused = queue.is_paused() && queue.idle_pause().is_none() && !self.was_paused;
+        let replacement = latest_replacement(node);
         // Another node may have had the same request.
-        let is_replaced = latest_replacement(node) != self.replacement && !queue.knows(self.song);
+        let is_replaced =
+            replacement.is_some() && replacement != self.replacement && !queue.knows(self.song);
         is_paused || is_replaced || node.state() == Some(State::Over(EndReason::Stopped))
     }
 
