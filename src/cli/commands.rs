@@ -16,7 +16,7 @@ use super::settings::Source;
 use super::site::{RoomsArgs, SiteArgs, TuneArgs};
 use super::timetable::AlarmArgs;
 use super::values;
-use super::{examples, qr, saved, site, timetable, tree};
+use super::{examples, qr, saved, setup, site, timetable, tree};
 use crate::announce::commands as announce;
 use crate::client::Client;
 use crate::console::Console;
@@ -377,7 +377,7 @@ pub(super) fn run(
             };
             change(QueueCommand::Repeat(mode), console)
         }
-        Command::Setup(_) => unreachable!("`outcome` runs setup, with the service's settings"),
+        Command::Setup(args) => setup::run(args, source),
     }
 }
 

@@ -8,7 +8,6 @@ use super::commands::{self, Command};
 use super::io::print;
 use super::node::common_config;
 use super::settings::Source;
-use super::setup;
 use crate::client::Client;
 use crate::console::{Console, NoConsole};
 use crate::error::AppError;
@@ -40,10 +39,6 @@ pub(super) fn of(
     verbose: bool,
     console: &mut dyn Console,
 ) -> Result<(), Failure> {
-    // It works with the service's settings instead of this user's.
-    if let Command::Setup(args) = command {
-        return Ok(setup::run(args, source)?);
-    }
     // The target is kept, because a passphrase that is typed or piped can be read only once.
     let used = OnceCell::new();
     let target =

@@ -24,21 +24,6 @@ pub enum Form {
     Json,
 }
 
-/// Returns the output of `status`, which is empty if Ctrl-C interrupted it.
-///
-/// # Errors
-/// If no station is heard, or its leader does not answer.
-pub fn status(
-    config: &CommonConfig,
-    form: Form,
-    console: &mut dyn Console,
-) -> Result<String, AppError> {
-    let mut session = Session::begin(config, &Target::default(), Join::CONTROL, console)?;
-    let client = &mut Client::new(&mut session, console);
-    let status = Status::for_form(client, form)?;
-    Ok(status.map(|status| status.text(form)).unwrap_or_default())
-}
-
 /// A station's status, as its leader reports it.
 #[derive(Debug)]
 pub struct Status {
@@ -47,20 +32,6 @@ pub struct Status {
 }
 
 impl Status {
-    /// Fetches the status from the leader. Returns `None` if Ctrl-C came first.
-    ///
-    /// # Errors
-    /// If no station is heard, or its leader does not answer.
-    pub fn of(
-        config: &CommonConfig,
-        target: &Target,
-        console: &mut dyn Console,
-    ) -> Result<Option<Status>, AppError> {
-        let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-        let client = &mut Client::new(&mut session, console);
-        Status::for_form(client, Form::Json)
-    }
-
     /// Fetches the status with only as many upcoming songs as `form` shows.
     pub(crate) fn for_form(
         client: &mut Client<'_>,
@@ -78,11 +49,6 @@ impl Status {
             station: response.parse()?,
             json: response.verbatim(),
         }))
-    }
-
-    /// Formats the status for printing. It judges this station alone.
-    pub fn text(&self, form: Form) -> String {
-        self.text_with(Some(&[]), form)
     }
 
     /// Formats the status for printing. A table includes the site's `problems`, which are `None` if they are unknown.
@@ -141,14 +107,6 @@ pub fn dismiss(
         );
     }
     Ok(())
-}
-
-/// Stops the music in every room of the default station.
-///
-/// # Errors
-/// If no station is heard, or its leader refuses or does not answer.
-pub fn stop(config: &CommonConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    stop_at(config, &Target::default(), console)
 }
 
 /// Stops the music in every room of `target`, a station that may have a name or a passphrase.
